@@ -8,6 +8,7 @@
 //! node         the process of one operator
 //! events       random events from a seed
 //! causes       expected alerts
+//! connections  sockets of a node, by their other end
 //! sample       memory, files, connections, tasks and rows
 //! ```
 
@@ -17,6 +18,8 @@ mod beacon_node;
 mod causes;
 #[cfg(target_os = "linux")]
 mod clock;
+#[cfg(target_os = "linux")]
+mod connections;
 #[cfg(target_os = "linux")]
 mod events;
 #[cfg(target_os = "linux")]

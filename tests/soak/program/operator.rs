@@ -7,8 +7,9 @@ use std::path::PathBuf;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use anyhow::{Context, Result};
-use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, Signal};
+use rustix::process::{Pid, Signal};
 
+use crate::connections::{Connections, sockets};
 use crate::node::{Order, Start};
 
 pub(crate) struct Operator {
@@ -146,21 +147,17 @@ impl Operator {
     /// Closes all connections of the node, as a restart of the router does.
     pub(crate) fn cut_connections(&self) -> Result<()> {
         let Some(pid) = self.pid() else { return Ok(()) };
-        let process = rustix::process::pidfd_open(pid, PidfdFlags::empty())?;
-        for entry in std::fs::read_dir(format!("/proc/{}/fd", pid.as_raw_pid()))? {
-            let entry = entry?;
-            let target = std::fs::read_link(entry.path()).unwrap_or_default();
-            let Some(number) = entry.file_name().to_str().and_then(|name| name.parse().ok()) else { continue };
-            if target.to_string_lossy().starts_with("socket:") {
-                let socket = rustix::process::pidfd_getfd(&process, number, PidfdGetfdFlags::empty())?;
-                // Listeners and local sockets stay open.
-                let remote = rustix::net::getpeername(&socket).ok().flatten();
-                if remote.is_some_and(|remote| remote.address_family() == rustix::net::AddressFamily::INET) {
-                    let _already_closed = rustix::net::shutdown(&socket, rustix::net::Shutdown::Both);
-                }
-            }
+        // Listeners and local sockets stay open.
+        for socket in sockets(pid)?.iter().filter(|socket| socket.remote.is_some()) {
+            let _already_closed = rustix::net::shutdown(&socket.copy, rustix::net::Shutdown::Both);
         }
         Ok(())
+    }
+
+    /// Counts the sockets of the node.
+    pub(crate) fn connections(&self) -> Result<Connections> {
+        let sockets = self.pid().map(sockets).transpose()?.unwrap_or_default();
+        Ok(Connections::count(&sockets, &self.start.beacon_node, &self.start.webhook))
     }
 
     fn signal(&self, signal: Signal) -> Result<()> {

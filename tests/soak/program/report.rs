@@ -95,7 +95,7 @@ pub(crate) fn end(out: &mut impl Write, options: &Options, outcome: &Outcome, to
                 format!("{}, {when}", name(operator)),
                 sample.memory_kib as f64 / 1_024.0,
                 sample.files,
-                sample.connections,
+                sample.connections.all(),
                 sample.threads,
                 sample.tasks,
                 sample.all_rows()

@@ -144,6 +144,7 @@ impl Soak {
             if clock::now().get() >= next_day {
                 next_day += day;
                 self.sample()?;
+                self.report_faults(out)?;
                 report::day(out, &self.outcome, started.elapsed(), clock::now().get() - self.genesis_ms)?;
             }
         }
@@ -306,12 +307,19 @@ impl Soak {
     fn sample(&mut self) -> Result<()> {
         let now_ms = clock::now().get();
         let day = (now_ms - self.genesis_ms) / self.options.day_ms();
+        // Right after an event, a node can still have connections whose loss it has not noticed.
+        let is_settled = self.facts.iter().all(|operator| now_ms >= operator.interrupted_ms + SETTLING_MS);
         let operators = self.world.operators.iter_mut().zip(&self.facts);
         for ((operator, facts), samples) in operators.zip(&mut self.outcome.samples) {
             if let Some(process) = operator.awake() {
-                let tasks = operator.tasks()?;
+                let (tasks, connections) = (operator.tasks()?, operator.connections()?);
                 let process = (process, now_ms.saturating_sub(facts.started_ms));
-                samples.push(Sample::of(process, day, &operator.start.folder, tasks)?);
+                let first = samples.first().map_or(connections, |first| first.connections);
+                if is_settled && connections.exceed_need(first) {
+                    let text = format!("{} has too many connections: {connections}", operator.start.nickname);
+                    self.faults.push(Fault { at_ms: now_ms, text });
+                }
+                samples.push(Sample::of(process, day, &operator.start.folder, (tasks, connections))?);
             }
         }
         Ok(())

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Result;
 use rusqlite::{Connection, OpenFlags};
+
+use crate::connections::Connections;
 
 /// Days of the longest stored history, with a margin.
 const KEPT_DAYS: u64 = 33;
@@ -20,8 +22,9 @@ pub(crate) struct Sample {
     pub(crate) memory_kib: u64,
     /// Memory without the pages of files. Those come and go with the load of the real computer.
     own_kib: u64,
+    /// Open files without sockets.
     pub(crate) files: u64,
-    pub(crate) connections: u64,
+    pub(crate) connections: Connections,
     pub(crate) threads: u64,
     pub(crate) tasks: u64,
     /// Rows by file and table.
@@ -29,23 +32,28 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    pub(crate) fn of((process, age_ms): (u32, u64), day: u64, folder: &Path, tasks: u64) -> Result<Self> {
+    pub(crate) fn of(
+        (process, age_ms): (u32, u64),
+        day: u64,
+        folder: &Path,
+        (tasks, connections): (u64, Connections),
+    ) -> Result<Self> {
         let status = fs::read_to_string(format!("/proc/{process}/status"))?;
         let field = |name: &str| {
             let value = status.lines().find_map(|line| line.strip_prefix(name));
             value.and_then(|value| value.split_whitespace().next()?.parse().ok()).unwrap_or_default()
         };
         let open = fs::read_dir(format!("/proc/{process}/fd"))?.flatten();
-        let open: Vec<PathBuf> = open.filter_map(|entry| fs::read_link(entry.path()).ok()).collect();
-        let sockets = open.iter().filter(|path| path.to_string_lossy().starts_with("socket:")).count();
+        let open = open.filter_map(|entry| fs::read_link(entry.path()).ok());
+        let files = open.filter(|path| !path.to_string_lossy().starts_with("socket:")).count();
         Ok(Self {
             process,
             age_ms,
             day,
             memory_kib: field("VmRSS:"),
             own_kib: field("RssAnon:") + field("VmSwap:"),
-            files: open.len() as u64,
-            connections: sockets as u64,
+            files: files as u64,
+            connections,
             threads: field("Threads:"),
             tasks,
             rows: rows(folder)?,
@@ -89,7 +97,6 @@ impl Sample {
             // The numbers vary with current work. Idle threads never end in simulated time.
             for (what, before, now, more) in [
                 ("open files", settled.files, last.files, 4),
-                ("connections", settled.connections, last.connections, 4),
                 ("threads", settled.threads, last.threads, 24),
                 ("tasks", settled.tasks, last.tasks, 8),
             ] {
