@@ -71,6 +71,23 @@ pub fn keep_logs(folder: &Path, name: &str) -> PathBuf {
     target
 }
 
+/// Logs of a measurement. If it fails, they are kept as by [`keep_logs`].
+pub struct LogsOfFailure {
+    /// Temporary folder with the logs.
+    pub folder: PathBuf,
+    /// Their place in `target`.
+    pub name: String,
+}
+
+impl Drop for LogsOfFailure {
+    #[allow(clippy::print_stderr, reason = "it follows the message of the failure")]
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("logs: {}", keep_logs(&self.folder, &self.name).display());
+        }
+    }
+}
+
 /// Runs `hearth` until it ends.
 pub fn run(arguments: &[&str]) -> Output {
     Command::new(hearth()).args(arguments).stdin(Stdio::null()).output().expect("hearth starts")

@@ -24,7 +24,7 @@ use std::process::ExitCode;
 
 use closed_network::{Place, enter};
 use friends::Friends;
-use hearth_tests::keep_logs;
+use hearth_tests::LogsOfFailure;
 use hearth_tests::ratio::Ratio;
 use hearth_types::Slot;
 use unknown_peers::UnknownPeers;
@@ -64,7 +64,7 @@ async fn main() -> ExitCode {
     let (fewest, most) = PAIRS;
     println!("Starting a cluster. Then {fewest} to {most} pairs of rounds follow, of three minutes each.");
     let (mut friends, ports) = unknown_peers::cluster(&memory(), SLOTS, router).await;
-    let _logs = LogsOfFailure(friends.folder().to_owned());
+    let _logs = LogsOfFailure { folder: friends.folder().to_owned(), name: "unknown-peers".to_owned() };
     let mut pairs: Vec<[Round; 2]> = Vec::new();
     let mut verdict = None;
     while pairs.len() < fewest || (pairs.len() < most && verdict.is_none()) {
@@ -97,17 +97,6 @@ async fn main() -> ExitCode {
         None => println!("\nThe delays on this computer vary too much to compare the ratio with its limit."),
     }
     if verdict == Some(false) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
-}
-
-/// Keeps the logs of the nodes if the measurement fails.
-struct LogsOfFailure(PathBuf);
-
-impl Drop for LogsOfFailure {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            println!("logs: {}", keep_logs(&self.0, "unknown-peers").display());
-        }
-    }
 }
 
 /// Folder in memory, if there is one. Each signature waits for the disk, and its delays would hide those that

@@ -13,7 +13,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use duties::{Cluster, Figures};
-use hearth_tests::{Running, hearth, keep_logs};
+use hearth_tests::{LogsOfFailure, Running, hearth};
 
 /// Operators of each cluster.
 const OPERATORS: usize = 4;
@@ -32,12 +32,6 @@ struct Row {
     name: &'static str,
     charon: Option<f64>,
     hearth: Option<f64>,
-}
-
-/// Logs of a measurement. They are kept if it fails.
-struct Logs {
-    folder: PathBuf,
-    name: String,
 }
 
 // Signing must not delay the clocks of the other validator clients.
@@ -105,8 +99,8 @@ impl Program {
     }
 
     /// Keeps the logs in `folder` if the measurement fails.
-    fn logs(&self, part: &str, validators: usize, folder: PathBuf) -> Logs {
-        Logs { folder, name: format!("charon-bench/{part}-{validators}-{}", self.name.to_lowercase()) }
+    fn logs(&self, part: &str, validators: usize, folder: PathBuf) -> LogsOfFailure {
+        LogsOfFailure { folder, name: format!("charon-bench/{part}-{validators}-{}", self.name.to_lowercase()) }
     }
 }
 
@@ -124,14 +118,6 @@ fn shown(figure: Option<f64>) -> String {
         None => "–".to_owned(),
         Some(figure) if figure.fract() == 0.0 => format!("{figure}"),
         Some(figure) => format!("{figure:.1}"),
-    }
-}
-
-impl Drop for Logs {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            eprintln!("logs: {}", keep_logs(&self.folder, &self.name).display());
-        }
     }
 }
 
