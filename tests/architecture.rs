@@ -111,6 +111,8 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
 const HOMES: &[(&str, &[&str])] = &[
     ("blst", &["hearth-crypto"]),
     ("k256", &["hearth-crypto"]),
+    ("secp256k1", &["hearth-crypto"]),
+    ("snap", &["hearth-p2p"]),
     ("libp2p", &["hearth-p2p"]),
     ("prost", &["hearth-obol"]),
     ("rsa", &["hearth-ssv"]),

@@ -35,7 +35,7 @@ pub(crate) enum Target {
     Lobby,
     /// Messages between operators for their duties.
     Wire,
-    /// Frames of messages on a stream.
+    /// Frames of messages on a stream, and their compression.
     Frame,
     /// Data of each duty that operators decide on and sign.
     Duty,

@@ -4,12 +4,15 @@
 //! Source: obol-cluster.md 5.3, 8.3; obol-p2p.md 1.2.
 
 use std::fmt;
+use std::sync::LazyLock;
 
 use hearth_types::ExecutionAddress;
 pub use hearth_types::typed::checksum_address;
 use k256::ecdsa::signature::hazmat::PrehashVerifier as _;
-use k256::ecdsa::{RecoveryId, Signature, SigningKey, VerifyingKey};
+use k256::ecdsa::{Signature, SigningKey, VerifyingKey};
 use rand::CryptoRng;
+use secp256k1::ecdsa::{RecoverableSignature, RecoveryId};
+use secp256k1::{Message, Secp256k1, VerifyOnly};
 use sha3::{Digest as _, Keccak256};
 use thiserror::Error;
 use zeroize::Zeroizing;
@@ -165,6 +168,10 @@ pub enum InvalidNodeSignature {
     NoKey,
 }
 
+/// Recovery by libsecp256k1, which is several times as fast as that of `k256`. Each consensus message needs one. This
+/// library never gets a secret key.
+static RECOVERY: LazyLock<Secp256k1<VerifyOnly>> = LazyLock::new(Secp256k1::verification_only);
+
 /// Recovers the key that signed `digest`. The caller must compare it with the expected key.
 ///
 /// Accepts both values of `s`, like all verifiers with recovery. So a signature is not a unique identifier.
@@ -174,12 +181,14 @@ pub fn recover(digest: &[u8; 32], signature: &[u8]) -> Result<NodePublicKey, Inv
         _ => return Err(InvalidNodeSignature::Length(signature.len())),
     };
     let recovery = match v {
-        0 | 27 => RecoveryId::new(false, false),
-        1 | 28 => RecoveryId::new(true, false),
+        0 | 27 => RecoveryId::Zero,
+        1 | 28 => RecoveryId::One,
         _ => return Err(InvalidNodeSignature::RecoveryId(v)),
     };
-    let signature = Signature::from_slice(rs).map_err(|_| InvalidNodeSignature::NoKey)?;
-    VerifyingKey::recover_from_prehash(digest, &signature, recovery)
+    let key = RecoverableSignature::from_compact(rs, recovery)
+        .and_then(|signature| RECOVERY.recover_ecdsa(Message::from_digest(*digest), &signature))
+        .map_err(|_| InvalidNodeSignature::NoKey)?;
+    VerifyingKey::from_sec1_bytes(&key.serialize_uncompressed())
         .map(NodePublicKey)
         .map_err(|_| InvalidNodeSignature::NoKey)
 }

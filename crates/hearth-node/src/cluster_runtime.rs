@@ -62,11 +62,11 @@ use crate::validator_api::ClientHandle;
 
 /// Network protocols of a cluster with this number of validators, without those of [`PeerProtocols`].
 fn protocols(validators: usize) -> [Protocol; 5] {
-    use Pattern::{OneWay, RequestResponse};
+    use Pattern::{OneWayCompressed, RequestResponse};
     [
-        (CONSENSUS_PROTOCOL, CONSENSUS_FRAME_BYTES, OneWay),
-        (PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWay),
-        (NEW_PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWay),
+        (CONSENSUS_PROTOCOL, CONSENSUS_FRAME_BYTES, OneWayCompressed),
+        (PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
+        (NEW_PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
         (PRIORITY_PROTOCOL, PRIORITY_FRAME_BYTES, RequestResponse),
         (LEDGER_PROTOCOL, signing_history_frame_bytes(validators), RequestResponse),
     ]

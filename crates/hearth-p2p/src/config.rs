@@ -21,6 +21,9 @@ pub struct Protocol {
 pub enum Pattern {
     /// The initiator sends one message.
     OneWay,
+    /// As [`Self::OneWay`], and compressed for peers that can read that. Not for secrets, because the length of a
+    /// compressed message depends on its content.
+    OneWayCompressed,
     /// The initiator sends one message, and the responder answers with one.
     RequestResponse,
     /// The initiator sends request after request on one stream, and waits for each answer. Lengths are 8 bytes,
@@ -28,6 +31,16 @@ pub enum Pattern {
     ///
     /// Source: obol-dkg.md 2.1.
     RequestStream,
+}
+
+impl Pattern {
+    /// The pattern for a caller, to whom compression makes no difference.
+    pub(crate) const fn plain(self) -> Self {
+        match self {
+            Self::OneWayCompressed => Self::OneWay,
+            other => other,
+        }
+    }
 }
 
 /// One of the other operators.

@@ -49,6 +49,9 @@ pub enum FrameError {
         /// Announced bytes; zero if the length is incomplete.
         announced: usize,
     },
+    /// The message is no valid compressed one.
+    #[error("malformed compressed message")]
+    Compression,
     /// The peer already uses its share of memory; see [`crate::Limits::inbound_bytes_per_peer`].
     #[error("the peer's share of memory is used up")]
     NoMemory,

@@ -10,7 +10,7 @@ use std::{
 use bytes::Bytes;
 use hearth_types::{Backoff, OperatorIndex};
 use libp2p::{
-    Multiaddr, PeerId, StreamProtocol, Swarm,
+    Multiaddr, PeerId, Swarm,
     connection_limits::{self, ConnectionLimits},
     core::upgrade,
     dcutr, identify, ping, relay, swarm,
@@ -35,7 +35,7 @@ use crate::{
         SHARED_ADDRESSES, Snapshot, is_for_others, is_here,
     },
     peer_limits::PeerLimits,
-    pipe::{Answer, Common, Outgoing, Pipes, ProtocolIndex, StreamRequest, StreamRequests},
+    pipe::{Answer, Common, Outgoing, Pipes, ProtocolIndex, Served, StreamRequest, StreamRequests},
     port_mapping::{self, GatewaySearch, Pace, PortMappingState, Ports},
     rejections::{RejectionCounter, Rejections},
     relays::{RELAY_ADDRESSES, Relay, dials, relay_of, through},
@@ -101,7 +101,7 @@ pub async fn start_behind(
     let listen = listen.map_err(StartError::ListenAddress)?;
     let protocols = named(protocols)?;
 
-    let longest = protocols.iter().map(|(protocol, _)| protocol.max_frame_bytes).max().unwrap_or(0);
+    let longest = protocols.iter().map(|served| served.protocol.max_frame_bytes).max().unwrap_or(0);
     let peer_limits = || PeerLimits::new(&limits, longest);
     let relays = relays.iter().filter(|text| !is_relay_url(text)).map(|text| address::of_relay(text));
     let relays = relays.collect::<Result<Vec<_>, _>>().map_err(StartError::RelayAddress)?;
@@ -121,7 +121,7 @@ pub async fn start_behind(
 
     let (event_sender, events) = EventSender::new();
     let weak_event_sender = event_sender.downgrade();
-    let served = protocols.iter().map(|(protocol, _)| *protocol).collect();
+    let served = protocols.iter().map(|served| served.protocol).collect();
     let common = Arc::new(Common { protocols, timing, event_sender: event_sender.clone() });
     let connections = TaskTracker::new();
     let (circuits, relay) = relay::client::new(own_id);
@@ -340,7 +340,8 @@ impl Host {
 
     fn find(&self, id: &str, pattern: Pattern) -> Option<(ProtocolIndex, usize)> {
         self.protocols.iter().enumerate().find_map(|(index, protocol)| {
-            (protocol.id == id && protocol.pattern == pattern).then_some((index, protocol.max_frame_bytes))
+            (protocol.id == id && protocol.pattern.plain() == pattern)
+                .then_some((index, protocol.max_frame_bytes))
         })
     }
 }
@@ -383,12 +384,11 @@ impl RequestStream {
     }
 }
 
-fn named(protocols: Vec<Protocol>) -> Result<Vec<(Protocol, StreamProtocol)>, StartError> {
+fn named(protocols: Vec<Protocol>) -> Result<Vec<Served>, StartError> {
     let mut seen = BTreeSet::new();
     let name = |protocol: Protocol| {
         let refused = StartError::InvalidProtocol { id: protocol.id };
-        let name = StreamProtocol::try_from_owned(protocol.id.to_owned());
-        name.ok().filter(|_| seen.insert(protocol.id)).map(|name| (protocol, name)).ok_or(refused)
+        Served::new(protocol).filter(|_| seen.insert(protocol.id)).ok_or(refused)
     };
     protocols.into_iter().map(name).collect()
 }

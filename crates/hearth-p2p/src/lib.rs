@@ -21,6 +21,7 @@
 //! relay_server.rs          relay for other hosts
 //! pipe/                    messages, each on a stream of its own
 //! frame.rs                 framing of a message
+//! compression.rs           compression of a message
 //! peer_limits.rs           limits on the resources of one peer
 //! rejections.rs            number of rejected connections
 //! event.rs                 events for the application
@@ -58,6 +59,7 @@
 //! Source: obol-p2p.md 1.4, 2, 3, 5, 9.
 
 mod address;
+mod compression;
 mod config;
 mod connection_gater;
 mod event;
@@ -85,6 +87,8 @@ pub use address::{
     AddressFault, InvalidAddress, check_listen_address, check_peer_address, check_relay_address, is_relay_url,
 };
 pub use bytes::Bytes;
+#[doc(hidden)]
+pub use compression::fuzz as compression_fuzz;
 pub use config::{HostConfig, Limits, Pattern, PeerConfig, Protocol, Timing};
 pub use event::{Event, Events, ReceiveError, Reply, SendError};
 pub use frame::{FrameError, Framing, read_frame};

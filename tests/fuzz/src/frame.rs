@@ -1,7 +1,7 @@
-//! Frames of messages on a stream.
+//! Frames of messages on a stream, and their compression.
 
 use futures::executor::block_on;
-use hearth_p2p::{FrameError, Framing, read_frame};
+use hearth_p2p::{FrameError, Framing, compression_fuzz, read_frame};
 
 use crate::assert_is_a_line;
 
@@ -10,6 +10,7 @@ const LIMIT: usize = 1 << 10;
 
 /// A message must have the bytes that follow its length, and the same frame when it is written again.
 pub fn frame(input: &[u8]) {
+    compressed(input);
     for framing in [Framing::Single, Framing::RequestStream] {
         match block_on(read_frame(input, framing, LIMIT)) {
             Ok(message) => {
@@ -32,6 +33,20 @@ pub fn frame(input: &[u8]) {
             (_, message) => Ok(message.to_vec()),
         };
         assert_eq!(block_on(read_frame(&written, framing, LIMIT)), expected);
+    }
+}
+
+/// A compressed message must stay within the limit, and each message must be read as it was compressed.
+fn compressed(input: &[u8]) {
+    match compression_fuzz::decompress(input, LIMIT) {
+        Ok(message) => assert!(message.len() <= LIMIT),
+        Err(error) => {
+            assert!(error != FrameError::NoMemory, "it reserves more than the received bytes can stand for");
+            assert_is_a_line(&error);
+        }
+    }
+    if let Some(shorter) = compression_fuzz::compress(input) {
+        assert_eq!(compression_fuzz::decompress(&shorter, input.len()).as_deref(), Ok(input));
     }
 }
 

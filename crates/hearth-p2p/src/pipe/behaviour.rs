@@ -248,8 +248,8 @@ impl RemotePeer {
                 let _ = caller.send(Err(reason)); // The caller may have stopped waiting.
             }
             None => {
-                let Some((protocol, _)) = self.common.protocols.get(message.protocol) else { return };
-                let event = Event::SendFailed { to: self.operator, protocol: protocol.id, reason };
+                let Some(served) = self.common.protocols.get(message.protocol) else { return };
+                let event = Event::SendFailed { to: self.operator, protocol: served.protocol.id, reason };
                 self.common.event_sender.report(event, self.limits.report());
             }
         }

@@ -11,6 +11,7 @@ use tokio::{
 
 use super::{RemotePeer, StreamRequest, StreamRequests};
 use crate::{
+    compression::{self, Encoding},
     config::{Pattern, Protocol},
     event::{Event, ReceiveError, Reply, SendError},
     frame::{self, Fault, FrameError},
@@ -39,7 +40,7 @@ where
         frame::write(&mut stream, message).await.map_err(|error| failure(&error))?;
         stream.close().await.map_err(|error| failure(&error))?;
         match protocol.pattern {
-            Pattern::OneWay => {
+            Pattern::OneWay | Pattern::OneWayCompressed => {
                 // A responder sends nothing here. Other data is ignored.
                 stream.read(&mut [0]).await.map(|_| Vec::new()).map_err(|error| failure(&error))
             }
@@ -100,14 +101,20 @@ where
 /// Reads one message, passes it to the application and writes the answer, if there is one.
 ///
 /// Dropping the future is safe: the application receives a complete message or none.
-pub(super) async fn respond<S>(stream: S, protocol: Protocol, peer: RemotePeer, permit: MessagePermit)
-where
+pub(super) async fn respond<S>(
+    stream: S,
+    (protocol, encoding): (Protocol, Encoding),
+    peer: RemotePeer,
+    permit: MessagePermit,
+) where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     let opened = Instant::now();
     let served = match protocol.pattern {
         Pattern::RequestStream => serve_requests(stream, protocol, &peer, permit).await,
-        Pattern::OneWay | Pattern::RequestResponse => serve(stream, protocol, &peer, permit, opened).await,
+        Pattern::OneWay | Pattern::OneWayCompressed | Pattern::RequestResponse => {
+            serve(stream, (protocol, encoding), &peer, permit, opened).await
+        }
     };
     if let Err(reason) = served {
         report(&peer, protocol, reason);
@@ -161,7 +168,7 @@ pub(super) fn report(peer: &RemotePeer, protocol: Protocol, reason: ReceiveError
 
 async fn serve<S>(
     mut stream: S,
-    protocol: Protocol,
+    (protocol, encoding): (Protocol, Encoding),
     peer: &RemotePeer,
     permit: MessagePermit,
     opened: Instant,
@@ -174,7 +181,16 @@ where
     let budget_ms = whole_ms(timing.responder);
 
     let mut memory = peer.limits.memory();
-    let reading = frame::read(&mut stream, protocol.max_frame_bytes, &mut memory);
+    let reading = async {
+        match encoding {
+            Encoding::Plain => frame::read(&mut stream, protocol.max_frame_bytes, &mut memory).await,
+            Encoding::Compressed => {
+                let limit = compression::limit(protocol);
+                let compressed = frame::read(&mut stream, limit, &mut memory).await?;
+                Ok(compression::decompress(&compressed, limit, &mut memory)?)
+            }
+        }
+    };
     let bytes = match timeout_at(deadline, reading).await {
         Ok(Ok(bytes)) => bytes,
         Ok(Err(Fault::Frame(error))) => return Err(error.into()),
@@ -184,7 +200,7 @@ where
 
     let from = peer.operator;
     let answer = match protocol.pattern {
-        Pattern::OneWay => {
+        Pattern::OneWay | Pattern::OneWayCompressed => {
             peer.common.event_sender.deliver(
                 Event::Message { from, protocol: protocol.id, bytes },
                 permit,
@@ -247,7 +263,6 @@ mod tests {
     use std::sync::Arc;
 
     use hearth_types::OperatorIndex;
-    use libp2p::StreamProtocol;
     use tokio::io::{DuplexStream, duplex};
     use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 
@@ -256,7 +271,7 @@ mod tests {
         config::{Limits, Timing},
         event::{EventSender, Events},
         peer_limits::PeerLimits,
-        pipe::Common,
+        pipe::{Common, Served},
     };
 
     const NOTE: Protocol = Protocol { id: "/test/note/1", max_frame_bytes: 1 << 20, pattern: Pattern::OneWay };
@@ -271,7 +286,7 @@ mod tests {
             let (mut far, near) = streams();
             far.write_all(written).await.unwrap();
             let started = Instant::now();
-            respond(near, NOTE, peer.clone(), peer.limits.message().unwrap()).await;
+            respond(near, (NOTE, Encoding::Plain), peer.clone(), peer.limits.message().unwrap()).await;
             assert_eq!(started.elapsed(), Duration::from_secs(5), "{name}");
             assert_eq!(cut(&mut events).await, ReceiveError::TimedOut { budget_ms: 5000 }, "{name}");
         }
@@ -283,7 +298,8 @@ mod tests {
         let (mut far, near) = streams();
         far.write_all(&[1, 9]).await.unwrap();
         let started = Instant::now();
-        let responding = tokio::spawn(respond(near, ASK, peer.clone(), peer.limits.message().unwrap()));
+        let responding =
+            tokio::spawn(respond(near, (ASK, Encoding::Plain), peer.clone(), peer.limits.message().unwrap()));
         let Some(Event::Request { bytes, reply, .. }) = events.recv().await else { panic!("no request") };
         assert_eq!(bytes, [9]);
         assert_eq!(far.read(&mut [0]).await.unwrap(), 0);
@@ -299,7 +315,8 @@ mod tests {
         let (mut far, near) = streams();
         far.write_all(&[0]).await.unwrap();
         let started = Instant::now();
-        let responding = tokio::spawn(respond(near, ASK, peer.clone(), peer.limits.message().unwrap()));
+        let responding =
+            tokio::spawn(respond(near, (ASK, Encoding::Plain), peer.clone(), peer.limits.message().unwrap()));
         let Some(Event::Request { reply, .. }) = events.recv().await else { panic!("no request") };
         reply.send(vec![0; 2 * ROOM]);
         responding.await.unwrap();
@@ -353,8 +370,8 @@ mod tests {
 
     fn remote() -> (RemotePeer, Events) {
         let (event_sender, events) = EventSender::new();
-        let named = |protocol: Protocol| (protocol, StreamProtocol::new(protocol.id));
-        let common = Common { protocols: vec![named(NOTE)], timing: Timing::default(), event_sender };
+        let protocols = vec![Served::new(NOTE).unwrap()];
+        let common = Common { protocols, timing: Timing::default(), event_sender };
         let limits = PeerLimits::new(&Limits::default(), NOTE.max_frame_bytes);
         (RemotePeer { operator: OperatorIndex::new(1).unwrap(), limits, common: Arc::new(common) }, events)
     }

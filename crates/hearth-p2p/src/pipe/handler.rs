@@ -2,7 +2,7 @@
 //! connection.
 
 use std::{
-    collections::VecDeque,
+    collections::{BTreeSet, VecDeque},
     convert::Infallible,
     fmt,
     future::{Ready, ready},
@@ -16,19 +16,23 @@ use libp2p::{
     core::{InboundUpgrade, OutboundUpgrade, UpgradeInfo},
     swarm::{
         ConnectionHandler, ConnectionHandlerEvent, StreamUpgradeError, SubstreamProtocol,
-        handler::{ConnectionEvent, DialUpgradeError, FullyNegotiatedInbound, FullyNegotiatedOutbound},
+        handler::{
+            ConnectionEvent, DialUpgradeError, FullyNegotiatedInbound, FullyNegotiatedOutbound, ProtocolsChange,
+        },
     },
 };
 
-use super::{ProtocolIndex, RemotePeer, StreamRequests, exchange};
+use super::{ProtocolIndex, RemotePeer, Served, StreamRequests, exchange};
 use crate::{
-    config::Protocol,
+    compression::{self, Encoding},
     event::{ReceiveError, SendError},
 };
 
 /// Opens a stream for each message, and serves the streams of the peer.
 pub(crate) struct Handler {
     peer: RemotePeer,
+    /// Protocols whose compressed messages the peer reads, as it has listed on this connection.
+    compressed: BTreeSet<ProtocolIndex>,
     wanted: VecDeque<Exchange>,
     failed: VecDeque<Outcome>,
     /// One future for each open stream. Only our own streams have an outcome.
@@ -63,19 +67,56 @@ impl fmt::Debug for Outcome {
 
 impl Handler {
     pub(super) fn new(peer: RemotePeer) -> Self {
-        Self { peer, wanted: VecDeque::new(), failed: VecDeque::new(), streams: FuturesUnordered::new() }
+        Self {
+            peer,
+            compressed: BTreeSet::new(),
+            wanted: VecDeque::new(),
+            failed: VecDeque::new(),
+            streams: FuturesUnordered::new(),
+        }
+    }
+
+    /// Finds a served protocol by one of its names.
+    fn find(&self, name: &StreamProtocol) -> Option<(ProtocolIndex, &Served, Encoding)> {
+        self.peer.common.protocols.iter().enumerate().find_map(|(index, served)| {
+            let (_, encoding) = served.names().find(|(known, _)| *known == name)?;
+            Some((index, served, encoding))
+        })
+    }
+
+    /// Stores that the peer serves these protocols, or no longer does.
+    fn note_protocols<'a>(&mut self, names: impl Iterator<Item = &'a StreamProtocol>, are_served: bool) {
+        for name in names {
+            let Some((index, _, Encoding::Compressed)) = self.find(name) else { continue };
+            if are_served {
+                self.compressed.insert(index);
+            } else {
+                self.compressed.remove(&index);
+            }
+        }
+    }
+
+    /// Compresses a message if the peer reads that. Returns the protocol name for its stream.
+    fn encode(&self, exchange: &mut Exchange) -> Option<StreamProtocol> {
+        let served = self.peer.common.protocols.get(exchange.protocol)?;
+        if self.compressed.contains(&exchange.protocol)
+            && let Some(shorter) = compression::compress(&exchange.bytes)
+        {
+            exchange.bytes = shorter.into();
+            return served.compressed.clone();
+        }
+        Some(served.name.clone())
     }
 
     fn serve(&self, stream: Stream, name: &StreamProtocol) {
-        let Some((protocol, _)) = self.peer.common.protocols.iter().find(|(_, served)| served == name) else {
+        let Some((_, &Served { protocol, .. }, encoding)) = self.find(name) else {
             return; // Only served protocols are negotiated.
         };
-        let protocol: Protocol = *protocol;
         match self.peer.limits.message() {
             // Dropping the stream resets it.
             None => exchange::report(&self.peer, protocol, ReceiveError::TooManyStreams),
             Some(permit) => {
-                let served = exchange::respond(stream, protocol, self.peer.clone(), permit);
+                let served = exchange::respond(stream, (protocol, encoding), self.peer.clone(), permit);
                 self.streams.push(served.map(|()| None).boxed());
             }
         }
@@ -83,10 +124,10 @@ impl Handler {
 
     fn carry(&mut self, stream: Stream, exchange: Exchange) {
         let Exchange { ticket, protocol, bytes, requests } = exchange;
-        let Some((protocol, _)) = self.peer.common.protocols.get(protocol) else {
+        let Some(&Served { protocol, .. }) = self.peer.common.protocols.get(protocol) else {
             return self.failed.push_back(Outcome { ticket, result: Err(SendError::Unsupported) });
         };
-        let (protocol, peer) = (*protocol, self.peer.clone());
+        let peer = self.peer.clone();
         self.streams.push(
             async move {
                 let result = match requests {
@@ -112,8 +153,8 @@ impl ConnectionHandler for Handler {
     type OutboundOpenInfo = Exchange;
 
     fn listen_protocol(&self) -> SubstreamProtocol<Offer> {
-        let served = self.peer.common.protocols.iter().map(|(_, name)| name.clone()).collect();
-        SubstreamProtocol::new(Offer(served), ())
+        let names = self.peer.common.protocols.iter().flat_map(Served::names);
+        SubstreamProtocol::new(Offer(names.map(|(name, _)| name.clone()).collect()), ())
     }
 
     /// A connection between operators is never idle: the next duty is seconds away.
@@ -147,6 +188,12 @@ impl ConnectionHandler for Handler {
                 };
                 self.failed.push_back(Outcome { ticket: exchange.ticket, result: Err(error) });
             }
+            ConnectionEvent::RemoteProtocolsChange(ProtocolsChange::Added(names)) => {
+                self.note_protocols(names, true);
+            }
+            ConnectionEvent::RemoteProtocolsChange(ProtocolsChange::Removed(names)) => {
+                self.note_protocols(names, false);
+            }
             _ => {}
         }
     }
@@ -160,8 +207,8 @@ impl ConnectionHandler for Handler {
                 return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(outcome));
             }
         }
-        if let Some(exchange) = self.wanted.pop_front() {
-            let name = self.peer.common.protocols.get(exchange.protocol).map(|(_, name)| name.clone());
+        if let Some(mut exchange) = self.wanted.pop_front() {
+            let name = self.encode(&mut exchange);
             let protocol = SubstreamProtocol::new(Offer(name.into_iter().collect()), exchange)
                 .with_timeout(self.peer.common.timing.initiator);
             return Poll::Ready(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol });

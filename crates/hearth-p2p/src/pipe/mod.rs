@@ -31,6 +31,7 @@ use tokio::sync::{Mutex, mpsc, oneshot};
 pub(crate) use behaviour::Pipes;
 
 use crate::{
+    compression::{self, Encoding},
     config::{Protocol, Timing},
     event::{EventSender, SendError},
     peer_limits::PeerLimits,
@@ -42,11 +43,33 @@ pub(crate) type ProtocolIndex = usize;
 /// Channel for the outcome of a request. One-way messages have none: their failures are reported.
 pub(crate) type Answer = oneshot::Sender<Result<Vec<u8>, SendError>>;
 
+/// Protocol with its names for libp2p.
+#[derive(Debug)]
+pub(crate) struct Served {
+    pub(crate) protocol: Protocol,
+    name: StreamProtocol,
+    /// Name for compressed messages, if the protocol has them.
+    compressed: Option<StreamProtocol>,
+}
+
+impl Served {
+    /// `None` if the id of the protocol is no valid name.
+    pub(crate) fn new(protocol: Protocol) -> Option<Self> {
+        let name = StreamProtocol::try_from_owned(protocol.id.to_owned()).ok()?;
+        Some(Self { protocol, name, compressed: compression::name(protocol) })
+    }
+
+    fn names(&self) -> impl Iterator<Item = (&StreamProtocol, Encoding)> {
+        let compressed = self.compressed.iter().map(|name| (name, Encoding::Compressed));
+        [(&self.name, Encoding::Plain)].into_iter().chain(compressed)
+    }
+}
+
 /// Data that all connections of this host share.
 #[derive(Debug)]
 pub(crate) struct Common {
-    /// Served protocols in the order of the configuration, each with its name for libp2p.
-    pub(crate) protocols: Vec<(Protocol, StreamProtocol)>,
+    /// In the order of the configuration.
+    pub(crate) protocols: Vec<Served>,
     pub(crate) timing: Timing,
     pub(crate) event_sender: EventSender,
 }

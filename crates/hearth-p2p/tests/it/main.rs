@@ -7,6 +7,7 @@
     reason = "clippy counts only functions marked #[test] as tests"
 )]
 
+mod compression;
 mod hostile;
 mod mesh;
 mod relay;
