@@ -2,13 +2,18 @@
 ;   VERSION   such as 0.1.0
 ;   PROGRAMS  folder with all installed files
 ;   OUTPUT    path of the installer
+;   QUICK     only for development builds, whose best compression takes minutes
 
 ; Like the programs, the installer has 64 bits, because Wine may run no others. NSIS for Windows builds only 32, which Windows runs as well.
 !if /FileExists "${NSISDIR}/Stubs/lzma_solid-amd64-unicode"
   Target amd64-unicode
 !endif
 Unicode true
-SetCompressor /SOLID lzma
+!ifdef QUICK
+  SetCompress off
+!else
+  SetCompressor /SOLID lzma
+!endif
 !include "MUI2.nsh"
 !include "LogicLib.nsh"
 

@@ -63,7 +63,14 @@ fn main() -> ExitCode {
         // macOS passes the link that starts the app before the setup.
         .manage(PendingNavigation::default())
         .invoke_handler(tauri::generate_handler![rpc::rpc])
-        .setup(|app| Ok(start(app)?))
+        .setup(|app| {
+            // Tauri panics at an error of the setup, such as without a web view.
+            if let Err(error) = start(app) {
+                report_no_window(&format_args!("{error:#}"));
+                std::process::exit(1);
+            }
+            Ok(())
+        })
         .build(tauri::generate_context!());
     match built {
         Ok(app) => {
@@ -71,10 +78,14 @@ fn main() -> ExitCode {
             ExitCode::SUCCESS
         }
         Err(error) => {
-            tracing::error!(%error, "cannot open the window");
+            report_no_window(&error);
             ExitCode::FAILURE
         }
     }
+}
+
+fn report_no_window(error: &dyn std::fmt::Display) {
+    tracing::error!(%error, "cannot open the window");
 }
 
 fn start(app: &mut App) -> anyhow::Result<()> {

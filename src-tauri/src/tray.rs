@@ -85,7 +85,7 @@ pub(crate) fn show(app: &AppHandle) {
         Ok(()) => state.shown.store(true, Ordering::Relaxed),
         Err(error) => tracing::info!(
             %error,
-            remedy = "on GNOME, install the extension AppIndicator",
+            remedy = cfg!(target_os = "linux").then_some("on GNOME, install the extension AppIndicator"),
             "this desktop shows no tray icon"
         ),
     }

@@ -151,6 +151,8 @@ impl Toolchain {
         }
         let mut command = Command::new("wine");
         command.arg(program).envs(self.environment.iter().cloned()).env("WINEPATH", self.library_path());
+        // The same run on every computer, and no windows on the user's screen.
+        command.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY");
         command
     }
 

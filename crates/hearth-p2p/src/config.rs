@@ -34,7 +34,7 @@ pub enum Pattern {
 }
 
 impl Pattern {
-    /// The pattern for a caller, to whom compression makes no difference.
+    /// The pattern without compression, which makes no difference to a caller.
     pub(crate) const fn plain(self) -> Self {
         match self {
             Self::OneWayCompressed => Self::OneWay,

@@ -7,14 +7,13 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 
+use super::Toolchain;
 use super::scenario::{Running, eventually};
-use super::{LINKER, LINKER_VARIABLE, Toolchain};
 use crate::steps::{Runner, print_line, root, target_folder};
 
 /// Programs, by their names in the build.
 const PROGRAMS: [&str; 2] = ["hearth.exe", "hearth-app.exe"];
-/// Libraries of the web view and of the cross compiler, if the programs need them.
-const LIBRARIES: [&str; 3] = ["libgcc_s_seh-1.dll", "libstdc++-6.dll", "libwinpthread-1.dll"];
+/// Library of the web view. Only the app of the cross compiler needs it.
 const WEB_VIEW: &str = "WebView2Loader.dll";
 /// Data folder of the app's node, next to the folder of the programs.
 const DATA: &str = "hearth-node";
@@ -51,15 +50,17 @@ pub(super) fn build(
     for (from, name) in FILES {
         copy(&root().join(from), name)?;
     }
-    let of_build = Some(programs.join(WEB_VIEW)).filter(|path| path.exists());
-    for path in LIBRARIES.iter().filter_map(|name| toolchain.library(name)).chain(of_build) {
-        copy(&path, &path.file_name().unwrap_or_default().to_string_lossy())?;
+    if programs.join(WEB_VIEW).exists() {
+        copy(&programs.join(WEB_VIEW), WEB_VIEW)?;
     }
 
     let version = env!("CARGO_PKG_VERSION");
     let package = packages.join(format!("hearth_{version}_x64-setup.exe"));
     let mut command = Command::new(compiler);
     command.arg("-V2");
+    if profile == "debug" {
+        command.arg("-DQUICK");
+    }
     for (name, value) in
         [("VERSION", Path::new(version)), ("PROGRAMS", stage.as_path()), ("OUTPUT", package.as_path())]
     {
@@ -107,18 +108,6 @@ fn sign(file: &Path) -> Result<bool> {
 }
 
 impl Toolchain {
-    /// Library of the cross compiler, if it has one.
-    fn library(&self, name: &str) -> Option<PathBuf> {
-        if cfg!(windows) {
-            return None;
-        }
-        let linker = self.variable(LINKER_VARIABLE).unwrap_or_else(|| LINKER.into());
-        let output = Command::new(linker).arg(format!("-print-file-name={name}")).output().ok()?;
-        let path = PathBuf::from(String::from_utf8_lossy(&output.stdout).trim());
-        // It prints the name alone if there is no such file.
-        path.is_absolute().then_some(path)
-    }
-
     /// Folder of this user for programs and their data: its path here, and as programs for Windows have it.
     fn local_data(&self) -> Result<(PathBuf, String)> {
         if cfg!(windows) {
@@ -182,12 +171,30 @@ pub(super) fn try_out(toolchain: &Toolchain, package: &Path, place: &Place) -> R
     succeeds(package, &["/S"]).context("an update while the node runs")?;
     eventually("the end of the old node", || Ok(running.0.try_wait()?))?;
     succeeds(&node, &["--version"])?;
+    if cfg!(not(windows)) {
+        app_ends_without_a_window(toolchain, &programs.join("hearth-app.exe"))?;
+    }
 
     succeeds(&programs.join("uninstall.exe"), &["/S"])?;
     // The uninstaller continues in a copy of itself.
     eventually("an empty folder of the programs", || Ok((!node.exists()).then_some(())))?;
     ensure!(data.join("settings.toml").exists(), "the removal deleted the data of the node");
     fs::remove_dir_all(data).context("cannot remove the data of this test")
+}
+
+/// Without a screen, Wine creates no window. The app must then end with a message.
+fn app_ends_without_a_window(toolchain: &Toolchain, app: &Path) -> Result<()> {
+    // The installer has started the app too. While that one runs, a second one ends without an error.
+    let output = eventually("an app that reports its failure", || {
+        let output = toolchain.run(app).stdin(Stdio::null()).output()?;
+        Ok((!output.status.success()).then_some(output))
+    })?;
+    let log = String::from_utf8_lossy(&output.stderr);
+    ensure!(
+        output.status.code() == Some(1) && log.contains("cannot open the window"),
+        "the app crashed: {log}"
+    );
+    Ok(())
 }
 
 #[cfg(test)]
