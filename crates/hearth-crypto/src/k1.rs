@@ -168,7 +168,7 @@ pub enum InvalidNodeSignature {
     NoKey,
 }
 
-/// Recovery by libsecp256k1, which is several times as fast as that of `k256`. Each consensus message needs one. This
+/// Recovery by libsecp256k1, which takes two thirds of the time of `k256`. Each consensus message needs one. This
 /// library never gets a secret key.
 static RECOVERY: LazyLock<Secp256k1<VerifyOnly>> = LazyLock::new(Secp256k1::verification_only);
 
