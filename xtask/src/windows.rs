@@ -138,6 +138,11 @@ impl Toolchain {
         command
     }
 
+    /// Command that builds both programs for development, with the libraries of the tests.
+    fn development_build(&self) -> Command {
+        self.cargo(&[&["build"][..], &PACKAGES, &BUILT].concat())
+    }
+
     /// Folder of the built programs.
     fn programs(&self, profile: &str) -> PathBuf {
         let target = target_folder();
@@ -273,8 +278,7 @@ fn run_parts(parts: &[Part], toolchain: &Toolchain, compiler: Option<&Path>, fol
     if has_tests {
         runner.step("Tests of the local connection on Windows", test(&PIPE_TESTS))?;
     }
-    let build = toolchain.cargo(&[&["build"][..], &PACKAGES, &BUILT].concat());
-    runner.step("Building hearth and the app for Windows", build)?;
+    runner.step("Building hearth and the app for Windows", toolchain.development_build())?;
     ensure!(program.exists(), "{} was not built", program.display());
     if has_tests {
         for (name, options) in APP_TESTS {
@@ -300,11 +304,12 @@ pub(crate) fn bundle(debug: bool, tools: &Tools) -> Result<()> {
     let mut runner = Runner::new(3);
     runner.step("Building the screens", in_ui("npm ci && npm run build"))?;
     let profile = if debug { "debug" } else { "release" };
-    // With one command, both programs share their libraries.
-    let mut build = toolchain.cargo(&["build", "--package", "hearth-cli", "--package", "hearth-app"]);
-    if !debug {
-        build.arg("--release");
-    }
+    let mut build = if debug {
+        toolchain.development_build()
+    } else {
+        // With one command, both programs share their libraries.
+        toolchain.cargo(&["build", "--release", "--package", "hearth-cli", "--package", "hearth-app"])
+    };
     if cfg!(windows) {
         // Otherwise the programs need a library of Visual Studio.
         build.env("RUSTFLAGS", "-C target-feature=+crt-static");
