@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 use hearth_types::is_public_address;
-use libp2p::{
-    Multiaddr, PeerId,
-    multiaddr::{Multiaddr as Parsed, Protocol as Part},
-};
+use libp2p::{Multiaddr, PeerId, multiaddr::Protocol as Part};
 use thiserror::Error;
 
 use crate::port_mapping::{Inside, Ports, address_towards};
 
 /// Characters of an address that an error quotes. An address through a relay has some 200.
 const LONGEST_QUOTE: usize = 250;
+/// Longest multiaddr as text. The time to decode an id in it grows with the square of its length.
+const LONGEST_BYTES: usize = 1 << 10;
 
 /// Address that this node cannot use.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
@@ -47,6 +46,9 @@ pub enum AddressFault {
     /// Neither `ip:port` nor `host:port` nor a multiaddr.
     #[error("not of the form ip:port, host:port or /ip4/…/tcp/…")]
     Unreadable,
+    /// No host name and ids are that long.
+    #[error("longer than {LONGEST_BYTES} bytes")]
+    TooLong,
     /// A multiaddr without a TCP or QUIC port.
     #[error("only TCP and QUIC are supported: /ip4, /ip6 or /dns, then /tcp/… or /udp/…/quic-v1")]
     NoTransport,
@@ -91,7 +93,7 @@ pub fn is_relay_url(text: &str) -> bool {
 /// Splits the address of a relay into its id and the rest.
 pub(crate) fn of_relay(text: &str) -> Result<(PeerId, Multiaddr), InvalidAddress> {
     let refuse = |fault| InvalidAddress { text: text.to_owned(), fault };
-    let mut address = text.trim().parse::<Parsed>().map_err(|_| refuse(AddressFault::NotARelay))?;
+    let mut address = multiaddr(text.trim(), AddressFault::NotARelay).map_err(refuse)?;
     let Some(Part::P2p(id)) = address.pop() else { return Err(refuse(AddressFault::NotARelay)) };
     match host_and_port(&parts(&address)) {
         Some((_, 0, [])) => Err(refuse(AddressFault::PortZero)),
@@ -208,7 +210,7 @@ pub(crate) fn is_loopback(address: &Multiaddr) -> bool {
 pub(crate) fn listen(text: &str) -> Result<Multiaddr, InvalidAddress> {
     let refuse = |fault| InvalidAddress { text: text.to_owned(), fault };
     let address = if text.starts_with('/') {
-        text.parse::<Parsed>().map_err(|_| refuse(AddressFault::Unreadable))?
+        multiaddr(text, AddressFault::Unreadable).map_err(refuse)?
     } else {
         from_socket(text.parse().map_err(|_| refuse(AddressFault::Unreadable))?)
     };
@@ -225,7 +227,7 @@ pub(crate) fn listen(text: &str) -> Result<Multiaddr, InvalidAddress> {
 pub(crate) fn of_peer(text: &str, peer: PeerId) -> Result<Multiaddr, InvalidAddress> {
     let refuse = |fault| InvalidAddress { text: text.to_owned(), fault };
     let mut address = if text.starts_with('/') {
-        text.parse::<Parsed>().map_err(|_| refuse(AddressFault::Unreadable))?
+        multiaddr(text, AddressFault::Unreadable).map_err(refuse)?
     } else if let Ok(socket) = text.parse() {
         from_socket(socket)
     } else {
@@ -242,6 +244,14 @@ pub(crate) fn of_peer(text: &str, peer: PeerId) -> Result<Multiaddr, InvalidAddr
         Some((_, _, [] | [Part::P2p(_), Part::P2pCircuit])) => Ok(address),
         _ => Err(refuse(AddressFault::NoTransport)),
     }
+}
+
+/// Parses a multiaddr. `unreadable`: the fault of a text that is none.
+fn multiaddr(text: &str, unreadable: AddressFault) -> Result<Multiaddr, AddressFault> {
+    if text.len() > LONGEST_BYTES {
+        return Err(AddressFault::TooLong);
+    }
+    text.parse().map_err(|_| unreadable)
 }
 
 fn parts(address: &Multiaddr) -> Vec<Part<'_>> {
@@ -347,6 +357,17 @@ mod tests {
             });
             assert_eq!(found, parsed(&text, expected), "{text}");
         }
+    }
+
+    #[test]
+    fn long_address_is_refused_before_its_id_is_decoded() {
+        let long = format!("/ip4/10.0.0.1/tcp/9000/p2p/{}", "8".repeat(LONGEST_BYTES));
+        for check in [check_listen_address, check_peer_address, check_relay_address] {
+            assert_eq!(check(&long).map_err(|error| error.fault), Err(AddressFault::TooLong));
+        }
+        let id = keypair(&[2; 32]).unwrap().public().to_peer_id();
+        let longest = format!("/dns6/{}/udp/65535/quic-v1/p2p/{id}/p2p-circuit/p2p/{id}", "a".repeat(253));
+        assert_eq!(of_peer(&longest, id).err(), None);
     }
 
     #[test]

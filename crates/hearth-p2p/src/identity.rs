@@ -26,10 +26,12 @@ pub struct InvalidPeerId {
 
 /// Returns the compressed secp256k1 key of a base58 peer id. Inverse of [`peer_id_of`].
 pub fn public_key_of(peer_id: &str) -> Result<[u8; 33], InvalidPeerId> {
+    // Without a limit for the result, the time would grow with the square of the text's length.
+    let mut bytes = [0; PREFIX.len() + 33];
     bs58::decode(peer_id)
-        .into_vec()
+        .onto(&mut bytes)
         .ok()
-        .and_then(|bytes| bytes.strip_prefix(&PREFIX)?.try_into().ok())
+        .and_then(|length| bytes.get(..length)?.strip_prefix(&PREFIX)?.try_into().ok())
         .ok_or_else(|| InvalidPeerId { text: peer_id.to_owned() })
 }
 
@@ -68,6 +70,7 @@ mod tests {
             ("empty", ""),
             ("not base58", "16Uiu2HA0OIl"),
             ("an RSA peer id", "QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N"),
+            ("too long", &"8".repeat(1 << 20)),
             ("cut short", "16Uiu2HAm87ieJpGmqjdqVF6Y4LAodxdsUY2sVCX5b31QVHCLt11"),
         ] {
             assert_eq!(public_key_of(text), Err(InvalidPeerId { text: text.to_owned() }), "{name}");
