@@ -15,8 +15,6 @@ use crate::unknown_peers::{UnknownPeers, cluster, slots_without_votes};
 /// Limit of open files. Others can hold 128 handshakes, and 80 connections to metrics and the validator API. The node
 /// itself needs about 50 files.
 const FILES: &str = "--nofile=300:300";
-/// Number of addresses from which unknown peers connect. Each has fewer connections than the limit for one address.
-const ADDRESSES: u8 = 39;
 /// Code of the alert about them.
 const FLOOD: &str = "connection_flood";
 
@@ -55,7 +53,7 @@ async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
     friends.has_stopped(4);
     friends.epochs_pass(1).await;
     let files = open_files(&friends);
-    let unknown = UnknownPeers::connect(&friends, &ports, router, ADDRESSES);
+    let unknown = UnknownPeers::connect(&friends, &ports, router);
     let before = friends.head();
     friends.restart(&[2]);
     let votes_again = |friends: &Friends| !friends.votes_since(before.saturating_add(3)).is_empty();

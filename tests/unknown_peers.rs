@@ -25,6 +25,9 @@ use crate::other_user::{OtherUser, open_to_all};
 
 /// Number of connections to each port.
 const CONNECTIONS: usize = 300;
+/// Number of addresses from which they come. Each has fewer connections than the limit for one address, so together
+/// they reach the limit for all.
+const ADDRESSES: usize = 39;
 /// Shortest time between two connections of one client.
 const PAUSE: Duration = Duration::from_secs(15);
 /// Difference between the pauses of two clients. They all begin at once, and then connect at different times.
@@ -97,12 +100,11 @@ pub(crate) struct UnknownPeers {
 }
 
 impl UnknownPeers {
-    /// Starts the traffic to operator 1. The connections come from this number of addresses. With one, the limit for
-    /// each address rejects most of them. With many, they reach the limit for all.
-    pub(crate) fn connect(friends: &Friends, ports: &Ports, router: bool, addresses: u8) -> Self {
+    /// Starts the traffic to operator 1.
+    pub(crate) fn connect(friends: &Friends, ports: &Ports, router: bool) -> Self {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         // Linux has all of 127.0.0.0/8.
-        let sources: Vec<_> = (2..).map(|last| Ipv4Addr::new(127, 0, 0, last)).take(addresses.into()).collect();
+        let sources: Vec<_> = (2..).map(|last| Ipv4Addr::new(127, 0, 0, last)).take(ADDRESSES).collect();
         let (metrics, validator_api, peers) = (local(ports.metrics), local(ports.validator_api), ports.peers);
         let (stop, stopped) = oneshot::channel::<()>();
         let thread = std::thread::spawn(move || {

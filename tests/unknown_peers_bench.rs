@@ -72,7 +72,7 @@ async fn main() -> ExitCode {
         // Each kind is first in turn, because the load of the machine can grow or shrink.
         let first = pairs.len() % 2;
         for kind in [first, 1 - first] {
-            let unknown = (kind == 1).then(|| UnknownPeers::connect(&friends, &ports, router, 1));
+            let unknown = (kind == 1).then(|| UnknownPeers::connect(&friends, &ports, router));
             friends.epochs_pass(SETTLING).await;
             let from = friends.epochs_pass(EPOCHS).await;
             pair[kind] = round(&friends, from);
