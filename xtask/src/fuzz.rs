@@ -31,7 +31,7 @@ pub(crate) enum Target {
     SsvContract,
     /// Messages of a key ceremony.
     Ceremony,
-    /// Invitations, and messages of the lobby.
+    /// Invitations, links of the app, and messages of the lobby.
     Lobby,
     /// Messages between operators for their duties.
     Wire,
@@ -75,7 +75,7 @@ pub(crate) enum Target {
     Https,
     /// Handshakes and streams between nodes.
     Connection,
-    /// First packets of QUIC connections.
+    /// Packets and certificates of QUIC connections.
     Quic,
 }
 
@@ -117,7 +117,7 @@ impl Target {
         }
     }
 
-    /// Longest input: the largest ordinary file with some room. Longer inputs only cost time.
+    /// Longest input: the largest ordinary file with some room. Some inputs grow beyond it in the target.
     const fn longest_bytes(self) -> usize {
         match self {
             Self::Definition => 6 << 10,
@@ -138,8 +138,8 @@ impl Target {
             Self::Beacon | Self::History | Self::Router | Self::Socket | Self::Signer | Self::Charon => 4 << 10,
             Self::Deposit | Self::Request | Self::Settings => 2 << 10,
             Self::Manifest | Self::Service | Self::Https | Self::Connection => 2 << 10,
-            // A packet on the internet has at most 1,500 bytes.
-            Self::Quic => 1 << 10,
+            // Two packets.
+            Self::Quic => 2 << 10,
         }
     }
 }
@@ -243,6 +243,7 @@ impl Campaign {
         command.arg(format!("-max_len={}", self.target.longest_bytes()));
         command.args(["-rss_limit_mb=2048", "-timeout=10"]);
         command.arg(format!("-artifact_prefix={}/", self.findings.display()));
+        command.env("HEARTH_FUZZ_RUNNING", self.findings.join("input-that-grew"));
         // Coverage of several threads differs between runs.
         command.env("RAYON_NUM_THREADS", "1");
         command

@@ -2,4 +2,4 @@
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|input: &[u8]| hearth_fuzz::operator_key(input));
+libfuzzer_sys::fuzz_target!(|input: &[u8]| hearth_fuzz::check(hearth_fuzz::operator_key, input));

@@ -9,10 +9,10 @@ use hyper::client::conn::http2::handshake;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, RootCertStore};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, copy, duplex, sink};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, copy, duplex, sink, split};
 use tokio::runtime::{Builder, Runtime};
 
-/// Size limit of a response. The longest input is shorter, but its headers can repeat.
+/// Size limit of a response.
 const MOST_BYTES: usize = 1 << 16;
 /// Bytes with which a client begins a connection. Source: RFC 9113, 3.4.
 const PREFACE_BYTES: usize = 24;
@@ -54,9 +54,12 @@ async fn http2(frames: &[u8]) -> Option<Bytes> {
     let (near, mut far) = duplex(MOST_BYTES);
     let respond = async {
         let _ended = request(&mut far).await;
-        let _refused = far.write_all(frames).await;
-        let _refused = far.shutdown().await;
-        let _ended = copy(&mut far, &mut sink()).await;
+        let ((mut reading, mut writing), mut nowhere) = (split(far), sink());
+        let write = async {
+            let _refused = writing.write_all(frames).await;
+            let _refused = writing.shutdown().await;
+        };
+        let _ended = tokio::join!(write, copy(&mut reading, &mut nowhere));
     };
     let ask = async {
         let (mut sender, connection) = handshake(TokioExecutor::new(), TokioIo::new(near)).await.ok()?;

@@ -3,7 +3,8 @@
 //! Each kind of file or message has one function. It processes untrusted bytes as a node does, and panics if a
 //! guarantee is broken. Examples are a panic of the parser, a file that changes when it is written again, and
 //! an error that is not one line of text. `fuzz_targets/` passes these functions to libFuzzer, which searches
-//! for such bytes. `tests/replay.rs` runs them with the files of `corpus/`.
+//! for such bytes. `tests/replay.rs` runs them with the files of `corpus/`. Both use [`check`], which adds long and
+//! deeply nested input.
 //!
 //! The functions use the public interfaces of the crates. Private parsers are available in a hidden module
 //! `fuzz`. The same input always runs the same code.
@@ -19,10 +20,12 @@ mod duty;
 mod enr;
 mod exchange;
 mod frame;
+mod growth;
 mod history;
 mod https;
 mod keyshares;
 mod keystore;
+mod link;
 mod lobby;
 mod lock;
 mod manifest;
@@ -30,6 +33,7 @@ mod notes;
 mod operator_key;
 mod peer_history;
 mod quic;
+mod quic_frames;
 mod request;
 mod router;
 mod service;
@@ -56,6 +60,7 @@ pub use duty::duty;
 pub use enr::enr;
 pub use exchange::exchange;
 pub use frame::frame;
+pub use growth::check;
 pub use history::history;
 pub use https::https;
 pub use keyshares::keyshares;
@@ -79,7 +84,7 @@ pub use text::text;
 pub use wire::wire;
 
 /// Function that checks one input.
-type Target = fn(&[u8]);
+pub type Target = fn(&[u8]);
 
 /// Targets by name. The file in `fuzz_targets/` and the folder in `corpus/` have the same name.
 pub const TARGETS: [(&str, Target); 32] = [

@@ -1,4 +1,4 @@
-//! Invitations and messages of the lobby.
+//! Invitations, links of the app, and messages of the lobby.
 
 use std::sync::LazyLock;
 
@@ -7,6 +7,7 @@ use hearth_crypto::k1::NodeKey;
 use hearth_lobby::{Invite, LINK, Organizer, OrganizerReply, Report};
 
 use crate::assert_is_a_line;
+use crate::link::link;
 
 /// Signer of the invitations.
 static SIGNATORY: LazyLock<NodeKey> =
@@ -17,6 +18,7 @@ static SIGNATORY: LazyLock<NodeKey> =
 pub fn lobby(input: &[u8]) {
     if let Ok(text) = std::str::from_utf8(input) {
         check_link(text);
+        link(text);
     }
     check_link(&format!("{LINK}{}", BASE64URL_NOPAD.encode(input)));
     if let Some(report) = Report::decode(input) {

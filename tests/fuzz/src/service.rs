@@ -12,6 +12,9 @@ use crate::assert_is_a_line;
 const SENT: Range<usize> = 40..48;
 const REPEATED: Range<usize> = 24..32;
 
+/// Longest answer of the time server.
+const DATAGRAM_BYTES: usize = 8 << 10;
+
 /// Time server on loopback with a given answer.
 struct TimeServer {
     address: String,
@@ -48,7 +51,11 @@ impl TimeServer {
 pub fn service(input: &[u8]) {
     assert_is_a_line(&hearth_channels::fuzz::refusal(input));
     let Some(TimeServer { address, answer, runtime }) = &*SERVER else { return };
-    input.clone_into(&mut answer.lock().unwrap_or_else(PoisonError::into_inner));
+    // A longer datagram could not be sent, and the client would wait for it.
+    input
+        .get(..DATAGRAM_BYTES)
+        .unwrap_or(input)
+        .clone_into(&mut answer.lock().unwrap_or_else(PoisonError::into_inner));
     runtime.block_on(async {
         let _offset = hearth_node::fuzz::time_server(address.clone()).await;
         let _body = hearth_p2p::fuzz::http(input.to_vec()).await;

@@ -1,5 +1,7 @@
 //! Messages on the local socket, from programs and from the node.
 
+use std::iter::zip;
+
 use hearth_api::commands::Request;
 use hearth_api::follow::{ViewEvent, apply};
 use hearth_api::frame::{Decoder, FrameError, encode};
@@ -7,6 +9,7 @@ use hearth_api::message::{ClientMessage, Role, ServerMessage};
 use hearth_api::view::NodeView;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::{Value, to_value};
 
 use crate::assert_is_a_line;
 
@@ -57,10 +60,32 @@ fn messages<T: DeserializeOwned + PartialEq + Serialize>(stream: &[u8]) -> Vec<T
         let Ok(frame) = encode(message) else { continue };
         let mut decoder = Decoder::default();
         decoder.push(&frame);
-        assert!(
-            decoder.take().is_ok_and(|again| again.as_ref() == Some(message)),
-            "an encoded message has changed"
-        );
+        let again = decoder.take::<T>().ok().flatten().expect("an encoded message is valid");
+        let values = || [message, &again].map(|message| to_value(message).expect("it was just written"));
+        assert!(again == *message || differ_by_rounding(&values()), "an encoded message has changed");
     }
     found
+}
+
+/// Whether only the last digits of fractions differ. The JSON reader rounds those with more than 15 digits, which
+/// a request can have until the node reads it as its command.
+fn differ_by_rounding([one, other]: &[Value; 2]) -> bool {
+    one != other && is_near(one, other)
+}
+
+fn is_near(one: &Value, other: &Value) -> bool {
+    match (one, other) {
+        (Value::Array(one), Value::Array(other)) => {
+            one.len() == other.len() && zip(one, other).all(|(one, other)| is_near(one, other))
+        }
+        (Value::Object(one), Value::Object(other)) => {
+            one.keys().eq(other.keys())
+                && zip(one.values(), other.values()).all(|(one, other)| is_near(one, other))
+        }
+        (Value::Number(one), Value::Number(other)) if one.is_f64() && other.is_f64() => {
+            let [one, other] = [one, other].map(|number| number.as_f64().unwrap_or_default().to_bits());
+            one.abs_diff(other) <= 4
+        }
+        _ => one == other,
+    }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
 
-use hearth_fuzz::TARGETS;
+use hearth_fuzz::{TARGETS, check};
 
 #[test]
 fn corpus_files_break_no_guarantee() {
@@ -15,7 +15,11 @@ fn corpus_files_break_no_guarantee() {
         assert!(!files.is_empty(), "the corpus of {name} is empty");
         for file in files {
             let input = std::fs::read(&file).unwrap();
-            assert!(catch_unwind(|| target(&input)).is_ok(), "{name} breaks a guarantee: {}", file.display());
+            assert!(
+                catch_unwind(|| check(target, &input)).is_ok(),
+                "{name} breaks a guarantee: {}",
+                file.display()
+            );
         }
     }
 }

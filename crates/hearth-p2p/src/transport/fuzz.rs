@@ -2,17 +2,18 @@
 //!
 //! Apart from QUIC, everything stays in memory. With a network, a host could dial addresses from the input.
 
+mod hole_punching;
 mod quic_host;
 
 use std::future::poll_fn;
 use std::io;
 use std::pin::{Pin, pin};
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use futures::executor::block_on;
-use futures::future::{Either, join, join3, select};
+use futures::future::{Either, join, select};
 use futures::io::Cursor;
 use futures::stream::FuturesUnordered;
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, FutureExt, StreamExt};
@@ -20,6 +21,7 @@ use libp2p::core::Endpoint;
 use libp2p::core::muxing::{StreamMuxerBox, StreamMuxerExt};
 use libp2p::core::transport::{DialOpts, ListenerId, MemoryTransport, PortUse, TransportEvent};
 use libp2p::core::upgrade::InboundConnectionUpgrade;
+use libp2p::identity::Keypair;
 use libp2p::multiaddr::Protocol as Part;
 use libp2p::swarm::{NetworkBehaviour, SwarmEvent};
 use libp2p::{Multiaddr, Swarm, Transport, identify, relay, swarm, yamux};
@@ -29,46 +31,51 @@ use super::{PeerTransport, STREAMS_PER_CONNECTION, either, secured};
 use crate::config::Timing;
 use crate::identity::keypair;
 use crate::reservation::read_stream;
+pub use libp2p::tls;
 pub use quic_host::QuicHost;
 
 const DIAL: DialOpts = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
+
+/// Key of every host.
+pub fn node_key() -> Option<Keypair> {
+    keypair(&[7; 32])
+}
 
 /// Host before a handshake.
 struct Listener {
     transport: PeerTransport,
     address: Multiaddr,
+    /// Bytes of the next connection.
+    next: Arc<Mutex<Vec<u8>>>,
 }
 
 static LISTENER: LazyLock<Mutex<Option<Listener>>> = LazyLock::new(|| Mutex::new(Listener::start()));
 
 impl Listener {
     fn start() -> Option<Self> {
-        let mut transport =
-            secured(MemoryTransport::default(), &keypair(&[7; 32])?, &Timing::default()).ok()?;
+        let next: Arc<Mutex<Vec<u8>>> = Arc::default();
+        let bytes = Arc::clone(&next);
+        // A client cannot close one direction of a connection in memory, so the host would wait for more bytes.
+        let plain = MemoryTransport::default().map(move |_connection, _| {
+            Received(Cursor::new(std::mem::take(&mut bytes.lock().unwrap_or_else(PoisonError::into_inner))))
+        });
+        let mut transport = secured(plain, &node_key()?, &Timing::default()).ok()?;
         transport.listen_on(ListenerId::next(), Part::Memory(0).into()).ok()?;
         match block_on(transport.next())? {
-            TransportEvent::NewAddress { listen_addr: address, .. } => Some(Self { transport, address }),
+            TransportEvent::NewAddress { listen_addr: address, .. } => Some(Self { transport, address, next }),
             _ => None,
         }
     }
 
     /// Sends the bytes on a new connection. Returns whether they are a complete handshake.
     async fn receive(&mut self, bytes: &[u8]) -> Option<bool> {
-        let connection = MemoryTransport::default().dial(self.address.clone(), DIAL).ok()?.await.ok()?;
-        let upgrade = loop {
+        bytes.clone_into(&mut self.next.lock().unwrap_or_else(PoisonError::into_inner));
+        let _client = MemoryTransport::default().dial(self.address.clone(), DIAL).ok()?.await.ok()?;
+        loop {
             if let TransportEvent::Incoming { upgrade, .. } = self.transport.next().await? {
-                break upgrade;
+                return Some(upgrade.await.is_ok());
             }
-        };
-        let (mut reading, mut writing) = connection.split();
-        let accept = async { upgrade.await.is_ok() };
-        let send = async {
-            let _refused = writing.write_all(bytes).await;
-            let _refused = writing.close().await;
-        };
-        let mut answer = Vec::new();
-        let (is_accepted, (), _ended) = join3(accept, send, reading.read_to_end(&mut answer)).await;
-        Some(is_accepted)
+        }
     }
 }
 
@@ -152,8 +159,17 @@ pub struct LibraryClient {
 impl LibraryClient {
     /// `None`: the system provides no runtime.
     pub fn start() -> Option<Self> {
+        Self::with(connect())
+    }
+
+    /// As [`Self::start`], for a host that serves hole punching.
+    pub fn start_relayed() -> Option<Self> {
+        Self::with(hole_punching::connect())
+    }
+
+    fn with(connect: impl Future<Output = Option<StreamMuxerBox>>) -> Option<Self> {
         let runtime = Builder::new_current_thread().enable_all().build().ok()?;
-        let connection = runtime.block_on(connect())?;
+        let connection = runtime.block_on(connect)?;
         Some(Self { runtime, connection })
     }
 
@@ -201,9 +217,14 @@ fn line(protocol: &str) -> Vec<u8> {
     [&[length], protocol.as_bytes(), b"\n"].concat()
 }
 
+/// Settings of a host that keeps idle connections.
+fn lasting() -> swarm::Config {
+    swarm::Config::with_tokio_executor().with_idle_connection_timeout(Duration::from_hours(24))
+}
+
 /// Starts the host and connects to it.
 async fn connect() -> Option<StreamMuxerBox> {
-    let (timing, host, client) = (Timing::default(), keypair(&[7; 32])?, keypair(&[8; 32])?);
+    let (timing, host, client) = (Timing::default(), node_key()?, keypair(&[8; 32])?);
     let id = host.public().to_peer_id();
     let (transport, circuits) = relay::client::new(id);
     let memory = secured(MemoryTransport::default(), &host, &timing).ok()?;
@@ -213,9 +234,7 @@ async fn connect() -> Option<StreamMuxerBox> {
         relay: relay::Behaviour::new(id, relay::Config::default()),
         circuits,
     };
-    let config = swarm::Config::with_tokio_executor();
-    let config = config.with_idle_connection_timeout(Duration::from_hours(24));
-    let mut swarm = Swarm::new(transport, behaviour, id, config);
+    let mut swarm = Swarm::new(transport, behaviour, id, lasting());
     swarm.listen_on(Part::Memory(0).into()).ok()?;
     let address = loop {
         if let SwarmEvent::NewListenAddr { address, .. } = swarm.select_next_some().await {

@@ -13,8 +13,8 @@ use tokio::net::UdpSocket;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::timeout;
 
+use super::node_key;
 use crate::config::Timing;
-use crate::identity::keypair;
 use crate::transport::{PeerTransport, quic};
 
 /// Length of the first packet of a connection. Hosts ignore shorter ones. Source: RFC 9000, 14.1.
@@ -36,7 +36,7 @@ impl QuicHost {
     pub fn start() -> Option<Self> {
         let runtime = Builder::new_current_thread().enable_all().build().ok()?;
         let (transport, client) = runtime.block_on(async {
-            let mut transport = quic(&keypair(&[7; 32])?, &Timing::default());
+            let mut transport = quic(&node_key()?, &Timing::default());
             let address = "/ip4/127.0.0.1/udp/0/quic-v1".parse().ok()?;
             transport.listen_on(ListenerId::next(), address).ok()?;
             let Some(TransportEvent::NewAddress { listen_addr, .. }) = transport.next().await else {
