@@ -185,6 +185,20 @@ async fn mail_server_cannot_fill_the_memory() {
     serving.await.unwrap();
 }
 
+// Shows: mail-server-lines
+#[tokio::test]
+async fn mail_server_cannot_keep_a_thread_busy_with_short_lines() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let server = listener.local_addr().unwrap().to_string();
+    let serving = tokio::spawn(async move {
+        let (mut stream, _) = listener.accept().await.unwrap();
+        stream.write_all(&b"220-\r\n".repeat(1_000)).await.unwrap();
+    });
+    let error = AlertSender::new().unwrap().deliver(&email(server), &message()).await.unwrap_err();
+    assert_eq!(error, DeliveryError::Failed("the mail server sent too much".into()));
+    serving.await.unwrap();
+}
+
 #[tokio::test]
 async fn email_has_sender_recipient_and_an_encoded_subject() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -1,7 +1,7 @@
 //! Delivery of emails.
 //!
 //! The mail library reads each line of a server to its end, also before the connection is encrypted and the server
-//! is known. So the connection itself has a limit.
+//! is known. So the connection itself has limits.
 
 use std::fmt::Debug;
 use std::hash::{BuildHasher as _, RandomState};
@@ -29,7 +29,10 @@ use crate::message::AlertMessage;
 use crate::target::host_and_port;
 
 /// Bytes that are read from a mail server for one email.
-const READ_BYTES: usize = 256 << 10;
+const READ_BYTES: usize = 64 << 10;
+/// Lines that are read for one email. The library parses a response from its start after each line. Encrypted bytes
+/// seem to end a line once in 256, so they reach the other limit first.
+const READ_LINES: usize = 512;
 
 /// Delivers a message by email.
 pub(super) async fn deliver(target: &ChannelTarget, message: &AlertMessage) -> Result<(), DeliveryError> {
@@ -82,7 +85,7 @@ pub(crate) async fn send_to(answers: Vec<u8>) -> Result<(), DeliveryError> {
     let address: Mailbox = "maya@example.org".parse().map_err(|_| DeliveryError::Silent)?;
     let message = Message::builder().from(address.clone()).to(address).body(String::new());
     let stream = tokio::io::join(io::Cursor::new(answers), tokio::io::sink());
-    let stream = Limited { stream, peer: SocketAddr::from(([127, 0, 0, 1], 25)), left: READ_BYTES };
+    let stream = Limited::new(stream, SocketAddr::from(([127, 0, 0, 1], 25)));
     let login = Credentials::new("maya".to_owned(), "hunter2".to_owned());
     let message = message.map_err(|error| failed(&error))?;
     send(Box::new(stream), (None, Some(login)), &message).await.map_err(|error| failed(&error))
@@ -101,11 +104,11 @@ async fn connect(
     let stream = TcpStream::connect((host, port)).await.map_err(|error| failed(&error))?;
     let peer = stream.peer_addr().map_err(|error| failed(&error))?;
     if security != MailSecurity::Tls {
-        return Ok(Box::new(Limited { stream, peer, left: READ_BYTES }));
+        return Ok(Box::new(Limited::new(stream, peer)));
     }
     let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
     let stream = TlsConnector::from(Arc::new(tls()?)).connect(name, stream).await;
-    Ok(Box::new(Limited { stream: stream.map_err(|error| failed(&error))?, peer, left: READ_BYTES }))
+    Ok(Box::new(Limited::new(stream.map_err(|error| failed(&error))?, peer)))
 }
 
 /// Connection that fails once the server has sent too much.
@@ -113,8 +116,14 @@ async fn connect(
 struct Limited<S> {
     stream: S,
     peer: SocketAddr,
-    /// Bytes that may still arrive.
-    left: usize,
+    /// Bytes and lines that may still arrive.
+    left: (usize, usize),
+}
+
+impl<S> Limited<S> {
+    const fn new(stream: S, peer: SocketAddr) -> Self {
+        Self { stream, peer, left: (READ_BYTES, READ_LINES) }
+    }
 }
 
 impl<S: AsyncRead + Unpin> AsyncRead for Limited<S> {
@@ -125,7 +134,9 @@ impl<S: AsyncRead + Unpin> AsyncRead for Limited<S> {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(context, buffer);
-        match self.left.checked_sub(buffer.filled().len().saturating_sub(before)) {
+        let (new, (bytes, lines)) = (buffer.filled().get(before..).unwrap_or_default(), self.left);
+        let new_lines = new.iter().filter(|byte| **byte == b'\n').count();
+        match bytes.checked_sub(new.len()).zip(lines.checked_sub(new_lines)) {
             Some(left) => {
                 self.left = left;
                 read
