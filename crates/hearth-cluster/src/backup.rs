@@ -558,7 +558,7 @@ mod tests {
         let world = world();
         let state = world.installation("state");
         type Change = fn(&mut Document);
-        let changes: [(&str, Change); 7] = [
+        let changes: [(&str, Change); 8] = [
             ("another format", |document| document.hearth_backup = 2),
             ("another key", |document| document.identity = "11".repeat(32)),
             ("no lock", |document| drop(document.files.remove(LOCK))),
@@ -568,6 +568,7 @@ mod tests {
             ("a name that leads elsewhere", |document| {
                 document.files.insert("deposit-data/../../outside.json".into(), String::new());
             }),
+            ("settings that would fill the memory", |document| document.settings = Some("a.".repeat(9_000))),
             ("a missing key share", |document| drop(document.keystores.pop())),
             ("the same key share twice", |document| {
                 let first = document.keystores[0].keystore.clone();

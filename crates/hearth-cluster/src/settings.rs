@@ -1,5 +1,6 @@
 //! Settings of a node: `settings.toml` in the data directory, overridden by the command line.
 
+mod size;
 mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,12 +24,12 @@ use thiserror::Error;
 use crate::folder::{FolderError, refuse_newer};
 use crate::testnet::Testnet;
 use crate::verify::VerifyOptions;
+pub(crate) use size::check_size;
+pub use size::first_faults;
 pub use values::line_of;
 
 /// Name of the file in the data directory.
 pub const FILE_NAME: &str = "settings.toml";
-/// Most bytes read of the file.
-const MOST_BYTES: u64 = 16 << 20;
 
 /// Name of the copy made at the last successful start.
 const COPY_NAME: &str = "settings.last-good.toml";
@@ -306,8 +307,14 @@ impl Settings {
 
 /// Text of the file in `folder`, or of its copy if the file is empty.
 pub fn read_text(folder: &Path) -> std::io::Result<String> {
+    let text = read_unchecked(folder)?;
+    check_size(&text).map_err(|error| std::io::Error::new(std::io::ErrorKind::FileTooLarge, error))?;
+    Ok(text)
+}
+
+fn read_unchecked(folder: &Path) -> std::io::Result<String> {
     let path = folder.join(FILE_NAME);
-    let content = read_stream(&path, MOST_BYTES)?;
+    let content = read_stream(&path, size::MOST_BYTES)?;
     if content.iter().any(|byte| *byte != 0) {
         return match (decode(&content), std::str::from_utf8(&content)) {
             (Ok(text), _) => Ok(text.into_owned()),
@@ -345,6 +352,7 @@ mod tests {
             ("cut off account", "ssv-owners = ['0x5aaeb6053f3e94c9b9a0']", false),
             ("unknown key", "beacon-node = 'http://127.0.0.1:5052'", false),
             ("operator zero", "[peers]\n0 = ['h:1']", false),
+            ("too many parts", &format!("listen = '{}'", "0.0.0.0:1,".repeat(1 << 19)), false),
             ("not toml", "}{", false),
             ("wrong type", "metrics = 7", false),
         ] {

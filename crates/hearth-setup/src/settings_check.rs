@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use hearth_beacon::NodeUrl;
-use hearth_cluster::settings::{FILE_NAME, Settings, SettingsError, line_of, read_text};
+use hearth_cluster::settings::{FILE_NAME, Settings, SettingsError, first_faults, line_of, read_text};
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address};
 use hearth_types::typed::items;
 use toml::de::{DeTable, DeValue};
@@ -15,7 +15,7 @@ const GRAFFITI_BYTES: usize = 32;
 
 /// Checks that a node of this folder can start with these values, from its file and the command line.
 ///
-/// Errors: all invalid values.
+/// Errors: the invalid values.
 pub fn check_settings(settings: &Settings, folder: &Path) -> Result<(), SettingsError> {
     let faults = faults_of_values(settings, &read_text(folder).unwrap_or_default());
     if faults.is_empty() { Ok(()) } else { Err(SettingsError::Unusable(faults)) }
@@ -31,14 +31,14 @@ struct Fault {
     reason: String,
 }
 
-/// All invalid values, with their lines if they are in the file. Values from the command line are not in
+/// Invalid values, with their lines if they are in the file. Values from the command line are not in
 /// its `text`.
 fn faults_of_values(settings: &Settings, text: &str) -> Vec<String> {
     let place = |fault: &Fault| match line_of_value(text, fault.key, &fault.value) {
         Some(line) => format!("line {line} of {FILE_NAME}, {}", fault.key),
         None => fault.key.to_owned(),
     };
-    faults(settings).iter().map(|fault| format!("{}: {}", place(fault), fault.reason)).collect()
+    first_faults(faults(settings).iter().map(|fault| format!("{}: {}", place(fault), fault.reason)))
 }
 
 fn faults(settings: &Settings) -> Vec<Fault> {

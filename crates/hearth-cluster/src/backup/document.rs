@@ -171,6 +171,8 @@ impl Document {
         if let Some(name) = self.files.keys().find(strange) {
             return Err(malformed(source, format!("it contains an unexpected file {name:?}")));
         }
+        let size = settings::check_size(self.settings.as_deref().unwrap_or_default());
+        size.map_err(|error| malformed(source, format!("{}: {error}", settings::FILE_NAME)))?;
         let options = &self.described(options);
         let malformed_key = |_| IdentityError::Malformed { path: source.join(identity::FILE_NAME) };
         let identity =

@@ -12,7 +12,7 @@ use hearth_types::typed::{bare, items};
 use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};
 use toml::de::DeTable;
 
-use super::Settings;
+use super::{Settings, first_faults};
 
 /// Maximum number of accounts in SSV Network. Each adds requests to the execution client.
 const MOST_OWNERS: usize = 16;
@@ -112,14 +112,14 @@ pub(super) fn token<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Secret>
     token.map(Some).ok_or_else(wrong)
 }
 
-/// All malformed parts of a settings file, with line and reason. Repeats only names from the file, because an
+/// Malformed parts of a settings file, with line and reason. Repeats only names from the file, because an
 /// address may contain a password.
 pub(super) fn faults_of_form(text: &str) -> Vec<String> {
     let (table, errors) = DeTable::parse_recoverable(text);
     let line = |at: usize| line_of(text, at);
     if !errors.is_empty() {
         let place = |error: &toml::de::Error| error.span().map_or(1, |span| line(span.start));
-        return errors.iter().map(|error| format!("line {}: {}", place(error), error.message())).collect();
+        return first_faults(errors.iter().map(|error| format!("line {}: {}", place(error), error.message())));
     }
     let values: toml::Table = toml::from_str(text).unwrap_or_default();
     let fault = |key: &toml::Spanned<toml::de::DeString<'_>>| {
@@ -128,7 +128,7 @@ pub(super) fn faults_of_form(text: &str) -> Vec<String> {
         let error = Settings::deserialize(alone).err()?;
         Some(format!("line {}, {name}: {}", line(key.span().start), error.message().trim_end()))
     };
-    table.get_ref().keys().filter_map(fault).collect()
+    first_faults(table.get_ref().keys().filter_map(fault))
 }
 
 /// Line number of a position in a text, from 1.

@@ -1,0 +1,75 @@
+//! Limits on a settings file before it is parsed. It may come from another person's folder or backup, and the TOML
+//! reader needs up to a thousand times its length in memory.
+
+use thiserror::Error;
+use toml_parser::Source;
+use toml_parser::lexer::TokenKind;
+
+/// Most bytes of the file.
+pub(super) const MOST_BYTES: u64 = 16 << 20;
+/// Most keys, values, signs and spaces. The name of a validator has six.
+const MOST_PARTS: usize = 1 << 19;
+/// Most tables and lists.
+const MOST_TABLES: usize = 8_192;
+/// Most faults in one error. Each needs a pass through the text to find its line.
+const MOST_FAULTS: usize = 20;
+
+/// Text that is too large for settings.
+#[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
+#[error("it has more than {most} {what}. Settings need far fewer, so this may be another file")]
+pub(crate) struct TooLarge {
+    most: u64,
+    what: &'static str,
+}
+
+/// Checks that a text can be parsed with little memory.
+pub(crate) fn check_size(text: &str) -> Result<(), TooLarge> {
+    let within =
+        |count: usize, most, what| if count as u64 > most { Err(TooLarge { most, what }) } else { Ok(()) };
+    within(text.len(), MOST_BYTES, "bytes")?;
+    // A text with commas can be a list as well.
+    let (mut parts, mut tables) = (text.matches(',').count(), 0);
+    for token in Source::new(text).lex() {
+        let opens =
+            matches!(token.kind(), TokenKind::Dot | TokenKind::LeftSquareBracket | TokenKind::LeftCurlyBracket);
+        (parts, tables) = (parts + 1, tables + usize::from(opens));
+        within(parts, MOST_PARTS as u64, "parts")?;
+        within(tables, MOST_TABLES as u64, "tables and lists")?;
+    }
+    Ok(())
+}
+
+/// Describes the first faults of a file, and says whether more follow.
+pub fn first_faults(mut faults: impl Iterator<Item = String>) -> Vec<String> {
+    let mut first: Vec<String> = faults.by_ref().take(MOST_FAULTS).collect();
+    first.extend(faults.next().map(|_| "and more".to_owned()));
+    first
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_that_would_fill_the_memory_is_refused() {
+        let label = |number| format!("0x{number:096x} = 'Family, no. {number} [home]'\n");
+        for (name, text, refused) in [
+            ("a name for each validator", (0..65_536).map(label).collect::<String>(), None),
+            ("signs in a comment", format!("# {}", "[{.".repeat(MOST_TABLES)), None),
+            ("a long list", format!("a = [{}]", "1,".repeat(MOST_PARTS / 2)), Some("parts")),
+            ("a list in a text", format!("listen = '{}'", "a,".repeat(MOST_PARTS)), Some("parts")),
+            ("many tables", format!("a = [{}]", "{a=1},".repeat(MOST_TABLES)), Some("tables and lists")),
+            ("keys with dots", "a.b.c = 1\n".repeat(MOST_TABLES), Some("tables and lists")),
+            ("a long text", "a".repeat(MOST_BYTES as usize + 1), Some("bytes")),
+        ] {
+            assert_eq!(check_size(&text).err().map(|error| error.what), refused, "{name}");
+        }
+    }
+
+    #[test]
+    fn error_lists_only_the_first_faults() {
+        let listed = |count| first_faults((0..count).map(|number: usize| number.to_string()));
+        assert_eq!(listed(MOST_FAULTS).len(), MOST_FAULTS);
+        assert_eq!(listed(usize::MAX)[MOST_FAULTS..], ["and more"]);
+    }
+}
