@@ -189,7 +189,7 @@ pub enum SettingsError {
     Invalid {
         /// The file.
         path: PathBuf,
-        /// All errors with their lines.
+        /// The first errors with their lines.
         reason: String,
     },
     /// A node cannot start with these values.
