@@ -7,11 +7,16 @@ mod check;
 mod compatibility;
 mod fuzz;
 mod job;
+#[path = "../../tests/kit/marks.rs"]
+#[allow(unreachable_pub, reason = "the crate of this file exports them")]
+mod marks;
 mod prepare;
 mod release;
+mod report;
 mod speed;
 mod steps;
 mod suite;
+mod summary;
 #[cfg(target_os = "linux")]
 mod update_demo;
 mod window;
@@ -62,7 +67,7 @@ enum Task {
     /// Run all checks, as CI does: format, lints, tests and the examples of the documentation.
     ///
     /// Tests that lack something on this machine are skipped, and listed at the end. With HEARTH_COMPLETE=1,
-    /// they fail.
+    /// they fail. Tests that were only late run a second time, and are listed as well.
     Test {
         /// Skip the test with a real consensus client.
         #[arg(long)]
@@ -299,7 +304,6 @@ fn test(no_devnet: bool) -> Result<()> {
     // Both programs were just built. On its own, a test would build them with other library features.
     let mut variables: Vec<(&str, OsString)> =
         vec![("HEARTH_PROGRAM", sibling("hearth")?.into()), ("HEARTH_APP", sibling("hearth-app")?.into())];
-    variables.extend(runner.skip_list().map(|list| ("HEARTH_SKIPPED", list.into())));
     if no_devnet {
         variables.push(("HEARTH_DEVNET_FORKS", OsString::new()));
     }

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use tempfile::NamedTempFile;
+
+use crate::summary::{SKIPPED, list};
 
 /// Prints one line.
 pub(crate) fn print_line(line: &str) {
@@ -127,17 +129,12 @@ impl Runner {
         Self { total, done: Vec::new(), skipped: NamedTempFile::new().ok() }
     }
 
-    /// File in which tests list what they skip.
-    pub(crate) fn skip_list(&self) -> Option<&Path> {
-        self.skipped.as_ref().map(NamedTempFile::path)
-    }
-
     /// Runs one step and shows its output. A failure ends the task.
     pub(crate) fn step(&mut self, name: &str, mut command: Command) -> Result<()> {
         print_line(&format!("\n[{}/{}] {name}", self.done.len() + 1, self.total));
         let began = Instant::now();
-        if let Some(list) = self.skip_list() {
-            command.env("HEARTH_SKIPPED", list);
+        if let Some(list) = &self.skipped {
+            command.env("HEARTH_SKIPPED", list.path());
         }
         let status = command.status().with_context(|| format!("{name}: cannot start {command:?}"))?;
         if !status.success() {
@@ -200,11 +197,7 @@ impl Runner {
         let skipped =
             self.skipped.and_then(|list| std::fs::read_to_string(list.path()).ok()).unwrap_or_default();
         let skipped: BTreeSet<&str> = skipped.lines().collect();
-        if !skipped.is_empty() {
-            print_line("\nSkipped, completely or in part:");
-            skipped.into_iter().for_each(|line| print_line(&format!("  {line}")));
-        }
-        print_line(&format!("\n{verdict}"));
+        print_line(&format!("{}\n{verdict}", list(SKIPPED, skipped)));
     }
 }
 

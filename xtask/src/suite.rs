@@ -1,8 +1,8 @@
 //! Runs the test programs of the workspace, several at once.
 //!
 //! Tests with real nodes mostly wait, so other programs use the processor in the meantime. A node without
-//! processor time misses duties, so each program has a priority, and few clusters run at once. If such tests still
-//! fail, they run again without other programs, and only that result counts.
+//! processor time misses duties, so each program has a priority, and few clusters run at once. If tests still fail,
+//! and only with the mark of lateness, they run again without other programs.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -18,6 +18,7 @@ use crate::check::Workspace;
 use crate::job::{Finished, Job, Priority};
 use crate::speed::{has_time_for_three_clusters, processors};
 use crate::steps::{linting_cargo, print_line, shown, target_folder};
+use crate::summary::Summary;
 
 /// Run of a program with real nodes.
 #[derive(Clone, Copy, Debug)]
@@ -279,33 +280,25 @@ impl Suite {
     pub(crate) fn run(&self) -> Result<()> {
         let folder = target_folder().join("tests");
         std::fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-        let (mut number, mut passed, mut failed, mut again) = (0, 0, Vec::new(), Vec::new());
+        let (mut number, mut summary, mut again) = (0, Summary::default(), Vec::new());
         for workers in [self.workers(), vec![vec![&self.lone]; LONE_RUNS.len()]] {
             self.work(workers, &folder, |finished| {
                 number += 1;
-                if let Some(tests) = finished.show(&format!("[{number}/{}]", self.total)) {
-                    passed += tests;
-                    return;
-                }
-                // Only the failed tests run again.
-                passed += finished.passed();
-                match finished.again() {
-                    Ok(job) => {
-                        print_line("The failed tests run again at the end, without other programs.");
-                        again.push(job);
-                    }
-                    Err(command) => failed.push(command),
+                finished.show(&format!("[{number}/{}]", self.total));
+                if let Some(job) = summary.add_first(finished) {
+                    print_line("The late tests run again at the end, without other programs.");
+                    again.push(job);
                 }
             });
         }
         let repeated = Queue::new(again);
-        self.work(vec![vec![&repeated]], &folder, |finished| match finished.show("[again]") {
-            Some(tests) => passed += tests,
-            None => failed.push(finished.into_command()),
+        self.work(vec![vec![&repeated]], &folder, |finished| {
+            finished.show("[again]");
+            summary.add_last(finished);
         });
+        print_line(&summary.text());
+        let failed = summary.failed;
         if failed.is_empty() {
-            // In this form, other programs find the number.
-            print_line(&format!("\n{passed} passed, 0 failed"));
             return Ok(());
         }
         let (count, total, logs) = (failed.len(), self.total, folder.display());
@@ -323,7 +316,7 @@ impl Suite {
                     for (count, job) in (0..).zip(std::iter::from_fn(next)) {
                         let name = job.name.replace([' ', ','], "-");
                         let log = folder.join(format!("{name}-{worker}-{count}.log"));
-                        let _ended = tell.send(job.run(&self.variables, log));
+                        let _ended = tell.send(job.run(&self.variables, &log));
                     }
                 });
             }

@@ -1,0 +1,116 @@
+//! Results of all test programs: counts, skipped tests, repetitions and failures.
+
+use std::collections::BTreeSet;
+
+use crate::job::{Finished, Job};
+use crate::report::{Counts, late_tests};
+
+/// Title of the list of skipped tests.
+pub(crate) const SKIPPED: &str = "Skipped, completely or in part";
+
+/// Results so far.
+#[derive(Default)]
+pub(crate) struct Summary {
+    counts: Counts,
+    /// Skipped tests with their reasons.
+    skipped: BTreeSet<String>,
+    repeated: Vec<String>,
+    /// Commands that run the failed programs.
+    pub(crate) failed: Vec<String>,
+}
+
+impl Summary {
+    /// Adds the first run of a program. Returns the repetition of its failed tests, if they were only late.
+    pub(crate) fn add_first(&mut self, finished: Finished) -> Option<Job> {
+        let Some(late) = late_tests(&finished.output).filter(|_| finished.has_failed_tests()) else {
+            self.add_last(finished);
+            return None;
+        };
+        self.count(&finished, Counts { failed: 0, ..finished.counts() });
+        self.repeated.extend(late.iter().map(|test| format!("{}: {test}", finished.job.name)));
+        Some(finished.job.only(&late))
+    }
+
+    /// Adds a run whose failures count.
+    pub(crate) fn add_last(&mut self, finished: Finished) {
+        let mut counts = finished.counts();
+        if !finished.has_passed() {
+            // A program can fail without naming a test.
+            counts.failed = counts.failed.max(1);
+            self.failed.push(finished.job.alone.clone());
+        }
+        self.count(&finished, counts);
+    }
+
+    fn count(&mut self, finished: &Finished, counts: Counts) {
+        self.counts += counts;
+        self.skipped.extend(finished.skip_list.lines().map(str::to_owned));
+    }
+
+    /// Skipped and repeated tests, and the counts in the last line.
+    pub(crate) fn text(&self) -> String {
+        let skipped = list(SKIPPED, &self.skipped);
+        let repeated = list("Late in the first run, and repeated without other programs", &self.repeated);
+        format!("{skipped}{repeated}\n{}", self.counts)
+    }
+}
+
+/// Indented lines below a title. Empty if there are none.
+pub(crate) fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let lines: String = lines.into_iter().map(|line| format!("  {}\n", line.as_ref())).collect();
+    if lines.is_empty() { lines } else { format!("\n{title}:\n{lines}") }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+    use crate::marks::LATE;
+
+    #[test]
+    fn summary_names_each_repetition_and_each_skipped_test() {
+        let mut summary = Summary::default();
+        let skips = "echo 'c: no Charon' >>\"$HEARTH_SKIPPED\"";
+        let again = summary.add_first(run(&format!("{skips}; {}; exit 101", failure(LATE)))).unwrap();
+        assert!(again.command.get_args().eq(["--include-ignored", "--test-threads=1", "--exact", "a::b"]));
+        summary.add_last(run("echo 'test result: ok. 1 passed; 0 failed'"));
+        let expected = "\nSkipped, completely or in part:\n  c: no Charon\n\
+            \nLate in the first run, and repeated without other programs:\n  nodes: a::b\n\
+            \n3 passed, 0 failed, 1 skipped";
+        assert_eq!((summary.text().as_str(), summary.failed.len()), (expected, 0));
+    }
+
+    #[test]
+    fn other_failures_count() {
+        for (name, script, expected) in [
+            ("no mark", format!("{}; exit 101", failure("a pair")), "\n3 passed, 1 failed, 0 skipped"),
+            ("a crash", format!("{}; kill -KILL $$", failure(LATE)), "\n3 passed, 1 failed, 0 skipped"),
+            ("no test", "exit 1".to_owned(), "\n0 passed, 1 failed, 0 skipped"),
+        ] {
+            let mut summary = Summary::default();
+            assert!(summary.add_first(run(&script)).is_none(), "{name}");
+            assert_eq!((summary.text().as_str(), summary.failed.len()), (expected, 1), "{name}");
+        }
+    }
+
+    #[test]
+    fn second_lateness_counts() {
+        let mut summary = Summary::default();
+        summary.add_last(run(&format!("{}; exit 101", failure(LATE))));
+        assert_eq!(summary.failed.len(), 1);
+    }
+
+    /// Script that prints the failure of the test `a::b`, next to three passed tests.
+    fn failure(message: &str) -> String {
+        let own = format!("---- a::b stdout ----\n\nthread a panicked at a.rs:1:9:\n{message}");
+        format!("echo '\nfailures:\n\n{own}\n\nfailures:\n    a::b\n\ntest result: FAILED. 3 passed; 1 failed'")
+    }
+
+    fn run(script: &str) -> Finished {
+        let (folder, mut command) = (tempfile::tempdir().unwrap(), Command::new("sh"));
+        command.args(["-c", script]);
+        Job::new("nodes", command).run(&[], &folder.path().join("nodes.log"))
+    }
+}
