@@ -7,6 +7,7 @@ use std::process::Command;
 use hearth_api::client::Client;
 use hearth_api::commands::AlertsRequest;
 use hearth_api::message::Role;
+use hearth_testkit::LATE;
 
 use crate::closed_network::{Place, enter};
 use crate::friends::Friends;
@@ -63,9 +64,10 @@ async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
     let since_ms = hearth_sim::http::now().get();
     // The alert begins after two to four minutes of traffic.
     friends.epochs_pass(12).await;
-    assert_eq!(slots_without_votes(&friends, from), [0; 0], "since {from}: {}", friends.log(1));
+    assert_eq!(slots_without_votes(&friends, from), [0; 0], "{LATE} since {from}: {}", friends.log(1));
 
     unknown.end();
     friends.until("every file is closed again", |friends| open_files(friends) <= files).await;
-    assert_eq!(alerts_since(&friends, since_ms).await, [FLOOD], "{}", friends.log(1));
+    // Late duties raise further alerts.
+    assert_eq!(alerts_since(&friends, since_ms).await, [FLOOD], "{LATE} {}", friends.log(1));
 }

@@ -10,8 +10,8 @@ use hearth_crypto::bls::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, free_ports, hearth, new_chain, node_commands, open_window,
-    output_text, pubkeys, run, wait_for_view,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, free_ports, hearth, new_chain, node_commands,
+    open_window, output_text, pubkeys, run, wait_for_view,
 };
 
 const OPERATORS: usize = 4;
@@ -115,6 +115,7 @@ async fn four_operators_create_a_cluster_that_attests() {
     let keys = pubkeys(friends.folder.path());
     let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
     let chain = SharedChain::new(Chain::new(new_chain(2_000, 1), keys));
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let url = beacon.url();
     let mut nodes: Vec<Running> = node_commands(friends.folder.path(), OPERATORS, |_| &url)

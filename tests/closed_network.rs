@@ -1,8 +1,9 @@
 //! Separate network namespace for a test, with loopback only. Router searches stay in it.
 
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use hearth_testkit::missing;
+use hearth_tests::output_text;
 
 /// Variable that is set in the namespace.
 const INSIDE: &str = "HEARTH_TEST_CLOSED_NETWORK";
@@ -24,6 +25,7 @@ pub(crate) enum Place {
 /// Runs this program again with these arguments in a separate namespace, unless it is in one already.
 ///
 /// Panics if it fails there.
+#[allow(clippy::print_stderr, reason = "it is the message of a failure")]
 pub(crate) fn enter(arguments: &[&str]) -> Place {
     if std::env::var_os(INSIDE).is_some() {
         return Place::Inside;
@@ -38,7 +40,17 @@ pub(crate) fn enter(arguments: &[&str]) -> Place {
         return Place::Open;
     }
     let program = std::env::current_exe().expect("a running program has a path");
-    let inside = unshare(&[&program.display().to_string()]).args(arguments).env(INSIDE, "1").status();
-    assert!(inside.is_ok_and(|status| status.success()), "it failed in its network namespace: see above");
+    let mut inside = unshare(&[&program.display().to_string()]);
+    inside.args(arguments).env(INSIDE, "1");
+    if cfg!(not(test)) {
+        // A benchmark shows its progress.
+        inside.stdout(Stdio::inherit()).stderr(Stdio::inherit());
+    }
+    let output = inside.output().expect("unshare starts");
+    if !output.status.success() {
+        eprintln!("it failed in its network namespace: {}", output_text(&output));
+        // Without a panic message of its own, so that only those from the namespace decide on a repetition.
+        std::panic::resume_unwind(Box::new(()));
+    }
     Place::Done
 }

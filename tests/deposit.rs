@@ -14,8 +14,8 @@ use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::lodestar::{FORK_VERSION, Lodestar, Plan, packages};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, create_cluster, new_chain, node_commands, open_window, output_text, pubkeys,
-    run, wait_for_view,
+    GENESIS_FORK_VERSION, Running, SlashingWatch, create_cluster, new_chain, node_commands, open_window,
+    output_text, pubkeys, run, wait_for_view,
 };
 use hearth_types::{Gwei, Root, ValidatorPubkey};
 
@@ -26,6 +26,7 @@ const OPERATORS: usize = 3;
 struct Friends {
     folder: tempfile::TempDir,
     chain: SharedChain,
+    _watch: SlashingWatch,
     beacon: Server,
     validator: ValidatorPubkey,
     nodes: Vec<Running>,
@@ -41,7 +42,8 @@ impl Friends {
         chain.deposits().expect(keys.iter().copied());
         let beacon = Server::start(chain.clone()).await.expect("a port is free");
         let validator = *keys.first().expect("one validator");
-        let mut friends = Self { folder, chain, beacon, validator, nodes: Vec::new() };
+        let mut friends =
+            Self { folder, _watch: SlashingWatch::of(&chain), chain, beacon, validator, nodes: Vec::new() };
         friends.run(OPERATORS);
         friends
     }
@@ -213,7 +215,7 @@ async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deposit_is_followed_on_the_chain_of_a_real_client() {
     if std::env::var("HEARTH_DEVNET_FORKS").is_ok_and(|forks| forks.is_empty()) {
-        return;
+        return hearth_testkit::skip("HEARTH_DEVNET_FORKS is empty");
     }
     if let Err(reason) = packages() {
         return hearth_testkit::missing(format_args!(

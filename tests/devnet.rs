@@ -18,6 +18,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::DutiesRequest;
 use hearth_api::duty::DutyOutcome;
 use hearth_beacon::{BeaconNode, BeaconNodes, BlockId, NodeUrl, Places, connect};
+use hearth_testkit::LATE;
 use hearth_tests::client_balances::ClientBalances;
 use hearth_tests::inclusion::{InclusionCheck, InclusionResult};
 use hearth_tests::lodestar::{BUILDER, FORK_VERSION, Lodestar, OTHERS, Plan, TIMEOUTS, packages};
@@ -91,6 +92,9 @@ async fn all_duties_are_on_a_real_chain_despite_a_fault() {
     if let Ok(url) = std::env::var("HEARTH_DEVNET_BEACON_NODE") {
         return on_existing_chain(&url).await;
     }
+    if forks().is_empty() {
+        return hearth_testkit::skip("HEARTH_DEVNET_FORKS is empty");
+    }
     if let Err(reason) = packages() {
         return hearth_testkit::missing(format_args!(
             "the packages of tests/devnet cannot be installed: {reason}"
@@ -109,7 +113,11 @@ async fn all_duties_are_on_a_real_chain_despite_a_fault() {
         }
     }
     // With fewer votes, one late vote would exceed the limit of 1 %.
-    assert!(votes < 100 || 100 * at_once >= 99 * votes, "{} of {votes} votes were late", votes - at_once);
+    assert!(
+        votes < 100 || 100 * at_once >= 99 * votes,
+        "{LATE} {} of {votes} votes were late",
+        votes - at_once
+    );
 }
 
 /// Result of each chain, printed at the end, also after a failure.
@@ -239,8 +247,9 @@ async fn attest(
     }
     let Watch { node: watch_node, votes, included, inclusion, mut balances, .. } = watch;
     let paid = [(BURN_ADDRESS, "pays the agreed address"), (BUILDER, "of a builder")];
-    let InclusionResult { missing: undone, blocks, sync_votes: (had, due) } =
+    let InclusionResult { missing: undone, wrong, blocks, sync_votes: (had, due) } =
         inclusion.check(first..=last, (fault != Fault::Nothing).then_some(half), &paid);
+    assert!(wrong.is_empty(), "{wrong:?}");
     println!("  slot  validator  fork     included");
     let mut missing = BTreeSet::new();
     for (slot, validator) in &votes {
@@ -253,13 +262,13 @@ async fn attest(
         }
     }
     missing.iter().for_each(|(slot, _)| print_logs(&nodes, *slot));
-    assert!(missing.is_empty(), "not on chain: {missing:?}");
+    assert!(missing.is_empty(), "{LATE} not on chain: {missing:?}");
     for (number, node) in (1..).zip(&nodes).filter(|_| !undone.is_empty()) {
         let text = node.log();
         let warnings = text.lines().filter(|line| !line.contains("\"event\"") && line.contains("WARN"));
         warnings.take(40).for_each(|line| println!("  operator {number}: {line}"));
     }
-    assert!(undone.is_empty(), "{undone:?}");
+    assert!(undone.is_empty(), "{LATE} {undone:?}");
     assert_eq!(
         votes.len(),
         pubkeys.len() * usize::try_from(epochs).expect("a few"),
@@ -267,7 +276,7 @@ async fn attest(
     );
 
     let exited = watch_node.validators(&pubkeys[..1]).await.expect("the chain has its validators");
-    assert!(exited[0].leaves.is_some(), "the chain has no exit of {}", pubkeys[0]);
+    assert!(exited[0].leaves.is_some(), "{LATE} the chain has no exit of {}", pubkeys[0]);
     println!("  exit of validator {}: on chain", exited[0].index);
     let at_once = votes.iter().filter(|vote| included[*vote].get() == vote.0.get() + 1).count();
     println!("  attestations: {} of {} in the next block", at_once, votes.len());
@@ -281,7 +290,7 @@ async fn attest(
     let of_the_chain = votes.iter().map(|vote| (*vote, included[vote].get() - vote.0.get())).collect();
     wait_for_delays(&mut window, &of_the_chain).await;
     let missed = print_duties(&mut window, first..=last).await;
-    assert!(fault != Fault::Nothing || missed.is_empty(), "missed without a fault: {missed:?}");
+    assert!(fault != Fault::Nothing || missed.is_empty(), "{LATE} missed without a fault: {missed:?}");
     balances.check(&mut window, spec).await;
 
     let running = if fault == Fault::Operator { 3 } else { 4 };
@@ -352,7 +361,7 @@ async fn wait_for_delays(window: &mut Client, of_the_chain: &BTreeMap<(Slot, Val
         if shown == *of_the_chain {
             return;
         }
-        assert!(Instant::now() < deadline, "the node shows {shown:?}, the chain has {of_the_chain:?}");
+        assert!(Instant::now() < deadline, "{LATE} the node shows {shown:?}, the chain has {of_the_chain:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

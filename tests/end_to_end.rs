@@ -3,9 +3,10 @@
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of a test fail as tests do")]
 
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use hearth_testkit::LATE;
 use hearth_tests::{Running, TIMEOUT, free_ports, hearth, node_commands, output_text, run};
 use serde_json::Value;
 
@@ -15,68 +16,70 @@ const SLOT_MS: &str = "1500";
 /// Slots with time for a round without leader on a busy machine.
 const LONG_SLOT_MS: &str = "3000";
 
-fn demo(arguments: &[&str]) -> (bool, Value) {
-    demo_with(SLOT_MS, arguments)
+/// Runs a demo, and returns its verdict. Fails after a slashable pair.
+fn verdict_of(demo: &mut Command) -> Value {
+    let output = demo.stdin(Stdio::null()).output().expect("hearth starts");
+    let verdict: Value =
+        serde_json::from_slice(&output.stdout).map_err(|_| output_text(&output)).expect("a verdict");
+    assert_eq!(verdict["slashable_pairs"], 0, "{verdict:#}");
+    assert_eq!(verdict["passed"], output.status.success(), "{}", output_text(&output));
+    verdict
 }
 
-fn demo_with(slot_ms: &str, arguments: &[&str]) -> (bool, Value) {
-    let mut all = vec!["demo", "--json", "--slot-ms", slot_ms];
-    all.extend(arguments);
-    let output = run(&all);
-    let verdict = serde_json::from_slice(&output.stdout).map_err(|_| output_text(&output)).expect("a verdict");
-    (output.status.success(), verdict)
+/// The same, and fails as lateness if the demo has missed a duty.
+fn passed(demo: &mut Command) -> Value {
+    let verdict = verdict_of(demo);
+    assert_eq!(verdict["passed"], true, "{LATE} {verdict:#}");
+    verdict
+}
+
+fn demo(slot_ms: &str, arguments: &[&str]) -> Command {
+    let mut command = Command::new(hearth());
+    command.args(["demo", "--json", "--slot-ms", slot_ms]).args(arguments);
+    command
 }
 
 #[test]
 fn demo_includes_every_attestation() {
-    let (passed, verdict) = demo(&["--slots", "6", "--validators", "3", "--slots-per-epoch", "2"]);
-    assert!(passed, "{verdict:#}");
-    assert_eq!(verdict["slashable_pairs"], 0);
-    assert_eq!(verdict["included"], verdict["duties"], "{verdict:#}");
-    assert!(verdict["first_inclusion_ms"].as_u64().is_some_and(|ms| ms < 30_000), "{verdict:#}");
+    let verdict = passed(&mut demo(SLOT_MS, &["--slots", "6", "--validators", "3", "--slots-per-epoch", "2"]));
+    assert_eq!(verdict["included"], verdict["duties"], "{LATE} {verdict:#}");
+    assert!(verdict["first_inclusion_ms"].as_u64().is_some_and(|ms| ms < 30_000), "{LATE} {verdict:#}");
 }
 
 #[test]
 fn cluster_of_a_key_ceremony_attests_and_infosync_includes_every_operator() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let keep = folder.path().join("kept");
-    let output = Command::new(hearth())
-        .args(["demo", "--json", "--dkg", "--validators", "2"])
-        .args(["--slot-ms", SLOT_MS, "--slots", "9", "--slots-per-epoch", "4", "--keep"])
-        .arg(&keep)
-        .env("HEARTH_LOG", "debug")
-        .output()
-        .expect("hearth starts");
-    assert!(output.status.success(), "{}", output_text(&output));
-    let verdict: Value = serde_json::from_slice(&output.stdout).expect("a verdict");
+    let mut demo = demo(SLOT_MS, &["--dkg", "--validators", "2", "--slots", "9", "--slots-per-epoch", "4"]);
+    let verdict = passed(demo.arg("--keep").arg(&keep).env("HEARTH_LOG", "debug"));
     assert!(verdict["duties"].as_u64() > Some(0), "{verdict}");
     for node in 0..4 {
         let log = keep.join(format!("node{node}/hearth.log"));
         let log = std::fs::read_to_string(&log).expect("every operator has a log");
         let compared: Vec<&str> = log.lines().filter(|line| line.contains("infosync finished")).collect();
         let full = |line: &&str| line.contains("heard=4") && line.contains("/charon/consensus/qbft/2.0.0");
-        assert!(compared.iter().any(full), "operator {}: {compared:?}", node + 1);
+        assert!(compared.iter().any(full), "{LATE} operator {}: {compared:?}", node + 1);
     }
 }
 
 #[test]
 fn killing_one_operator_causes_no_missed_duty() {
-    let (passed, verdict) = demo_with(LONG_SLOT_MS, &["--slots", "12", "--kill", "3@3-8"]);
-    assert!(passed, "{verdict:#}");
+    let verdict = passed(&mut demo(LONG_SLOT_MS, &["--slots", "12", "--kill", "3@3-8"]));
     let missed = verdict["missed"].as_array().expect("a list");
-    assert!(missed.iter().all(|missed| missed["slot"] == "0"), "only the start may be missed: {verdict:#}");
+    assert!(
+        missed.iter().all(|missed| missed["slot"] == "0"),
+        "{LATE} only the start may be missed: {verdict:#}"
+    );
 }
 
 #[test]
 fn cluster_stops_without_two_operators_and_resumes() {
-    let (passed, verdict) = demo_with(LONG_SLOT_MS, &["--slots", "14", "--kill", "2@3-8", "--kill", "4@3-8"]);
-    assert!(passed, "{verdict:#}");
-    assert_eq!(verdict["slashable_pairs"], 0);
+    let verdict = passed(&mut demo(LONG_SLOT_MS, &["--slots", "14", "--kill", "2@3-8", "--kill", "4@3-8"]));
     let missed = verdict["missed"].as_array().expect("a list");
     let why = |missed: &Value| missed["why"].as_str().unwrap_or_default().to_owned();
     assert!(missed.iter().any(|m| why(m).contains("2 operators were online, 3 are needed")), "{verdict:#}");
     let slots = missed.iter().filter_map(|m| m["slot"].as_str()?.parse::<u64>().ok());
-    assert!(slots.max().is_some_and(|last| last < 12), "it does not resume: {verdict:#}");
+    assert!(slots.max().is_some_and(|last| last < 12), "{LATE} it does not resume: {verdict:#}");
 }
 
 /// One operator sends hundreds of invalid messages per second.
@@ -85,12 +88,7 @@ fn cluster_stops_without_two_operators_and_resumes() {
 fn invalid_messages_cost_no_duty_and_few_log_lines() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let keep = folder.path().join("kept");
-    let output = Command::new(hearth())
-        .args(["demo", "--json", "--slot-ms", LONG_SLOT_MS, "--slots", "6", "--flood", "4", "--keep"])
-        .arg(&keep)
-        .output()
-        .expect("hearth starts");
-    assert!(output.status.success(), "{}", output_text(&output));
+    passed(demo(LONG_SLOT_MS, &["--slots", "6", "--flood", "4", "--keep"]).arg(&keep));
     for node in 0..3 {
         let log = std::fs::read_to_string(keep.join(format!("node{node}/hearth.log"))).expect("a log");
         let refused = log.lines().filter(|line| line.contains("rejected message")).count();
@@ -101,9 +99,8 @@ fn invalid_messages_cost_no_duty_and_few_log_lines() {
 
 #[test]
 fn random_crashes_never_cause_a_slashable_pair() {
-    let (_, verdict) = demo(&["--slots", "20", "--chaos", "11"]);
-    assert_eq!(verdict["slashable_pairs"], 0, "{verdict:#}");
-    assert!(verdict["included"].as_u64().is_some_and(|included| included > 0), "{verdict:#}");
+    let verdict = verdict_of(&mut demo(SLOT_MS, &["--slots", "20", "--chaos", "11"]));
+    assert!(verdict["included"].as_u64().is_some_and(|included| included > 0), "{LATE} {verdict:#}");
 }
 
 /// Starts one node of a cluster with a beacon node that is not running. Returns the node's folder, the address
@@ -125,7 +122,7 @@ fn waiting_node(folder: &Path) -> (String, String, Running) {
     let lock = cluster.join("node0/hearth.lock");
     let deadline = Instant::now() + TIMEOUT;
     while !(lock.exists() && node.log().contains("waiting for beacon node")) {
-        assert!(node.is_running() && Instant::now() < deadline, "{}", node.log());
+        node.assert_in_time(deadline, "a node that waits for its beacon node");
         std::thread::sleep(Duration::from_millis(20));
     }
     (cluster.join("node0").display().to_string(), nowhere, node)
@@ -203,7 +200,7 @@ fn commands_find_the_node_of_the_app_before_it_has_a_cluster() {
     let ask = |arguments: &[&str]| output_text(&command(arguments).output().expect("hearth starts"));
     let deadline = Instant::now() + TIMEOUT;
     while !ask(&["status"]).contains("running for") {
-        assert!(node.is_running() && Instant::now() < deadline, "{}\n{}", ask(&["status"]), node.log());
+        node.assert_in_time(deadline, format_args!("a running node, not {}", ask(&["status"])));
         std::thread::sleep(Duration::from_millis(20));
     }
     // A script may run in the wrong folder.
@@ -234,7 +231,7 @@ fn restart_names_the_reason_if_the_node_waits_for_a_beacon_node() {
     let mut node = Running::start(command, &folder.path().join("unset.log"));
     let deadline = Instant::now() + TIMEOUT;
     while !run(&["logs", "--data-dir", &data_dir]).status.success() {
-        assert!(node.is_running() && Instant::now() < deadline, "{}", node.log());
+        node.assert_in_time(deadline, "a node that responds");
         std::thread::sleep(Duration::from_millis(20));
     }
     let restarted = run(&["restart", "--yes", "--data-dir", &data_dir]);
@@ -339,7 +336,7 @@ fn node_restored_from_a_backup_waits_before_it_signs() {
     let wait_for = |what: &str, condition: &dyn Fn() -> bool| {
         let deadline = Instant::now() + TIMEOUT;
         while !condition() {
-            assert!(Instant::now() < deadline, "{what}: {}", demo.log());
+            assert!(Instant::now() < deadline, "{LATE} {what}: {}", demo.log());
             std::thread::sleep(Duration::from_millis(250));
         }
     };

@@ -13,7 +13,8 @@ use hearth_crypto::PublicKey;
 use hearth_sim::chain::{Chain, Rejection};
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, new_chain, node_commands, output_text, pubkeys, run,
+    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain, node_commands,
+    output_text, pubkeys, run,
 };
 use hearth_types::{Epoch, Slot, ValidatorPubkey, unsigned_attestation};
 use serde_json::{Value, json};
@@ -104,6 +105,7 @@ async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
     let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
     let chain = Chain::new(new_chain(1_000, SLOTS_PER_EPOCH), keys).with_all_duties();
     let chain = SharedChain::new(chain);
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let address = beacon.url().trim_start_matches("http://").to_owned();
     let proxy = Arc::new(FaultyProxy { chain: chain.clone(), address, state: Mutex::default() });
@@ -197,7 +199,7 @@ async fn until(what: &str, nodes: &mut [Running], is_so: impl Fn() -> bool) {
     let deadline = Instant::now() + TIMEOUT;
     while !is_so() {
         for node in &mut *nodes {
-            assert!(node.is_running() && Instant::now() < deadline, "{what}: {}", node.log());
+            node.assert_in_time(deadline, what);
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }

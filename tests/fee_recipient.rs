@@ -9,10 +9,11 @@ use hearth_crypto::{PublicKey, SecretKey};
 use hearth_obol::cluster::{OVERRIDES_FILE, write_overrides};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain, now};
+use hearth_testkit::LATE;
 use hearth_tests::signing_client::read_shares;
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, new_chain, node_commands,
-    output_text, pubkeys, run,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain,
+    node_commands, output_text, pubkeys, run,
 };
 use hearth_types::{
     ExecutionAddress, ForkVersion, ShareIndex, SignedObject, Slot, ValidatorIndex, ValidatorPubkey,
@@ -149,6 +150,7 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
         let key = pubkeys(folder.path()).first().and_then(|key| PublicKey::from_bytes(key.as_bytes()).ok());
         let chain = Chain::new(new_chain(2_000, 4), vec![key.expect("a key")]);
         let chain = SharedChain::new(chain.with_all_duties().with_builder(builder));
+        let _watch = SlashingWatch::of(&chain);
         let beacon = Server::start(chain.clone()).await.expect("a port is free");
         let url = beacon.url();
         let start = |(number, mut command): (usize, std::process::Command)| {
@@ -177,7 +179,7 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
                 let logs = || nodes.iter().map(Running::log).collect::<String>();
                 assert!(
                     Instant::now() < deadline,
-                    "{takers} accept builder blocks, and blocks pay {paid_in:?}: {}",
+                    "{LATE} {takers} accept builder blocks, and blocks pay {paid_in:?}: {}",
                     logs()
                 );
                 tokio::time::sleep(PAUSE).await;
@@ -194,7 +196,7 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
         }
         let (wanted, deadline) = (WANTED.parse().ok(), Instant::now() + TIMEOUT);
         while chain.lock().registered(ValidatorIndex::new(0)) != wanted {
-            assert!(Instant::now() < deadline, "no registration with {WANTED}");
+            assert!(Instant::now() < deadline, "{LATE} no registration with {WANTED}");
             tokio::time::sleep(PAUSE).await;
         }
         let since = chain.lock().head().next();

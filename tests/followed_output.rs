@@ -3,6 +3,7 @@
 use std::process::Command;
 use std::time::Instant;
 
+use hearth_testkit::LATE;
 use hearth_tests::{PAUSE, Running, TIMEOUT, hearth, open_window};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -24,7 +25,7 @@ async fn pipeline_with_a_command_that_follows_a_node_ends_with_its_reader() {
     let mut pipeline = start(shell, &["status", "--follow", "--json"], "line.json");
     let deadline = Instant::now() + TIMEOUT;
     while pipeline.is_running() {
-        assert!(Instant::now() < deadline, "a script waits for it forever: {}", pipeline.log());
+        assert!(Instant::now() < deadline, "{LATE} a script waits for it forever: {}", pipeline.log());
         tokio::time::sleep(PAUSE).await;
     }
     let printed = pipeline.log();

@@ -10,9 +10,10 @@ use hearth_api::view::NodeView;
 use hearth_crypto::bls::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
+use hearth_testkit::LATE;
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, create_cluster, hearth, new_chain, node_commands, open_window,
-    output_text, pubkeys, wait_for_view,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, create_cluster, hearth, new_chain,
+    node_commands, open_window, output_text, pubkeys, wait_for_view,
 };
 use hearth_types::{Epoch, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot};
 
@@ -40,6 +41,7 @@ async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
     let mut before = later;
     before.forks = schedule(known);
     let chain = SharedChain::new(Chain::new(before, keys));
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
 
     let url = beacon.url();
@@ -99,6 +101,7 @@ async fn votes_around_gloas(network: &[&str], genesis: ForkVersion) -> [usize; 2
     });
     spec.forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).expect("in order");
     let chain = SharedChain::new(Chain::new(spec, keys));
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let url = beacon.url();
     let start = |(operator, command): (usize, Command)| {
@@ -113,6 +116,7 @@ async fn votes_around_gloas(network: &[&str], genesis: ForkVersion) -> [usize; 2
     }
     drop(nodes);
     let chain = chain.lock();
+    assert_eq!(chain.slashable_pairs(), []);
     let votes = (0..=end).flat_map(|block| chain.included_in(Slot::new(block)));
     let (before, since): (Vec<_>, Vec<_>) = votes.partition(|(slot, _)| slot.get() < FORK.get());
     [before.len(), since.len()]
@@ -128,7 +132,7 @@ async fn gloas_duties_are_signed_on_test_networks_only() {
         votes_around_gloas(&["--network", "mainnet"], ForkVersion::new([0; 4])),
         votes_around_gloas(&devnet, version)
     );
-    assert!(mainnet > 0 && devnet > 0, "attestations before Gloas: {mainnet}, {devnet}");
-    assert!(gloas > 0, "no attestation of Gloas on the test network");
     assert_eq!(drafts, 0, "attestations of Gloas on Mainnet");
+    assert!(mainnet > 0 && devnet > 0, "{LATE} attestations before Gloas: {mainnet}, {devnet}");
+    assert!(gloas > 0, "{LATE} no attestation of Gloas on the test network");
 }

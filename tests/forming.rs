@@ -20,8 +20,8 @@ use hearth_crypto::bls::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, TIMEOUT, free_ports, hearth, new_chain, open_window,
-    output_text, run, wait_for_view,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, free_ports, hearth, new_chain,
+    open_window, output_text, run, wait_for_view,
 };
 
 const NAMES: [&str; 4] = ["Sam", "Maya", "Priya", "Tomás"];
@@ -215,7 +215,7 @@ impl Owner {
             if let Some(forming) = reply.forming.clone().filter(|forming| wanted(forming)) {
                 return forming;
             }
-            assert!(Instant::now() < deadline, "{what}: {reply:#?}\n{}", self.node.log());
+            self.node.assert_in_time(deadline, format_args!("{what}: {reply:#?}"));
             tokio::time::sleep(PAUSE).await;
         }
     }
@@ -250,6 +250,7 @@ async fn cluster_forms_through_the_relay_of_the_organizer() {
     friends.start_ceremony().await;
     let formed = friends.formed().await;
     let (chain, beacon) = serve(&formed, 1).await;
+    let _watch = SlashingWatch::of(&chain);
     friends.follow(&beacon).await;
     // Through the relay, nodes exchange their addresses. On one machine they then also connect directly.
     let connected = |view: &hearth_api::view::NodeView| {

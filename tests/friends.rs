@@ -11,9 +11,10 @@ use std::time::{Duration, Instant};
 use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
+use hearth_testkit::LATE;
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, TIMEOUT, copy, create_cluster, new_chain, node_commands, output_text,
-    pubkeys, run,
+    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, copy, create_cluster, new_chain, node_commands,
+    output_text, pubkeys, run,
 };
 use hearth_types::{Slot, ValidatorIndex};
 use serde_json::Value;
@@ -29,6 +30,7 @@ pub(crate) struct Friends {
     /// Address of the beacon node.
     pub(crate) url: String,
     _beacon: Server,
+    _watch: SlashingWatch,
     /// Last command of each node, and its process.
     nodes: Vec<(Command, Running)>,
     /// Number of starts. Each start has its own log.
@@ -67,6 +69,7 @@ impl Friends {
         let beacon = Server::start(chain.clone()).await.expect("a port is free");
         Self {
             folder,
+            _watch: SlashingWatch::of(&chain),
             chain,
             url: beacon.url(),
             _beacon: beacon,
@@ -197,11 +200,11 @@ impl Friends {
     pub(crate) async fn until(&mut self, what: &str, is_so: impl Fn(&Self) -> bool) {
         let deadline = Instant::now() + self.timeout;
         while !is_so(self) {
-            assert!(Instant::now() < deadline, "{what}: {}", self.log(1));
             for (_, (_, node)) in (1..).zip(&mut self.nodes).filter(|(number, _)| !self.ended.contains(number))
             {
                 assert!(node.is_running(), "{what}: {}", node.log());
             }
+            assert!(Instant::now() < deadline, "{LATE} {what}: {}", self.log(1));
             tokio::time::sleep(PAUSE).await;
         }
     }

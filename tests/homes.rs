@@ -35,6 +35,7 @@ use hearth_api::client::Client;
 use hearth_api::forming::{Forming, FormingRequest, OwnSeat, PlanClusterRequest};
 use hearth_api::message::Role;
 use hearth_api::reach::ReachWay;
+use hearth_testkit::LATE;
 use hearth_testkit::network::Network;
 use hearth_tests::{BURN_ADDRESS, Running, TIMEOUT, hearth, open_window, output_text, run};
 
@@ -239,7 +240,7 @@ impl Friend {
                 return forming;
             }
             let log = || std::fs::read_to_string(&self.log).unwrap_or_default();
-            assert!(Instant::now() < deadline, "{}, {what}: {reply:#?}\n{}", self.name, log());
+            assert!(Instant::now() < deadline, "{LATE} {}, {what}: {reply:#?}\n{}", self.name, log());
             tokio::time::sleep(PAUSE).await;
         }
     }

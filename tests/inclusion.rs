@@ -29,8 +29,10 @@ pub struct InclusionCheck {
 /// Result of the check.
 #[derive(Debug)]
 pub struct InclusionResult {
-    /// Missing or wrong duties.
+    /// Missing duties.
     pub missing: Vec<String>,
+    /// Blocks that pay an unknown fee recipient.
+    pub wrong: Vec<String>,
     /// Own blocks on the chain.
     pub blocks: usize,
     /// Own sync committee messages in blocks, and the number expected.
@@ -115,7 +117,7 @@ impl InclusionCheck {
         fault: Option<Slot>,
         paid: &[(&str, &str)],
     ) -> InclusionResult {
-        let mut missing = Vec::new();
+        let (mut missing, mut wrong) = (Vec::new(), Vec::new());
         for (slot, validator) in self.proposers.range(slots.clone()) {
             let Some(pays) = self.blocks.get(slot) else {
                 missing.push(format!("validator {validator} has no block in slot {slot}"));
@@ -123,7 +125,7 @@ impl InclusionCheck {
             };
             match paid.iter().find(|(account, _)| account.eq_ignore_ascii_case(pays)) {
                 Some((_, meaning)) => println!("  slot {slot}: block of validator {validator}, {meaning}"),
-                None => missing.push(format!("the block of slot {slot} pays {pays}")),
+                None => wrong.push(format!("the block of slot {slot} pays {pays}")),
             }
         }
         // The first block has messages of a slot before the nodes started.
@@ -144,6 +146,6 @@ impl InclusionCheck {
             missing.extend(late.into_iter().map(describe));
         }
         let blocks = self.proposers.range(slots).filter(|(slot, _)| self.blocks.contains_key(slot)).count();
-        InclusionResult { missing, blocks, sync_votes: (had, due) }
+        InclusionResult { missing, wrong, blocks, sync_votes: (had, due) }
     }
 }

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use hearth_testkit::{command_in, missing};
+use hearth_testkit::{LATE, command_in, missing};
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, hearth, node_commands, output_text,
 };
@@ -124,7 +124,7 @@ impl Session {
         let deadline = Instant::now() + TIMEOUT;
         while is_locked() != expected {
             let log = || fs::read_to_string(self.path("keychain.log")).unwrap_or_default();
-            assert!(Instant::now() < deadline, "timeout, expected: {expected:?}: {}", log());
+            assert!(Instant::now() < deadline, "{LATE} timeout, expected: {expected:?}: {}", log());
             std::thread::sleep(Duration::from_millis(20));
         }
     }

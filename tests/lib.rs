@@ -8,7 +8,9 @@ pub mod proxy;
 pub mod ratio;
 pub mod recording;
 pub mod signing_client;
+mod slashing_watch;
 
+use std::fmt::Display;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -19,9 +21,12 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::exit::{ExitReply, ExitRequest};
 use hearth_api::message::Role;
 use hearth_api::view::NodeView;
+use hearth_testkit::LATE;
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
+
+pub use slashing_watch::SlashingWatch;
 
 /// Path of the `hearth` program: `HEARTH_PROGRAM`, or else the one of this workspace, built if necessary.
 ///
@@ -185,9 +190,16 @@ impl Running {
     pub fn wait_for(&mut self, text: &str) {
         let deadline = Instant::now() + TIMEOUT;
         while !self.log().contains(text) {
-            assert!(self.is_running() && Instant::now() < deadline, "no {text} in the log: {}", self.log());
+            self.assert_in_time(deadline, format_args!("{text} in the log"));
             std::thread::sleep(Duration::from_millis(20));
         }
+    }
+
+    /// Fails a wait for this process if it has ended, or as lateness after the deadline.
+    #[track_caller]
+    pub fn assert_in_time(&mut self, deadline: Instant, expected: impl Display) {
+        assert!(self.is_running(), "the process has ended, expected: {expected}: {}", self.log());
+        assert!(Instant::now() < deadline, "{LATE} timeout, expected: {expected}: {}", self.log());
     }
 
     /// Whether the process is running.
@@ -227,7 +239,7 @@ pub async fn open_window(folder: &Path, node: &mut Running) -> Client {
     loop {
         match Client::connect(folder, Role::Window).await {
             Ok(window) => return window,
-            Err(error) => assert!(node.is_running() && Instant::now() < deadline, "{error}: {}", node.log()),
+            Err(error) => node.assert_in_time(deadline, format_args!("a connection, not {error}")),
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -241,7 +253,7 @@ pub async fn wait_for_view(window: &mut Client, what: &str, wanted: impl Fn(&Nod
         if wanted(&view) {
             return view;
         }
-        assert!(Instant::now() < deadline, "timeout, expected: {what}: {view:#?}");
+        assert!(Instant::now() < deadline, "{LATE} timeout, expected: {what}: {view:#?}");
         tokio::time::sleep(PAUSE).await;
     }
 }

@@ -6,6 +6,7 @@ use std::process::Command;
 use hearth_api::alerts::Severity;
 use hearth_api::channels::{ChannelTarget, SetChannelRequest, TestChannelRequest};
 use hearth_api::client::Client;
+use hearth_testkit::LATE;
 use hearth_tests::{Running, TIMEOUT, hearth, open_window, output_text, wait_for_view};
 use serde_json::Value;
 use tokio::io::AsyncWriteExt;
@@ -52,7 +53,7 @@ impl Home {
         let deadline = std::time::Instant::now() + TIMEOUT;
         let path = self.path().join("lifetime.json");
         while !std::fs::read_to_string(&path).is_ok_and(|record| record.contains(text)) {
-            assert!(std::time::Instant::now() < deadline, "{text} is never written");
+            assert!(std::time::Instant::now() < deadline, "{LATE} {text} is never written");
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
     }
@@ -151,7 +152,8 @@ async fn node_reports_to_systemd_that_it_started_and_responds() {
     for expected in ["READY=1", "WATCHDOG=1", "WATCHDOG=1"] {
         let mut message = [0; 64];
         let length = tokio::time::timeout(TIMEOUT, manager.recv(&mut message)).await;
-        let length = length.unwrap_or_else(|_| panic!("no {expected}: {}", node.log())).expect("a message");
+        let length =
+            length.unwrap_or_else(|_| panic!("{LATE} no {expected}: {}", node.log())).expect("a message");
         let received = String::from_utf8_lossy(message.get(..length).unwrap_or_default()).trim().to_owned();
         assert_eq!(received, expected);
     }
@@ -199,7 +201,7 @@ async fn node_can_be_stopped_while_it_opens_a_cluster() {
     node.terminate();
     let deadline = std::time::Instant::now() + TIMEOUT;
     while node.is_running() {
-        assert!(std::time::Instant::now() < deadline, "it does not stop: {}", node.log());
+        assert!(std::time::Instant::now() < deadline, "{LATE} it does not stop: {}", node.log());
         tokio::time::sleep(std::time::Duration::from_millis(20)).await;
     }
     assert!(node.wait(), "{}", node.log());

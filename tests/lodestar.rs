@@ -6,6 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use hearth_beacon::{BeaconNodes, Timeouts, connect};
+use hearth_testkit::LATE;
 use hearth_types::{ChainSpec, ValidatorPubkey};
 
 use crate::{Running, free_ports, output_text, workspace};
@@ -142,7 +143,7 @@ impl Lodestar {
         let nodes = [self.url.parse().expect("a URL of our own making")];
         let connected = connect(&nodes, TIMEOUTS, |_| {});
         let connected = tokio::time::timeout(Duration::from_secs(90), connected).await;
-        let connected = connected.map_err(|_| self.process.log()).expect("the chain starts");
+        let connected = connected.map_err(|_| self.process.log()).expect(LATE);
         connected.expect("the node is usable")
     }
 }

@@ -6,6 +6,7 @@
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 
+use hearth_testkit::LATE;
 use hearth_tests::{GENESIS_FORK_VERSION, create_cluster, output_text, run};
 use hearth_types::{Slot, UnixMillis};
 
@@ -51,7 +52,10 @@ async fn three_operators_sign_again_two_epochs_after_a_power_cut() {
         let spec = friends.chain.lock().spec().clone();
         let started = spec.epoch_of(spec.slot_at(started).expect("the chain runs"));
         let signed = spec.epoch_of(signs(&friends, number, from).expect("it signed"));
-        assert!(signed.get() <= started.get() + 2, "operator {number}, started in epoch {started}: {signed}");
+        assert!(
+            signed.get() <= started.get() + 2,
+            "{LATE} operator {number}, started in epoch {started}: {signed}"
+        );
     }
     let included = |friends: &Friends| friends.votes_since(from).len() >= 4;
     friends.until("the chain has the votes of an epoch", included).await;

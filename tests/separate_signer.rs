@@ -12,7 +12,7 @@ use hearth_signer_process::{
     AnyRequest, Chain, CloseGap, DutyMessages, Message, OpenHistory, OpenShares, PublicShares, Registrations,
     Sign,
 };
-use hearth_testkit::skip;
+use hearth_testkit::{LATE, skip};
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, hearth, new_chain, node_commands, workspace,
 };
@@ -64,7 +64,7 @@ fn signer_ends_when_its_node_is_killed() {
     assert!(!node.log().contains("signer ended"), "{}", node.log());
     let deadline = killed + TIMEOUT;
     while is_running(&signer) {
-        assert!(Instant::now() < deadline, "the signer outlives its node: {}", node.log());
+        assert!(Instant::now() < deadline, "{LATE} the signer outlives its node: {}", node.log());
         std::thread::sleep(Duration::from_millis(20));
     }
     println!("the signer ended {} ms after its node", killed.elapsed().as_millis());

@@ -12,6 +12,7 @@ use hearth_api::settings::{ChangeSettingsRequest, SettingsRequest};
 use hearth_api::view::{NodeState, NodeView};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
+use hearth_testkit::LATE;
 use hearth_tests::{Running, TIMEOUT, hearth, new_chain, open_window, output_text, run, wait_for_view};
 
 /// Starts a node without a cluster, and connects to it as the app does.
@@ -93,7 +94,7 @@ async fn added_channel_is_tested_and_survives_a_restart() {
     let secret = secret.display().to_string();
     let added = channels(&["add", "webhook", "--least", "critical", "--secret-file", &secret]);
     assert!(added.status.success(), "{}", output_text(&added));
-    let message = messages.recv_timeout(TIMEOUT).expect("a test arrives");
+    let message = messages.recv_timeout(TIMEOUT).expect(LATE);
     assert!(message.contains("Nothing is wrong"), "{message}");
     assert!(
         output_text(&added).contains("arrived") && !output_text(&added).contains("hunter2"),

@@ -16,8 +16,8 @@ use hearth_crypto::bls::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, create_cluster, free_ports, hearth, new_chain, open_window, output_text,
-    pubkeys, run, wait_for_view,
+    GENESIS_FORK_VERSION, Running, SlashingWatch, create_cluster, free_ports, hearth, new_chain, open_window,
+    output_text, pubkeys, run, wait_for_view,
 };
 
 const OPERATORS: usize = 3;
@@ -63,6 +63,7 @@ async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
 
     let keys = validators.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
     let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), keys));
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let mut nodes: Vec<Running> = (0..OPERATORS)
         .map(|operator| {
@@ -166,6 +167,7 @@ async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
     let keys =
         pubkeys(&cluster).iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
     let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), keys));
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let waiting = async |name: &str, more: &[&str]| {
         let home = folder.path().join(name);

@@ -69,7 +69,10 @@ async fn app_shows_the_node_state_and_can_crash_without_it() {
     let (setup, _demo) = with_demo(app.into()).await;
     let (driver, client) = setup.window(&[]).await;
     shows(&client, "4 of 4 operators online").await;
-    assert_eq!(setup.desktop().tooltip().await.as_deref(), Some("Hearth: OK. 4 of 4 operators online."));
+    eventually("the same state in the tray", async || {
+        (setup.desktop().tooltip().await? == "Hearth: OK. 4 of 4 operators online.").then_some(())
+    })
+    .await;
     assert!(setup.desktop().has_app().await);
     if let Some(folder) = std::env::var_os("HEARTH_SHELL_PICTURES") {
         let picture = client.screenshot().await.expect("a picture");

@@ -12,6 +12,7 @@ use hearth_api::explain::ExplainDutyRequest;
 use hearth_api::message::Role;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_obol::wire::timing::first_leader;
+use hearth_testkit::LATE;
 use hearth_types::{Duty, DutyKind, Slot};
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
@@ -108,7 +109,7 @@ async fn all_operators_name_the_late_beacon_node_and_a_stop_waits_for_it() {
     for number in 1..=4 {
         let deadline = Instant::now() + friends.timeout;
         while cause(&friends, number, slot).await != Some((Some(4), DutyStage::Fetch)) {
-            assert!(Instant::now() < deadline, "slot {slot}, operator {number}: {}", friends.log(4));
+            assert!(Instant::now() < deadline, "{LATE} slot {slot}, operator {number}: {}", friends.log(4));
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
@@ -120,5 +121,5 @@ async fn all_operators_name_the_late_beacon_node_and_a_stop_waits_for_it() {
     friends.has_stopped(4);
     friends.until("the duty is over", |friends| signers(friends, slot).is_some()).await;
     let signed = signers(&friends, slot).unwrap_or_default();
-    assert!(signed.contains(&4), "slot {slot}: {signed:?}, and operator 4: {}", friends.log(4));
+    assert!(signed.contains(&4), "{LATE} slot {slot}: {signed:?}, and operator 4: {}", friends.log(4));
 }

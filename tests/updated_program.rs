@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use hearth_api::commands::StatusRequest;
 use hearth_api::updates::{UpdateChoice, UpdateRequest, UpdateState};
+use hearth_testkit::LATE;
 use hearth_tests::{Running, TIMEOUT, hearth, open_window, wait_for_view};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -40,7 +41,7 @@ async fn node_runs_a_newer_program_in_the_same_process() {
     let deadline = Instant::now() + TIMEOUT;
     let mut restarted = false;
     while !restarted {
-        assert!(Instant::now() < deadline, "it does not restart: {}", node.log());
+        assert!(Instant::now() < deadline, "{LATE} it does not restart: {}", node.log());
         tokio::time::sleep(Duration::from_millis(20)).await;
         // Fails if the process has ended.
         let view = open_window(&home, &mut node).await.status(StatusRequest {}).await;

@@ -10,10 +10,11 @@ use std::time::Instant;
 use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain, now};
+use hearth_testkit::LATE;
 use hearth_tests::signing_client::{ValidatorClient, get, post, take_shares};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, free_ports, hearth, new_chain, node_commands,
-    pubkeys,
+    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, free_ports, hearth, new_chain,
+    node_commands, pubkeys,
 };
 use hearth_types::{AttestationData, ValidatorIndex, ValidatorPubkey, unsigned_attestation};
 use serde_json::{Value, json};
@@ -38,6 +39,7 @@ async fn validator_client_signs_every_kind_of_duty() {
 
     let key = PublicKey::from_bytes(validator.as_bytes()).expect("a key");
     let chain = SharedChain::new(Chain::new(new_chain(2_000, 1), vec![key]).with_all_duties());
+    let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let url = beacon.url();
     let mut commands = node_commands(folder.path(), 3, |_| url.as_str());
@@ -69,7 +71,7 @@ async fn validator_client_signs_every_kind_of_duty() {
             break;
         }
         let log = || nodes.first().expect("three").log();
-        assert!(Instant::now() < deadline, "only {signed:?}: {refusals:#?}\n{}", log());
+        assert!(Instant::now() < deadline, "{LATE} only {signed:?}: {refusals:#?}\n{}", log());
         let slot = client.spec.slot_at(now()).expect("the chain has started").next();
         let until = client.spec.slot_start(slot).millis_since(now());
         tokio::time::sleep(std::time::Duration::from_millis(until)).await;

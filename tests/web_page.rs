@@ -7,7 +7,7 @@
 use std::process::Command;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hearth_testkit::missing;
+use hearth_testkit::{LATE, missing};
 use hearth_tests::{Running, TIMEOUT, free_ports};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -183,7 +183,7 @@ async fn web_page_can_neither_read_nor_change_a_node() {
         let _browser = Running::start(command, &profile.path().join("log"));
         let mut results = Vec::new();
         loop {
-            let result = tokio::time::timeout(TIMEOUT, reports.recv()).await.expect("a report").expect("open");
+            let result = tokio::time::timeout(TIMEOUT, reports.recv()).await.expect(LATE).expect("open");
             if result == "done" {
                 break;
             }

@@ -9,6 +9,7 @@ use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use hearth_testkit::LATE;
 use hearth_tests::{TIMEOUT, free_ports, hearth, output_text, run};
 
 /// Demo with a peer that sends junk. It ends with its standard input.
@@ -71,7 +72,7 @@ fn each_recorded_metric_has_its_type_and_labels() {
     let deadline = Instant::now() + TIMEOUT;
     let status = || run(&["status", "--data-dir", &node.display().to_string()]);
     while !status().status.success() {
-        assert!(Instant::now() < deadline, "the node never signs");
+        assert!(Instant::now() < deadline, "{LATE} the node never signs");
         sleep(Duration::from_millis(200));
     }
     let (settings, port) = (node.join("settings.toml"), free_ports(1)[0]);
@@ -79,12 +80,12 @@ fn each_recorded_metric_has_its_type_and_labels() {
     fs::write(&settings, format!("metrics = \"127.0.0.1:{port}\"\n{text}")).unwrap();
     demo.toggle(2);
     while !output_text(&status()).contains("No Hearth node is running") {
-        assert!(Instant::now() < deadline, "the node does not stop");
+        assert!(Instant::now() < deadline, "{LATE} the node does not stop");
         sleep(Duration::from_millis(20));
     }
     demo.toggle(2);
     while !scraped(port).contains("core_bcast_broadcast_delay_seconds_sum{") {
-        assert!(Instant::now() < deadline, "no duty is done");
+        assert!(Instant::now() < deadline, "{LATE} no duty is done");
         sleep(Duration::from_millis(500));
     }
     // Without a third operator, duties are missed.
@@ -107,7 +108,7 @@ fn each_recorded_metric_has_its_type_and_labels() {
         if missing.is_empty() {
             break;
         }
-        assert!(Instant::now() < deadline, "{missing:#?} are not in {text}");
+        assert!(Instant::now() < deadline, "{LATE} {missing:#?} are not in {text}");
         sleep(Duration::from_secs(1));
     }
 }

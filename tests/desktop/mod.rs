@@ -11,7 +11,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use hearth_testkit::LATE;
 use x11rb::connection::Connection as _;
+use x11rb::errors::ReplyError;
+use x11rb::protocol::ErrorKind;
 use x11rb::protocol::xproto::{AtomEnum, ClientMessageEvent, ConnectionExt, EventMask, MapState};
 use x11rb::rust_connection::RustConnection;
 use zbus::zvariant::{OwnedValue, Value};
@@ -38,7 +41,7 @@ pub(crate) async fn eventually_or<T>(
             return found;
         }
         let late = if Instant::now() < deadline { None } else { Some(explain().await) };
-        assert!(late.is_none(), "timeout, expected: {what}\n{}", late.unwrap_or_default());
+        assert!(late.is_none(), "{LATE} timeout, expected: {what}\n{}", late.unwrap_or_default());
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -245,7 +248,7 @@ impl Desktop {
 
     /// Whether a window with this title is on the screen.
     pub(crate) fn has_window(&self, title: &str) -> bool {
-        self.find_window(title).is_ok_and(|found| found.is_some())
+        self.find_window(title).expect("the screen runs").is_some()
     }
 
     /// Closes a window, as a click on its close button does.
@@ -265,13 +268,13 @@ impl Desktop {
         let (screen, number) = x11rb::connect(Some(&self.display))?;
         let mut unseen = vec![screen.setup().roots.get(number).ok_or("no screen")?.root];
         while let Some(window) = unseen.pop() {
-            let name =
-                screen.get_property(false, window, AtomEnum::WM_NAME, AtomEnum::ANY, 0, 64)?.reply()?.value;
-            let is_visible = screen.get_window_attributes(window)?.reply()?.map_state == MapState::VIEWABLE;
-            if is_visible && name == title.as_bytes() {
-                return Ok(Some((screen, window)));
+            match inspect(&screen, window, title) {
+                Ok((true, _)) => return Ok(Some((screen, window))),
+                Ok((false, children)) => unseen.extend(children),
+                // The window was closed after its parent had listed it.
+                Err(ReplyError::X11Error(error)) if error.error_kind == ErrorKind::Window => {}
+                Err(error) => return Err(error.into()),
             }
-            unseen.extend(screen.query_tree(window)?.reply()?.children);
         }
         Ok(None)
     }
@@ -289,6 +292,13 @@ impl Drop for Desktop {
             let _reaped = process.wait();
         }
     }
+}
+
+/// Whether a window is visible with this title, and its children.
+fn inspect(screen: &RustConnection, window: u32, title: &str) -> Result<(bool, Vec<u32>), ReplyError> {
+    let name = screen.get_property(false, window, AtomEnum::WM_NAME, AtomEnum::ANY, 0, 64)?.reply()?.value;
+    let is_visible = screen.get_window_attributes(window)?.reply()?.map_state == MapState::VIEWABLE;
+    Ok((is_visible && name == title.as_bytes(), screen.query_tree(window)?.reply()?.children))
 }
 
 fn first_line(from: Option<std::process::ChildStdout>) -> String {

@@ -10,6 +10,7 @@ use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::view::{NodeView, OperatorState};
 use hearth_beacon::BeaconNode;
 use hearth_sim::http::now;
+use hearth_testkit::LATE;
 use hearth_tests::charon::{Charon, Environment, relay};
 use hearth_tests::lodestar::{FORK_VERSION, Lodestar, Plan, TIMEOUTS};
 use hearth_tests::signing_client::{FORK, ValidatorClient, take_shares};
@@ -33,7 +34,7 @@ const VALIDATORS: usize = 8;
 /// Slot with time for a first round of Charon or Hearth, and for a round without leader.
 const SLOT_MS: u64 = 12_000;
 /// Epochs after which an expected event is late. A Hearth that restarts next to Charon waits for two.
-pub(crate) const LATE: u64 = 6;
+pub(crate) const LATE_EPOCHS: u64 = 6;
 
 /// Running cluster. Operators with Hearth have the lowest numbers.
 pub(crate) struct Cluster {
@@ -174,7 +175,7 @@ impl Cluster {
     /// Waits for an attestation of a later slot, signed by such operators. The last Hearth node reports it.
     pub(crate) async fn attested(&mut self, what: &str, is_so: impl Fn(&[u8]) -> bool) {
         let from = self.slot().next();
-        let last = self.spec.first_slot(self.epoch().saturating_add(LATE));
+        let last = self.spec.first_slot(self.epoch().saturating_add(LATE_EPOCHS));
         let reporter = self.hearths.last_mut().expect("a mixed cluster");
         let is_it = |duty: &DutyRecord| {
             duty.kind == DutyKind::Attester
@@ -183,7 +184,7 @@ impl Cluster {
                 && is_so(&duty.signers)
         };
         while !duties(&mut reporter.window).await.iter().any(is_it) {
-            assert!(self.spec.slot_at(now()) < Some(last), "no attestation {what} since slot {from}");
+            assert!(self.spec.slot_at(now()) < Some(last), "{LATE} no attestation {what} since slot {from}");
             sleep(Duration::from_millis(500)).await;
         }
         println!("  an attestation {what}: done");

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hearth_beacon::BlockId;
 use hearth_sim::http::now;
-use hearth_testkit::missing;
+use hearth_testkit::{LATE, missing};
 use hearth_tests::inclusion::{InclusionCheck, InclusionResult};
 use hearth_tests::lodestar::{BUILDER, packages};
 use hearth_tests::{BURN_ADDRESS, TIMEOUT, sign_exit};
@@ -12,7 +12,7 @@ use hearth_types::{Slot, ValidatorIndex};
 use tokio::time::{Instant, sleep};
 
 use super::charon_program;
-use super::cluster::{Cluster, LATE, OPERATORS};
+use super::cluster::{Cluster, LATE_EPOCHS, OPERATORS};
 use super::tally::Tally;
 
 /// Epochs whose duties are counted.
@@ -45,7 +45,7 @@ async fn two_hearth_and_two_charon_nodes_perform_every_duty_and_restart() {
     println!("  missed attestations since operator 1 stopped: {missed:?}");
     exit(&mut cluster).await;
     tally.assert_first_rounds();
-    assert_eq!(missed, Vec::<Slot>::new(), "the other three could attest");
+    assert_eq!(missed, Vec::<Slot>::new(), "{LATE} the other three could attest");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -68,7 +68,7 @@ async fn mixed(hearths: usize) -> Option<(Cluster, Tally)> {
         // Charon opens its validator API once it has read the chain's configuration.
         let deadline = Instant::now() + TIMEOUT;
         while let Err(reason) = client.register().await {
-            assert!(Instant::now() < deadline, "Charon accepts no registration: {reason}");
+            assert!(Instant::now() < deadline, "{LATE} Charon accepts no registration: {reason}");
             sleep(Duration::from_millis(500)).await;
         }
     }
@@ -82,9 +82,9 @@ async fn mixed(hearths: usize) -> Option<(Cluster, Tally)> {
         complaints.extend(charon.complaints());
         pings.extend(charon.lost_pings().await.expect("Charon serves its metrics"));
     }
-    assert_eq!(missing, Vec::<String>::new(), "not every duty was done");
+    assert_eq!(missing, Vec::<String>::new(), "{LATE} not every duty was done");
     assert_eq!(complaints, Vec::<String>::new(), "Charon reports errors");
-    assert_eq!(pings, Vec::<String>::new(), "pings without response");
+    assert_eq!(pings, Vec::<String>::new(), "{LATE} pings without response");
     Some((cluster, tally))
 }
 
@@ -124,8 +124,8 @@ async fn count(cluster: &mut Cluster) -> (Tally, Vec<String>) {
         if missing.is_empty() || passed >= slots(MOST_EPOCHS) {
             print!("{tally}");
             let paid = [(BURN_ADDRESS, "pays the agreed address"), (BUILDER, "of a builder")];
-            let InclusionResult { missing: late, .. } = chain.check(counted, None, &paid);
-            late.iter().for_each(|line| println!("  on the chain: {line}"));
+            let InclusionResult { missing: late, wrong, .. } = chain.check(counted, None, &paid);
+            late.iter().chain(&wrong).for_each(|line| println!("  on the chain: {line}"));
             return (tally, missing);
         }
     }
@@ -141,9 +141,9 @@ async fn exit(cluster: &mut Cluster) {
     for client in &cluster.clients {
         client.exit(ValidatorIndex::new(0)).await.expect("Charon accepts an exit");
     }
-    let (node, last) = (cluster.beacon_node(), cluster.epoch().saturating_add(LATE));
+    let (node, last) = (cluster.beacon_node(), cluster.epoch().saturating_add(LATE_EPOCHS));
     while node.validators(&[validator]).await.expect("the beacon node responds")[0].leaves.is_none() {
-        assert!(cluster.epoch() < last, "the chain has no exit of {validator}");
+        assert!(cluster.epoch() < last, "{LATE} the chain has no exit of {validator}");
         sleep(Duration::from_millis(500)).await;
     }
     println!("  exit: on the chain");

@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 use hearth_api::client::Client;
 use hearth_api::commands::DutiesRequest;
 use hearth_api::duty::{DutyRecord, Mark};
+use hearth_testkit::LATE;
 use hearth_types::{DutyKind, Slot};
 
 /// Kinds of duties that every run must have.
@@ -64,7 +65,7 @@ impl Tally {
     /// Fails if more than one duty in a hundred was not done in the first round. With fewer duties, one may be late.
     pub(crate) fn assert_first_rounds(&self) {
         let (due, first) = self.first_rounds();
-        assert!(due - first <= due.div_ceil(100), "{first} of {due} duties in the first round:\n{self}");
+        assert!(due - first <= due.div_ceil(100), "{LATE} {first} of {due} duties in the first round:\n{self}");
     }
 
     /// Kinds of duties that were never done, and operators that never led or signed one that was.

@@ -3,13 +3,14 @@
 //!
 //! A test without its requirements, such as vectors, npm packages or root, calls [`missing`] and returns. With
 //! `HEARTH_COMPLETE=1`, as in `.ci/run`, it fails instead. `cargo xtask test` sets `HEARTH_SKIPPED` to a file for
-//! skipped tests, and prints it at the end.
+//! skipped tests, and counts and lists them at the end.
 //!
-//! Only development dependencies name this crate. It depends on `hearth-types`, so Cargo builds that crate twice
+//! Only tests depend on this crate. It depends on `hearth-types`, so Cargo builds that crate twice
 //! for its own unit tests, and the types of both builds differ. These tests have their own helpers in
 //! `src/testing.rs`. From here they use only functions without types of `hearth-types`. For the same reason,
 //! unit tests of `hearth-api` have their own `cluster_view` in `src/view.rs`.
 
+mod marks;
 #[cfg(target_os = "linux")]
 pub mod network;
 
@@ -30,6 +31,13 @@ use hearth_types::{
 };
 use serde_json::Value;
 
+pub use marks::{LATE, NEVER_REPEAT};
+
+/// [`LATE`] if a timeout has caused the failure, for assertions that also fail for other reasons.
+pub const fn late_if(has_timed_out: bool) -> &'static str {
+    if has_timed_out { LATE } else { "" }
+}
+
 /// Whether tests fail if a requirement is missing.
 pub fn is_complete() -> bool {
     std::env::var("HEARTH_COMPLETE").is_ok_and(|value| !matches!(value.as_str(), "" | "0"))
@@ -46,7 +54,8 @@ pub fn missing(what: impl Display) {
     skip(what);
 }
 
-/// Reports that the test is skipped or incomplete on machines like this one.
+/// Reports that the test is skipped or incomplete on machines like this one. The thread of the test must call it,
+/// because it has the name of the test.
 pub fn skip(why: impl Display) {
     let thread = std::thread::current();
     // Written at once, because other tests write as well.

@@ -21,6 +21,7 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use hearth_p2p::{Event, HostConfig, RelayBounds, RelayEvent, RelayServer, Timing, serve_relay};
+use hearth_testkit::LATE;
 use hearth_testkit::network::Network;
 use support::{config, operator, peer, started};
 use tokio_util::sync::CancellationToken;
@@ -128,7 +129,7 @@ impl Host {
                 return rest.to_owned();
             }
         }
-        panic!("waited in vain for {begins:?}; seen: {:#?}", self.seen);
+        panic!("{LATE} waited in vain for {begins:?}; seen: {:#?}", self.seen);
     }
 }
 
@@ -142,7 +143,7 @@ fn one_says(hosts: &mut [&mut Host], wanted: &str) {
             }
         }
     }
-    panic!("no host printed {wanted:?}");
+    panic!("{LATE} no host printed {wanted:?}");
 }
 
 impl Drop for Host {

@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use hearth_obol::cluster::{Definition, DkgAlgorithm};
 use hearth_setup::{CeremonyError, DkgProgress, DkgResult, StopSignals, run_ceremony};
+use hearth_testkit::{LATE, late_if};
 use tokio::sync::{SemaphorePermit, mpsc};
 
 use meeting::{OPERATORS, PARALLEL, dkg_config, folder, free_ports, installation, plan};
@@ -135,7 +136,8 @@ impl Friends {
             Some(format!("operator {number}: {error}, after {:?}", run.news))
         };
         let failures: Vec<String> = (1..).zip(runs).filter_map(failed).collect();
-        assert!(failures.is_empty(), "{what}:\n{}", failures.join("\n"));
+        let mark = late_if(runs.iter().any(|run| matches!(run.end, Err(CeremonyError::Silence { .. }))));
+        assert!(failures.is_empty(), "{mark} {what}:\n{}", failures.join("\n"));
         for me in (0..).zip(runs).map(|(me, _)| me) {
             let folder = folder(self.place(), me);
             locks.insert(std::fs::read(folder.join("cluster-lock.json")).unwrap());
@@ -186,7 +188,8 @@ async fn all_start_again_if_the_others_did_not_wait() {
     let mut friends = Friends::new(DkgAlgorithm::Default, SHORT).await;
     let others = futures::future::join_all((0..3).map(|me| friends.part(me, never)));
     let (others, away) = futures::join!(others, friends.part(3, at(2)));
-    assert!(matches!(away.end, Err(CeremonyError::Paused)), "{:?}", away.end);
+    // On a busy machine the others can time out before it pauses.
+    assert!(matches!(away.end, Err(CeremonyError::Paused)), "{LATE} {:?}", away.end);
     for run in &others {
         let error = run.end.as_ref().expect_err("one was missing").to_string();
         // On a busy machine another operator may be late too.

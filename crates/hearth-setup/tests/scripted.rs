@@ -27,6 +27,7 @@ use hearth_obol::wire::PARTIALS_PROTOCOL;
 use hearth_p2p::{Event, Events, Host, HostConfig, Limits, Pattern, PeerConfig, Protocol, Timing};
 use hearth_setup::{CeremonyError, DkgProgress, DkgResult, Release, StopSignals, run_ceremony};
 use hearth_signer::identity;
+use hearth_testkit::late_if;
 use hearth_types::OperatorIndex;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -320,11 +321,26 @@ fn names(error: &CeremonyError) -> bool {
     }
 }
 
+/// Mark of lateness, if an operator has waited in vain for an honest one.
+fn lateness(ends: &[Result<DkgResult, CeremonyError>]) -> &'static str {
+    late_if(ends.iter().any(|end| {
+        matches!(end, Err(CeremonyError::Silence { awaited, .. }) if awaited.iter().any(|one| *one != operator(FAULTY)))
+    }))
+}
+
+/// Asserts that all operators have formed the same cluster.
+fn assert_formed(ends: Vec<Result<DkgResult, CeremonyError>>) {
+    let mark = late_if(ends.iter().any(|end| matches!(end, Err(CeremonyError::Silence { .. }))));
+    let hashes: Vec<_> = ends.into_iter().map(|end| end.expect(mark).lock_hash).collect();
+    assert!(hashes.iter().all(|hash| *hash == hashes[0]));
+}
+
 async fn no_files_are_written(fault: (i64, Fault)) {
     let (ends, place) = run_with(fault).await;
+    let mark = lateness(&ends);
     for (me, end) in ends.iter().enumerate() {
         let error = end.as_ref().expect_err("there is no cluster");
-        assert!(names(error), "{fault:?}: operator {}: {error}", me + 1);
+        assert!(names(error), "{mark} {fault:?}: operator {}: {error}", me + 1);
         for file in ["cluster-lock.json", "validator_keys", "deposit-data.json"] {
             assert!(!place.path().join(format!("node{me}")).join(file).exists(), "{fault:?}: {file}");
         }
@@ -346,7 +362,7 @@ async fn operator_that_still_reports_gets_more_time() {
     };
     // The first one that reaches its limit ends the ceremony for the others.
     let limits: Vec<Duration> = ends.iter().filter_map(limit).collect();
-    assert!(!limits.is_empty() && limits.iter().all(|limit| *limit > TIMEOUT), "{ends:?}");
+    assert!(!limits.is_empty() && limits.iter().all(|limit| *limit > TIMEOUT), "{} {ends:?}", lateness(&ends));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -376,8 +392,7 @@ async fn operators_find_out_the_release_of_the_ceremony() {
         }
     });
     let ends = futures::future::join_all(ends).await;
-    let hashes: Vec<_> = ends.into_iter().map(|end| end.unwrap().lock_hash).collect();
-    assert!(hashes.iter().all(|hash| *hash == hashes[0]));
+    assert_formed(ends);
 }
 
 /// Runs an honest operator that is interrupted at a moment.
@@ -421,8 +436,7 @@ async fn ceremony_does_not_begin_without_an_operator_who_left() {
     };
     let (mut ends, last) = futures::join!(futures::future::join_all([0, 1].map(run)), last_two);
     ends.extend(last);
-    let hashes: Vec<_> = ends.into_iter().map(|end| end.unwrap().lock_hash).collect();
-    assert!(hashes.iter().all(|hash| *hash == hashes[0]));
+    assert_formed(ends);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -450,6 +464,5 @@ async fn restart_ends_the_ceremony_for_all_if_one_cannot_resume() {
     }
     let again = (0..OPERATORS).map(|me| honest(place.path(), definition.clone(), me, &ports));
     let again = futures::future::join_all(again).await;
-    let hashes: Vec<_> = again.into_iter().map(|end| end.unwrap().lock_hash).collect();
-    assert!(hashes.iter().all(|hash| *hash == hashes[0]));
+    assert_formed(again);
 }

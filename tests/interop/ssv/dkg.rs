@@ -179,7 +179,7 @@ fn only_entry(folder: &Path) -> PathBuf {
 fn wait_for_server(operator: &mut Running, port: u16) {
     let deadline = Instant::now() + TIMEOUT;
     while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-        assert!(operator.is_running() && Instant::now() < deadline, "no server: {}", operator.log());
+        operator.assert_in_time(deadline, "a server");
         std::thread::sleep(Duration::from_millis(20));
     }
 }

@@ -4,6 +4,7 @@
 use crate::support::{Act, FakeNode, SHORT_TIMEOUTS, ask, connected, respond};
 use hearth_beacon::{BeaconNode, BeaconNodes, Problem, Timeouts};
 use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse};
+use hearth_testkit::late_if;
 use hearth_types::{AttestationData, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
 
@@ -56,7 +57,8 @@ async fn every_broken_response_leads_to_a_precise_error() {
     ] {
         node.script(SYNCING, [act]);
         let error = asked.syncing().await.unwrap_err();
-        assert!(expected(&error.problem), "{name}: {error:?}");
+        let mark = late_if(matches!(error.problem, Problem::Timeout { .. }));
+        assert!(expected(&error.problem), "{mark} {name}: {error:?}");
         let shown = error.to_string();
         assert!(shown.contains(SYNCING) && shown.contains(node.url().redacted().as_str()), "{name}: {shown}");
         assert!(shown.chars().count() < 400, "{name}: {shown}");

@@ -11,6 +11,7 @@ use hearth_beacon::{
     resume, search,
 };
 use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse};
+use hearth_testkit::LATE;
 use hearth_types::{
     AttestationData, AttesterDuty, Checkpoint, CommitteeIndex, Epoch, ForkName, Root, SignatureBytes,
     SingleAttestation, Slot, UnixMillis, ValidatorIndex,
@@ -202,7 +203,8 @@ async fn next_node_is_asked_whatever_is_wrong_with_the_first() {
         first.script(DATA, [act]);
         let data = data(&nodes).await.unwrap();
         assert_eq!(data.slot, Slot::new(34), "{name}");
-        assert_eq!((first.seen(DATA).len(), second.seen(DATA).len()), (1, 1), "{name}");
+        // A request that times out is sent again.
+        assert_eq!((first.seen(DATA).len(), second.seen(DATA).len()), (1, 1), "{LATE} {name}");
         assert!(nodes.status().borrow()[0].last_error.is_some(), "{name}");
     }
 }
@@ -307,13 +309,13 @@ async fn silent_node_is_skipped_until_the_next_check() {
     first.script(DUTIES, [Act::Hang, right]);
     let mut status = nodes.status();
     assert!(duties(&nodes).await.is_ok() && duties(&nodes).await.is_ok());
-    assert_eq!((first.seen(DUTIES).len(), second.seen(DUTIES).len()), (1, 2));
+    assert_eq!((first.seen(DUTIES).len(), second.seen(DUTIES).len()), (1, 2), "{LATE}");
     assert!(status.borrow_and_update()[0].slow);
 
     nodes.check().await;
     assert!(status.has_changed().unwrap() && status.borrow()[0].usable());
     assert!(duties(&nodes).await.is_ok());
-    assert_eq!((first.seen(DUTIES).len(), second.seen(DUTIES).len()), (2, 2));
+    assert_eq!((first.seen(DUTIES).len(), second.seen(DUTIES).len()), (2, 2), "{LATE}");
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@ use futures::{AsyncReadExt, AsyncWriteExt};
 use hearth_p2p::{
     Event, Events, FrameError, Host, HostConfig, Pattern, Protocol, ReceiveError, compression_fuzz,
 };
+use hearth_testkit::LATE;
 use tokio::time::timeout;
 
 use crate::support::{
@@ -36,7 +37,7 @@ async fn list(host: &Host, raw: &mut Raw, protocols: &[&str]) {
             tokio::task::yield_now().await;
         }
     };
-    timeout(TIMEOUT, read).await.unwrap();
+    timeout(TIMEOUT, read).await.expect(LATE);
 }
 
 #[tokio::test]
@@ -50,7 +51,7 @@ async fn only_a_peer_that_lists_the_name_gets_compressed_messages() {
         let (host, _events, mut raw) = host_and_peer().await;
         list(&host, &mut raw, listed).await;
         host.send(operator(1), VOTE.id, message.to_vec());
-        let mut stream = timeout(TIMEOUT, raw.accept(name)).await.unwrap();
+        let mut stream = timeout(TIMEOUT, raw.accept(name)).await.expect(LATE);
         let mut received = Vec::new();
         stream.read_to_end(&mut received).await.unwrap();
         assert_eq!(received, framed(on_the_wire), "{listed:?}");

@@ -16,6 +16,7 @@ use crate::support::{
 };
 use futures::{AsyncReadExt, AsyncWriteExt};
 use hearth_p2p::{Event, FrameError, Limits, ReceiveError, SendError, peer_id_of};
+use hearth_testkit::LATE;
 use tokio::time::timeout;
 
 #[tokio::test]
@@ -42,7 +43,7 @@ async fn peer_that_writes_everything_before_it_reads_is_served() {
     })
     .await;
     let mut received = Vec::new();
-    timeout(TIMEOUT, request.read_to_end(&mut received)).await.unwrap().unwrap();
+    timeout(TIMEOUT, request.read_to_end(&mut received)).await.expect(LATE).unwrap();
     assert_eq!(received, [named(ASK.id), framed(b"answer")].concat());
 }
 
@@ -63,10 +64,10 @@ async fn unknown_peer_is_rejected_before_protocol_negotiation() {
     // The operator's side neither opens a stream nor answers one.
     if let Some(mut stream) = unknown.open_with(NOTE.id, &framed(b"psst")).await {
         let mut received = Vec::new();
-        let _ = timeout(TIMEOUT, stream.read_to_end(&mut received)).await.unwrap();
+        let _ = timeout(TIMEOUT, stream.read_to_end(&mut received)).await.expect(LATE);
         assert_eq!(received, b"");
     }
-    assert!(timeout(TIMEOUT, unknown.inbound.recv()).await.unwrap().is_none());
+    assert!(timeout(TIMEOUT, unknown.inbound.recv()).await.expect(LATE).is_none());
 }
 
 #[tokio::test]
@@ -94,7 +95,7 @@ async fn connection_without_encryption_is_refused() {
     // The reply to a protocol that a peer does not have.
     let refusal = named("na");
     let mut reply = vec![0; refusal.len()];
-    timeout(TIMEOUT, tokio::io::AsyncReadExt::read_exact(&mut plain, &mut reply)).await.unwrap().unwrap();
+    timeout(TIMEOUT, tokio::io::AsyncReadExt::read_exact(&mut plain, &mut reply)).await.expect(LATE).unwrap();
     assert_eq!(reply, refusal);
 }
 
@@ -159,7 +160,7 @@ async fn slow_stream_is_aborted_at_its_deadline() {
         Event::ReceiveFailed { reason, .. } => Some(reason),
         _ => None,
     });
-    let ((), reason) = timeout(TIMEOUT, async { tokio::join!(dripping, reported) }).await.unwrap();
+    let ((), reason) = timeout(TIMEOUT, async { tokio::join!(dripping, reported) }).await.expect(LATE);
     assert_eq!(reason, ReceiveError::TimedOut { budget_ms: 300 });
 }
 
@@ -210,7 +211,7 @@ async fn message_flood_is_limited_and_other_peers_get_through() {
         })
         .await;
     };
-    timeout(TIMEOUT, async { tokio::join!(flood, received) }).await.unwrap();
+    timeout(TIMEOUT, async { tokio::join!(flood, received) }).await.expect(LATE);
 
     // The host accepts messages of the flooding peer after the deadline of its junk.
     let speak = async {
@@ -301,7 +302,7 @@ async fn message_is_sent_again_after_a_stream_reset() {
     drop(flaky.offered(NOTE.id).await);
     let mut stream = flaky.accept(NOTE.id).await;
     let mut received = Vec::new();
-    timeout(TIMEOUT, stream.read_to_end(&mut received)).await.unwrap().unwrap();
+    timeout(TIMEOUT, stream.read_to_end(&mut received)).await.expect(LATE).unwrap();
     assert_eq!(received, framed(b"again"));
     drop(stream);
 
@@ -327,7 +328,7 @@ async fn newest_connection_is_used_and_the_other_is_a_fallback() {
     newer.inbound.recv().await.expect("the host has noticed the second connection");
 
     host.send(operator(1), NOTE.id, "one");
-    drop(timeout(TIMEOUT, newer.accept(NOTE.id)).await.expect("on the newest"));
+    drop(timeout(TIMEOUT, newer.accept(NOTE.id)).await.expect(LATE));
     drop(newer);
     let speak = async {
         // Messages on the lost connection are repeated or lost, until the host notices its end.
@@ -349,7 +350,7 @@ async fn a_peer_that_stops_answering_pings_is_disconnected() {
     let (host, mut events) = started(config).await;
     let mut silent = Raw::dial(&keypair(1), &host.listen_addresses()[0]).await;
     until(&mut events, |event| matches!(event, Event::PingFailed { .. }).then_some(())).await;
-    timeout(TIMEOUT, silent.closed()).await.unwrap();
+    timeout(TIMEOUT, silent.closed()).await.expect(LATE);
 }
 
 #[tokio::test]

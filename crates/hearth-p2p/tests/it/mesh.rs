@@ -11,6 +11,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use crate::support::*;
 use hearth_p2p::{Event, HostConfig, SendError, peer_id_of};
+use hearth_testkit::LATE;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
@@ -292,12 +293,12 @@ async fn shutdown_sends_accepted_messages_and_ends_the_events() {
     for number in 0..100u8 {
         zero.send(operator(1), NOTE.id, vec![number]);
     }
-    timeout(TIMEOUT, zero.shutdown()).await.unwrap();
+    timeout(TIMEOUT, zero.shutdown()).await.expect(LATE);
     let mut received = BTreeSet::new();
     while received.len() < 100 {
         received.insert(message(&mut one_events).await.1);
     }
-    timeout(TIMEOUT, async { while zero_events.recv().await.is_some() {} }).await.unwrap();
+    timeout(TIMEOUT, async { while zero_events.recv().await.is_some() {} }).await.expect(LATE);
     zero.send(operator(1), NOTE.id, vec![]);
     assert_eq!(zero.request(operator(1), ASK.id, vec![]).await, Err(SendError::ShuttingDown));
     until(&mut one_events, |event| matches!(event, Event::Disconnected { .. }).then_some(())).await;

@@ -14,6 +14,7 @@ use std::time::Duration;
 use crate::support::{NOTE, config, keypair, operator, peer, started, until};
 use futures::StreamExt;
 use hearth_p2p::{Event, Events, Host, HostConfig, RelayBounds, RelayEvent, RelayServer, serve_relay};
+use hearth_testkit::LATE;
 use libp2p::swarm::{NetworkBehaviour, SwarmEvent};
 use libp2p::{Multiaddr, Swarm, SwarmBuilder, identify, identity, noise, ping, relay, tcp, yamux};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -65,8 +66,7 @@ impl Relay {
 
     async fn sees(&mut self, wanted: impl Fn(&RelayEvent) -> bool) {
         loop {
-            let event =
-                tokio::time::timeout(crate::support::TIMEOUT, self.events.recv()).await.expect("in time");
+            let event = tokio::time::timeout(crate::support::TIMEOUT, self.events.recv()).await.expect(LATE);
             if wanted(&event.expect("the relay runs")) {
                 return;
             }

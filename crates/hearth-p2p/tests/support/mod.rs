@@ -6,6 +6,7 @@ pub(crate) mod raw;
 use std::{collections::BTreeMap, time::Duration};
 
 use hearth_p2p::{Event, Events, Host, HostConfig, Limits, Pattern, PeerConfig, Protocol, Timing, start};
+use hearth_testkit::LATE;
 pub(crate) use hearth_testkit::operator;
 use hearth_types::OperatorIndex;
 use libp2p::identity;
@@ -95,7 +96,7 @@ pub(crate) async fn until<T>(events: &mut Events, mut choose: impl FnMut(Event) 
         }
     };
     let outcome = tokio::time::timeout(TIMEOUT, wait).await;
-    outcome.unwrap_or_else(|_| panic!("waited in vain; seen: {seen:#?}"))
+    outcome.unwrap_or_else(|_| panic!("{LATE} waited in vain; seen: {seen:#?}"))
 }
 
 /// Waits until all of `positions` are connected.
