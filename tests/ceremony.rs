@@ -88,7 +88,6 @@ impl Friends {
     }
 }
 
-// Shows: no-whole-key
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn four_operators_create_a_cluster_that_attests() {
     let friends = Friends::new();

@@ -177,7 +177,6 @@ mod windows;
 mod tests {
     use super::*;
 
-    // Shows: windows-pipe
     #[test]
     fn pipe_needs_the_owner_an_administrator_or_the_system() {
         let (sam, guest) = ("S-1-5-21-1-2-3-1001", "S-1-5-21-1-2-3-1002");

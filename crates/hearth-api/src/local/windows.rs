@@ -266,7 +266,6 @@ mod tests {
         assert!(matches!(second, Err(ListenError::Taken(_))), "{second:?}");
     }
 
-    // Shows: windows-pipe
     #[tokio::test]
     #[ignore = "only an administrator may make a pipe that belongs to another user"]
     async fn pipe_of_another_user_receives_nothing() {

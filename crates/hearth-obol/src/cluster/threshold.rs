@@ -43,7 +43,6 @@ mod tests {
         }
     }
 
-    // Shows: unsafe-plan
     #[test]
     fn only_thresholds_below_the_safe_one_cause_a_warning() {
         for (operators, threshold, warned) in [

@@ -30,7 +30,6 @@ fn add_validators(count: usize, addresses: &[&str]) -> Change {
 }
 
 /// Source: obol-changes.md 2.3.
-// Shows: unsafe-plan
 #[test]
 fn impossible_change_is_refused_with_its_reason() {
     let (four, seven, eight) = (Cluster::new(4, 1), Cluster::new(7, 1), Cluster::new(8, 1));

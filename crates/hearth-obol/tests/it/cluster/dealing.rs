@@ -113,7 +113,7 @@ fn ceremony_accepts_withdrawal_addresses_in_any_single_case() {
     }
 }
 
-// Shows: other-withdrawal-address, unsafe-plan
+// Shows: other-withdrawal-address
 #[test]
 fn impossible_or_unsafe_options_are_rejected() {
     let refused = |change: &dyn Fn(&mut Plan), nodes, keys| {
@@ -237,7 +237,6 @@ fn open_to_all(definition: &Definition) -> Definition {
     Definition { operators: vec![OperatorEntry::default(); definition.operators.len()], ..definition.clone() }
 }
 
-// Shows: unsafe-plan
 #[test]
 fn ceremony_definition_has_each_enr_once() {
     let records: Vec<String> = node_keys(4).iter().map(|key| Enr::create(key).text().to_owned()).collect();
