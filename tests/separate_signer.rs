@@ -12,7 +12,7 @@ use hearth_signer_process::{
     AnyRequest, Chain, CloseGap, DutyMessages, Message, OpenHistory, OpenShares, PublicShares, Registrations,
     Sign,
 };
-use hearth_testkit::{LATE, skip};
+use hearth_testkit::skip;
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, hearth, new_chain, node_commands, workspace,
 };
@@ -64,7 +64,7 @@ fn signer_ends_when_its_node_is_killed() {
     assert!(!node.log().contains("signer ended"), "{}", node.log());
     let deadline = killed + TIMEOUT;
     while is_running(&signer) {
-        assert!(Instant::now() < deadline, "{LATE} the signer outlives its node: {}", node.log());
+        assert!(Instant::now() < deadline, "the signer outlives its node: {}", node.log());
         std::thread::sleep(Duration::from_millis(20));
     }
     println!("the signer ended {} ms after its node", killed.elapsed().as_millis());
@@ -109,21 +109,31 @@ fn signer_of_the_service_locks_its_memory() {
 struct Signer(Child);
 
 impl Signer {
-    /// Starts the signer of a cluster with an open signing history, as a node does.
-    fn start(cluster: &Path) -> Self {
+    /// Starts the signer of a cluster. Also returns its greeting.
+    fn greeted(cluster: &Path) -> (Self, Value) {
         let folder = cluster.join("node0");
         let mut command = Command::new(hearth());
         command.args(["signer", "--data-dir"]).arg(&folder).env("HEARTH_STATE_DIR", cluster.join("state"));
         let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
         let mut signer = Self(child.expect("hearth starts"));
-        assert!(signer.receive().contains("version"), "a greeting");
-        let lock = std::fs::read_to_string(folder.join("cluster-lock.json")).expect("a lock");
+        let greeting = serde_json::from_str(&signer.receive()).expect("a greeting");
+        (signer, greeting)
+    }
+
+    /// Requests that the signer opens its key shares. Returns the reply.
+    fn open_shares(&mut self, cluster: &Path) -> String {
+        let lock = std::fs::read_to_string(cluster.join("node0/cluster-lock.json")).expect("a lock");
         let lock: Value = serde_json::from_str(&lock).expect("a lock is JSON");
         let keys = &lock["distributed_validators"][0];
         let shares = serde_json::from_value(keys["public_shares"].clone()).expect("public keys");
         let validators = vec![PublicShares { validator: validator(cluster), shares }];
-        let own = ShareIndex::new(1).expect("a share index");
-        assert_eq!(signer.ask(OpenShares { own, validators }), r#"{"Ok":null}"#);
+        self.ask(OpenShares { own: ShareIndex::new(1).expect("a share index"), validators })
+    }
+
+    /// Starts the signer of a cluster with an open signing history, as a node does.
+    fn start(cluster: &Path) -> Self {
+        let (mut signer, _) = Self::greeted(cluster);
+        assert_eq!(signer.open_shares(cluster), r#"{"Ok":null}"#);
         let history = OpenHistory {
             chain: Chain::from(&new_chain(12_000, 32)),
             marker: None,
@@ -175,6 +185,40 @@ fn message(bytes: &[u8]) -> Vec<u8> {
     [&length.to_be_bytes()[..], bytes].concat()
 }
 
+/// Number of seccomp filters of a process. `None`: the kernel has no seccomp.
+fn filters(process: u32) -> Option<u32> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).expect("it runs");
+    status.lines().find_map(|line| line.strip_prefix("Seccomp_filters:")?.trim().parse().ok())
+}
+
+// Shows: signer-rights
+#[test]
+fn process_of_the_signer_is_confined_before_its_first_request() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
+    let (mut signer, greeting) = Signer::greeted(folder.path());
+    // A container can have filters of its own.
+    match filters(std::process::id()) {
+        Some(inherited) => assert_eq!(filters(signer.0.id()), Some(inherited + 1), "{greeting}"),
+        None => skip("this kernel has no seccomp: system calls of the signer are not tested"),
+    }
+    // A unit test of the signer compares this report with the features of the kernel.
+    if greeting["confinement"]["files"] == false {
+        return skip("this kernel has no Landlock: files of the signer are not tested");
+    }
+    // A signer follows only the links that exist at its start.
+    let (inside, outside) = (folder.path().join("node0/validator_keys"), folder.path().join("outside"));
+    // A copy, because a moved folder keeps its rights.
+    assert!(Command::new("cp").arg("-r").args([&inside, &outside]).status().expect("cp starts").success());
+    std::fs::remove_dir_all(&inside).expect("the folder is ours");
+    std::os::unix::fs::symlink(&outside, &inside).expect("the folder is ours");
+    let refused = signer.open_shares(folder.path());
+    assert!(refused.starts_with(r#"{"Err":"#), "it reads files outside its cluster: {refused}");
+    let (mut later, _) = Signer::greeted(folder.path());
+    assert_eq!(later.open_shares(folder.path()), r#"{"Ok":null}"#);
+}
+
+// Shows: signer-pipe
 #[test]
 fn signer_signs_nothing_for_random_bytes() {
     let folder = tempfile::tempdir().expect("a temporary folder");

@@ -84,10 +84,12 @@ mod tests {
     use hearth_slashing::SlashingDb;
     use hearth_testkit::chain_spec;
     use hearth_types::{
-        AttestationData, Checkpoint, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorPubkey,
+        AttestationData, BlockHeader, Checkpoint, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorIndex,
+        ValidatorPubkey,
     };
     use rand::{Rng, SeedableRng};
     use rand_chacha::ChaCha8Rng;
+    use serde_json::json;
 
     use super::*;
     use crate::{DutyMessages, Message, Sign, SignFree, SignerClient, SignerHandle};
@@ -96,22 +98,42 @@ mod tests {
 
     /// Signer with one key share, which may sign.
     fn signer() -> SignerState {
+        signer_with(|chain| SlashingDb::in_memory(chain).unwrap())
+    }
+
+    fn signer_with(history: impl FnOnce(Root) -> SlashingDb) -> SignerState {
         let spec = chain_spec(ForkName::Electra, 32);
         let keyring = Keyring::new([(VALIDATOR, SecretKey::from_bytes(&[9; 32]).unwrap())]);
-        let record = SlashingDb::in_memory(spec.genesis_validators_root).unwrap();
-        SignerState::open("none".into(), Signer::new(keyring, record), spec)
+        SignerState::open("none".into(), Signer::new(keyring, history(spec.genesis_validators_root)), spec)
     }
 
     fn vote(block: u8) -> Sign {
+        sign(VALIDATOR, attestation(1, 2, block))
+    }
+
+    fn sign(validator: ValidatorPubkey, message: Message) -> Sign {
+        Sign(DutyMessages { messages: vec![(validator, message)], decision: None })
+    }
+
+    fn attestation(source: u64, target: u64, block: u8) -> Message {
         let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([2; 32]) };
-        let data = AttestationData {
-            slot: Slot::new(64),
+        Message::Vote(AttestationData {
+            slot: Slot::new(32 * target),
             index: CommitteeIndex::new(0),
             beacon_block_root: Root::new([block; 32]),
-            source: checkpoint(1),
-            target: checkpoint(2),
-        };
-        Sign(DutyMessages { messages: vec![(VALIDATOR, Message::Vote(data))], decision: None })
+            source: checkpoint(source),
+            target: checkpoint(target),
+        })
+    }
+
+    fn block(slot: u64, body: u8) -> Message {
+        Message::Block(BlockHeader {
+            slot: Slot::new(slot),
+            proposer_index: ValidatorIndex::new(0),
+            parent_root: Root::new([1; 32]),
+            state_root: Root::new([2; 32]),
+            body_root: Root::new([body; 32]),
+        })
     }
 
     /// Bytes that a signer sends in reply to these, and whether it ended without an error.
@@ -145,6 +167,67 @@ mod tests {
             assert!(sent == greeting && !is_closed, "seed {seed}: {}", String::from_utf8_lossy(&sent));
         }
         assert!(signer.record().unwrap().overview().unwrap().is_empty(), "nothing is stored");
+    }
+
+    // Shows: signer-pipe
+    #[test]
+    fn harmful_requests_make_no_signature() {
+        let json =
+            |validator, message| serde_json::to_value(AnyRequest::from(sign(validator, message))).unwrap();
+        let own = |message| json(VALIDATOR, message);
+        let other = ValidatorPubkey::new([2; 48]);
+        let randao = Message::Free(NonSlashableMessage::Randao { epoch: Epoch::new(2) });
+        let root = json!({ "Root": Root::new([5; 32]) });
+        let mut signer = signer();
+        for (name, request, is_signed) in [
+            ("an attestation", own(attestation(2, 5, 3)), true),
+            ("a double vote", own(attestation(2, 5, 4)), false),
+            ("a surrounding vote", own(attestation(1, 6, 3)), false),
+            ("a surrounded vote", own(attestation(3, 4, 3)), false),
+            ("a block", own(block(200, 3)), true),
+            ("a second block", own(block(200, 4)), false),
+            ("an unknown validator", json(other, attestation(5, 6, 3)), false),
+            ("a RANDAO reveal", own(randao), true),
+            ("one of an unknown validator", json(other, randao), false),
+            (
+                "a bare root in a duty",
+                json!({ "Sign": { "messages": [[VALIDATOR, root]], "decision": null } }),
+                false,
+            ),
+            ("a bare root", json!({ "SignFree": [[VALIDATOR, root]] }), false),
+            ("the next attestation", own(attestation(5, 6, 3)), true),
+        ] {
+            let mut bytes = Vec::new();
+            send(&mut bytes, &request).unwrap();
+            let sent = String::from_utf8_lossy(&replies(&mut signer, bytes).0).into_owned();
+            assert_eq!(sent.contains(r#""Ok""#), is_signed, "{name}: {sent}");
+        }
+    }
+
+    // Shows: saved-before-signed
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn nothing_is_signed_if_the_disk_does_not_confirm_the_flush() {
+        use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
+
+        let flushes = [libc::SYS_fsync, libc::SYS_fdatasync].map(|call| (call, Vec::new())).into();
+        let (fail, system) = (SeccompAction::Errno(libc::EIO.unsigned_abs()), std::env::consts::ARCH);
+        let filter = SeccompFilter::new(flushes, SeccompAction::Allow, fail, system.try_into().unwrap());
+        let filter: BpfProgram = filter.unwrap().try_into().unwrap();
+        for (first, second) in [(attestation(1, 2, 3), attestation(2, 3, 3)), (block(64, 3), block(65, 3))] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("slashing.sqlite");
+            let signer = signer_with(|chain| SlashingDb::open(&path, chain).unwrap());
+            let mut signer = SignerHandle::Here(Box::new(signer));
+            let mut signs = |message| signer.call(sign(VALIDATOR, message)).unwrap()[0].is_ok();
+            assert!(signs(first), "{first:?}");
+            // Only the flushes of this thread fail.
+            let without_flush = || seccompiler::apply_filter(&filter).map(|()| signs(second)).ok();
+            let Some(is_signed) = thread::scope(|scope| scope.spawn(without_flush).join().unwrap()) else {
+                return hearth_testkit::missing("this kernel has no seccomp");
+            };
+            assert!(!is_signed, "{second:?} is signed before it is on the disk");
+        }
     }
 
     #[test]

@@ -93,6 +93,7 @@ mod tests {
     use std::net::UdpSocket;
 
     use hearth_testkit::skip;
+    use landlock::{CompatLevel, Compatible};
 
     use super::*;
 
@@ -118,15 +119,22 @@ mod tests {
             (confinement, files, is_connected, starts)
         });
         let (confinement, files, is_connected, starts) = thread.join().unwrap();
-        if confinement.files {
+        // The kernel decides what is skipped, so a confinement that fails is noticed.
+        if has_landlock() {
+            assert!(confinement.files);
             assert_eq!(files, ([true, true, true, false], [true, false]));
         } else {
             skip("this kernel has no Landlock: files of the signer are not tested");
         }
-        if confinement.calls {
-            assert!(!is_connected && !starts);
+        if fs::read_to_string("/proc/self/status").unwrap().contains("\nSeccomp:") {
+            assert!(confinement.calls && !is_connected && !starts);
         } else {
             skip("this kernel has no seccomp: system calls of the signer are not tested");
         }
+    }
+
+    fn has_landlock() -> bool {
+        let required = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
+        required.handle_access(AccessFs::from_all(ABI::V1)).and_then(Ruleset::create).is_ok()
     }
 }
