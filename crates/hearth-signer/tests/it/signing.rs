@@ -1,5 +1,7 @@
 //! Signatures, and the signing history that must be on disk before them.
 
+use std::collections::BTreeSet;
+
 use hearth_crypto::Signature;
 use hearth_signer::{
     BlockHeader, DepositMessage, DomainError, Keyring, NonSlashableMessage, NonSlashableRefusal, SignError,
@@ -7,8 +9,9 @@ use hearth_signer::{
 };
 use hearth_slashing::SlashingDb;
 use hearth_types::{
-    DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, KeyShareProof, LockHash, Root,
-    ScheduledFork, SignatureBytes, SigningRoot, Slot, UnsignedAttestation, ValidatorIndex, ValidatorPubkey,
+    DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, KeyShareProof, LockHash, PayloadStatus,
+    ProposerPreferences, Root, ScheduledFork, SignatureBytes, SigningRoot, Slot, UnsignedAttestation,
+    ValidatorIndex, ValidatorPubkey, compute_signing_root,
 };
 use proptest::prelude::*;
 
@@ -45,7 +48,7 @@ fn header(slot: u64, body: u8) -> BlockHeader {
     }
 }
 
-/// One message of each kind.
+/// Messages whose signing roots were computed independently.
 fn messages() -> Vec<(&'static str, NonSlashableMessage)> {
     let pubkey = ValidatorPubkey::new(std::array::from_fn(|i| i as u8 + 1));
     let credentials = |i: usize| {
@@ -159,13 +162,47 @@ fn builder_registrations_have_the_listed_roots_and_signatures() {
     }
 }
 
+/// One message of each kind. Where the caller chooses the signed object freely, it has this root.
+fn all_kinds(root: Root) -> Vec<NonSlashableMessage> {
+    let slot = Slot::new(100);
+    let further = [
+        NonSlashableMessage::SyncCommitteeMessage { slot, beacon_block_root: root },
+        NonSlashableMessage::Payload { slot, root },
+        NonSlashableMessage::AggregateAndProof { slot, root },
+        NonSlashableMessage::ContributionAndProof { slot, root },
+        NonSlashableMessage::PayloadAttestation(PayloadStatus {
+            beacon_block_root: root,
+            slot,
+            payload_present: true,
+            blob_data_available: true,
+        }),
+        NonSlashableMessage::ProposerPreferences(ProposerPreferences {
+            dependent_root: root,
+            proposal_slot: slot,
+            validator_index: ValidatorIndex::new(42),
+            fee_recipient: ExecutionAddress::new([0xab; 20]),
+            target_gas_limit: 60_000_000,
+        }),
+    ];
+    messages().into_iter().map(|(_, message)| message).chain(further).collect()
+}
+
 // Shows: closed-message-list
 #[test]
 fn non_slashable_messages_never_use_a_slashable_domain() {
-    for (name, message) in messages() {
-        assert_ne!(message.domain_type(), DomainType::BeaconAttester, "{name}");
-        assert_ne!(message.domain_type(), DomainType::BeaconProposer, "{name}");
+    let (root, mut tested) = (Root::new([0x55; 32]), BTreeSet::new());
+    for message in all_kinds(root) {
+        for domain in [DomainType::BeaconAttester, DomainType::BeaconProposer] {
+            assert_ne!(message.domain_type(), domain, "{message:?}");
+            let slashable = compute_signing_root(root, chain().domain(domain, Epoch::new(3)).unwrap());
+            assert_ne!(message.signing_root(&chain()).unwrap(), slashable, "{message:?}");
+        }
+        tested.extend(serde_json::to_value(message).unwrap().as_object().unwrap().keys().cloned());
     }
+    // The error lists all kinds, so a new one fails here until it is tested.
+    let error = serde_json::from_str::<NonSlashableMessage>(r#"{"Root": null}"#).unwrap_err().to_string();
+    let (_, kinds) = error.split_once("expected one of").unwrap();
+    assert_eq!(tested, kinds.split('`').skip(1).step_by(2).map(str::to_owned).collect());
 }
 
 #[test]
