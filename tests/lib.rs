@@ -9,6 +9,7 @@ pub mod ratio;
 pub mod recording;
 pub mod signing_client;
 mod slashing_watch;
+mod webhook;
 
 use std::fmt::Display;
 use std::fs::File;
@@ -27,6 +28,7 @@ use hearth_types::{
 };
 
 pub use slashing_watch::SlashingWatch;
+pub use webhook::webhook;
 
 /// Path of the `hearth` program: `HEARTH_PROGRAM`, or else the one of this workspace, built if necessary.
 ///

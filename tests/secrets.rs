@@ -1,10 +1,13 @@
-//! Logs, metrics and command output contain no key share, password or node key.
+//! Logs, metrics and command output contain no key share, password, token, node key or sealing key.
 
 use std::fs;
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 
+use hearth_cluster::Installation;
 use hearth_signer::keystore::{Keystore, Password};
-use hearth_tests::free_ports;
+use hearth_testkit::NEVER_REPEAT;
+use hearth_tests::{free_ports, webhook};
 use hearth_types::Slot;
 
 use crate::friends::Friends;
@@ -15,14 +18,54 @@ fn formats(secret: &[u8]) -> Vec<String> {
     vec![hex::encode(secret), hex::encode_upper(secret), numbers(", "), numbers(",")]
 }
 
+/// Password of the beacon node, and its form in a header: `maya:PASSWORD` in Base64.
+const BEACON_PASSWORD: &str = "beacon-password-4711-hunter";
+const BEACON_LOGIN: &str = "bWF5YTpiZWFjb24tcGFzc3dvcmQtNDcxMS1odW50ZXI";
+/// Secret part of the address of a notification channel.
+const CHANNEL_TOKEN: &str = "channel-token-0815-hunter";
+
+/// Secrets of a cluster.
+struct Secrets {
+    all: Vec<String>,
+    /// Folder with the logs of the nodes.
+    logs: PathBuf,
+}
+
+impl Secrets {
+    /// Position of the first secret that a text contains.
+    fn find(&self, text: &str) -> Option<usize> {
+        self.all.iter().position(|secret| text.contains(secret.as_str()))
+    }
+}
+
+impl Drop for Secrets {
+    /// Searches the logs if the test fails, because it can time out before it has read them.
+    #[allow(clippy::print_stderr, reason = "it follows the message of the failure")]
+    fn drop(&mut self) {
+        let files = fs::read_dir(&self.logs).into_iter().flatten().flatten().map(|entry| entry.path());
+        let logs =
+            files.filter(|path| std::thread::panicking() && path.extension().is_some_and(|it| it == "log"));
+        for log in logs {
+            if let Some(secret) = self.find(&String::from_utf8_lossy(&fs::read(&log).unwrap_or_default())) {
+                eprintln!("{NEVER_REPEAT} secret {secret} is in {}", log.display());
+            }
+        }
+    }
+}
+
 // Shows: no-debug-page, no-secret-output
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
 async fn logs_metrics_and_responses_contain_no_secret() {
     // Nodes need more time for each duty if they log everything.
     let mut friends = Friends::new(3, (3_000, 2), |chain| chain.with_all_duties()).await;
-    let mut secrets = Vec::new();
+    let mut secrets = [BEACON_PASSWORD, BEACON_LOGIN, CHANNEL_TOKEN].map(str::to_owned).to_vec();
+    let states = friends.folder().join("state");
+    let state = |number: u8| states.join(number.to_string());
     for number in 1..=3 {
+        Installation::at(state(number)).sealing_key().expect("the folder is ours");
+        let sealing_key = fs::read_to_string(state(number).join("sealing-key")).expect("it was created");
+        secrets.extend(formats(&hex::decode(sealing_key.trim()).expect("the key is hex")));
         let home = friends.home(number);
         let node_key = fs::read_to_string(home.join("charon-enr-private-key")).expect("each has a key");
         secrets.extend(formats(&hex::decode(node_key.trim()).expect("the key is hex")));
@@ -35,15 +78,24 @@ async fn logs_metrics_and_responses_contain_no_secret() {
             secrets.push(password.trim().to_owned());
         }
     }
-    // Three node keys and nine key shares in four formats each, and nine passwords.
-    assert_eq!(secrets.len(), 3 * 4 + 9 * 4 + 9);
+    // Three sealing keys, three node keys and nine key shares in four formats each, nine passwords, and the constants.
+    assert_eq!(secrets.len(), (3 + 3 + 9) * 4 + 9 + 3);
     assert!(secrets.iter().all(|secret| secret.len() >= 16), "short ones would be found by chance");
 
+    let secrets = Secrets { all: secrets, logs: friends.folder().to_owned() };
+
     let ports = free_ports(3);
-    friends.start(|number, command| {
-        let address = format!("{}:{}", Ipv4Addr::LOCALHOST, ports[usize::from(number) - 1]);
-        command.env("HEARTH_LOG", "trace").args(["--monitoring-address", &address]);
-    });
+    let beacon = friends.url.replace("://", &format!("://maya:{BEACON_PASSWORD}@"));
+    // Errors contain addresses, so each node also has a beacon node that does not respond.
+    let absent = format!("http://maya:{BEACON_PASSWORD}@127.0.0.1:{}", free_ports(1)[0]);
+    friends.start_at(
+        |_| &beacon,
+        |number, command| {
+            command.args(["--beacon-node", &absent]).env("HEARTH_STATE_DIR", state(number));
+            let address = format!("{}:{}", Ipv4Addr::LOCALHOST, ports[usize::from(number) - 1]);
+            command.env("HEARTH_LOG", "trace").args(["--monitoring-address", &address]);
+        },
+    );
     let done = |friends: &Friends| {
         let chain = friends.chain.lock();
         let blocks = (0..=chain.head().get()).filter(|slot| chain.paid_in(Slot::new(*slot)).is_some()).count();
@@ -53,8 +105,17 @@ async fn logs_metrics_and_responses_contain_no_secret() {
         .until("votes and blocks", |friends| done(friends) && !friends.votes_since(Slot::new(0)).is_empty())
         .await;
 
+    let (receiver, _messages) = webhook();
+    let address = friends.folder().join("address").display().to_string();
     for number in 1..=3 {
         let mut all = Vec::new();
+        // The beacon node rejects the message.
+        for (server, arrives) in [(&receiver, true), (&friends.url, false)] {
+            fs::write(&address, format!("{server}/{CHANNEL_TOKEN}")).expect("the folder is ours");
+            let added = friends.ask(number, &["channels", "add", "webhook", "--secret-file", &address]);
+            assert_eq!(added.starts_with("exit status: 0"), arrives, "{added}");
+            all.push(("a new channel".to_owned(), added));
+        }
         for question in [
             &["status"][..],
             &["duties"],
@@ -91,8 +152,7 @@ async fn logs_metrics_and_responses_contain_no_secret() {
         assert!(log.contains("TRACE") && log.contains("DEBUG"), "the log of operator {number} is incomplete");
         all.push(("log".to_owned(), log));
         for (place, text) in all {
-            let found = secrets.iter().position(|secret| text.contains(secret.as_str()));
-            assert_eq!(found, None, "operator {number}: a secret is in {place}");
+            assert_eq!(secrets.find(&text), None, "operator {number}: a secret is in {place}");
         }
     }
 }

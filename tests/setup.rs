@@ -13,7 +13,9 @@ use hearth_api::view::{NodeState, NodeView};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
-use hearth_tests::{Running, TIMEOUT, hearth, new_chain, open_window, output_text, run, wait_for_view};
+use hearth_tests::{
+    Running, TIMEOUT, hearth, new_chain, open_window, output_text, run, wait_for_view, webhook,
+};
 
 /// Starts a node without a cluster, and connects to it as the app does.
 async fn new_node(folder: &Path) -> (Running, Client) {
@@ -119,33 +121,27 @@ async fn added_channel_is_tested_and_survives_a_restart() {
     assert!(!node.log().contains("hunter2"));
 }
 
-/// Whether a request has its complete JSON body.
-fn has_complete_body(request: &[u8]) -> bool {
-    let head = request.windows(4).position(|end| end == b"\r\n\r\n");
-    head.and_then(|head| request.get(head + 4..))
-        .is_some_and(|body| serde_json::from_slice::<serde_json::Value>(body).is_ok())
-}
+// Shows: separate-folders
+#[cfg(unix)]
+#[test]
+fn import_keeps_the_sealing_key_outside_the_data_folder() {
+    use hearth_api::system::System;
+    use hearth_tests::{GENESIS_FORK_VERSION, create_cluster};
 
-/// Starts a webhook. Returns its address and the received messages.
-fn webhook() -> (String, std::sync::mpsc::Receiver<String>) {
-    use std::io::{Read, Write};
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let url = format!("http://{}", listener.local_addr().expect("an address"));
-    let (sender, messages) = std::sync::mpsc::channel();
-    std::thread::spawn(move || {
-        for stream in listener.incoming() {
-            let mut stream = stream.expect("a connection");
-            let (mut request, mut byte) = (Vec::new(), [0]);
-            while !has_complete_body(&request) {
-                match stream.read(&mut byte) {
-                    Ok(1) => request.extend_from_slice(&byte),
-                    _ => break,
-                }
-            }
-            let _closed =
-                stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n");
-            let _ended = sender.send(String::from_utf8_lossy(&request).into_owned());
-        }
-    });
-    (url, messages)
+    let home = tempfile::tempdir().expect("a temporary folder");
+    let charon = home.path().join("charon");
+    create_cluster(&charon, "friends", 4, GENESIS_FORK_VERSION, &[]);
+    let data = System::THIS.folder_of_app(|_| None, Some(home.path().to_owned())).expect("there is a home");
+    std::fs::create_dir_all(&data).expect("the folder is ours");
+    let mut import = Command::new(hearth());
+    import.args(["import", "charon"]).arg(charon.join("node0")).arg("--data-dir").arg(&data);
+    let imported = import.env_clear().env("HOME", home.path()).output().expect("hearth starts");
+    assert!(imported.status.success(), "{}", output_text(&imported));
+
+    let key = home.path().join(System::THIS.state_folder().usual).join("sealing-key");
+    let secret = std::fs::read_to_string(&key).expect("the import has created the key");
+    let mut search = Command::new("grep");
+    let found = search.args(["-rlF", secret.trim()]).arg(home.path()).output().expect("grep starts");
+    assert_eq!(String::from_utf8_lossy(&found.stdout).trim(), key.display().to_string(), "it has a copy");
+    assert!(!key.starts_with(&data), "{}", key.display());
 }
