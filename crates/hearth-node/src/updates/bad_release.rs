@@ -1,18 +1,33 @@
 //! Release that cannot sign, in a cluster whose operators all want it.
 
+use std::sync::Arc;
+
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::duty::{DutyOutcome, DutyRecord, Trace};
 use hearth_api::view::{ClusterView, NetworkView, NodeState, NodeView, OperatorState, OperatorStatus};
-use hearth_status::{AlertEngine, judge};
+use hearth_cluster::Installation;
+use hearth_cluster::settings::Settings;
+use hearth_setup::forming::{FormingHandle, LobbyResources};
+use hearth_setup::{ClusterImporter, Mailbox, SettingsHandle};
+use hearth_status::{AlertEngine, Publisher, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::{DutyKind, LockHash, Slot};
-use hearth_update::{Before, KnownVersions, UpdateTurn, Version};
+use hearth_update::{Before, Input, KnownVersions, Timing, UpdateTurn, Version};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 use super::trial::{Seen, Trial};
 use super::turn::programs;
+use super::{NodeHandles, UpdateTask, UpdatesHandle};
+use crate::absences::NodeAbsences;
+use crate::battery::BatteryWatch;
+use crate::clock;
+use crate::control::Updates;
+use crate::status::StatusSender;
 
 const GOOD: Version = Version::new(0, 1, 0);
-const BAD: Version = Version::new(0, 2, 0);
+/// Newer than every version of this program.
+const BAD: Version = Version::new(999, 0, 0);
 const SLOT_MS: u64 = 12_000;
 const EPOCH_SLOTS: u64 = 32;
 const EPOCH_MS: u64 = EPOCH_SLOTS * SLOT_MS;
@@ -174,5 +189,49 @@ fn release_that_cannot_sign_runs_on_one_node_for_two_epochs_and_costs_no_duty() 
         let [(began_ms, back_ms)] = tries[..] else { panic!("from slot {first_slot}: {tries:?}") };
         let first_epoch = began_ms.div_ceil(EPOCH_MS);
         assert_eq!(back_ms / EPOCH_MS, first_epoch + 2, "from slot {first_slot}: two complete epochs");
+    }
+}
+
+/// Runs the node's own task with a new version that waits for a good time. Returns whether it restarts.
+async fn restarts(seats: Vec<OperatorStatus>) -> bool {
+    let folder = tempfile::tempdir().unwrap();
+    let home = folder.path().to_owned();
+    let settings = SettingsHandle::new(&home, Settings::default());
+    let installation = Arc::new(Installation::at(home.join("state")));
+    let importer = ClusterImporter::new(&home, Default::default(), Arc::clone(&installation), false);
+    let updates = Updates::new(home.join("hearth"), &home).turned_off();
+    let lobby = LobbyResources { home, settings: settings.clone(), installation, importer };
+    let mut view = NodeView { clusters: vec![ClusterView { seats, ..cluster_view() }], ..NodeView::default() };
+    view.node.state = NodeState::Running;
+    let node = NodeHandles {
+        view: Publisher::new(judge(view)).watch(),
+        events: StatusSender::new().0,
+        questions: Mailbox::new(1).0,
+        battery: BatteryWatch::start(watch::channel(Default::default()).1, settings.clone()),
+        settings,
+        forming: FormingHandle::open(lobby, CancellationToken::new()).0,
+        absences: NodeAbsences::default(),
+    };
+    let mut task = UpdateTask::new(updates.clone(), node, UpdatesHandle::new().1);
+    for input in [Input::Installed(BAD), Input::Update(Timing::GoodTime), Input::Tick] {
+        task.step(input).await;
+    }
+    updates.restart.is_cancelled()
+}
+
+// Shows: bad-release
+#[tokio::test]
+async fn node_waits_while_another_operator_tries_the_release_or_is_offline() {
+    let now_ms = clock::now().get();
+    for (name, version, started_ms, state, expected) in [
+        ("no operator has it", GOOD, now_ms, OperatorState::Here, true),
+        ("one tries it", BAD, now_ms, OperatorState::Here, false),
+        ("one has tried it for a day", BAD, now_ms - DAY_MS, OperatorState::Here, true),
+        ("one is offline", GOOD, now_ms, OperatorState::Offline, false),
+    ] {
+        let mut seats =
+            seats(&[Node::new(1), Node::new(2), Node::new(3), Node { version, started_ms, ..Node::new(4) }]);
+        (seats[0].me, seats[3].state) = (true, state);
+        assert_eq!(restarts(seats).await, expected, "{name}");
     }
 }
