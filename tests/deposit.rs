@@ -176,6 +176,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     wait_for_view(&mut maya, "the validator has duties", active).await;
 }
 
+// Shows: two-step-deposit
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
     let mut friends = Friends::start().await;

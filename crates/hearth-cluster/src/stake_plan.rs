@@ -457,6 +457,7 @@ mod tests {
         }
     }
 
+    // Shows: two-step-deposit
     #[test]
     fn wrong_credentials_count_only_with_a_valid_signature() {
         let (ours, theirs, friends) = (to(1, 0xaa), to(1, 0xbb), plan(1, &[1, 32], 32, false));
