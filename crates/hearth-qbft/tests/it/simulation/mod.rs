@@ -18,6 +18,7 @@ mod byzantine;
 mod world;
 
 use byzantine::Byzantine;
+use hearth_testkit::seeds;
 use world::{Plan, World};
 
 /// Cluster sizes that differ in quorum, tolerance or remainder by three.
@@ -26,7 +27,7 @@ const SIZES: [u8; 6] = [3, 4, 5, 6, 7, 10];
 #[test]
 fn healthy_cluster_decides_the_leaders_value_in_round_one() {
     for operators in SIZES {
-        for seed in 0..20 {
+        for seed in seeds(20) {
             let outcome = World::new(seed, Plan::healthy(operators)).run();
             assert_eq!(outcome.rounds, [1].into(), "{operators} operators, seed {seed}");
             assert!(outcome.took_ms < 1_000, "{operators} operators, seed {seed}: {outcome:?}");
@@ -36,12 +37,12 @@ fn healthy_cluster_decides_the_leaders_value_in_round_one() {
 
 #[test]
 fn network_faults_cannot_split_the_decision() {
-    sweep(0..400, Plan::with_faulty_network);
+    sweep(seeds(400), Plan::with_faulty_network);
 }
 
 #[test]
 fn mixed_villains_cannot_split_the_decision() {
-    sweep(0..600, |operators, seed| Plan {
+    sweep(seeds(600), |operators, seed| Plan {
         byzantine: Byzantine::colluding(operators, seed),
         ..Plan::with_faulty_network(operators, seed)
     });
@@ -74,7 +75,7 @@ fn cluster_decides_despite_silent_operators() {
 
 #[test]
 fn smallest_quorum_decides_after_the_others_stop() {
-    sweep(0..150, |operators, seed| Plan {
+    sweep(seeds(150), |operators, seed| Plan {
         stops: Plan::spare(operators),
         ..Plan::with_faulty_network(operators, seed)
     });
@@ -91,7 +92,7 @@ fn mixed_villains_cannot_split_a_hundred_thousand_runs() {
 
 /// Runs with as many Byzantine operators of one kind as the cluster tolerates.
 fn sweep_with(byzantine: impl Fn() -> Byzantine) {
-    sweep(0..150, |operators, seed| {
+    sweep(seeds(150), |operators, seed| {
         let byzantine = (0..Plan::tolerated(operators)).map(|_| byzantine()).collect();
         Plan { byzantine, ..Plan::with_faulty_network(operators, seed) }
     });
