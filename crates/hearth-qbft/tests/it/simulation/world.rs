@@ -199,10 +199,10 @@ impl World {
 
     pub(crate) fn run(mut self) -> Outcome {
         while let Some(((at_ms, _), event)) = self.queue.pop_first() {
-            self.now_ms = at_ms;
             if at_ms > RUN_LIMIT_MS || self.undecided().next().is_none() {
                 break;
             }
+            self.now_ms = at_ms;
             self.handle(event);
         }
         let undecided: Vec<_> = self.undecided().collect();
