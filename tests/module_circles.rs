@@ -58,6 +58,8 @@ fn add_module<'a>(
             ["#", "[", "cfg", "(", "test", ..] | ["#", "[", "cfg", "(", "all", "(", "test", ..] => {
                 split_item(rest).1
             }
+            // A file of another crate cannot use the modules of this one.
+            ["#", "[", "path", ..] => split_item(rest).1,
             ["mod", name, ..] => {
                 let (item, after) = split_item(rest);
                 let path = [path.as_slice(), &[*name]].concat();

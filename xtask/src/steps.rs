@@ -10,8 +10,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use tempfile::NamedTempFile;
 
-use crate::summary::{SKIPPED, list};
-
 /// Prints one line.
 pub(crate) fn print_line(line: &str) {
     let _unread = writeln!(std::io::stdout(), "{line}");
@@ -216,6 +214,15 @@ pub(crate) fn shown(command: &Command) -> String {
     let name = program.file_name().unwrap_or(command.get_program()).to_string_lossy().into_owned();
     let arguments = command.get_args().map(|argument| argument.to_string_lossy().into_owned());
     std::iter::once(name).chain(arguments).collect::<Vec<_>>().join(" ")
+}
+
+/// Title of the list of skipped tests.
+pub(crate) const SKIPPED: &str = "Skipped, completely or in part";
+
+/// Indented lines below a title. Empty if there are none.
+pub(crate) fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let lines: String = lines.into_iter().map(|line| format!("  {}\n", line.as_ref())).collect();
+    if lines.is_empty() { lines } else { format!("\n{title}:\n{lines}") }
 }
 
 #[cfg(test)]

@@ -4,9 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::job::{Finished, Job};
 use crate::report::{Counts, late_tests};
-
-/// Title of the list of skipped tests.
-pub(crate) const SKIPPED: &str = "Skipped, completely or in part";
+use crate::steps::{SKIPPED, list};
 
 /// Results so far.
 #[derive(Default)]
@@ -53,12 +51,6 @@ impl Summary {
         let repeated = list("Late in the first run, and repeated without other programs", &self.repeated);
         format!("{skipped}{repeated}\n{}", self.counts)
     }
-}
-
-/// Indented lines below a title. Empty if there are none.
-pub(crate) fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    let lines: String = lines.into_iter().map(|line| format!("  {}\n", line.as_ref())).collect();
-    if lines.is_empty() { lines } else { format!("\n{title}:\n{lines}") }
 }
 
 #[cfg(test)]
