@@ -16,7 +16,8 @@ use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::forming::{Forming, FormingStage, LeaveFormingRequest, PlanChangeRequest};
 use hearth_api::keys::{DestroyOldSharesRequest, KeysReply, KeysRequest, OldKeyShare};
 use hearth_sim::http::{Server, SharedChain};
-use hearth_tests::{BURN_ADDRESS, PAUSE, TIMEOUT, free_ports, wait_for_view};
+use hearth_testkit::LATE;
+use hearth_tests::{BURN_ADDRESS, PAUSE, SlashingWatch, TIMEOUT, free_ports, wait_for_view};
 use hearth_types::{LockHash, Slot, ValidatorIndex};
 
 use crate::forming::{Friends, Owner, new_node, serve};
@@ -25,6 +26,7 @@ use crate::forming::{Friends, Owner, new_node, serve};
 struct RunningCluster {
     friends: Friends,
     chain: SharedChain,
+    _watch: SlashingWatch,
     beacon: Server,
     /// Lock of the latest cluster.
     cluster: LockHash,
@@ -108,7 +110,7 @@ impl Owner {
             // The clusters restart during a change.
             match self.window.keys(KeysRequest::default()).await {
                 Ok(keys) if wanted(&keys) => return keys,
-                keys => assert!(Instant::now() < deadline, "{what}: {keys:#?}\n{}", self.node.log()),
+                keys => assert!(Instant::now() < deadline, "{LATE} {what}: {keys:#?}\n{}", self.node.log()),
             }
             tokio::time::sleep(PAUSE).await;
         }
@@ -127,7 +129,11 @@ impl Owner {
             if duties.as_ref().is_ok_and(|reply| reply.duties.iter().any(is_signed)) {
                 return;
             }
-            assert!(Instant::now() < deadline, "no signature since {since}: {duties:#?}\n{}", self.node.log());
+            assert!(
+                Instant::now() < deadline,
+                "{LATE} no signature since {since}: {duties:#?}\n{}",
+                self.node.log()
+            );
             tokio::time::sleep(PAUSE).await;
         }
     }
@@ -138,7 +144,8 @@ impl Owner {
         let request = DestroyOldSharesRequest { cluster: None, confirmed: true };
         while let Err(refused) = self.window.destroy_old_shares(request.clone()).await {
             let is_early = refused.remedy.contains("Keep the old ones until then");
-            assert!(is_early && Instant::now() < deadline, "{refused:?}");
+            assert!(is_early, "{refused:?}");
+            assert!(Instant::now() < deadline, "{LATE} {refused:?}");
             tokio::time::sleep(PAUSE).await;
         }
     }
@@ -156,6 +163,7 @@ async fn start() -> RunningCluster {
     let formed = friends.formed().await;
     // The operators agree on the epoch of the switch. If a busy machine is late, they agree on another one.
     let (chain, beacon) = serve(&formed, 2).await;
+    let watch = SlashingWatch::of(&chain);
     friends.follow(&beacon).await;
     let mut files = Vec::new();
     for owner in &mut friends.all {
@@ -176,7 +184,7 @@ async fn start() -> RunningCluster {
         let left = owner.window.leave_forming(LeaveFormingRequest::default()).await.expect("it is over");
         assert_eq!(left.forming, None);
     }
-    RunningCluster { friends, chain, beacon, cluster: formed.cluster }
+    RunningCluster { friends, chain, _watch: watch, beacon, cluster: formed.cluster }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -98,6 +98,16 @@ impl Friends {
         }
     }
 
+    /// Starts one node after the other, with this many epochs between them.
+    pub(crate) async fn start_apart(&mut self, epochs: u64) {
+        let count = pubkeys(self.folder.path()).len();
+        for (number, command) in (1..).zip(node_commands(self.folder.path(), count, |_| &self.url)) {
+            let running = self.running(&command, number);
+            self.nodes.push((command, running));
+            self.epochs_pass(epochs).await;
+        }
+    }
+
     fn running(&mut self, command: &Command, number: u8) -> Running {
         self.starts += 1;
         let log = self.folder.path().join(format!("{number}-{}.log", self.starts));

@@ -14,34 +14,43 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::faulty_beacon_node::request;
 use crate::friends::Friends;
 
+/// Folder in which no file can be created, not even by root.
+#[cfg(target_os = "linux")]
+struct Immutable(std::path::PathBuf);
+
+#[cfg(target_os = "linux")]
+impl Immutable {
+    fn set(&self, attribute: &str) -> bool {
+        let status = std::process::Command::new("chattr").arg(attribute).arg(&self.0).status();
+        status.is_ok_and(|status| status.success())
+    }
+}
+
+#[cfg(target_os = "linux")]
+impl Drop for Immutable {
+    fn drop(&mut self) {
+        self.set("-i");
+    }
+}
+
+// Shows: closed-folder
+#[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
-async fn node_signs_again_once_its_data_folder_is_writable() {
+async fn attestations_continue_with_one_operator_offline_and_one_that_cannot_create_files() {
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
     friends.start(|_, _| {});
-    let is_ok = |friends: &Friends| friends.ask(4, &["status"]).contains("OK. 4 of 4 operators online");
-    friends.until("the status is OK", is_ok).await;
-    // Even root cannot write a file in place of a folder.
-    let file = friends.home(4).join("spoken.json");
-    while std::fs::create_dir_all(file.join("full")).is_err() {
-        // The node can write the file at any time.
-        let _missing = std::fs::remove_file(&file);
+    let signs = |friends: &Friends| friends.ask(4, &["status"]).contains("oldest first: ooo");
+    friends.until("it signs", signs).await;
+    let folder = Immutable(friends.home(4));
+    if !folder.set("+i") {
+        return hearth_testkit::skip("chattr +i needs root, and a file system with attributes");
     }
-    friends
-        .until("it shows why it does not sign", |friends| {
-            let status = friends.ask(4, &["status"]);
-            status.contains("sign: it cannot write to its data folder") && status.contains("idle")
-        })
-        .await;
-    assert!(friends.ask(4, &["alerts"]).contains("critical: Your node does not sign"));
-    let steps = friends.ask(4, &["alerts", "fix", "not_signing"]);
-    assert!(steps.contains("] If this reason has a time, wait until then: it cannot write"), "{steps}");
-    std::fs::remove_dir_all(&file).expect("the folder can be removed");
-    friends.until("the status is OK again", is_ok).await;
-    let is_over = |friends: &Friends| {
-        friends.ask(4, &["alerts", "fix", "not_signing"]).contains("There is no alert not_signing")
-    };
-    friends.until("the repaired fault has no alert", is_over).await;
+    assert!(std::fs::write(folder.0.join("new"), "").is_err());
+    friends.ask_to_stop(3);
+    friends.has_stopped(3);
+    let from = friends.head().saturating_add(2);
+    friends.until("attestations continue", |friends| friends.votes_since(from).len() >= 8).await;
 }
 
 /// Starts a proxy to a beacon node that rejects requests for attester duties while `rejects` is set.

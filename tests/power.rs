@@ -63,10 +63,9 @@ async fn three_operators_sign_again_two_epochs_after_a_power_cut() {
 }
 
 /// Files in a cluster's folder that a node rewrites.
-const REBUILT: [&str; 20] = [
+const REBUILT: [&str; 19] = [
     "charon-enr-private-key.lock",
     "slashing.sqlite",
-    "spoken.json",
     "fee-recipient.signed",
     "notes.signed",
     "notes-long.signed",

@@ -143,7 +143,7 @@ impl Signer {
         };
         let opened = signer.ask(history);
         assert!(opened.starts_with(r#"{"Ok":"#), "{opened}");
-        let close_gap = CloseGap { agreed: Vec::new(), validators: Vec::new(), watermark: None };
+        let close_gap = CloseGap::default();
         assert_eq!(signer.ask(close_gap), r#"{"Ok":null}"#);
         signer
     }

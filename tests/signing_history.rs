@@ -7,7 +7,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use hearth_sim::chain::Chain;
 use hearth_tests::{Running, TIMEOUT};
 use hearth_types::{Slot, UnixMillis, ValidatorIndex};
 
@@ -108,19 +107,29 @@ async fn validator_with_a_stolen_key_stops_at_every_operator() {
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
 async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
     let existing = ValidatorIndex::new(0);
-    // Mainnet's epochs, with shorter slots.
-    let chain = |chain: Chain| chain.with_stolen_key(existing, Slot::new(0));
-    let mut friends = Friends::new(4, (1_000, 32), chain).await;
-    friends.until("the chain is older than the cluster", |friends| friends.head() >= Slot::new(32)).await;
-    friends.start(|_, _| {});
-    let reason = "another program signs for the validators";
+    let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_stolen_key(existing, Slot::new(0))).await;
+    friends.epochs_pass(2).await;
+    // Each node has ended the wait of a new history before the next one starts.
+    friends.start_apart(3).await;
     for number in 1..=4 {
+        let reason = "the chain has recent attestations that this cluster may not have made";
         let waits = |friends: &Friends| friends.ask(number, &["status"]).contains(reason);
         friends.until("every operator notices the program", waits).await;
     }
-    let from = friends.epochs_pass(2).await;
-    let votes = friends.votes_since(from);
-    assert!(votes.iter().all(|(_, validator)| *validator == existing), "the cluster signs: {votes:?}");
+    let signed = |friends: &Friends, number| signed_since(&friends.log(number), Slot::new(0)).first().copied();
+    assert_eq!([1, 2, 3, 4].map(|number| signed(&friends, number)), [None; 4]);
+
+    friends.chain.lock().stop_other_program();
+    let stopped = friends.head();
+    let attests =
+        |friends: &Friends| friends.votes_since(stopped.next()).iter().any(|(_, one)| *one == existing);
+    friends.until("the cluster attests", attests).await;
+    let first = (1..=4).filter_map(|number| signed(&friends, number)).min().expect("it has attested");
+    let chain = friends.chain.lock();
+    for silent in [1, 2].map(|earlier| chain.spec().epoch_of(first).saturating_sub(earlier)) {
+        assert!(!chain.has_attested(existing, silent), "it signed in slot {first}, after epoch {silent}");
+    }
+    assert_eq!(chain.slashable_pairs(), []);
 }
 
 /// Starts a copy of a node, as on another computer.

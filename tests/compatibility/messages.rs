@@ -168,7 +168,6 @@ fn attestations() -> AgreedValue {
 /// A draft that may be sent.
 pub(crate) fn checked(draft: ConsensusDraft) -> CheckedDraft {
     let mut guard = ConsensusGuard::default();
-    guard.confirm_saved(draft.duty.slot);
     guard.check(draft).unwrap()
 }
 

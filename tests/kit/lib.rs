@@ -13,6 +13,7 @@
 mod marks;
 #[cfg(target_os = "linux")]
 pub mod network;
+pub mod search;
 
 use std::ffi::OsStr;
 use std::fmt::Display;

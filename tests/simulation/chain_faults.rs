@@ -51,12 +51,12 @@ fn after_a_slashing_nothing_is_signed_until_three_resume() {
     for number in 1..=3 {
         world.resume(number, 20);
     }
+    world.run_until(19);
+    assert_eq!([1, 2, 3, 4].map(|number| world.voted(number).last().copied()), [Some(7); 4]);
     world.run_until(31);
     assert_safe(&world);
     for number in 1..=4 {
         let voted = world.voted(number);
-        let silent = (9..20).all(|slot| !voted.contains(&slot));
-        assert!(voted.contains(&7) && silent, "operator {number}: {voted:?}");
         // The slashed validator has no duties.
         assert_eq!(voted.range(24..).count() > 0, number < 4, "operator {number}: {voted:?}");
     }
@@ -105,7 +105,9 @@ fn peers_report_the_lost_history_of_64_validators() {
     world.run_until(100);
     assert_safe(&world);
     world.assert_all_operators_sign();
-    world.assert_every_attestation_included(1..=98);
+    // In slot 51 one operator waits, and another one has just started.
+    world.assert_every_attestation_included(1..=50);
+    world.assert_every_attestation_included(52..=98);
     let voted = world.voted(2);
     assert!(voted.range(41..96).next().is_none(), "it signs within two epochs after the loss: {voted:?}");
     assert!(voted.contains(&97), "{voted:?}");

@@ -90,7 +90,7 @@ fn after_a_lost_history_signing_resumes_after_two_epochs() {
 
 /// Each of the two needs answers from two operators that sign, and there is one.
 #[test]
-fn two_operators_that_restart_together_wait_two_epochs_while_a_third_is_offline() {
+fn two_operators_that_restart_together_wait_for_the_next_epoch_while_a_third_is_offline() {
     let mut world = World::seeded(5).validators(4).with_history_queries().start();
     world.crash(3, 5..40);
     for operator in [1, 2] {
@@ -98,10 +98,10 @@ fn two_operators_that_restart_together_wait_two_epochs_while_a_third_is_offline(
     }
     world.run_until(18);
     assert_safe(&world);
-    world.assert_every_attestation_included(13..=16);
-    // In slot 12 they may learn too late that they can sign.
-    let slots: Vec<u64> = world.voted(1).into_iter().filter(|slot| (1..=15).contains(slot)).collect();
-    assert!(matches!(slots[..], [1, 2, 3, 4, 13, 14, 15] | [1, 2, 3, 4, 12, 13, 14, 15]), "{slots:?}");
+    world.assert_every_attestation_included(9..=16);
+    // In slot 8 they may learn too late that they can sign.
+    let slots: Vec<u64> = world.voted(1).into_iter().filter(|slot| (1..=11).contains(slot)).collect();
+    assert!(matches!(slots[..], [1, 2, 3, 4, 9, 10, 11] | [1, 2, 3, 4, 8, 9, 10, 11]), "{slots:?}");
 }
 
 /// A node joins the others before its beacon node responds. Then all have answered.

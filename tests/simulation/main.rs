@@ -215,7 +215,8 @@ fn two_of_four_operators_cannot_sign_until_a_third_returns() {
         assert_safe(&world);
         world.assert_every_attestation_included(0..=4);
         assert_eq!(world.included(5..=7), 0, "seed {seed}: two of four cannot sign");
-        world.assert_every_attestation_included(9..=10);
+        // It votes from the second slot after its start.
+        world.assert_every_attestation_included(10..=10);
     }
 }
 

@@ -18,6 +18,7 @@
 //! - No response about a slot, epoch or validator that was not requested leaves this crate.
 //! - No credential of a URL reaches an error or a log.
 
+mod activity;
 mod balances;
 mod batch;
 mod block_id;

@@ -216,6 +216,15 @@ struct ValidatorFields {
     exit_epoch: Option<Epoch>,
 }
 
+impl ValidatorEntry {
+    /// Index of the validator, unless it lacks duties in one of these epochs.
+    pub(crate) fn active_in(&self, epochs: std::ops::RangeInclusive<Epoch>) -> Option<ValidatorIndex> {
+        let ValidatorFields { activation_epoch, exit_epoch, .. } = self.validator;
+        let has_begun = activation_epoch.is_none_or(|epoch| epoch <= *epochs.start());
+        (has_begun && exit_epoch.is_none_or(|epoch| epoch > *epochs.end())).then_some(self.index)
+    }
+}
+
 impl From<ValidatorEntry> for ValidatorRecord {
     fn from(entry: ValidatorEntry) -> Self {
         let ValidatorFields { pubkey, slashed, activation_epoch, exit_epoch } = entry.validator;

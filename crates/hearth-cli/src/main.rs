@@ -140,6 +140,10 @@ enum Command {
     /// Resume signing after a slashing, or after another program signed for a validator.
     ///
     /// First find the program that signed, and stop it permanently.
+    ///
+    /// While the chain does not finalize, a node may also wait for the other operators to confirm its earlier
+    /// attestations. Charon cannot do that. This command ends that wait. Use it only if this node has always run with
+    /// the same signing history, and no other program has used its key shares.
     Resume(node_commands::ResumeArguments),
     /// Look for a release of Hearth, and install it at a good time.
     ///

@@ -69,9 +69,18 @@ impl ClusterFolder {
     ///
     /// Blocks, and must not be called from a task of an async runtime.
     pub(crate) fn open(path: &Path, options: &VerifyOptions) -> Result<Self, OpenClusterError> {
+        Self::open_with(path, LOCK, options)
+    }
+
+    /// The same with the lock in a file of this name.
+    pub(crate) fn open_with(
+        path: &Path,
+        lock: &str,
+        options: &VerifyOptions,
+    ) -> Result<Self, OpenClusterError> {
         let key = path.join(identity::FILE_NAME);
         let identity = identity::load(&key)?;
-        let (lock, warnings) = options.usable_lock(&path.join(LOCK))?;
+        let (lock, warnings) = options.usable_lock(&path.join(lock))?;
         let me = operator_of(&identity, &lock, &key)?;
         Ok(Self { path: path.to_owned(), identity, lock, me, warnings })
     }

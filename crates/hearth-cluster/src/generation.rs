@@ -12,6 +12,10 @@
 //!
 //! Invariant: at every moment at most one of the two folders is one that a program starts.
 
+mod rival;
+#[cfg(test)]
+mod tests;
+
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -34,6 +38,8 @@ use crate::disclosure;
 use crate::draft::{CopyError, Unwritable, copy_private};
 use crate::folder::{CHANGED_MARK, CLUSTERS, LIFETIME, LOCK, RESTORED, SIGNING_HISTORY};
 use crate::installation::Installation;
+use rival::give_way_to_rival;
+pub use rival::{joined_earlier, rival_of};
 
 /// Subfolder of a data directory for changed clusters before the switch.
 pub const CHANGES: &str = "changes";
@@ -58,9 +64,11 @@ const LAST_SIGNER: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(20);
 
 const REPLACED: &str = "replaced.json";
-const REPLACED_LOCK: &str = "replaced-cluster-lock.json";
+pub(crate) const REPLACED_LOCK: &str = "replaced-cluster-lock.json";
 /// Description of the cluster before a change, in the folder of the new one.
 pub(crate) const PREVIOUS: &str = "previous-cluster.json";
+/// Its content from the end of the ceremony until the node describes the old cluster.
+pub(crate) const CONFIRMED: &[u8] = b"{}";
 
 /// Proof in an old folder that its key shares have stopped.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -93,17 +101,21 @@ impl Replacement {
     /// again.
     pub fn store(&self, folder: &Path, installation: &Installation) -> io::Result<()> {
         self.write(&folder.join(REPLACED))?;
-        self.complete(folder, installation)
+        self.complete(folder, installation);
+        Ok(())
     }
 
-    /// Completes a replacement after a power cut. Also stops copies of the folder on this computer.
-    fn complete(&self, folder: &Path, installation: &Installation) -> io::Result<()> {
+    /// Also stops other programs, and copies of the folder on this computer. Each start tries this again.
+    fn complete(&self, folder: &Path, installation: &Installation) {
         let record = record_of(installation, self.cluster, self.share);
-        if read_replacement(&record).as_ref() != Some(self) {
-            Installation::make(record.parent())?;
-            self.write(&record)?;
+        if read_replacement(&record).as_ref() != Some(self)
+            && let Err(error) = Installation::make(record.parent()).and_then(|()| self.write(&record))
+        {
+            tracing::warn!(path = %record.display(), %error, "cannot record replaced key shares");
         }
-        hide_lock(folder)
+        if let Err(error) = hide_lock(folder) {
+            tracing::error!(folder = %folder.display(), %error, "cannot rename the lock of a replaced cluster");
+        }
     }
 
     fn write(&self, path: &Path) -> io::Result<()> {
@@ -243,6 +255,16 @@ impl PreviousCluster {
     }
 }
 
+/// Steps from a file. Missing ones arrive from the other operators.
+pub fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<SignedSwitch> {
+    let mut switch = cluster.switch()?;
+    let stored = std::fs::read(file).unwrap_or_default();
+    if let Err(error) = switch.receive(&stored, Epoch::FAR_FUTURE) {
+        tracing::warn!(path = %file.display(), %error, "steps of the switch unreadable, asking the other operators");
+    }
+    Some(switch)
+}
+
 /// Gap in the signing history of a restored backup or a changed cluster before its first start. `None`: the folder is
 /// neither, or has started.
 pub fn gap_before_first_start(folder: &Path) -> Option<HistoryGap> {
@@ -269,7 +291,7 @@ pub fn new_numbers(plan: &ChangePlan) -> Vec<Option<u8>> {
 
 /// Marks a changed cluster whose files all operators have. [`PreviousCluster::write`] replaces the mark.
 pub(crate) fn confirm(folder: &Path) -> io::Result<()> {
-    replace_private(&folder.join(PREVIOUS), b"{}")
+    replace_private(&folder.join(PREVIOUS), CONFIRMED)
 }
 
 /// Changed cluster whose files all operators have, by the lock of the old one. The node may have stopped before
@@ -391,11 +413,14 @@ pub fn start_changed_clusters(
 ) -> Vec<(PathBuf, Result<PreviousCluster, GenerationError>)> {
     let replaced = replaced_clusters(home);
     for (folder, replacement) in &replaced {
-        if let Err(error) = replacement.complete(folder, installation) {
-            tracing::error!(folder = %folder.display(), %error, "cannot rename the lock of a replaced cluster");
-        }
+        replacement.complete(folder, installation);
     }
     let mut started = Vec::new();
+    for folder in folders_in(&home.join(CLUSTERS)) {
+        if let Err(error) = give_way_to_rival(&folder) {
+            started.push((folder, Err(error.into())));
+        }
+    }
     for (folder, previous) in changes_with(REPLACED_LOCK, home) {
         // The operators have followed this change, although they began another one.
         if replaced.iter().any(|(_, replacement)| replacement.by == previous.next)
@@ -490,207 +515,5 @@ fn copy_last_history(old: &Path, change: &Path) -> Result<bool, HistoryError> {
             }
             copied => return copied.map(|()| true),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use hearth_obol::change::Change;
-    use hearth_slashing::{Form, ImportOptions, Interchange, SignedAttestation, SigningHistory};
-    use hearth_types::{ForkVersion, Root, ValidatorPubkey};
-
-    use super::*;
-    use crate::folder::cluster_folders;
-    use crate::settings::Settings;
-    use crate::{Creation, Keys, create_cluster, discard_changes, plan_change};
-
-    const CHAIN: Root = Root::new([7; 32]);
-
-    /// Node with a cluster, and a changed one that waits for the switch.
-    struct Node {
-        home: tempfile::TempDir,
-        installation: Installation,
-        old: PathBuf,
-        previous: PreviousCluster,
-    }
-
-    fn node() -> Node {
-        let home = tempfile::tempdir().unwrap();
-        let place = home.path().join("made");
-        let creation = Creation::for_tests(&place, 4, ForkVersion::new([0, 0xde, 0x30, 1]));
-        let folders = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders;
-        let options = Settings::load(&folders[0]).unwrap().verify_options();
-        let (plan, _warnings) = plan_change(&folders[0], &Change::RenewShares, &options).unwrap();
-        let me = plan.lock().operators()[0].key;
-        let previous = PreviousCluster::of(&plan, LockHash::new([9; 32]), &me, 5);
-        let (old, new) = (home.path().join(CLUSTERS).join("old"), home.path().join(CHANGES).join("new"));
-        std::fs::create_dir_all(home.path().join(CLUSTERS)).unwrap();
-        std::fs::rename(&folders[0], &old).unwrap();
-        std::fs::create_dir_all(&new).unwrap();
-        std::fs::write(new.join(LOCK), "{}").unwrap();
-        previous.write(&new).unwrap();
-        let installation = Installation::at(home.path().join("state"));
-        Node { home, installation, old, previous }
-    }
-
-    /// Replacement of operator 1 by the new cluster.
-    fn replacement(previous: &PreviousCluster) -> Replacement {
-        let (cluster, share) = (previous.lock, ShareIndex::new(1).unwrap());
-        Replacement { cluster, share, by: previous.next, from: Epoch::new(20), destroyed: false }
-    }
-
-    // Shows: old-folder
-    #[test]
-    fn new_cluster_starts_only_after_the_old_one_has_stopped() {
-        let Node { home, installation, old, previous } = node();
-        let vote = |source, target| SignedAttestation {
-            source_epoch: Epoch::new(source),
-            target_epoch: Epoch::new(target),
-            signing_root: None,
-        };
-        let validator = ValidatorPubkey::new([1; 48]);
-        let history = SigningHistory {
-            pubkey: validator,
-            signed_blocks: vec![],
-            signed_attestations: vec![vote(30, 31)],
-        };
-        let options = ImportOptions { form: Form::Complete, implausible_from: None };
-        let mut db = SlashingDb::open(&old.join(SIGNING_HISTORY), CHAIN).unwrap();
-        db.import(&Interchange::new(CHAIN, vec![history]), options).unwrap();
-        drop(db);
-
-        assert!(start_changed_clusters(home.path(), &installation).is_empty());
-        let waiting = waiting_change_of(&old, previous.lock);
-        assert_eq!(waiting.map(|(_, change)| change), Some(previous.clone()));
-        assert_eq!(waiting_change_of(&old, previous.next), None);
-        assert_eq!(cluster_folders(home.path()).unwrap(), std::slice::from_ref(&old));
-        let (cluster, share) = (previous.lock, ShareIndex::new(1).unwrap());
-        assert_eq!(Replacement::on_computer(&installation, cluster, share), None);
-
-        std::fs::write(old.join(AGREED_FEES), "signed").unwrap();
-        let replacement = replacement(&previous);
-        replacement.store(&old, &installation).unwrap();
-        assert_eq!(cluster_folders(home.path()).unwrap(), Vec::<PathBuf>::new(), "neither of the two");
-        let on_computer =
-            |cluster, share| Replacement::on_computer(&installation, cluster, ShareIndex::new(share).unwrap());
-        assert_eq!(on_computer(cluster, 1), Some(replacement), "a copy on this computer does not sign either");
-        assert_eq!((on_computer(cluster, 2), on_computer(previous.next, 1)), (None, None));
-
-        let started = start_changed_clusters(home.path(), &installation);
-        let [(_, Ok(started))] = started.as_slice() else { panic!("{started:?}") };
-        assert_eq!(started.stopped, Some(Epoch::new(32)), "after the last signature");
-        let new = home.path().join(CLUSTERS).join("new");
-        assert_eq!(cluster_folders(home.path()).unwrap(), std::slice::from_ref(&new));
-        assert_eq!(PreviousCluster::read(&new).as_ref(), Some(started));
-        let signed = SlashingDb::open_existing(&new.join(SIGNING_HISTORY)).unwrap().unwrap();
-        assert_eq!(signed.newest_target(), Epoch::new(31));
-        assert_eq!(std::fs::read(new.join(EARLIER_FEES)).unwrap(), b"signed");
-        assert!(start_changed_clusters(home.path(), &installation).is_empty(), "once");
-        assert!(left_clusters(home.path()).is_empty(), "this node has the new cluster");
-    }
-
-    #[test]
-    fn change_that_was_set_aside_starts_if_the_operators_follow_it() {
-        let Node { home, installation, old, previous } = node();
-        discard_changes(home.path(), previous.lock).unwrap();
-        assert_eq!(waiting_change_of(&old, previous.lock), None, "another change can begin");
-        let set_aside = changes_set_aside(&old, previous.lock);
-        assert_eq!(set_aside, [(home.path().join(CHANGES).join("new"), previous.clone())]);
-        assert!(start_changed_clusters(home.path(), &installation).is_empty());
-
-        replacement(&previous).store(&old, &installation).unwrap();
-        assert!(matches!(start_changed_clusters(home.path(), &installation).as_slice(), [(_, Ok(_))]));
-        assert_eq!(cluster_folders(home.path()).unwrap(), [home.path().join(CLUSTERS).join("new")]);
-    }
-
-    #[test]
-    fn change_is_found_if_the_data_directory_is_in_a_folder_named_clusters() {
-        let Node { home, old, previous, .. } = node();
-        // The old cluster's folder is the data directory.
-        std::fs::rename(home.path().join(CHANGES), old.join(CHANGES)).unwrap();
-        let waiting = waiting_change_of(&old, previous.lock);
-        assert_eq!(waiting.map(|(_, change)| change), Some(previous));
-    }
-
-    #[test]
-    fn cluster_belongs_to_the_node_that_has_run_it() {
-        for (name, runs, expected) in [
-            ("the app, with a cluster that never ran alone", &[""][..], Some("")),
-            ("a cluster that also ran alone", &["", "clusters/family"], Some("")),
-            ("a data directory in a folder named clusters", &["clusters/family"], None),
-            ("no run yet", &[], Some("")),
-        ] {
-            let home = tempfile::tempdir().unwrap();
-            let cluster = home.path().join("clusters/family");
-            std::fs::create_dir_all(&cluster).unwrap();
-            for folder in runs {
-                std::fs::write(home.path().join(folder).join(LIFETIME), "{}").unwrap();
-            }
-            assert_eq!(node_above(&cluster), expected.map(|folder| home.path().join(folder)), "{name}");
-            assert_eq!(node_above(home.path()), None, "{name}");
-        }
-    }
-
-    #[test]
-    fn decisions_and_descriptions_of_the_owner_stay_but_not_those_of_a_replaced_operator() {
-        let Node { home, installation, old, mut previous } = node();
-        // The second operator was replaced.
-        previous.operators[1].number = None;
-        previous.write(&home.path().join(CHANGES).join("new")).unwrap();
-        let described = r#"{"operators":{"2":{"country":["FR"]},"3":{"country":["PT"]}}}"#;
-        std::fs::write(old.join(DESCRIPTIONS), described).unwrap();
-        std::fs::write(old.join(disclosure::FILE_NAME), "{\"decided\":true}").unwrap();
-        replacement(&previous).store(&old, &installation).unwrap();
-        assert!(matches!(start_changed_clusters(home.path(), &installation).as_slice(), [(_, Ok(_))]));
-        let new = home.path().join(CLUSTERS).join("new");
-        let read = |name: &str| std::fs::read_to_string(new.join(name)).unwrap();
-        assert_eq!(read(DESCRIPTIONS), r#"{"operators":{"3":{"country":["PT"]}}}"#);
-        assert_eq!(read(disclosure::FILE_NAME), "{\"decided\":true}");
-    }
-
-    #[test]
-    fn interrupted_replacement_is_completed() {
-        let Node { home, installation, old, previous } = node();
-        // The power failed after the first of three steps.
-        let replacement = replacement(&previous);
-        replacement.write(&old.join(REPLACED)).unwrap();
-        assert!(matches!(start_changed_clusters(home.path(), &installation).as_slice(), [(_, Ok(_))]));
-        assert!(!old.join(LOCK).exists() && old.join(REPLACED_LOCK).exists());
-        let on_computer = Replacement::on_computer(&installation, replacement.cluster, replacement.share);
-        assert_eq!(on_computer, Some(replacement));
-        assert_eq!(previous_clusters(home.path()).len(), 1);
-        std::fs::remove_dir_all(home.path().join(CLUSTERS).join("new")).unwrap();
-        assert_eq!(left_clusters(home.path()), [old], "there is no new cluster");
-    }
-
-    #[test]
-    fn damaged_history_does_not_keep_the_new_cluster_from_starting() {
-        let Node { home, installation, old, previous } = node();
-        std::fs::write(old.join(SIGNING_HISTORY), "no database").unwrap();
-        replacement(&previous).store(&old, &installation).unwrap();
-        let started = start_changed_clusters(home.path(), &installation);
-        let [(_, Ok(started))] = started.as_slice() else { panic!("{started:?}") };
-        assert_eq!(started.stopped, Some(Epoch::new(21)));
-    }
-
-    #[test]
-    fn new_operator_has_a_longer_planned_pause() {
-        let Node { previous, .. } = node();
-        assert_eq!(previous.planned_start(100), None, "the old cluster continues");
-        for (was_member, expected) in [(true, 1_300), (false, 1_600)] {
-            let started = PreviousCluster { was_member, started_ms: Some(1_000), ..previous.clone() };
-            assert_eq!(started.planned_start(100), Some(UnixMillis::new(expected)), "{was_member}");
-        }
-    }
-
-    #[test]
-    fn operators_keep_their_place_in_the_switch() {
-        let Node { previous, .. } = node();
-        let numbers: Vec<_> = previous.operators.iter().map(|operator| operator.number).collect();
-        assert_eq!(numbers, [Some(1), Some(2), Some(3), Some(4)]);
-        let switch = previous.switch().unwrap();
-        assert!(switch.switch().is_possible() && switch.old().lock == previous.lock);
-        assert_eq!(switch.switch().awaited().count(), 4);
-        assert!(PreviousCluster { threshold: 1, ..previous }.switch().is_none(), "damaged");
     }
 }

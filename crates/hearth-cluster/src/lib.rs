@@ -103,8 +103,8 @@ pub use formed::{CONFIRMED_OPERATORS, Keystores, SaveError, check_room, holds, s
 pub use generation::{
     AGREED_FEES, CHANGES, EARLIER_FEES, EXITS, GenerationError, LONGEST_SWITCH_MS, LostKeyShare,
     PreviousCluster, PreviousOperator, Replacement, SWITCH_STEPS, changes_set_aside, confirmed_change,
-    gap_before_first_start, hide_lock, join_changed_cluster, left_clusters, new_numbers, node_above,
-    previous_clusters, start_changed_clusters, waiting_change_of,
+    gap_before_first_start, hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers,
+    node_above, previous_clusters, rival_of, start_changed_clusters, stored_switch, waiting_change_of,
 };
 pub use hearth_obol::cluster::{
     DkgAlgorithm, IncompleteNetwork, Network, Networks, cluster_words, threshold_warning,
@@ -116,7 +116,7 @@ pub use installation::{
 };
 pub use key_guard::{KeyGuard, KeyGuardError};
 pub use keys::{ExistingKeys, KeyOrder, KeysError, read_keys, read_keys_with};
-pub use old_generation::{OldGeneration, is_being_replaced, stored_switch};
+pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_shares::{
     DestroyError, Destroyed, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,
 };

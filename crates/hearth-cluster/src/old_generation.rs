@@ -6,10 +6,10 @@
 use std::path::{Path, PathBuf};
 
 use hearth_obol::wire::switch::SignedSwitch;
-use hearth_types::{Epoch, LockHash};
+use hearth_types::LockHash;
 
 use crate::generation::{
-    PreviousCluster, Replacement, SWITCH_STEPS, home_of, replaced_clusters, waiting_change_of,
+    PreviousCluster, Replacement, SWITCH_STEPS, home_of, replaced_clusters, stored_switch, waiting_change_of,
 };
 
 /// Most generations that are counted.
@@ -57,16 +57,6 @@ impl OldGeneration {
     }
 }
 
-/// Steps from a file. Missing ones arrive from the other operators.
-pub fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<SignedSwitch> {
-    let mut switch = cluster.switch()?;
-    let stored = std::fs::read(file).unwrap_or_default();
-    if let Err(error) = switch.receive(&stored, Epoch::FAR_FUTURE) {
-        tracing::warn!(path = %file.display(), %error, "steps of the switch unreadable, asking the other operators");
-    }
-    Some(switch)
-}
-
 /// Whether the operators have agreed when this cluster is replaced, or have replaced it. Then no other change
 /// may begin: it would discard the new key shares, which alone can still sign.
 pub fn is_being_replaced(folder: &Path, lock: LockHash) -> bool {
@@ -80,7 +70,7 @@ mod tests {
     use hearth_crypto::k1::NodeKey;
     use hearth_obol::change::SwitchStep;
     use hearth_obol::enr::Enr;
-    use hearth_types::{OperatorIndex, ShareIndex};
+    use hearth_types::{Epoch, OperatorIndex, ShareIndex};
 
     use super::*;
     use crate::folder::CLUSTERS;

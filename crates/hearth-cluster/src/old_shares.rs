@@ -15,7 +15,8 @@ use thiserror::Error;
 
 use crate::folder::LOCK;
 use crate::generation::{
-    CHANGES, PreviousCluster, Replacement, folders_in, hide_lock, previous_clusters, replaced_clusters,
+    CHANGES, CONFIRMED, PREVIOUS, PreviousCluster, Replacement, folders_in, hide_lock, home_of,
+    previous_clusters, replaced_clusters,
 };
 use crate::installation::Installation;
 
@@ -140,32 +141,41 @@ pub fn destroy_key_shares(folder: &Path, installation: &Installation) -> Result<
 pub fn discard_changes(home: &Path, cluster: LockHash) -> io::Result<()> {
     let replaced = replaced_clusters(home);
     for folder in folders_in(&home.join(CHANGES)) {
-        match PreviousCluster::read(&folder) {
-            Some(previous) if previous.lock == cluster => {
-                let is_in_force = replaced.iter().any(|(_, replacement)| replacement.by == previous.next);
-                if !previous.was_member {
-                    destroy_change(&folder)?;
-                } else if !is_in_force {
-                    hide_lock(&folder)?;
-                }
-            }
-            Some(_) => {}
-            None => destroy_change(&folder)?,
+        // An error of the disk says nothing about the folder, which may belong to another cluster.
+        let description = match fs::read(folder.join(PREVIOUS)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            read => Some(read?),
+        };
+        let Some(description) = description.filter(|description| description != CONFIRMED) else {
+            destroy_change(&folder)?;
+            continue;
+        };
+        let previous: PreviousCluster = serde_json::from_slice(&description).map_err(|error| {
+            io::Error::other(format!("{} is damaged: {error}", folder.join(PREVIOUS).display()))
+        })?;
+        if previous.lock == cluster && !replaced.iter().any(|(_, replacement)| replacement.by == previous.next)
+        {
+            hide_lock(&folder)?;
         }
     }
     Ok(())
 }
 
-/// Destroys the new key shares of changes instead of which this node has followed another one. Its old key shares
-/// must have stopped for that one: a folder of it can also come from a backup.
-pub fn destroy_unused_changes(home: &Path) -> io::Result<()> {
+/// Destroys the key shares of changes instead of which the node of this cluster has followed another one. Call this
+/// only once the cluster signs. Old key shares must have stopped for the other one: a folder of it can also come from a
+/// backup.
+pub fn destroy_unused_changes(cluster: &Path) -> io::Result<()> {
+    let home = home_of(cluster);
     let (replaced, started) = (replaced_clusters(home), previous_clusters(home));
+    let is_followed = |other: &PreviousCluster| {
+        let is_own = PreviousCluster::read(cluster).as_ref() == Some(other);
+        (is_own && !other.was_member) || replaced.iter().any(|(_, replacement)| replacement.by == other.next)
+    };
     let is_unused = |folder: &Path| {
         PreviousCluster::read(folder).is_some_and(|unused| {
-            replaced.iter().any(|(_, Replacement { cluster, by, .. })| {
-                let is_other = *cluster == unused.lock && *by != unused.next;
-                is_other && started.iter().any(|previous| previous.next == *by)
-            })
+            started
+                .iter()
+                .any(|other| other.lock == unused.lock && other.next != unused.next && is_followed(other))
         })
     };
     for folder in folders_in(&home.join(CHANGES)).iter().filter(|folder| is_unused(folder)) {
@@ -256,6 +266,20 @@ mod tests {
         assert_eq!(known_backups(home.path()), std::slice::from_ref(&backup));
         fs::write(&backup, text("w8RtZa")).unwrap();
         assert!(known_backups(home.path()).is_empty());
+    }
+
+    #[test]
+    fn change_with_an_unreadable_description_is_kept() {
+        let damage: [fn(&Path) -> io::Result<()>; 2] =
+            [|path| fs::create_dir(path), |path| fs::write(path, "{\"lock")];
+        for damage in damage {
+            let home = tempfile::tempdir().unwrap();
+            let folder = home.path().join(CHANGES).join("of another cluster");
+            fs::create_dir_all(folder.join(FOLDER_NAME)).unwrap();
+            damage(&folder.join(PREVIOUS)).unwrap();
+            assert!(discard_changes(home.path(), LockHash::new([1; 32])).is_err());
+            assert!(folder.join(FOLDER_NAME).exists());
+        }
     }
 
     #[test]

@@ -1,9 +1,8 @@
 //! Decides whether this operator may vote in consensus. A restarted program does not remember its earlier
 //! votes. It could send conflicting ones, which peers cannot tell from malice.
 //!
-//! So a slot is saved before the first vote in it. In a slot that an earlier run saved, the operator sends no
-//! votes. A program that starts in the middle of a duty only receives. It signs what the others decide and
-//! votes from the next slot on. Why a slot and not each vote: ADR 12.
+//! So it sends no votes in the slot of its start, nor in the next one, because clocks differ. It signs what the others
+//! decide. Why no vote is stored: ADR 12.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,8 +20,6 @@ const DUTIES_REMEMBERED: usize = 64;
 pub struct ConsensusGuard {
     /// Last slot in which an earlier run may have voted.
     previous_run: Option<Slot>,
-    /// Last saved slot of this run.
-    saved: Option<Slot>,
     sent: BTreeMap<Duty, SentVotes>,
 }
 
@@ -64,36 +61,26 @@ const fn is_bare_round_change(vote: &Vote<Digest>) -> bool {
     )
 }
 
-/// Our own message that may be signed and sent: its slot is saved.
+/// Our own message that may be signed and sent.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct CheckedDraft(ConsensusDraft);
 
-/// Reason not to vote on a duty.
+/// An earlier run may have sent other votes on this duty.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
-pub enum SendDenied {
-    /// An earlier run may have sent other votes.
-    #[error("no vote on {0} after a restart: earlier votes are unknown")]
-    Restarted(Duty),
-    /// The slot is not saved, so a restart after a crash could vote again.
-    #[error("no vote on {0} before its slot is saved")]
-    NotRecorded(Duty),
-}
+#[error("no vote on {0} after a restart: earlier votes are unknown")]
+pub struct SendDenied(Duty);
 
 impl ConsensusGuard {
-    /// Creates the guard of a program that was just started. `record` is the last slot in which an earlier run
-    /// may have voted, or `None`.
-    pub const fn new(record: Option<Slot>) -> Self {
-        Self { previous_run: record, saved: None, sent: BTreeMap::new() }
+    /// Creates the guard of a program that starts in a slot. `None`: before genesis.
+    pub fn new(now: Option<Slot>) -> Self {
+        let mut guard = Self::default();
+        guard.start_in(now);
+        guard
     }
 
-    /// Confirms that `slot` is saved and survives a power cut. This operator may vote in all slots up to it.
-    pub fn confirm_saved(&mut self, slot: Slot) {
-        self.saved = self.saved.max(Some(slot));
-    }
-
-    /// Whether `slot` must be saved before this operator may vote in it.
-    pub fn needs_save(&self, slot: Slot) -> bool {
-        Some(slot) > self.previous_run && Some(slot) > self.saved
+    /// Treats a slot as that of the start, because the clock has jumped to it.
+    pub fn start_in(&mut self, now: Option<Slot>) {
+        self.previous_run = now.map(Slot::next);
     }
 
     /// Allows a message if it may be sent. A message that only quotes a decision is always allowed.
@@ -103,10 +90,7 @@ impl ConsensusGuard {
         let (duty, vote) = (draft.duty, draft.draft.vote);
         if vote.kind != MessageKind::Decided {
             if Some(duty.slot) <= self.previous_run {
-                return Err(SendDenied::Restarted(duty));
-            }
-            if Some(duty.slot) > self.saved {
-                return Err(SendDenied::NotRecorded(duty));
+                return Err(SendDenied(duty));
             }
             self.sent.entry(duty).or_default().insert(vote);
             if self.sent.len() > DUTIES_REMEMBERED {
@@ -166,28 +150,28 @@ mod tests {
     }
 
     #[test]
-    fn votes_are_sent_only_in_newly_saved_slots() {
-        for (earlier, saved, slot, allowed) in [
-            (None, None, 0, false),
-            (None, Some(0), 0, true),
-            (None, Some(9), 5, true),
-            (None, Some(9), 10, false),
-            (Some(7), Some(9), 6, false),
-            (Some(7), Some(9), 7, false),
-            (Some(7), Some(9), 8, true),
+    fn no_vote_is_sent_in_the_slot_of_a_start_or_a_clock_jump_nor_in_the_next_one() {
+        for (start, jump, slot, allowed) in [
+            (None, None, 0, true),
+            (Some(7), None, 6, false),
+            (Some(7), None, 7, false),
             (Some(7), None, 8, false),
-            // The clock was set back behind the saved slot.
-            (Some(70), Some(9), 9, false),
+            (Some(7), None, 9, true),
+            (Some(7), Some(70), 71, false),
+            (Some(7), Some(70), 72, true),
+            // The clock was ahead at the start.
+            (Some(70), Some(7), 8, false),
+            (Some(70), Some(7), 9, true),
         ] {
-            let mut guard = ConsensusGuard::new(earlier.map(Slot::new));
-            if let Some(slot) = saved {
-                guard.confirm_saved(Slot::new(slot));
+            let mut guard = ConsensusGuard::new(start.map(Slot::new));
+            if let Some(slot) = jump {
+                guard.start_in(Some(Slot::new(slot)));
             }
             for kind in
                 [MessageKind::PrePrepare, MessageKind::Prepare, MessageKind::Commit, MessageKind::RoundChange]
             {
                 let sent = guard.check(draft(slot, kind)).is_ok();
-                assert_eq!(sent, allowed, "{earlier:?} {saved:?} {slot} {kind:?}");
+                assert_eq!(sent, allowed, "{start:?} {jump:?} {slot} {kind:?}");
             }
             assert!(guard.check(draft(slot, MessageKind::Decided)).is_ok(), "a decision may be quoted");
         }
@@ -208,8 +192,7 @@ mod tests {
     #[test]
     fn unknown_vote_with_our_signature_reveals_another_program() {
         let me = OperatorIndex::new(0).unwrap();
-        let mut guard = ConsensusGuard::new(Some(Slot::new(7)));
-        guard.confirm_saved(Slot::new(200));
+        let mut guard = ConsensusGuard::new(Some(Slot::new(6)));
         guard.check(draft(8, MessageKind::Prepare)).unwrap();
         for (slot, votes, foreign) in [
             (8, vec![(0, MessageKind::Prepare, 1)], false),
@@ -249,7 +232,6 @@ mod tests {
     fn round_changes_are_stored_as_ranges() {
         let me = OperatorIndex::new(0).unwrap();
         let mut guard = ConsensusGuard::new(None);
-        guard.confirm_saved(Slot::new(8));
         for round in (2..400).chain(500..510) {
             let mut draft = draft(8, MessageKind::RoundChange);
             draft.draft.vote.round = Round::new(round).unwrap();
@@ -261,16 +243,5 @@ mod tests {
             let message = received_message(8, &[(0, MessageKind::RoundChange, round)]);
             assert_eq!(guard.shows_duplicate_key(me, &message), foreign, "round {round}");
         }
-    }
-
-    #[test]
-    fn slot_is_saved_once_and_never_decreases() {
-        let mut guard = ConsensusGuard::new(Some(Slot::new(7)));
-        assert!(!guard.needs_save(Slot::new(7)), "no vote is sent in it");
-        assert!(guard.needs_save(Slot::new(8)));
-        guard.confirm_saved(Slot::new(8));
-        guard.confirm_saved(Slot::new(3));
-        assert!(!guard.needs_save(Slot::new(8)));
-        assert!(guard.needs_save(Slot::new(9)));
     }
 }

@@ -25,7 +25,6 @@ use serde::Deserialize;
 use active_duty::ActiveDuty;
 use exits::Exits;
 
-use crate::agree::is_agreed;
 use crate::inbox::Inbox;
 use crate::message::DutyMember;
 use crate::pace::Pace;
@@ -109,8 +108,6 @@ pub enum Output {
     },
     /// Send a request to the beacon nodes.
     SendBeaconRequest(Deadlined),
-    /// Save this slot as one in which the operator votes, unless it is saved.
-    SaveConsensusSlot(Slot),
     /// Start infosync: an epoch with known duties ends.
     StartInfosync(Slot),
     /// Sign this message, send it to every other operator and return it as an input, if this operator may vote.
@@ -363,11 +360,6 @@ impl<D: DutyProtocol> Workflow<D> {
             .is_some_and(|known| known != slot)
     }
 
-    /// Whether a duty is in progress for which no partial signature has arrived, not even our own.
-    pub fn is_unsigned(&self, duty: Duty) -> bool {
-        self.active_duties.get(&duty).is_some_and(|active| active.collection.signers().is_empty())
-    }
-
     /// Starts the workflow: waits for the current slot, or for genesis.
     #[must_use]
     pub fn start(&mut self, now: UnixMillis) -> Vec<Output> {
@@ -517,16 +509,11 @@ impl<D: DutyProtocol> Workflow<D> {
             (DutyKind::BuilderRegistration, begins_epoch && !self.spec.is_gloas(slot)),
         ];
         let duties = planned.into_iter().filter(|(_, expected)| *expected).map(|(kind, _)| Duty { slot, kind });
-        let duties: Vec<Duty> = duties.filter(|duty| !self.begun.contains(duty)).collect();
-        if duties.iter().any(|duty| is_agreed(duty.kind)) {
-            out.push(Output::SaveConsensusSlot(slot));
-        }
-        for duty in duties {
+        for duty in duties.filter(|duty| !self.begun.contains(duty)) {
             out.push(Output::SetAlarm { at: self.spec.due(duty), alarm: Alarm::Due(duty) });
         }
-        // A proposal cannot wait for the disk or for its RANDAO reveal.
+        // A proposal cannot wait for its RANDAO reveal.
         if self.schedule.proposer(next).is_some() {
-            out.push(Output::SaveConsensusSlot(next));
             self.begin(now, Duty { slot: next, kind: DutyKind::Randao }, out);
         }
         self.begin_preferences(now, out);

@@ -24,7 +24,6 @@ use hearth_obol::wire::{
 use hearth_p2p::{Events, Host, HostConfig, Pattern, PeerConfig, Protocol};
 use hearth_setup::{KeysHandle, RelayQuery, SettingsHandle, check_settings, find_relays};
 use hearth_signer_process::{Chain, OpenHistory, OpenShares, PublicShares, Registrations};
-use hearth_slashing::StartupCheck;
 use hearth_types::{ChainSpec, LockHash, OperatorIndex, ValidatorPubkey, operators_needed};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
@@ -34,19 +33,17 @@ use crate::absences::{AbsenceTask, CoordinatedCluster};
 use crate::api_handler::RunningHandles;
 use crate::charter::CharterHandle;
 use crate::clock;
-use crate::consensus_slot::ConsensusSlotFile;
 use crate::contacts::ContactTask;
 use crate::deposit::{DepositHandle, StakeWatch};
 use crate::descriptions::DescriptionsHandle;
 use crate::disclosure::DisclosureHandle;
-use crate::driver::{Consensus, Driver, LocalOperator, MessageStore, Network, TaskChannel};
+use crate::driver::{Consensus, Driver, LocalOperator, MessageStore, Network, SigningGate, TaskChannel};
 use crate::event::{NodeEvent, Observer};
 use crate::evidence::EvidenceFolder;
 use crate::exits::{ExitHandle, ReceivedExits};
 use crate::infosync::InfosyncHandle;
 use crate::metrics::Metrics;
 use crate::obol_api::ObolApi;
-use crate::peer_history;
 use crate::peer_protocols::{AccountSource, PeerProtocols, PeerProtocolsHandle};
 use crate::registration_watch::RegistrationWatch;
 use crate::rollback_marker::RollbackMarkerFile;
@@ -219,7 +216,7 @@ impl OpenCluster {
         (observer, metrics): (Arc<dyn Observer>, Metrics),
         status: &StatusService,
     ) -> Result<RunningCluster, RunError> {
-        let Self { folder, settings, member, peers, guard, installation, signing, .. } = self;
+        let Self { folder, settings, member, mut peers, guard, installation, signing, .. } = self;
         let ClusterMember {
             identity,
             mut cluster,
@@ -257,15 +254,12 @@ impl OpenCluster {
                 return Err(RunError::Signer(reason));
             }
         };
-        let question = peer_history::question(record.last_agreed, &spec);
-        let opened = record.history;
-        let startup_check = StartupCheck::new(cluster.operators, cluster.threshold, opened.gap, epoch);
-        let mut startup_check = startup_check.in_use_until(opened.mark.signed);
-        startup_check.resume(Some(opened.slashed));
-        let now = spec.slot_at(clock::now());
-        let consensus_slot = ConsensusSlotFile::in_folder(folder.path());
-        // If the signing history may be incomplete, the last consensus slot may be lost as well.
-        let consensus_guard = ConsensusGuard::new(consensus_slot.read(now).max(opened.gap.and(now)));
+        let history = (&record.history, record.last_agreed);
+        let gate = SigningGate::new(
+            |now| StartupCheckTask::new((&cluster, &spec), history, now),
+            record.stopped.clone(),
+        );
+        let consensus_guard = ConsensusGuard::new(spec.slot_at(clock::now()));
         let events = status.events.of(lock_hash);
         events.send(ClusterEvent::SignedElsewhere(record.stopped));
         events.send(ClusterEvent::SsvRead(record.knows_registered));
@@ -288,6 +282,12 @@ impl OpenCluster {
         });
         let protocols = [protocols(cluster.validators.len()).as_slice(), &peer_protocols.protocols()].concat();
         let longest = protocols.iter().map(|protocol| protocol.max_frame_bytes).max().unwrap_or_default();
+        let guests = OperatorIndex::all(u8::MAX).skip(operators.len()).zip(peer_protocols.switch.guests(&spec));
+        peers.extend(guests.map(|(operator, key)| PeerConfig {
+            operator,
+            public_key: key.to_bytes(),
+            addresses: Vec::new(),
+        }));
         let config = HostConfig {
             secret_key: identity.to_bytes(),
             listen: settings.listen,
@@ -433,24 +433,19 @@ impl OpenCluster {
 
         let infosync = InfosyncHandle::new(&cluster, &operators, &spec, settings.builders);
         let evidence = EvidenceFolder::in_folder(folder.path(), lock_hash, Arc::new(cluster.clone()));
-        let (me, validators) = (cluster.me, cluster.validators.len());
+        let (me, size, validators) = (cluster.me, cluster.operators, cluster.validators.len());
         let listening = host.listen_addresses();
         tracing::info!(operator = me.share().get(), validators, cluster = facts.name, ?listening, "ready");
         let driver = Driver {
             workflow: Workflow::new(cluster.clone(), ChainSpec::clone(&spec), ObolProtocol::default())
                 .on_leader_mismatch(settings.if_leader_differs)
                 .on_builders(settings.builders),
-            consensus: Consensus::new(
-                ConsensusCodec::new(operators),
-                consensus_guard,
-                consensus_slot,
-                settings.early_votes,
-            ),
+            consensus: Consensus::new(ConsensusCodec::new(operators), consensus_guard, settings.early_votes),
             infosync,
             local: LocalOperator::new(lock_hash, identity, cluster),
             spec,
             beacon,
-            network: Network::new(host, network),
+            network: Network::new(host, network, size),
             signing,
             task_monitor: status.task_monitor.clone(),
             client,
@@ -459,11 +454,7 @@ impl OpenCluster {
             replaced: None,
             peer_protocols,
             protocol_events,
-            startup_check: StartupCheckTask::new(
-                startup_check,
-                question,
-                (clock::now(), now.unwrap_or_default()),
-            ),
+            gate,
             drill: None,
             metrics,
             observer,

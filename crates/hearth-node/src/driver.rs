@@ -7,6 +7,7 @@ mod local_operator;
 mod message_store;
 mod network;
 mod sign;
+mod signing_gate;
 mod signing_history;
 
 use std::collections::VecDeque;
@@ -28,7 +29,7 @@ use hearth_obol::wire::{
 };
 use hearth_p2p::Event;
 use hearth_text::text;
-use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex, Slot};
+use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -43,7 +44,6 @@ use crate::infosync::InfosyncHandle;
 use crate::metrics::Metrics;
 use crate::peer_protocols::{Effect, NodeContext, PeerProtocol, PeerProtocols, ProtocolEvent};
 use crate::signing::SigningThread;
-use crate::startup_check::StartupCheckTask;
 use crate::status::{ClusterEvent, ClusterStatusSender, SigningObstacle, StatusEvent};
 use crate::task_monitor::{LoopMonitor, TaskMonitor};
 use crate::task_result::TaskResult;
@@ -53,6 +53,7 @@ use drill::CurrentDrill;
 pub(crate) use local_operator::LocalOperator;
 pub(crate) use message_store::MessageStore;
 pub(crate) use network::Network;
+pub(crate) use signing_gate::SigningGate;
 
 /// Capacity of a channel for task results. Tasks wait while it is full.
 const RESULTS_WAITING: usize = 256;
@@ -99,7 +100,7 @@ pub(crate) struct Driver {
     pub(crate) replaced: Option<(Instant, Epoch)>,
     pub(crate) peer_protocols: PeerProtocols,
     pub(crate) protocol_events: TaskChannel<ProtocolEvent>,
-    pub(crate) startup_check: StartupCheckTask,
+    pub(crate) gate: SigningGate,
     pub(crate) drill: Option<CurrentDrill>,
     pub(crate) metrics: Metrics,
     pub(crate) observer: Arc<dyn Observer>,
@@ -150,6 +151,7 @@ impl Driver {
             if now.saturating_add(self.spec.slot_ms()) < before {
                 tracing::warn!("clock was set back, continuing from current slot");
                 alarms.forget_slot_starts();
+                self.consensus.forget_votes(self.spec.slot_at(now));
                 let again = self.workflow.start(now);
                 self.perform(again, &mut alarms, &mut inputs, tasks)?;
             }
@@ -159,7 +161,7 @@ impl Driver {
                 continue;
             }
             self.compare(tasks);
-            self.check_signing_history(tasks);
+            self.check_gate(tasks);
             self.workflow.set_late_operators(self.peer_protocols.peer_info.has_other_programs());
             self.each_protocol(tasks, |protocol, node| protocol.on_turn(node));
             if let Some(alarm) = alarms.take_due(now) {
@@ -209,7 +211,7 @@ impl Driver {
                     self.metrics.key_generations(self.peer_protocols.switch.alive());
                 }
                 () = self.peer_protocols.switch.reported(), if is_reporting => {}
-                () = self.startup_check.next_poll() => {}
+                () = self.gate.next_poll() => {}
                 () = tokio::time::sleep(alarms.time_to_next(now).min(self.infosync.time_to_next(now))) => {}
             }
         }
@@ -226,11 +228,7 @@ impl Driver {
             match output {
                 Output::SetAlarm { at, alarm } => alarms.set(at, alarm),
                 Output::SendBeaconRequest(question) => self.ask(question, tasks),
-                Output::SaveConsensusSlot(slot) => self.reserve(slot, tasks),
-                Output::StartInfosync(slot) => {
-                    self.reserve(slot, tasks);
-                    self.infosync.schedule(slot);
-                }
+                Output::StartInfosync(slot) => self.infosync.schedule(slot),
                 Output::SendConsensus(draft) => {
                     let own = self.send_consensus(draft);
                     inputs.extend(own.map(|message| Input::Consensus { via: self.local.me(), message }));
@@ -243,9 +241,9 @@ impl Driver {
                 }
                 Output::RepeatPartials(to, set) => self.send_partials(&set, &[to]),
                 Output::Sign(request) => inputs.extend(self.sign(request)?),
-                // An incomplete signing history cannot detect conflicts. Without a reply, the node sends no
+                // A decision is proof for the others that the cluster may sign. Without a reply, the node sends no
                 // PREPARE.
-                Output::Check(_) if self.startup_check.has_gap() => {}
+                Output::Check(request) if !self.may_sign(request.duty) => {}
                 Output::Check(request) => sign::check_queued(self.signing.check(request))?,
                 Output::Combine(combination) => self.combine(combination, tasks),
                 Output::StorePeerSignatures(seen) => self.keep(seen, tasks),
@@ -272,19 +270,27 @@ impl Driver {
     fn handle_result(&mut self, result: TaskResult) -> Option<Input> {
         match result {
             TaskResult::Input(Input::HeadReceived(slot)) => {
-                self.consensus.receive_head(slot).map(Input::HeadReceived)
+                self.gate.wake();
+                self.consensus.early_votes.then_some(Input::HeadReceived(slot))
             }
             TaskResult::Input(input) => {
                 if let Input::Chain(BeaconResponse::Validators(Ok(records))) = &input {
-                    self.see_slashed(records.iter().filter(|record| record.slashed).count());
+                    let slashed = records.iter().filter(|record| record.slashed).count();
+                    self.gate.task.check.see_slashed(u64::try_from(slashed).unwrap_or(u64::MAX));
                     if let Some(client) = &self.client {
                         client.set_validators(records);
                     }
                     self.events.send(ClusterEvent::Validators(records.clone()));
                 }
+                if let Input::Chain(BeaconResponse::AttestationData { data: Ok(data), .. }) = &input {
+                    self.gate.task.check.see_source(data.source.epoch);
+                }
                 Some(input)
             }
-            TaskResult::ConsensusSlotSaved(slot) => self.consensus.confirm_saved(slot).map(Input::HeadReceived),
+            TaskResult::Gate(event) => {
+                self.handle_gate(event);
+                None
+            }
             TaskResult::HistoryEvent(event) => {
                 self.handle_history(event);
                 None
@@ -351,11 +357,6 @@ impl Driver {
             let error = silent.map(|minutes| text!("refuses.silentClient", minutes));
             self.events.send(ClusterEvent::Obstacle(SigningObstacle::Client, error));
         }
-    }
-
-    /// Stores that consensus messages may be sent in `slot`.
-    fn reserve(&self, slot: Slot, tasks: &TaskTracker) {
-        self.consensus.reserve(slot, tasks, &self.results.sender, &self.events);
     }
 
     /// Signs a consensus message, sends it to all peers and returns it, unless sending is not allowed for its
@@ -456,20 +457,25 @@ impl Driver {
             Event::Request { from, protocol, bytes, reply } => {
                 let (protocols, node) = self.peer_protocols(tasks);
                 let effect = protocols.find(protocol)?.on_request(from, &bytes, reply, &node)?;
+                if self.network.has_left(from) {
+                    self.network.penalize(from);
+                    return None;
+                }
                 return self.perform_effect(effect, tasks);
             }
             Event::Connected { operator, address } => {
                 tracing::info!(peer = %operator, %address, "connected");
                 self.observe(&NodeEvent::PeerConnected { operator });
                 self.events.send(ClusterEvent::Connected(operator, address));
-                self.query_history(&[operator], tasks);
+                if let Some(question) = self.gate.task.query(operator) {
+                    self.query_history(operator, question, tasks);
+                }
                 self.each_protocol(tasks, |protocol, node| protocol.on_connected(operator, node));
                 return Some(Input::Connected(operator));
             }
             Event::Disconnected { operator } => {
                 tracing::warn!(peer = %operator, "connection lost");
                 self.metrics.lost(operator);
-                self.startup_check.lost(operator);
                 self.note_offline_in_drill(operator);
                 self.each_protocol(tasks, |protocol, _| protocol.on_disconnected(operator));
                 self.observe(&NodeEvent::PeerDisconnected { operator });
@@ -477,7 +483,6 @@ impl Driver {
             }
             Event::Ping { operator, rtt, dialed_in } => {
                 self.metrics.ping(operator, rtt);
-                self.startup_check.reached(operator, self.spec.slot_at(clock::now()).unwrap_or_default());
                 self.events.send(ClusterEvent::Ping(operator, rtt, dialed_in));
             }
             Event::HolePunchFailed { operator } => {
@@ -498,6 +503,7 @@ impl Driver {
                     hint = "its cluster may have other operators",
                     "peer rejects this node"
                 );
+                self.peer_protocols.switch.note_rejection(operator);
                 self.events.send(ClusterEvent::Rejected(operator));
             }
             Event::Refused { peer_id, address } => {
@@ -536,6 +542,11 @@ impl Driver {
     fn report(&mut self, report: DutyEvent) {
         self.metrics.duty(&report);
         self.record_for_drill(&report);
+        if let DutyEvent::Decided { duty, .. } = &report
+            && duty.kind.can_be_slashed()
+        {
+            self.gate.task.check.see_decision(self.spec.epoch_of(duty.slot));
+        }
         if let DutyEvent::Misbehaved { operator, .. } = &report
             && !self.network.penalize(*operator)
         {

@@ -71,25 +71,16 @@ impl InfosyncHandle {
         }
     }
 
-    /// Schedules infosync. It starts once the slot is stored.
+    /// Schedules infosync.
     pub(crate) const fn schedule(&mut self, slot: Slot) {
         self.next = Some(slot);
     }
 
-    /// Schedules the infosync of the current slot if a peer has started it and this node has not. Returns the
-    /// slot to store.
-    pub(crate) fn follow_peers(&mut self, spec: &ChainSpec, now: UnixMillis) -> Option<Slot> {
-        let slot = started_by_peers(spec, now, self.waiting.values().map(|(asked, _)| *asked))?;
-        let is_new = self.next != Some(slot) && self.machine.own(slot).is_none();
-        is_new.then(|| {
-            self.schedule(slot);
-            slot
-        })
-    }
-
-    /// Removes and returns the scheduled slot if it is stored.
-    pub(crate) fn take_next(&mut self, recorded: impl Fn(Slot) -> bool) -> Option<Slot> {
-        self.next.take_if(|slot| recorded(*slot))
+    /// Removes and returns the scheduled slot, or the current one if a peer has started its infosync and this node
+    /// has not.
+    pub(crate) fn take_next(&mut self, spec: &ChainSpec, now: UnixMillis) -> Option<Slot> {
+        let started = || started_by_peers(spec, now, self.waiting.values().map(|(asked, _)| *asked));
+        self.next.take().or_else(started)
     }
 
     /// Requests the preferences of all peers, and replies to those that asked before.

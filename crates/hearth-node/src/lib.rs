@@ -19,7 +19,6 @@ mod charter;
 mod checks;
 mod clock;
 mod cluster_runtime;
-mod consensus_slot;
 mod contacts;
 mod control;
 mod deposit;
@@ -66,7 +65,7 @@ mod ssv_watch;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../../hearth-cluster/tests/ssv_world/mod.rs"]
 mod ssv_world;
-mod startup_check;
+pub mod startup_check;
 mod status;
 mod status_service;
 mod stored_file;

@@ -70,8 +70,8 @@ mod tests {
     fn another_attempt_to_start_a_cluster_adds_no_second_metrics() {
         let mut registered = Registered::default();
         let mut start = || registered.cluster(LockHash::new([1; 32]), "office");
-        start().may_sign(false);
-        start().may_sign(true);
+        start().readiness(&hearth_slashing::SigningReadiness::Halted { slashed: 1 });
+        start().readiness(&hearth_slashing::SigningReadiness::Ready);
         let text = registered.text();
         let shown: Vec<_> = text.lines().filter(|line| line.starts_with(names::MAY_SIGN)).collect();
         assert!(matches!(shown[..], [one] if one.ends_with("} 1")), "{shown:?}");

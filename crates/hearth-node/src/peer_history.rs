@@ -72,12 +72,6 @@ pub fn proofs_to_store(
     kept
 }
 
-/// Query for everything since one epoch before the last stored decision. That decision may be on a block whose
-/// attestations came later.
-pub fn question(last_agreed: Slot, spec: &ChainSpec) -> Vec<u8> {
-    question_since(last_agreed.saturating_sub(spec.slots_per_epoch()))
-}
-
 /// Query for everything after a slot.
 pub(crate) fn question_since(after: Slot) -> Vec<u8> {
     SigningHistoryQuery { after: after.get() }.write()

@@ -18,7 +18,7 @@ use tokio::sync::{Mutex, mpsc, oneshot};
 
 use crate::clock;
 use crate::signing::Work;
-use crate::task_result::{HistoryEvent, TaskResult};
+use crate::task_result::{GateEvent, TaskResult};
 
 /// Sends requests of the owner to the signer.
 pub(crate) struct RecordHandle {
@@ -49,7 +49,7 @@ impl RecordHandle {
     ///
     /// Errors: some validators stay stopped, because SSV Network runs them or may run them.
     pub(crate) async fn resume(&self) -> Result<ResumeReply, UiError> {
-        let resumed = |reply| TaskResult::HistoryEvent(HistoryEvent::Resumed(reply));
+        let resumed = |reply| TaskResult::Gate(GateEvent::Resumed(reply));
         let StillStopped { validators, are_registered } = self.driver.request(resumed).await?;
         if validators.is_empty() {
             return Ok(ResumeReply {});

@@ -20,7 +20,7 @@ use crate::signing::Work;
 use crate::signing_history::until_quiet;
 use crate::ssv_reader::read_chain;
 use crate::status::{ClusterEvent, ClusterStatusSender};
-use crate::task_result::{HistoryEvent, TaskResult};
+use crate::task_result::{GateEvent, TaskResult};
 
 /// File in the cluster's folder with the events so far.
 const EVENTS: &str = "ssv-registrations.json";
@@ -115,8 +115,8 @@ impl SsvWatch {
                     );
                 }
                 if !validators.is_empty() {
-                    let all = HistoryEvent::Stopped(all);
-                    let _unheard = driver.blocking_send(TaskResult::HistoryEvent(all));
+                    let all = GateEvent::Stopped(all);
+                    let _unheard = driver.blocking_send(TaskResult::Gate(all));
                 }
                 events.send(ClusterEvent::SsvRead(true));
             }

@@ -6,8 +6,8 @@ use hearth_duties::{DrillEnd, Input};
 use hearth_history::chain_search::FoundAttestation;
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
-use hearth_slashing::PeerStatement;
-use hearth_types::{Epoch, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
+use hearth_slashing::{Activity, PeerStatement};
+use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
 use crate::peer_history::VerifiedReply;
@@ -16,12 +16,12 @@ use crate::peer_history::VerifiedReply;
 pub(crate) enum TaskResult {
     /// Input for the workflow.
     Input(Input),
-    /// Consensus messages may be sent up to this slot, because it is on disk.
-    ConsensusSlotSaved(Slot),
     /// A peer's infosync preferences.
     Preferences(OperatorIndex, Vec<u8>),
     /// Progress of comparing the signing history with the peers.
     HistoryEvent(HistoryEvent),
+    /// Progress of the permission to sign.
+    Gate(GateEvent),
     /// Attestation of the cluster's validators found on the chain.
     OnChain(FoundAttestation),
     /// Begins or ends a live drill of this operator.
@@ -54,12 +54,16 @@ pub(crate) enum HistoryEvent {
     Asked(OperatorIndex, Vec<u8>, Reply),
     /// The reply is stored.
     Stored(OperatorIndex, Result<PeerStatement, String>),
-    /// The startup watermark is stored.
-    Closed(Result<(), String>),
+}
+
+/// Event of the permission to sign.
+pub(crate) enum GateEvent {
+    /// The fence is stored.
+    Stored(Result<(), String>),
     /// The owner resumes signing after a slashing or after foreign signatures.
     Resumed(oneshot::Sender<StillStopped>),
     /// All validators for which signing stopped, because another program signs for them.
     Stopped(BTreeSet<ValidatorPubkey>),
-    /// The chain has an attestation of this slot and target for which no partial signature has arrived.
-    Unsigned(Slot, Epoch),
+    /// Report about a past epoch for all validators except these, if a beacon node has responded.
+    Watched((Epoch, Epoch), BTreeSet<ValidatorPubkey>, Option<Activity>),
 }

@@ -111,6 +111,26 @@ pub enum Event {
     },
 }
 
+impl Event {
+    /// Peer that the event is about, if there is one.
+    pub const fn peer(&self) -> Option<OperatorIndex> {
+        match self {
+            Self::Message { from, .. } | Self::Request { from, .. } | Self::ReceiveFailed { from, .. } => {
+                Some(*from)
+            }
+            Self::Connected { operator, .. }
+            | Self::Disconnected { operator }
+            | Self::DialFailed { operator, .. }
+            | Self::Rejected { operator }
+            | Self::HolePunchFailed { operator }
+            | Self::Ping { operator, .. }
+            | Self::PingFailed { operator, .. } => Some(*operator),
+            Self::SendFailed { to, .. } => Some(*to),
+            Self::Router(_) | Self::Refused { .. } => None,
+        }
+    }
+}
+
 /// Reason why a message was not delivered, or a request not answered.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum SendError {

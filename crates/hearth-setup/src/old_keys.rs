@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{DestroyOldSharesReply, KeyGeneration, KeySwitch, OldKeyShare};
 use hearth_cluster::{
-    Destroyed, Installation, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, SWITCH_STEPS,
-    clock, destroy_key_shares, known_backups, stored_switch, waiting_change_of,
+    BackupNotes, Destroyed, Installation, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator,
+    SWITCH_STEPS, clock, destroy_key_shares, destroy_unused_changes, known_backups, stored_switch,
+    waiting_change_of,
 };
 use hearth_files::write::parent;
 use hearth_obol::change::{Switch, SwitchStep};
@@ -79,7 +80,11 @@ fn unstopped(old: &OldGeneration, switch: &Switch, now: UnixMillis) -> Vec<Share
     if !is_late || !switch.is_replaced() || starts.is_some() {
         return Vec::new();
     }
-    switch.awaited().filter(|operator| !lost.contains(operator)).map(OperatorIndex::share).collect()
+    switch
+        .awaited()
+        .filter(|operator| !lost.contains(operator) && !switch.is_elsewhere(*operator))
+        .map(OperatorIndex::share)
+        .collect()
 }
 
 /// Notes that the old key share of the operator with this number is lost. The new ones do not wait for it.
@@ -119,10 +124,17 @@ pub(crate) fn confirm_client(folder: &Path, cluster: LockHash) -> Result<(), UiE
     previous.write(&change).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
 }
 
-/// Destroys the replaced key shares of all earlier generations that this operator still has.
+/// Destroys the replaced key shares of all earlier generations that this operator still has, and those of changes
+/// that were never in force.
 pub(crate) fn destroy(folder: &Path, installation: &Installation) -> Result<DestroyOldSharesReply, UiError> {
     let mut reply = DestroyOldSharesReply::default();
-    for old in OldGeneration::all(folder) {
+    let all = OldGeneration::all(folder);
+    let has_backups = all.iter().flat_map(|old| &old.own).any(|(own, _)| !known_backups(own).is_empty());
+    if has_backups && BackupNotes::of(folder).made_ms.is_none() {
+        return Err(UiError::value_refused(text!("oldKeys.noBackup")));
+    }
+    destroy_unused_changes(folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+    for old in all {
         let Some((own, _)) = old.own.as_ref().filter(|(_, replacement)| !replacement.destroyed) else {
             continue;
         };
@@ -142,7 +154,7 @@ pub(crate) fn paths(paths: &[PathBuf]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use hearth_cluster::folder::LOCK;
-    use hearth_cluster::{CHANGES, PreviousCluster};
+    use hearth_cluster::{CHANGES, PreviousCluster, Replacement};
     use hearth_crypto::k1::NodeKey;
     use hearth_obol::enr::Enr;
 
@@ -190,8 +202,9 @@ mod tests {
             (&[1_u8, 2][..], SwitchStep::Ready, &[3_u8][..]),
             (&[3], SwitchStep::Ready, &[]),
             (&[1, 2], agreed(9), &[3]),
-            (&[3], agreed(9), &[]),
+            (&[3], agreed(5), &[3]),
             (&[1, 2], agreed(40), &[3]),
+            (&[3], agreed(40), &[]),
         ] {
             for number in numbers {
                 switch.report(OperatorIndex::new(*number - 1).unwrap(), &key(*number), step);
@@ -247,6 +260,46 @@ mod tests {
         assert!(unstopped().is_empty() && confirm_lost(folder.path(), 3).is_err(), "again");
         let lost = PreviousCluster::read(folder.path()).unwrap().lost;
         assert_eq!(lost.iter().map(|lost| lost.share.get()).collect::<Vec<_>>(), [3]);
+    }
+
+    #[test]
+    fn operator_that_stopped_for_another_change_cannot_be_confirmed_as_lost() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = PreviousCluster { started_ms: Some(0), ..cluster() };
+        cluster.write(folder.path()).unwrap();
+        let mut switch = cluster.switch().unwrap();
+        let mut other = PreviousCluster { next: LockHash::new([3; 32]), ..cluster }.switch().unwrap();
+        for number in 1..=3 {
+            let switch = if number == 3 { &mut other } else { &mut switch };
+            switch.report(
+                OperatorIndex::new(number - 1).unwrap(),
+                &key(number),
+                SwitchStep::Stopped(Epoch::new(9)),
+            );
+        }
+        switch.receive(&other.write(), Epoch::new(9)).unwrap();
+        std::fs::write(folder.path().join(SWITCH_STEPS), switch.write()).unwrap();
+        assert!(confirm_lost(folder.path(), 3).is_err());
+    }
+
+    #[test]
+    fn old_backups_are_deleted_only_after_a_backup_of_the_new_key_shares() {
+        let home = tempfile::tempdir().unwrap();
+        let (new, backup) = (home.path().join("clusters/new"), home.path().join("old.hearthbackup"));
+        let (cluster, installation) = (cluster(), Installation::at(home.path().join("state")));
+        std::fs::create_dir_all(&new).unwrap();
+        cluster.write(&new).unwrap();
+        let (share, from) = (ShareIndex::new(1).unwrap(), Epoch::new(9));
+        let replacement =
+            Replacement { cluster: cluster.lock, share, by: cluster.next, from, destroyed: false };
+        replacement.store(home.path(), &installation).unwrap();
+        std::fs::write(&backup, "age-encryption.org/").unwrap();
+        let places = serde_json::json!([{ "path": backup, "bytes": 19 }]);
+        std::fs::write(home.path().join("backup-places.json"), places.to_string()).unwrap();
+
+        assert!(destroy(&new, &installation).unwrap_err().remedy.contains("backup") && backup.exists());
+        BackupNotes { made_ms: Some(1), ..BackupNotes::default() }.keep(&new);
+        assert_eq!(destroy(&new, &installation).unwrap().backups, paths(&[backup]));
     }
 
     // Shows: old-shares

@@ -7,8 +7,8 @@ use hearth_api::slashing::{SlashingImportReply, SlashingReply};
 use hearth_cluster::folder::SIGNING_HISTORY;
 use hearth_cluster::slashing_data::{Foreign, export_history, first_in_the_future, summarize};
 use hearth_slashing::{
-    Agreements, EpochStart, HistoryGap, Interchange, RETENTION_EPOCHS, SigningHistory, SlashingDb,
-    StartupWatermark, StorageError,
+    Agreements, EpochStart, FenceUpdate, Interchange, RETENTION_EPOCHS, SigningHistory, SlashingDb,
+    StorageError,
 };
 use hearth_types::{Duty, Epoch, ShareIndex, Slot, UnixMillis, UnsignedAttestation, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
@@ -28,15 +28,16 @@ pub struct EpochEnd {
     pub error: Option<String>,
 }
 
-/// Closes decisions that peers proved, and everything up to the watermark. Then it allows signing.
-#[derive(Clone, Debug, Deserialize, Serialize)]
+/// Closes decisions that peers proved, raises the fence, and ends an open gap.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub struct CloseGap {
     /// The decisions.
     pub agreed: Vec<Agreements>,
     /// All validators of the cluster.
     pub validators: Vec<ValidatorPubkey>,
-    /// Watermark after a wait.
-    pub watermark: Option<StartupWatermark>,
+    /// Result of the startup check.
+    #[serde(default)]
+    pub update: FenceUpdate,
 }
 
 /// Imports signatures of our key shares that a peer returned, and closes decisions that it proved. The reply has
@@ -67,28 +68,9 @@ pub struct StillStopped {
     pub are_registered: bool,
 }
 
-/// Stores the reason for a possible gap. Nothing is permitted until [`CloseGap`].
-#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-pub struct StoreGap {
-    /// The reason.
-    #[serde(rename = "doubt")]
-    pub gap: HistoryGap,
-    /// Epoch since which it is known.
-    pub since: Epoch,
-}
-
 /// Checks attestations that the chain contains. Stops validators for which another program signs.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct SeeOnChain(pub Vec<(ValidatorPubkey, UnsignedAttestation)>);
-
-/// Reply to [`SeeOnChain`].
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct SeenOnChain {
-    /// Validators that the request has stopped.
-    pub stopped: NewlyStopped,
-    /// Whether another program was known to sign for all validators of the request.
-    pub was_expected: bool,
-}
 
 /// Stops the validators that SSV Network runs. Replaces the earlier list.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -166,10 +148,9 @@ impl Perform for CloseGap {
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
         let record = signer.record();
-        let watermark =
-            self.watermark.map(|watermark| (watermark, EpochStart::of(spec, watermark.last.next())));
+        let start = EpochStart::of(spec, self.update.fence.epoch);
         let closed = self.agreed.iter().try_for_each(|agreed| record.close(agreed));
-        let ended = closed.and_then(|()| record.close_gap(&self.validators, watermark));
+        let ended = closed.and_then(|()| record.raise_fence(&self.validators, self.update, start));
         Ok(ended.map_err(|error| error.to_string()))
     }
 }
@@ -198,25 +179,13 @@ impl Perform for Resume {
     }
 }
 
-impl Perform for StoreGap {
-    type Reply = Result<(), String>;
-
-    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(signer.record()?.store_gap(self.gap, self.since).map_err(|error| error.to_string()))
-    }
-}
-
 impl Perform for SeeOnChain {
-    type Reply = Result<SeenOnChain, String>;
+    type Reply = Result<NewlyStopped, String>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let record = signer.record()?;
-        let was_expected = self.0.iter().all(|(validator, _)| record.stopped().contains(validator));
         let stopped = record.see_on_chain(&self.0).map_err(|error| error.to_string());
-        Ok(stopped.map(|validators| {
-            let stopped = NewlyStopped { validators, all: record.stopped().clone() };
-            SeenOnChain { stopped, was_expected }
-        }))
+        Ok(stopped.map(|validators| NewlyStopped { validators, all: record.stopped().clone() }))
     }
 }
 

@@ -31,8 +31,8 @@ pub use confine::Confinement;
 pub use duty::{Check, Decision, DutyMessages, Message, Permit, Refusal, Sign, SignFree, check, sign};
 pub use history::{
     CloseGap, EndEpoch, EpochEnd, Export, Import, NewlyStopped, PeerHistory, ReadPeerHistory,
-    RecoverSignatures, Resume, SeeOnChain, SeenOnChain, SetRegistered, StillStopped, StoreGap,
-    StorePeerSignatures, Summarize, read_peer_history,
+    RecoverSignatures, Resume, SeeOnChain, SetRegistered, StillStopped, StorePeerSignatures, Summarize,
+    read_peer_history,
 };
 pub use open_history::{Chain, OpenHistory, OpenedRecord, Registrations};
 pub use perform::Perform;

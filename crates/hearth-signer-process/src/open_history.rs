@@ -94,7 +94,7 @@ pub struct OpenedRecord {
     /// Possible gap, and the new marker.
     pub history: OpenedHistory,
     /// Last slot with a stored decision of the cluster.
-    pub last_agreed: Slot,
+    pub last_agreed: Option<Slot>,
     /// Validators for which nothing is signed.
     pub stopped: BTreeSet<ValidatorPubkey>,
     /// Whether the registrations in SSV Network are known.
@@ -170,17 +170,15 @@ fn open_history(
     let mut history = record.open_history(marker, epoch)?;
     if damaged.is_some() {
         // Set here too, because the marker may be missing.
-        record.store_gap(HistoryGap::Gone, epoch)?;
-        history.gap = Some((HistoryGap::Gone, epoch));
+        history.gap = Some(record.store_gap(HistoryGap::Gone, epoch)?);
     }
     let mut restored = None;
     if let Some(gap) = gap_before_first_start(folder) {
-        record.store_gap(gap, epoch)?;
-        history.gap = Some((gap, epoch));
+        history.gap = Some(record.store_gap(gap, epoch)?);
         // The gap is stored, so the file is no longer needed.
         restored = std::fs::remove_file(folder.join(RESTORED)).err().map(|error| error.to_string());
     }
-    let (last_agreed, stopped) = (Slot::default(), BTreeSet::new());
+    let (last_agreed, stopped) = (None, BTreeSet::new());
     Ok((record, OpenedRecord { history, last_agreed, stopped, knows_registered: true, damaged, restored }))
 }
 
@@ -221,6 +219,8 @@ mod tests {
 
     use hearth_cluster::PreviousCluster;
     use hearth_cluster::folder::{BACKUP_MARK, CHANGED_MARK};
+    use hearth_slashing::{EpochStart, FenceUpdate};
+    use hearth_testkit::chain_spec;
     use hearth_types::{LockHash, SigningRoot, UnsignedAttestation};
 
     use super::*;
@@ -254,7 +254,7 @@ mod tests {
             self.markers.insert(computer, mark);
             let permitted = self.vote(&mut record, computer);
             assert_eq!(permitted, gap.is_none(), "nothing is permitted while there may be a gap");
-            gap.map(|(gap, since)| (gap, since.get()))
+            gap.map(|gap| (gap.gap().reason, gap.gap().since.get()))
         }
 
         /// Attests in the current epoch and moves to the next.
@@ -276,7 +276,9 @@ mod tests {
 
         /// Clears the gap, as after a successful startup check.
         fn close_gap(&self) {
-            SlashingDb::open(&self.path(), CHAIN).unwrap().close_gap(&[], None).unwrap();
+            let start = EpochStart::of(&chain_spec(ForkName::Fulu, 32), Epoch::new(0));
+            let mut record = SlashingDb::open(&self.path(), CHAIN).unwrap();
+            record.raise_fence(&[], FenceUpdate::default(), start).unwrap();
         }
     }
 
@@ -285,7 +287,7 @@ mod tests {
     fn replaced_history_has_a_gap_until_the_check_succeeds() {
         let mut home = Home::new();
         assert_eq!(home.start("desk"), Some((HistoryGap::New, 5)));
-        assert_eq!(home.start("desk"), Some((HistoryGap::New, 5)), "the check has not succeeded yet");
+        assert_eq!(home.start("desk"), Some((HistoryGap::New, 6)), "the check has not succeeded yet");
         home.close_gap();
         assert_eq!(home.start("desk"), None);
         let copy = std::fs::read(home.path()).unwrap();
@@ -311,7 +313,7 @@ mod tests {
 
         std::fs::write(home.place.path().join("cluster").join(RESTORED), b"{}").unwrap();
         assert_eq!(home.start("desk"), Some((HistoryGap::Restored, 13)));
-        assert_eq!(home.start("desk"), Some((HistoryGap::Restored, 13)), "the file is removed, the gap stays");
+        assert_eq!(home.start("desk"), Some((HistoryGap::Restored, 14)), "the file is removed, the gap stays");
     }
 
     // Shows: old-copy
@@ -337,7 +339,7 @@ mod tests {
         home.close_gap();
         std::fs::write(home.place.path().join("cluster").join(RESTORED), b"{}").unwrap();
         assert_eq!(home.start("desk"), Some((HistoryGap::Restored, 6)));
-        assert_eq!(home.start("laptop"), Some((HistoryGap::Restored, 6)), "the lost computer may still run");
+        assert_eq!(home.start("laptop"), Some((HistoryGap::Restored, 7)), "the lost computer may still run");
         home.epoch = 10;
         assert_eq!(
             home.start("laptop"),

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Check, CloseGap, EndEpoch, Export, Import, OpenHistory, OpenShares, Perform, Permit, ReadPeerHistory,
-    RecoverSignatures, Resume, SeeOnChain, SetRegistered, Sign, SignFree, SignerError, SignerState, StoreGap,
+    RecoverSignatures, Resume, SeeOnChain, SetRegistered, Sign, SignFree, SignerError, SignerState,
     StorePeerSignatures, Summarize,
 };
 
@@ -64,9 +64,6 @@ requests! {
     RecoverSignatures,
     /// Resumes stopped validators.
     Resume,
-    /// Stores a possible gap.
-    #[serde(rename = "Distrust")]
-    StoreGap,
     /// Checks attestations on the chain.
     SeeOnChain,
     /// Stops validators that SSV Network runs.

@@ -114,6 +114,8 @@ pub struct Chain {
     proven: BTreeSet<(ValidatorIndex, SigningRoot, SignatureBytes)>,
     /// Validator whose full key another program has, and the slot from which that program votes.
     stolen_key: Option<(ValidatorIndex, Slot)>,
+    /// First slot in which that program does not vote.
+    other_program_ends: Slot,
     network: network::Network,
     service: service::Service,
     slashed: slashed::Slashed,
@@ -142,6 +144,7 @@ impl Chain {
             detector: SlashingDetector::default(),
             proven: BTreeSet::new(),
             stolen_key: None,
+            other_program_ends: Slot::new(u64::MAX),
             network: network::Network::default(),
             service: service::Service::default(),
             slashed: slashed::Slashed::default(),
@@ -153,6 +156,11 @@ impl Chain {
     #[must_use]
     pub fn with_stolen_key(self, of: ValidatorIndex, from: Slot) -> Self {
         Self { stolen_key: Some((of, from)), ..self }
+    }
+
+    /// Stops the program of [`Self::with_stolen_key`] after the newest block.
+    pub const fn stop_other_program(&mut self) {
+        self.other_program_ends = self.head;
     }
 
     /// Parameters of the chain.
@@ -206,6 +214,7 @@ impl Chain {
             self.branch.grow(slot);
             if let Some((stolen, from)) = self.stolen_key
                 && (from..slot).contains(&self.head)
+                && self.head < self.other_program_ends
                 && self.committee(self.head).contains(&stolen)
             {
                 self.included.insert((self.head, stolen), slot);
@@ -305,7 +314,10 @@ impl Chain {
 
     /// Attestation data of a validator for `slot`, as the blocks have it.
     pub(crate) fn vote_in_block(&self, slot: Slot, of: ValidatorIndex) -> Option<AttestationData> {
-        if self.stolen_key.is_some_and(|(stolen, from)| stolen == of && slot >= from) {
+        if self
+            .stolen_key
+            .is_some_and(|(stolen, from)| stolen == of && (from..self.other_program_ends).contains(&slot))
+        {
             let beacon_block_root = self.root_at(slot.saturating_sub(1));
             return Some(AttestationData { beacon_block_root, ..self.attestation_data(slot)? });
         }
@@ -358,6 +370,11 @@ impl Chain {
                 included_in: self.included.get(&(duty.slot, validator)).copied(),
             })
             .collect()
+    }
+
+    /// Whether a block includes an attestation of `validator` for `epoch`.
+    pub fn has_attested(&self, validator: ValidatorIndex, epoch: Epoch) -> bool {
+        self.duty(validator, epoch).is_some_and(|duty| self.included.contains_key(&(duty.slot, validator)))
     }
 
     /// Attestations that are first included in the block of `slot`.

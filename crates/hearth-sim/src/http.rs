@@ -167,6 +167,7 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .route("/eth/v1/beacon/states/{slot}/validators", post(validators_at))
         .route("/eth/v1/validator/duties/attester/{epoch}", post(attester_duties))
         .route("/eth/v1/beacon/rewards/attestations/{epoch}", post(attestation_rewards))
+        .route("/eth/v1/validator/liveness/{epoch}", post(liveness))
         .route("/eth/v1/validator/attestation_data", get(attestation_data))
         .route("/eth/v2/beacon/pool/attestations", post(submit))
         .route("/eth/v1/validator/duties/sync/{epoch}", post(sync_duties))
@@ -404,6 +405,19 @@ async fn attestation_rewards(
     });
     let ideal = row("effective_balance", "32000000000".into(), [source, target, head]);
     data(json!({ "ideal_rewards": [ideal], "total_rewards": of_each.collect::<Vec<_>>() }))
+}
+
+async fn liveness(
+    State(chain): State<SharedChain>,
+    Path(epoch): Path<Epoch>,
+    Json(asked): Json<Vec<ValidatorIndex>>,
+) -> Response {
+    let chain = chain.lock();
+    if epoch > chain.spec().epoch_of(chain.head()) {
+        return refuse(StatusCode::BAD_REQUEST, "epoch is in the future");
+    }
+    let entry = |index| json!({ "index": index, "is_live": chain.has_attested(index, epoch) });
+    Json(json!({ "data": asked.into_iter().map(entry).collect::<Vec<_>>() })).into_response()
 }
 
 #[derive(Deserialize)]

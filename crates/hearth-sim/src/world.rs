@@ -24,6 +24,7 @@ use std::ops::Range;
 
 use hearth_crypto::SlotOutcome;
 use hearth_duties::{Alarm, Combination, DutyEvent, Input, Output, SignReply};
+use hearth_node::startup_check::POLL_MS;
 use hearth_obol::wire::DutyGater;
 use hearth_types::{ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
 use rand::RngExt;
@@ -57,9 +58,6 @@ const SIGNING_MS: Range<u64> = 1..15;
 const CHECKING_MS: Range<u64> = 0..3;
 /// Time to check and combine the partial signatures of a slot, in milliseconds.
 const COMBINING_MS: Range<u64> = 2..20;
-
-/// Milliseconds between two checks whether a node may sign.
-const CHECK_INTERVAL_MS: u64 = 500;
 
 /// Fee recipient of the cluster's validators.
 pub const FEE_RECIPIENT: ExecutionAddress = ExecutionAddress::new([0xfe; 20]);
@@ -355,9 +353,10 @@ impl World {
         if member.instance() != instance {
             return;
         }
-        let questions = member.poll(clock.moment(self.now));
+        let responds = !self.faults.beacon_node(self.now, number_of(program)).refuses;
+        let questions = member.poll(clock.moment(self.now), (self.now, responds.then_some(&self.chain)));
         self.ask(program, questions);
-        self.schedule(self.now.saturating_add(CHECK_INTERVAL_MS), program, ProgramEvent::Poll { instance });
+        self.schedule(self.now.saturating_add(POLL_MS), program, ProgramEvent::Poll { instance });
     }
 
     fn ask(&mut self, program: ProgramIndex, questions: Vec<(OperatorIndex, Vec<u8>)>) {
@@ -404,10 +403,6 @@ impl World {
                     let Some(reply) = member.check(&request) else { continue };
                     let input = Input::Checked(reply);
                     self.schedule(at, program, ProgramEvent::Input { instance, input });
-                }
-                Output::SaveConsensusSlot(slot) => {
-                    let Some(member) = self.members.get_mut(program) else { continue };
-                    member.reserve(slot);
                 }
                 Output::StartInfosync(_) => {}
                 Output::Combine(Combination { duty, job }) => {

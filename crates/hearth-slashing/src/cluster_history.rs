@@ -13,13 +13,16 @@ use crate::foreign::store_stopped;
 use crate::records::{Records, integer, number, optional};
 use crate::rules::Origin;
 use crate::{
-    DecisionRecord, EpochStart, Form, HistoryGap, ImportError, ImportOptions, Interchange, SignedAttestation,
-    SignedBlock, SigningHistory, SlashingDb, StartupWatermark, StorageError,
+    DecisionRecord, EpochStart, FenceUpdate, Form, Gap, HistoryGap, ImportError, ImportOptions, Interchange,
+    SignedAttestation, SignedBlock, SigningHistory, SlashingDb, StorageError, StoredGap,
 };
 
 /// Slots per kind of duty for which proofs are kept: two epochs, so that they include the newest attestation of
 /// every validator. Newer messages close the older slots.
 pub const SLOTS_KEPT: u32 = 64;
+
+/// Added to the number of a gap's reason once the fence is above it. Earlier versions take the sum for an open gap.
+const FENCED: i64 = 64;
 
 const KEEP_AGREED: &str = "INSERT OR REPLACE INTO agreed (kind, slot, proof) VALUES (?1, ?2, ?3)";
 const DROP_AGREED: &str = "DELETE FROM agreed WHERE kind = ?1
@@ -42,9 +45,8 @@ pub struct RollbackMarker {
 /// Signing history that was opened for signing.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct OpenedHistory {
-    /// Reason for a possible gap, and the epoch since which it is known.
-    #[serde(rename = "doubt")]
-    pub gap: Option<(HistoryGap, Epoch)>,
+    /// Possible gap.
+    pub gap: Option<StoredGap>,
     /// Number of slashed validators when the owner last resumed the others.
     pub slashed: u64,
     /// Marker to store outside of the history's folder.
@@ -61,40 +63,45 @@ pub struct Agreements {
 }
 
 impl Agreements {
-    /// Keeps only decisions for slots up to `last`, and only attestations that `has_duty` confirms.
+    /// Slot of the latest decision.
+    pub fn last_slot(&self) -> Option<Slot> {
+        let votes = self.votes.iter().map(|(_, vote)| vote.slot);
+        votes.chain(self.blocks.iter().map(|(_, slot)| *slot)).max()
+    }
+
+    /// Keeps only decisions for slots up to `last`.
     #[must_use]
-    pub fn limited(mut self, last: Slot, has_duty: impl Fn(&ValidatorPubkey, Slot) -> bool) -> Self {
-        self.votes.retain(|(validator, vote)| vote.slot <= last && has_duty(validator, vote.slot));
+    pub fn until(mut self, last: Slot) -> Self {
+        self.votes.retain(|(_, vote)| vote.slot <= last);
         self.blocks.retain(|(_, slot)| *slot <= last);
+        self
+    }
+
+    /// Keeps only attestations that `has_duty` confirms.
+    #[must_use]
+    pub fn with_duties(mut self, has_duty: impl Fn(&ValidatorPubkey, Slot) -> bool) -> Self {
+        self.votes.retain(|(validator, vote)| has_duty(validator, vote.slot));
         self
     }
 }
 
-/// Loads the reason for a possible gap, and the epoch since which it is known.
-pub(crate) fn load_gap(conn: &Connection) -> rusqlite::Result<Option<(HistoryGap, Epoch)>> {
+pub(crate) fn load_gap(conn: &Connection) -> rusqlite::Result<Option<StoredGap>> {
     conn.query_row("SELECT doubt, doubt_since FROM ledger", [], |row| {
-        let known = row.get::<_, Option<i64>>(0)?.map(HistoryGap::from_number);
-        Ok(known.zip(optional(row, 1)?.map(Epoch::new)))
+        let stored = row.get::<_, Option<i64>>(0)?.zip(optional(row, 1)?.map(Epoch::new));
+        Ok(stored.map(|(number, since)| match number.checked_sub(FENCED).filter(|number| *number > 0) {
+            Some(number) => StoredGap::Fenced(Gap { reason: HistoryGap::from_number(number), since }),
+            None => StoredGap::Open(Gap { reason: HistoryGap::from_number(number), since }),
+        }))
     })
 }
 
-/// Returns the gap with the longer wait: the known one, or the one that a start has found.
-fn longer_wait(
-    known: Option<(HistoryGap, Epoch)>,
-    found: Option<HistoryGap>,
-    now: Epoch,
-) -> Option<(HistoryGap, Epoch)> {
-    // A wait in progress continues, also by a clock that is a little behind the last one. If the wait ended
-    // while this history was not in use, the key shares may have signed elsewhere.
-    let known = known.map(|(gap, since)| {
-        let waits = since <= now.next() && now <= gap.waits_until(since);
-        (gap, if waits { since } else { now })
+fn save_gap(conn: &Connection, gap: Option<StoredGap>) -> rusqlite::Result<()> {
+    let number = gap.map(|gap| match gap {
+        StoredGap::Open(gap) => gap.reason as i64,
+        StoredGap::Fenced(gap) => gap.reason as i64 + FENCED,
     });
-    let until = |(gap, since): (HistoryGap, Epoch)| gap.waits_until(since);
-    match (known, found.map(|found| (found, now))) {
-        (Some(known), Some(found)) if known.0 == HistoryGap::New || until(found) > until(known) => Some(found),
-        (known, found) => known.or(found),
-    }
+    let since = gap.map(|gap| integer(gap.gap().since.get()));
+    conn.execute("UPDATE ledger SET doubt = ?1, doubt_since = ?2", params![number, since]).map(drop)
 }
 
 /// Creates the name of a new history.
@@ -104,7 +111,7 @@ pub(crate) fn begin_line(conn: &Connection) -> rusqlite::Result<()> {
 
 impl SlashingDb {
     /// Opens the history for signing, and compares it with the marker from outside of its folder. A gap remains
-    /// stored until [`Self::close_gap`].
+    /// open until [`Self::raise_fence`].
     ///
     /// Errors: [`StorageError`].
     pub fn open_history(
@@ -113,8 +120,8 @@ impl SlashingDb {
         now: Epoch,
     ) -> Result<OpenedHistory, StorageError> {
         let signed = self.newest_target();
+        let known = self.gap.filter(|_| self.gap().is_some());
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        let known = load_gap(&tx)?;
         let sql = "SELECT line, starts, begun, slashed FROM ledger";
         let (line, starts, begun, slashed) = tx.query_row(sql, [], |row| {
             let begun = optional(row, 2)?.map_or(now, Epoch::new);
@@ -130,40 +137,40 @@ impl SlashingDb {
             }
             Some(_) => None,
         };
-        let gap = longer_wait(known, found, now);
+        let gap = StoredGap::at_start(known, found, now);
         // The history misses a part of what happened before the gap began.
         let begun = if found.is_some() { now } else { begun };
         let starts = starts.saturating_add(1);
-        tx.execute(
-            "UPDATE ledger SET starts = ?1, begun = ?2, doubt = ?3, doubt_since = ?4",
-            params![
-                integer(starts),
-                integer(begun.get()),
-                gap.map(|(gap, _)| gap.number()),
-                gap.map(|(_, since)| integer(since.get()))
-            ],
-        )?;
+        tx.execute("UPDATE ledger SET starts = ?1, begun = ?2", [integer(starts), integer(begun.get())])?;
+        save_gap(&tx, gap)?;
         tx.commit()?;
         self.is_new = false;
-        self.gap = gap.map(|(gap, _)| gap);
+        self.gap = gap;
         Ok(OpenedHistory { gap, slashed, mark: RollbackMarker { line, starts, signed } })
     }
 
-    /// Returns the reason for a possible gap, if there is one.
-    pub const fn gap(&self) -> Option<HistoryGap> {
-        self.gap
+    /// Returns the reason for a possible gap. One behind the fence no longer counts once every validator has an
+    /// attestation that forbids the same sources.
+    pub fn gap(&self) -> Option<HistoryGap> {
+        let is_covered = |gap: Gap| {
+            let mut all = self.progress_cache.values();
+            all.all(|progress| progress.newest.is_some_and(|vote| vote.source >= gap.lowest_source()))
+        };
+        match self.gap? {
+            StoredGap::Fenced(gap) if is_covered(gap) => None,
+            stored => Some(stored.gap().reason),
+        }
     }
 
-    /// Stores the reason for a possible gap. Nothing is permitted until [`Self::close_gap`].
+    /// Stores a possible gap, and returns the one that also covers the known one. Nothing is permitted until
+    /// [`Self::raise_fence`].
     ///
     /// Errors: [`StorageError`].
-    pub fn store_gap(&mut self, gap: HistoryGap, since: Epoch) -> Result<(), StorageError> {
-        self.conn.execute(
-            "UPDATE ledger SET doubt = ?1, doubt_since = ?2",
-            params![gap.number(), integer(since.get())],
-        )?;
+    pub fn store_gap(&mut self, reason: HistoryGap, since: Epoch) -> Result<StoredGap, StorageError> {
+        let gap = StoredGap::with(self.gap, Gap { reason, since });
+        save_gap(&self.conn, Some(gap))?;
         self.gap = Some(gap);
-        Ok(())
+        Ok(gap)
     }
 
     /// Resumes all validators, as the owner decided: although this many were slashed, and although another
@@ -182,28 +189,29 @@ impl SlashingDb {
         Ok(())
     }
 
-    /// Closes everything up to the watermark for these validators, if there is one, and removes the gap.
-    /// `after`: the start of the first epoch above the watermark.
+    /// Raises the fence of these validators, and ends an open gap. `start`: that of the fence's epoch.
     ///
-    /// Errors: [`ImportError`] if nothing has changed. Then the gap remains.
-    pub fn close_gap(
+    /// Errors: [`ImportError`]. Then the gap remains.
+    pub fn raise_fence(
         &mut self,
         validators: &[ValidatorPubkey],
-        watermark: Option<(StartupWatermark, EpochStart)>,
+        update: FenceUpdate,
+        start: EpochStart,
     ) -> Result<(), ImportError> {
-        if let Some((StartupWatermark { last: target_epoch, source: source_epoch }, after)) = watermark {
-            let slot = after.slot().saturating_sub(1);
+        if update.fence.epoch > Epoch::default() {
+            let (source_epoch, target_epoch) = (update.fence.source, update.fence.epoch.saturating_sub(1));
             let history = |pubkey: &ValidatorPubkey| SigningHistory {
                 pubkey: *pubkey,
-                signed_blocks: vec![SignedBlock { slot, signing_root: None }],
+                signed_blocks: vec![SignedBlock { slot: start.slot().saturating_sub(1), signing_root: None }],
                 signed_attestations: vec![SignedAttestation { source_epoch, target_epoch, signing_root: None }],
             };
             let closed = Interchange::new(self.chain, validators.iter().map(history).collect());
             self.import(&closed, ImportOptions { form: Form::Minimal, implausible_from: None })?;
         }
         // After the import: a crash in between keeps the gap.
-        self.conn.execute("UPDATE ledger SET doubt = NULL, doubt_since = NULL", [])?;
-        self.gap = None;
+        let gap = update.fenced.map(StoredGap::Fenced);
+        save_gap(&self.conn, gap)?;
+        self.gap = gap;
         Ok(())
     }
 
@@ -264,12 +272,11 @@ impl SlashingDb {
         Ok(proofs.collect::<rusqlite::Result<_>>()?)
     }
 
-    /// Returns the last slot with a stored decision.
+    /// Returns the last slot with a stored decision, if there is one.
     ///
     /// Errors: [`StorageError`] if the history cannot be read.
-    pub fn last_agreed(&self) -> Result<Slot, StorageError> {
-        let sql = "SELECT coalesce(max(slot), 0) FROM agreed";
-        Ok(Slot::new(self.conn.query_row(sql, [], |row| number(row, 0))?))
+    pub fn last_agreed(&self) -> Result<Option<Slot>, StorageError> {
+        Ok(self.conn.query_row("SELECT max(slot) FROM agreed", [], |row| optional(row, 0))?.map(Slot::new))
     }
 
     /// Returns the epoch in which the history was first used.
@@ -300,17 +307,15 @@ impl SlashingDb {
             imported.is_some_and(|imported| imported.recorded > 0 || imported.slashable > 0)
         };
         let forgotten = unknown.data.iter().filter(|history| is_new(history)).map(latest_target).max();
-        if forgotten.is_some() {
-            // Before the import: after a crash in between, the next start finds one of the two. A history that
-            // lost our signatures may also have lost those of other operators.
-            let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
-            tx.execute(
-                "UPDATE ledger SET doubt = ?1, doubt_since = ?3 WHERE doubt IS NULL OR doubt = ?2",
-                params![HistoryGap::Forgotten.number(), HistoryGap::New.number(), integer(now.get())],
-            )?;
-            tx.execute("UPDATE ledger SET begun = max(begun, ?1)", [integer(now.get())])?;
-            tx.commit()?;
-            self.gap = load_gap(&self.conn)?.map(|(gap, _)| gap);
+        // The fence hides signatures that a copy of this node has made during the wait.
+        let newest = signed.data.iter().map(latest_target).max();
+        let is_of_copy = |target: &Epoch| matches!(self.gap, Some(StoredGap::Fenced(gap)) if *target > gap.since && target.next() == gap.first_epoch());
+        let forgotten = forgotten.max(newest.filter(is_of_copy));
+        if let Some(forgotten) = forgotten {
+            // Before the import: after a crash in between, the next start finds one of the two.
+            self.store_gap(HistoryGap::Forgotten, now.max(forgotten))?;
+            // A history that lost our signatures may also have lost those of other operators.
+            self.conn.execute("UPDATE ledger SET begun = max(begun, ?1)", [integer(now.get())])?;
         }
         self.import(&signed, options)?;
         Ok(forgotten)

@@ -7,7 +7,7 @@ use hearth_types::{Root, ValidatorPubkey};
 use rusqlite::Connection;
 
 use crate::progress_cache::ProgressCache;
-use crate::{DecisionRecord, HistoryGap};
+use crate::{DecisionRecord, StoredGap};
 
 /// Slashing database of one cluster: the signing history of its validators, as far as this operator knows it.
 ///
@@ -23,8 +23,8 @@ pub struct SlashingDb {
     /// Those of them that another network has registered. The owner cannot resume them. `None`: it is not known
     /// which.
     pub(crate) registered: Option<BTreeSet<ValidatorPubkey>>,
-    /// Reason for a possible gap. Nothing is permitted while there is one.
-    pub(crate) gap: Option<HistoryGap>,
+    /// Possible gap. Nothing is permitted while it is open.
+    pub(crate) gap: Option<StoredGap>,
     /// Whether the file was created by this start.
     pub(crate) is_new: bool,
     /// Proofs that are written to disk with the next permit.

@@ -1,14 +1,17 @@
-//! Possible gaps of a signing history.
+//! Possible gaps of a signing history, and the fence that makes a gap harmless.
+//!
+//! Source: ADR 16.
 
 use hearth_text::text;
+use hearth_types::Epoch;
 use serde::{Deserialize, Serialize};
 
-/// Reason why a signing history may lack signatures of the key shares.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+/// Reason why a signing history may lack signatures of the key shares. The order is that of their stored numbers.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum HistoryGap {
     /// There is no history yet: the key shares are new, or come from another program.
-    New,
+    New = 1,
     /// There was a history, but it is gone.
     Gone,
     /// The history was not used on this computer before.
@@ -20,15 +23,18 @@ pub enum HistoryGap {
     Restored,
     /// Another operator has one of our signatures that the history lacks.
     Forgotten,
-    /// Another operator has one of our signatures from a time when this node signed nothing. Or the chain has
-    /// an attestation from that time that no operator signed.
+    /// Another operator has one of our signatures from a time when this node signed nothing.
     Shared,
     /// The key shares are new, and earlier ones of the same validators may still sign.
     Renewed,
+    /// The history was not in use for some epochs. Another program may have used the key shares.
+    Paused,
+    /// The history was in use until the start. The whole computer may have been set back.
+    Restarted,
 }
 
 impl HistoryGap {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 10] = [
         Self::New,
         Self::Gone,
         Self::Moved,
@@ -37,15 +43,27 @@ impl HistoryGap {
         Self::Forgotten,
         Self::Shared,
         Self::Renewed,
+        Self::Paused,
+        Self::Restarted,
     ];
-
-    pub(crate) fn number(self) -> i64 {
-        Self::ALL.iter().zip(1..).find(|(gap, _)| **gap == self).map_or(0, |(_, number)| number)
-    }
 
     /// A number that this version does not know is a gap as well.
     pub(crate) fn from_number(number: i64) -> Self {
-        Self::ALL.into_iter().zip(1..).find(|(_, known)| *known == number).map_or(Self::Gone, |(gap, _)| gap)
+        Self::ALL.into_iter().find(|gap| *gap as i64 == number).unwrap_or(Self::Gone)
+    }
+
+    /// Whether nothing shows a loss, so that the answers of the other operators can rule the gap out.
+    pub(crate) const fn is_answerable(self) -> bool {
+        matches!(self, Self::New | Self::Paused | Self::Restarted)
+    }
+
+    /// Epochs to wait after the current one, because clocks differ and a copy of this node may still run.
+    const fn margin(self) -> u64 {
+        match self {
+            Self::Restarted => 0,
+            Self::Restored => 3,
+            _ => 1,
+        }
     }
 }
 
@@ -60,6 +78,89 @@ impl std::fmt::Display for HistoryGap {
             Self::Forgotten => text!("historyGap.forgotten"),
             Self::Shared => text!("historyGap.shared"),
             Self::Renewed => text!("historyGap.renewed"),
+            Self::Paused | Self::Restarted => text!("historyGap.unconfirmed"),
         })
     }
+}
+
+/// Signatures that the history may lack.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, PartialEq, Serialize)]
+pub struct Gap {
+    /// Why they may be missing.
+    pub reason: HistoryGap,
+    /// Last epoch in which they may have been made.
+    pub since: Epoch,
+}
+
+impl Gap {
+    /// First epoch whose messages repeat no missing signature.
+    pub const fn first_epoch(self) -> Epoch {
+        self.since.saturating_add(self.reason.margin()).next()
+    }
+
+    /// Lowest source with which an attestation surrounds no missing one.
+    pub fn lowest_source(self) -> Epoch {
+        self.since.max(self.first_epoch().saturating_sub(2))
+    }
+
+    /// Returns the gap that forbids all that both forbid. Of two equal ones, `known` stays.
+    #[must_use]
+    pub fn or_wider(self, known: Option<Self>) -> Self {
+        let limits = |gap: Self| (gap.first_epoch(), gap.lowest_source());
+        known.filter(|known| limits(*known) >= limits(self)).unwrap_or(self)
+    }
+}
+
+/// Gap as the history stores it.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, PartialEq, Serialize)]
+pub enum StoredGap {
+    /// Nothing is permitted.
+    Open(Gap),
+    /// The fence is above the gap. Its [`Gap::lowest_source`] is a provisional bound, until the history has the
+    /// attestations from that time.
+    Fenced(Gap),
+}
+
+impl StoredGap {
+    /// The gap, in either state.
+    pub const fn gap(self) -> Gap {
+        let (Self::Open(gap) | Self::Fenced(gap)) = self;
+        gap
+    }
+
+    /// Returns the gap at a start in epoch `now`, which has `found` a reason for one. An open gap begins again,
+    /// because the key shares may have signed elsewhere while the history was not in use.
+    pub fn at_start(known: Option<Self>, found: Option<HistoryGap>, now: Epoch) -> Option<Self> {
+        let known = known.map(|known| match known {
+            Self::Open(gap) => Self::Open(Gap { since: now, ..gap }),
+            fenced @ Self::Fenced(_) => fenced,
+        });
+        found.map(|reason| Self::with(known, Gap { reason, since: now })).or(known)
+    }
+
+    /// Returns the open gap that covers the known one and a new one.
+    pub(crate) fn with(known: Option<Self>, new: Gap) -> Self {
+        let wider = new.or_wider(known.map(Self::gap));
+        // Answers cannot rule out the new one.
+        let reason = if wider.reason.is_answerable() { new.reason } else { wider.reason };
+        Self::Open(Gap { reason, ..wider })
+    }
+}
+
+/// Lower limits for everything that a validator signs. They are stored as its watermarks, so they only rise.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Hash, PartialEq, Serialize)]
+pub struct Fence {
+    /// First epoch with attestations and blocks.
+    pub epoch: Epoch,
+    /// Lowest source of an attestation.
+    pub source: Epoch,
+}
+
+/// Result of a startup check, to store before anything is signed.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Hash, PartialEq, Serialize)]
+pub struct FenceUpdate {
+    /// Fence of all validators.
+    pub fence: Fence,
+    /// Gap that the fence is above, while its bound on sources is needed.
+    pub fenced: Option<Gap>,
 }

@@ -54,7 +54,7 @@ pub use cluster_history::{Agreements, OpenedHistory, RollbackMarker, SLOTS_KEPT}
 pub use database::SlashingDb;
 pub use error::{ImportError, InterchangeError, OpenError, StorageError};
 pub use extent::{Extent, Overview};
-pub use history_gap::HistoryGap;
+pub use history_gap::{Fence, FenceUpdate, Gap, HistoryGap, StoredGap};
 pub use import::{ImportOptions, ImportSummary, ImportedHistory};
 pub use interchange::{
     Form, Interchange, MAX_JSON_BYTES, Metadata, SignedAttestation, SignedBlock, SigningHistory,
@@ -63,4 +63,4 @@ pub use permit::SigningPermit;
 pub use prune::{EpochStart, RETENTION_EPOCHS};
 pub use records::DecisionRecord;
 pub use rules::{RecordedVote, SigningRefusal};
-pub use startup_check::{PeerStatement, SigningReadiness, StartupCheck, StartupWatermark};
+pub use startup_check::{Activity, PeerStatement, SigningReadiness, StartupCheck};

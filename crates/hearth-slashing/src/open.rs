@@ -69,7 +69,7 @@ impl SlashingDb {
         upgrade(&conn).map_err(at(path))?;
         let progress_cache = load(&conn).map_err(|error| refused(path, error))?;
         let stopped = load_stopped(&conn).map_err(at(path))?;
-        let gap = cluster_history::load_gap(&conn).map_err(at(path))?.map(|(gap, _)| gap);
+        let gap = cluster_history::load_gap(&conn).map_err(at(path))?;
         settle(&conn, path)?;
         let (registered, unwritten, _lock) = (Some(BTreeSet::new()), Vec::new(), Some(lock));
         Ok(Some(Self { conn, chain, progress_cache, stopped, registered, gap, is_new, unwritten, _lock }))

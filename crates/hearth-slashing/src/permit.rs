@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use hearth_types::{SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
+use hearth_types::{Epoch, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
 use rusqlite::TransactionBehavior;
 
 use crate::cluster_history::write_agreed;
 use crate::progress_cache::PendingProgress;
 use crate::records::Records;
 use crate::rules::{
-    BlockRow, Neighbors, Origin, RecordedVote, Row, SigningRefusal, Verdict, judge_block, judge_vote,
+    BlockRow, Neighbors, Origin, RecordedVote, Row, SigningRefusal, Verdict, judge_block, judge_gap, judge_vote,
 };
-use crate::{HistoryGap, SlashingDb, StorageError};
+use crate::{SlashingDb, StorageError, StoredGap};
 
 /// Proof that one message is on disk and safe to sign. Created only by [`SlashingDb`].
 ///
@@ -50,7 +50,7 @@ impl SlashingDb {
     ///
     /// Attestations are judged in order, so of two that contradict each other only the first is permitted. An
     /// attestation that was permitted before, with the same root, is permitted again. Nothing is permitted
-    /// while the history may have gaps: see [`Self::close_gap`].
+    /// while the history may have gaps: see [`Self::raise_fence`].
     ///
     /// Errors: [`StorageError`] if nothing was recorded. Then nothing may be signed.
     pub fn permit_attestations(
@@ -61,7 +61,7 @@ impl SlashingDb {
         let mut pending = PendingProgress::new(&tx, &self.progress_cache);
         let verdicts = votes
             .iter()
-            .map(|(validator, vote)| match barred(self.gap, &self.stopped, validator) {
+            .map(|(validator, vote)| match barred(self.gap, &self.stopped, validator, Some(vote.source)) {
                 Some(refusal) => Ok(Err(refusal)),
                 None => judge_and_record(&mut pending, validator, vote),
             })
@@ -89,7 +89,7 @@ impl SlashingDb {
         let records = Records(&self.conn);
         let mut refusals = Vec::new();
         for (validator, vote) in votes {
-            if let Some(refusal) = barred(self.gap, &self.stopped, validator) {
+            if let Some(refusal) = barred(self.gap, &self.stopped, validator, Some(vote.source)) {
                 refusals.push((*validator, refusal));
                 continue;
             }
@@ -111,7 +111,7 @@ impl SlashingDb {
         slot: Slot,
         root: SigningRoot,
     ) -> Result<Option<SigningRefusal>, StorageError> {
-        if let Some(refusal) = barred(self.gap, &self.stopped, validator) {
+        if let Some(refusal) = barred(self.gap, &self.stopped, validator, None) {
             return Ok(Some(refusal));
         }
         let Some(progress) = self.progress_cache.get(validator) else {
@@ -130,7 +130,7 @@ impl SlashingDb {
         slot: Slot,
         root: SigningRoot,
     ) -> Result<Result<SigningPermit, SigningRefusal>, StorageError> {
-        if let Some(refusal) = barred(self.gap, &self.stopped, &validator) {
+        if let Some(refusal) = barred(self.gap, &self.stopped, &validator, None) {
             return Ok(Err(refusal));
         }
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
@@ -160,14 +160,15 @@ impl SlashingDb {
     }
 }
 
-/// Returns the reason why nothing is signed for a validator, whatever the message.
+/// Returns the reason why a message is not signed, whatever is recorded. `source`: that of an attestation.
 fn barred(
-    gap: Option<HistoryGap>,
+    gap: Option<StoredGap>,
     stopped: &BTreeSet<ValidatorPubkey>,
     validator: &ValidatorPubkey,
+    source: Option<Epoch>,
 ) -> Option<SigningRefusal> {
     let elsewhere = stopped.contains(validator).then_some(SigningRefusal::SignsElsewhere);
-    elsewhere.or(gap.map(SigningRefusal::Incomplete))
+    elsewhere.or(judge_gap(gap, source).err())
 }
 
 fn judge_and_record(

@@ -54,8 +54,8 @@ const SCHEMA_1: [&str; 5] = [
 /// Data that the operators of a cluster keep for each other.
 const SCHEMA_2: [&str; 4] = [
     // One row. `line`: random name of the history. `starts`: number of starts, and `begun`: epoch of the first
-    // one. `doubt`: reason for a possible gap and the epoch since which it is known, or NULL. `slashed`: number
-    // of slashed validators when the owner last resumed the others.
+    // one. `doubt`: reason for a possible gap, whether the fence is above it, and the epoch since which it is
+    // known, or NULL. `slashed`: number of slashed validators when the owner last resumed the others.
     "CREATE TABLE ledger (
         line        TEXT NOT NULL,
         starts      INTEGER NOT NULL CHECK (starts >= 0),

@@ -8,7 +8,7 @@
 use hearth_types::{Epoch, SigningRoot, Slot, UnsignedAttestation};
 use thiserror::Error;
 
-use crate::HistoryGap;
+use crate::{HistoryGap, StoredGap};
 
 /// Reason why a message must not be signed: the violated rule, and the recorded message that conflicts.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
@@ -87,6 +87,14 @@ pub enum SigningRefusal {
     /// The signing history may have gaps.
     #[error("the signing history may be incomplete: {0}")]
     Incomplete(HistoryGap),
+    /// The attestation could surround one that the history lacks.
+    #[error("source epoch {source_epoch} is below {bound}, and earlier attestations are not confirmed")]
+    SourceUnconfirmed {
+        /// Requested source.
+        source_epoch: Epoch,
+        /// Lowest allowed source.
+        bound: Epoch,
+    },
 }
 
 impl SigningRefusal {
@@ -118,7 +126,7 @@ impl std::fmt::Display for RecordedVote {
 }
 
 /// Lower limits for new attestations: the source must not be below, and the target must be above.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(crate) struct Watermark {
     pub(crate) source: Epoch,
     pub(crate) target: Epoch,
@@ -146,7 +154,7 @@ impl From<RecordedVote> for Watermark {
 ///
 /// Only messages that this node signed may be signed again. All others were reported: they forbid contradicting
 /// messages, and permit nothing.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(crate) enum Origin {
     /// Our keys signed it, according to a file or to a signature that another operator returned. Also used for
     /// entries of earlier Hearth versions, which did not store the origin.
@@ -194,6 +202,17 @@ pub(crate) enum Verdict {
 
 /// Last epoch or slot that can be recorded: the largest integer of the storage engine.
 pub(crate) const LAST_RECORDABLE: u64 = i64::MAX as u64;
+
+/// Decides whether a possible gap allows a message. `source`: that of an attestation.
+pub(crate) fn judge_gap(gap: Option<StoredGap>, source: Option<Epoch>) -> Result<(), SigningRefusal> {
+    match (gap, source) {
+        (Some(StoredGap::Open(gap)), _) => Err(SigningRefusal::Incomplete(gap.reason)),
+        (Some(StoredGap::Fenced(gap)), Some(source_epoch)) if source_epoch < gap.lowest_source() => {
+            Err(SigningRefusal::SourceUnconfirmed { source_epoch, bound: gap.lowest_source() })
+        }
+        _ => Ok(()),
+    }
+}
 
 /// Decides whether `vote` may be signed.
 ///

@@ -1,59 +1,59 @@
-//! Startup check: decides when an operator may sign after a start. Pure.
+//! Startup check: decides when an operator may sign. Pure.
 //!
-//! A deleted or restored history permits messages that it has forgotten. So nothing is signed until one of two
-//! conditions holds:
+//! Two things can contradict a new signature, and each has one rule:
 //!
-//! - **Nothing was forgotten.** Every message that the cluster can still complete has `t` signers. So all but
-//!   `n - t` of the `n - 1` other operators have signed it as well, and know the decision. `n - t + 1` answers
-//!   include one of them. An operator with a gap of its own may have forgotten the message too. It does not
-//!   count, unless all others have answered.
-//! - **It no longer matters.** Everything signed so far is for epochs up to the current one. A node that waits
-//!   until they are over, and signs nothing for them, cannot contradict it. Everything signed so far had a
-//!   source before the current epoch. So earlier sources are refused afterwards, unless enough operators have
-//!   reported the signed attestations.
-//!
-//! A history without a known gap can still lack signatures that were made elsewhere while it was not in use: by
-//! another program, after a move there and back. So after a pause it needs as many answers as a new one.
+//! - **Signatures of these key shares that the history lacks.** Every start may have such a [`Gap`]. Either enough
+//!   operators answer that nothing is missing, or the [`Fence`] rises above the gap. Every message that the cluster
+//!   can still complete has `t` signers, so `n - t + 1` answers include one of them.
+//! - **Another program with the key of a validator.** A synced beacon node must show that the two previous epochs
+//!   have no attestation, as far as they follow the latest decision of the cluster. A node supports no proposal
+//!   without this, so every decision goes back to such evidence.
 //!
 //! Source: ADR 16.
+
+#[cfg(test)]
+mod model;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 
 use hearth_types::{Epoch, OperatorIndex, Threshold, faulty_tolerated};
-use serde::{Deserialize, Serialize};
 
-use crate::HistoryGap;
+use crate::{Fence, FenceUpdate, Gap, HistoryGap, OpenedHistory, StoredGap};
 
-/// Epochs to wait after the current one, because clocks differ and a copy of this node may still run.
-const MARGIN: u64 = 1;
-/// The same if the computer of a backup may still run.
-const MARGIN_OF_BACKUPS: u64 = 3;
 /// Epochs for which an operator must have stored signatures before its answer counts.
 const WATCHED: u64 = 2;
-/// Epochs between the newest recorded attestation and a start that are no pause, since validators attest once
-/// in each.
-const WITHOUT_PAUSE: u64 = 1;
+/// Past epochs that must be silent.
+const SILENT: u64 = 2;
 /// Epochs from the latest possible source of earlier key shares to the first epoch of new ones: two without
 /// signatures, the last target of the earlier ones, and one more.
 const BEFORE_FIRST: u64 = 4;
 
-/// State of one start, with the answers of the other operators.
-#[derive(Clone, Debug)]
+/// All that a node knows about earlier signatures of its validators.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct StartupCheck {
     operators: u8,
     threshold: Threshold,
-    gap: Option<HistoryGap>,
-    /// Last epoch in which an unrecorded message may have been signed.
-    since: Epoch,
-    /// Epoch up to which this node has signed with its history.
-    in_use_until: Epoch,
-    /// Operators that have answered, and whether their own histories have no gap.
-    answers: BTreeMap<OperatorIndex, bool>,
+    /// Gap that neither answers nor the stored fence cover.
+    open: Option<Gap>,
+    /// Content of the history.
+    stored: FenceUpdate,
+    /// For each operator that has answered: the epoch since which it stores signatures, and whether it is certain.
+    answers: BTreeMap<OperatorIndex, (Epoch, bool)>,
+    /// Source of the attestations that our own beacon node proposes.
+    source: Option<Epoch>,
+    /// Gap whose bound on sources the owner has lifted.
+    lifted: Option<Gap>,
+    /// First epoch that these key shares may sign for, because the validators had earlier ones.
+    first: Epoch,
+    /// Latest epoch with a decision of the cluster on an attestation or a block.
+    decided: Option<Epoch>,
+    /// Reports about the latest epochs on the chain, each with the epoch in which it was requested.
+    chain: BTreeMap<Epoch, (Activity, Epoch)>,
     /// Slashed validators of the cluster, and the number with which the owner has resumed the others.
     slashed: u64,
     accepted: u64,
-    /// First epoch that these key shares may sign for, because the validators had earlier ones.
-    first: Epoch,
 }
 
 /// Answer of an operator about our signatures. All signatures that it proved are recorded.
@@ -65,6 +65,17 @@ pub struct PeerStatement {
     pub certain: bool,
     /// Latest epoch of our signatures that it had and our history lacked, if there were any.
     pub forgotten: Option<Epoch>,
+}
+
+/// Report of a synced beacon node about the validators in a past epoch.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Activity {
+    /// None of them has attested.
+    Silent,
+    /// One of them has attested.
+    Attested,
+    /// The beacon node does not report this epoch.
+    Unknown,
 }
 
 /// Whether messages may be signed that can be slashed.
@@ -79,74 +90,143 @@ pub enum SigningReadiness {
         /// Last epoch without signatures, if they do not answer.
         last: Epoch,
     },
-    /// Signatures may be forgotten. Signing waits until this does not matter.
+    /// The fence is in the future.
     Waiting {
-        /// Reason for the possible gap.
+        /// Reason for the fence.
         gap: HistoryGap,
         /// Last epoch without signatures.
         last: Epoch,
+    },
+    /// The chain has not shown that the epochs since the latest decision are silent.
+    Watching {
+        /// Whether the chain has attestations. Otherwise the beacon node has not reported all epochs.
+        attested: bool,
     },
     /// Validators of the cluster were slashed, and the owner has not resumed the others.
     Halted {
         /// Number of slashed validators.
         slashed: u64,
     },
-    /// Signing is allowed, once the history is closed up to this watermark.
-    Ready(Option<StartupWatermark>),
-}
-
-/// Watermark after a wait.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct StartupWatermark {
-    /// Last closed target epoch, and last epoch with closed blocks.
-    pub last: Epoch,
-    /// First safe source epoch.
-    pub source: Epoch,
+    /// Only blocks are signed. The chain has justified no epoch since the gap, so its source is below the bound.
+    SourceUnconfirmed,
+    /// Signing is allowed.
+    Ready,
 }
 
 impl StartupCheck {
-    /// Begins the check of a start in epoch `now`. `gap`: reason for a possible gap, and the epoch since
-    /// which it is known.
-    pub fn new(operators: u8, threshold: Threshold, gap: Option<(HistoryGap, Epoch)>, now: Epoch) -> Self {
-        let since = gap.map_or(now, |(_, since)| since);
-        let gap = gap.map(|(gap, _)| gap);
-        let (answers, in_use_until, first) = (BTreeMap::new(), now, Epoch::default());
-        Self { operators, threshold, gap, since, in_use_until, answers, slashed: 0, accepted: 0, first }
+    /// Begins the check of a start in epoch `now`.
+    pub fn new(operators: u8, threshold: Threshold, history: &OpenedHistory, now: Epoch) -> Self {
+        let (open, fenced) = match history.gap {
+            Some(StoredGap::Open(gap)) => (Some(gap), None),
+            known => (None, known.map(StoredGap::gap)),
+        };
+        let fence = Fence { epoch: fenced.map(Gap::first_epoch).unwrap_or_default(), ..Fence::default() };
+        Self {
+            operators,
+            threshold,
+            open: Some(open.unwrap_or(gap_of_start(history.mark.signed, now))),
+            stored: FenceUpdate { fence, fenced },
+            answers: BTreeMap::new(),
+            source: None,
+            lifted: None,
+            first: Epoch::default(),
+            decided: None,
+            chain: BTreeMap::new(),
+            slashed: 0,
+            accepted: history.slashed,
+        }
     }
 
-    /// Sets the first epoch that these key shares may sign for. `None`: earlier ones of the same validators may
-    /// still sign, so nothing is signed.
-    pub fn follow_earlier(&mut self, first: Option<Epoch>) {
-        self.first = first.unwrap_or(Epoch::FAR_FUTURE);
+    /// Returns whether signing is allowed for epoch `now`.
+    pub fn readiness(&self, now: Epoch) -> SigningReadiness {
+        if self.slashed > self.accepted {
+            return SigningReadiness::Halted { slashed: self.slashed };
+        }
+        // While the first epoch is unknown, it is not the next one.
+        let last = self.first.saturating_sub(1).min(now.next());
+        if now < self.first || (self.open.is_none() && self.stored.fence.epoch < self.first) {
+            return SigningReadiness::Waiting { gap: HistoryGap::Renewed, last };
+        }
+        let known = self.open.filter(|gap| !gap.reason.is_answerable());
+        let widest = known.map(|gap| gap.or_wider(self.stored.fenced)).or(self.stored.fenced);
+        if let Some(gap) = widest.filter(|gap| known.is_some() || now < gap.first_epoch()) {
+            return SigningReadiness::Waiting { gap: gap.reason, last: gap.first_epoch().saturating_sub(1) };
+        }
+        if let Some(gap) = self.open {
+            let (heard, last) = (self.answered(gap).1, gap.first_epoch().saturating_sub(1));
+            return SigningReadiness::Asking { heard, needed: self.needed(gap), last };
+        }
+        if self.judged(now).any(|epoch| self.report(epoch, now) != Some(Activity::Silent)) {
+            let attested = self.judged(now).any(|epoch| self.report(epoch, now) == Some(Activity::Attested));
+            return SigningReadiness::Watching { attested };
+        }
+        match self.stored.fenced.zip(self.source) {
+            Some((gap, source)) if source < gap.lowest_source() => SigningReadiness::SourceUnconfirmed,
+            _ => SigningReadiness::Ready,
+        }
     }
 
-    /// Sets the epoch of this node's newest attestation.
-    #[must_use]
-    pub fn in_use_until(self, last: Epoch) -> Self {
-        Self { in_use_until: last, ..self }
+    /// Whether this node may support and sign attestations and blocks of an epoch, as far as its history permits.
+    pub fn may_sign(&self, epoch: Epoch) -> bool {
+        matches!(self.readiness(epoch), SigningReadiness::Ready | SigningReadiness::SourceUnconfirmed)
     }
 
-    /// Sets the number of slashed validators of the cluster, as the chain reports it. The cause is unknown at
-    /// first, so nothing is signed for the others until the owner resumes them. Returns whether this stops the
-    /// signer.
-    pub fn see_slashed(&mut self, slashed: u64) -> bool {
-        let halts = slashed > self.slashed.max(self.accepted);
-        self.slashed = self.slashed.max(slashed);
-        halts
+    /// Decides the fence in epoch `now`. `None`: there is nothing to store. `waited`: the others had time to answer,
+    /// so a part of them is enough.
+    pub fn update(&self, now: Epoch, waited: bool) -> Option<FenceUpdate> {
+        let mut fenced = self.stored.fenced;
+        if let Some(gap) = self.open {
+            let needed = if waited { self.needed(gap) } else { self.others() };
+            match gap.reason.is_answerable() {
+                true if self.is_confirmed(gap, needed) => {}
+                true if now < gap.first_epoch() => return None,
+                _ => fenced = Some(gap.or_wider(fenced)),
+            }
+        }
+        let mut fence = self.stored.fence;
+        fence.epoch = fence.epoch.max(fenced.map(Gap::first_epoch).unwrap_or_default());
+        if now >= self.first {
+            fence.epoch = fence.epoch.max(self.first);
+            fence.source = fence.source.max(self.first.saturating_sub(BEFORE_FIRST));
+        }
+        // Until the wait is over, a copy of this node may add to the gap.
+        let is_known = |gap: &Gap| {
+            now >= gap.first_epoch() && (self.is_confirmed(*gap, self.sure()) || self.lifted == Some(*gap))
+        };
+        let update = FenceUpdate { fence, fenced: fenced.filter(|gap| !is_known(gap)) };
+        (self.open.is_some() || update != self.stored).then_some(update)
     }
 
-    /// Resumes the others, as the owner decided, although this many validators were slashed. Default: all known
-    /// ones. Returns the number.
-    pub fn resume(&mut self, slashed: Option<u64>) -> u64 {
-        self.accepted = self.accepted.max(slashed.unwrap_or(self.slashed));
-        self.accepted
+    /// Records that the history has an update. A gap stays open if the update is outdated.
+    pub fn confirm_stored(&mut self, update: FenceUpdate, now: Epoch) {
+        if self.update(now, true) == Some(update) {
+            self.open = None;
+        }
+        self.stored = update;
+    }
+
+    /// Gap that neither answers nor the stored fence cover.
+    pub const fn open_gap(&self) -> Option<Gap> {
+        self.open
+    }
+
+    /// First epoch above the stored fence.
+    pub const fn fence_epoch(&self) -> Epoch {
+        self.stored.fence.epoch
+    }
+
+    /// Whether the history lacks nothing that matters in epoch `now`. Only then do the answers of this node count
+    /// for others.
+    pub fn is_certain(&self, now: Epoch) -> bool {
+        self.open.is_none() && now >= self.fence_epoch()
     }
 
     /// Restarts the check in epoch `now` after the clock has jumped or the computer was suspended, since its
-    /// actions in between are unknown. `signed_until`: the epoch up to which it signed before that, if it did.
-    pub fn begin_again(&mut self, now: Epoch, signed_until: Option<Epoch>) {
-        self.since = now;
-        self.in_use_until = signed_until.unwrap_or(self.in_use_until);
+    /// actions in between are unknown. `before`: the epoch before that.
+    pub fn begin_again(&mut self, before: Epoch, now: Epoch) {
+        let waited = self.stored.fenced.filter(|gap| before < gap.first_epoch());
+        let known = self.open.filter(|gap| gap.reason != HistoryGap::Restarted).or(waited);
+        self.open = Some(known.map_or(gap_of_start(before, now), |gap| Gap { since: now, ..gap }));
         self.answers.clear();
     }
 
@@ -156,161 +236,113 @@ impl StartupCheck {
         self.answers.clear();
     }
 
-    /// Removes the gap, after the history was closed as requested.
-    pub fn settle(&mut self) {
-        self.gap = None;
-    }
-
-    /// Returns the reason for a possible gap, and the epoch since which it is known.
-    pub fn gap(&self) -> Option<(HistoryGap, Epoch)> {
-        self.gap.map(|gap| (gap, self.since))
-    }
-
-    /// Records the answer of an operator.
-    pub fn receive(
-        &mut self,
-        from: OperatorIndex,
-        PeerStatement { watching, certain, forgotten }: PeerStatement,
-    ) {
-        if let Some(signed) = forgotten {
-            if signed > self.since {
-                // This node has signed nothing since.
-                self.gap = Some(HistoryGap::Shared);
-                self.since = signed;
-                self.answers.clear();
-            } else if matches!(self.gap, None | Some(HistoryGap::New)) {
-                self.gap = Some(HistoryGap::Forgotten);
-            }
-        }
-        // Nothing is older than the chain.
-        if watching == Epoch::new(0) || watching.get().saturating_add(WATCHED) <= self.since.get() {
-            self.answers.insert(from, certain);
-        }
-    }
-
-    /// Handles an attestation of the cluster's validators that the chain has for this target, although no
-    /// signature of an operator arrived, and this node could not sign. `connected`: number of operators whose
-    /// signatures would have arrived.
-    ///
-    /// An attestation of the cluster has `t` signers, so one of them is among any `n - t` other operators. `f`
-    /// more are needed, because a signature can be lost or withheld. If none arrives, another program has
-    /// signed. It may have the complete key, or earlier key shares.
-    pub fn see_unsigned(&mut self, target: Epoch, connected: usize) {
-        let needed = (self.dispensable() + faulty_tolerated(self.operators)).min(self.others());
-        // A block shows an attestation after its slot. So a further epoch has to pass without one.
-        let since = target.next();
-        if connected >= needed && HistoryGap::Shared.waits_until(since) > self.waits_until() {
-            self.gap = Some(HistoryGap::Shared);
-            self.since = since;
-            self.answers.clear();
-        }
-    }
-
     /// Whether an answer of this operator is still needed, or needed again.
     pub fn wants(&self, of: OperatorIndex) -> bool {
-        self.answers.get(&of) != Some(&true)
+        self.answers.get(&of).is_none_or(|(_, certain)| !certain)
     }
 
-    /// Returns whether signing is allowed in epoch `now`. `waited`: the others had time to answer, so a part of
-    /// them is enough.
-    ///
-    /// Restarts the check if it began in a later epoch, because the clock was ahead then. Otherwise the wait
-    /// would last until that epoch.
-    pub fn readiness(&mut self, now: Epoch, waited: bool) -> SigningReadiness {
-        // A small difference between clocks is no correction.
-        if self.since > now.next() {
-            self.begin_again(now, None);
+    /// Records the answer of an operator in epoch `now`.
+    pub fn receive(&mut self, from: OperatorIndex, statement: PeerStatement, now: Epoch) {
+        if let Some(signed) = statement.forgotten {
+            let wait = self.open.or(self.stored.fenced.filter(|gap| now < gap.first_epoch()));
+            // This node has signed nothing during its wait.
+            let is_shared = wait.is_some_and(|gap| signed > gap.since);
+            let reason = if is_shared { HistoryGap::Shared } else { HistoryGap::Forgotten };
+            let new = Gap { reason, since: now.max(signed) };
+            self.open = Some(StoredGap::with(self.open.map(StoredGap::Open), new).gap());
         }
-        if self.slashed > self.accepted {
-            return SigningReadiness::Halted { slashed: self.slashed };
-        }
-        if now < self.first {
-            // While the first epoch is unknown, it is not the next one.
-            let last = self.first.saturating_sub(1).min(now.next());
-            return SigningReadiness::Waiting { gap: HistoryGap::Renewed, last };
-        }
-        match self.readiness_of_history(now, waited) {
-            SigningReadiness::Ready(watermark) => SigningReadiness::Ready(self.above_earlier(watermark)),
-            readiness => readiness,
-        }
+        self.answers.insert(from, (statement.watching, statement.certain));
     }
 
-    /// Raises a watermark above everything that earlier key shares can have signed.
-    fn above_earlier(&self, watermark: Option<StartupWatermark>) -> Option<StartupWatermark> {
-        if self.first == Epoch::default() {
-            return watermark;
-        }
-        let (last, source) = (self.first.saturating_sub(1), self.first.saturating_sub(BEFORE_FIRST));
-        let earlier = StartupWatermark { last, source };
-        Some(watermark.map_or(earlier, |watermark| StartupWatermark {
-            last: watermark.last.max(last),
-            source: watermark.source.max(source),
-        }))
+    /// Sets the first epoch that these key shares may sign for. `None`: earlier ones of the same validators may
+    /// still sign, so nothing is signed.
+    pub fn follow_earlier(&mut self, first: Option<Epoch>) {
+        self.first = first.unwrap_or(Epoch::FAR_FUTURE);
     }
 
-    /// Returns whether the signing history of these key shares allows signing.
-    fn readiness_of_history(&self, now: Epoch, waited: bool) -> SigningReadiness {
-        let last = self.waits_until();
-        if now > last {
-            // Even if this history was used here last, the shares may have been used elsewhere.
-            let source = if self.is_confirmed_by(self.sure()) { Epoch::new(0) } else { last.saturating_sub(1) };
-            return SigningReadiness::Ready(Some(StartupWatermark { last, source }));
-        }
-        let needed = if waited { self.needed() } else { self.others() };
-        match self.gap {
-            None | Some(HistoryGap::New) if self.need_not_wait(needed) => SigningReadiness::Ready(None),
-            None | Some(HistoryGap::New) => {
-                SigningReadiness::Asking { heard: self.certain(), needed: self.needed(), last }
-            }
-            Some(gap) => SigningReadiness::Waiting { gap, last },
-        }
+    /// Records a decision of the cluster on an attestation or a block, whichever programs made it.
+    pub fn see_decision(&mut self, epoch: Epoch) {
+        self.decided = self.decided.max(Some(epoch));
     }
 
-    /// Returns the last epoch in which nothing is signed, unless the others answer.
-    fn waits_until(&self) -> Epoch {
-        self.gap.unwrap_or(HistoryGap::New).waits_until(self.since)
+    /// Returns the past epoch about which a beacon node should be asked in epoch `now`, if any.
+    pub fn wanted_epoch(&self, now: Epoch) -> Option<Epoch> {
+        self.judged(now).find(|epoch| self.report(*epoch, now).is_none_or(|report| report == Activity::Unknown))
     }
 
-    /// Whether the answers allow signing before the wait is over.
-    ///
-    /// If all operators were away together, another program may have used the key shares of each, and none of
-    /// them knows its signatures. So after a pause, one of them must have watched the others.
-    fn need_not_wait(&self, needed: usize) -> bool {
-        self.is_confirmed_by(needed) && (self.certain() > 0 || !self.was_paused())
+    /// Records the report about a past epoch by a beacon node whose head is in the epoch `asked`.
+    pub fn see_activity(&mut self, past: Epoch, asked: Epoch, activity: Activity) {
+        // Some beacon nodes report only the previous epoch.
+        let earlier =
+            self.chain.get(&past).map(|(report, _)| *report).filter(|_| activity == Activity::Unknown);
+        self.chain.insert(past, (earlier.unwrap_or(activity), asked));
+        self.chain.retain(|known, _| known.get().abs_diff(past.get()) <= SILENT);
+    }
+
+    /// Forgets the reports of the beacon nodes, because they were about other validators.
+    pub fn forget_activity(&mut self) {
+        self.chain.clear();
+    }
+
+    /// Records the source of the attestation that our own beacon node proposes.
+    pub const fn see_source(&mut self, source: Epoch) {
+        self.source = Some(source);
+    }
+
+    /// Sets the number of slashed validators of the cluster, as the chain reports it. The cause is unknown at
+    /// first, so nothing is signed for the others until the owner resumes them.
+    pub fn see_slashed(&mut self, slashed: u64) {
+        self.slashed = self.slashed.max(slashed);
+    }
+
+    /// Resumes signing in epoch `now`, as the owner decided: although validators were slashed, or although the
+    /// source is unconfirmed. Returns the number of slashed validators.
+    pub fn resume(&mut self, now: Epoch) -> u64 {
+        if self.readiness(now) == SigningReadiness::SourceUnconfirmed {
+            self.lifted = self.stored.fenced;
+        }
+        self.accepted = self.accepted.max(self.slashed);
+        self.accepted
+    }
+
+    /// Report about a past epoch that counts in epoch `now`. Silence is requested again in each epoch: a beacon node
+    /// takes the previous one from its memory, which is empty after a restart, and older ones from the state.
+    fn report(&self, past: Epoch, now: Epoch) -> Option<Activity> {
+        let (report, asked) = *self.chain.get(&past)?;
+        (asked == now || report == Activity::Attested).then_some(report)
+    }
+
+    /// The epochs that must be silent, newest first. Some beacon nodes report the previous epoch only after this one.
+    fn judged(&self, now: Epoch) -> impl Iterator<Item = Epoch> + use<> {
+        let skipped = self.report(now.saturating_sub(1), now) == Some(Activity::Unknown);
+        let past = (self.decided.map_or(0, |decided| decided.next().get())..now.get()).rev().map(Epoch::new);
+        past.skip(usize::from(skipped)).take(SILENT as usize)
     }
 
     /// Whether this many operators without a gap have answered, or all operators.
-    fn is_confirmed_by(&self, needed: usize) -> bool {
-        self.certain() >= needed || self.answers.len() >= self.others()
+    fn is_confirmed(&self, gap: Gap, needed: usize) -> bool {
+        let (all, certain) = self.answered(gap);
+        certain >= needed || all >= self.others()
     }
 
-    fn certain(&self) -> usize {
-        self.answers.values().filter(|certain| **certain).count()
-    }
-
-    fn others(&self) -> usize {
-        usize::from(self.operators).saturating_sub(1)
+    /// Returns the number of answers that cover a gap, and of those from operators without one of their own.
+    fn answered(&self, gap: Gap) -> (usize, usize) {
+        // Nothing is older than the chain.
+        let covers =
+            |watching: Epoch| watching == Epoch::new(0) || watching.saturating_add(WATCHED) <= gap.since;
+        let answers = self.answers.values().filter(|(watching, _)| covers(*watching));
+        (answers.clone().count(), answers.filter(|(_, certain)| *certain).count())
     }
 
     /// If a history was in use until the start, only a dishonest operator can report a gap in it. For
     /// signatures from before its creation, or from a pause, the answers of the others are the only source.
-    fn needed(&self) -> usize {
-        if self.gap.is_none() && !self.was_paused() { self.one_cosigner() } else { self.sure() }
-    }
-
-    /// Whether this node signed nothing for some epochs before the start.
-    fn was_paused(&self) -> bool {
-        self.since.get() > self.in_use_until.get().saturating_add(WITHOUT_PAUSE)
-    }
-
-    /// Returns the number of operators that the others do not need to sign.
-    fn dispensable(&self) -> usize {
-        usize::from(self.operators).saturating_sub(self.threshold.count())
+    fn needed(&self, gap: Gap) -> usize {
+        if gap.reason == HistoryGap::Restarted { self.one_cosigner() } else { self.sure() }
     }
 
     /// Returns the number of answers that include one operator that signed with us.
     fn one_cosigner(&self) -> usize {
-        self.dispensable() + 1
+        usize::from(self.operators).saturating_sub(self.threshold.count()) + 1
     }
 
     /// Returns the same number for the case that as many operators as the cluster tolerates conceal our
@@ -318,248 +350,15 @@ impl StartupCheck {
     fn sure(&self) -> usize {
         (self.one_cosigner() + faulty_tolerated(self.operators)).min(self.others())
     }
-}
 
-impl HistoryGap {
-    /// Returns the last epoch in which nothing is signed because of this gap.
-    pub(crate) const fn waits_until(self, since: Epoch) -> Epoch {
-        since.saturating_add(if matches!(self, Self::Restored) { MARGIN_OF_BACKUPS } else { MARGIN })
+    fn others(&self) -> usize {
+        usize::from(self.operators).saturating_sub(1)
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn start(operators: u8, threshold: u64, gap: Option<HistoryGap>, epoch: u64) -> StartupCheck {
-        let threshold = Threshold::new(threshold, operators).unwrap();
-        let now = Epoch::new(epoch);
-        StartupCheck::new(operators, threshold, gap.map(|gap| (gap, now)), now)
-    }
-
-    fn ready(check: &StartupCheck, epoch: u64) -> bool {
-        matches!(check.clone().readiness(Epoch::new(epoch), true), SigningReadiness::Ready(_))
-    }
-
-    fn receive_from(check: &mut StartupCheck, from: u8, watching: u64, certain: bool, forgotten: bool) {
-        tell_of(check, from, watching, certain, forgotten.then_some(check.since));
-    }
-
-    fn tell_of(check: &mut StartupCheck, from: u8, watching: u64, certain: bool, forgotten: Option<Epoch>) {
-        let statement = PeerStatement { watching: Epoch::new(watching), certain, forgotten };
-        check.receive(OperatorIndex::new(from).unwrap(), statement);
-    }
-
-    // Shows: restart
-    #[test]
-    fn used_history_needs_one_cosigner_and_a_new_one_needs_more() {
-        for (operators, threshold, known, new) in
-            [(3, 2, 2, 2), (4, 3, 2, 3), (5, 4, 2, 3), (6, 4, 3, 4), (7, 5, 3, 5), (10, 7, 4, 7)]
-        {
-            for (gap, needed) in [(None, known), (Some(HistoryGap::New), new)] {
-                let mut check = start(operators, threshold, gap, 9);
-                for other in 1..operators {
-                    assert_eq!(ready(&check, 9), other > needed, "{operators} operators, {gap:?}, {other}");
-                    receive_from(&mut check, other, 0, true, false);
-                }
-                assert!(ready(&check, 9));
-            }
-        }
-    }
-
-    // Shows: power-cut-everywhere
-    #[test]
-    fn operators_with_gaps_count_only_if_all_have_answered() {
-        let mut check = start(4, 3, None, 9);
-        receive_from(&mut check, 1, 0, false, false);
-        receive_from(&mut check, 2, 0, false, false);
-        assert!(matches!(check.readiness(Epoch::new(9), true), SigningReadiness::Asking { heard: 0, .. }));
-        assert!(check.wants(OperatorIndex::new(1).unwrap()));
-        receive_from(&mut check, 3, 0, false, false);
-        assert!(ready(&check, 9));
-    }
-
-    #[test]
-    fn all_answers_are_awaited_before_some_are_enough() {
-        let mut check = start(4, 3, None, 9);
-        receive_from(&mut check, 1, 0, true, false);
-        receive_from(&mut check, 2, 0, true, false);
-        assert!(matches!(check.readiness(Epoch::new(9), false), SigningReadiness::Asking { heard: 2, .. }));
-        assert!(ready(&check, 9));
-    }
-
-    #[test]
-    fn possible_gap_requires_a_wait_whatever_others_answer() {
-        for (gap, last) in [
-            (HistoryGap::Gone, 10),
-            (HistoryGap::Moved, 10),
-            (HistoryGap::Older, 10),
-            (HistoryGap::Restored, 12),
-        ] {
-            let mut check = start(4, 3, Some(gap), 9);
-            (1..4).for_each(|other| receive_from(&mut check, other, 0, true, false));
-            assert!(!check.wants(OperatorIndex::new(1).unwrap()));
-            let mut at = |epoch| check.readiness(Epoch::new(epoch), true);
-            assert_eq!(at(last), SigningReadiness::Waiting { gap, last: Epoch::new(last) });
-            let watermark = StartupWatermark { last: Epoch::new(last), source: Epoch::new(0) };
-            assert_eq!(at(last + 1), SigningReadiness::Ready(Some(watermark)));
-        }
-    }
-
-    // Shows: unflushed-disk
-    #[test]
-    fn unrecorded_signature_requires_a_wait() {
-        let mut check = start(4, 3, None, 9);
-        receive_from(&mut check, 1, 0, true, false);
-        receive_from(&mut check, 2, 0, true, true);
-        let waiting = SigningReadiness::Waiting { gap: HistoryGap::Forgotten, last: Epoch::new(10) };
-        assert_eq!(check.readiness(Epoch::new(9), true), waiting);
-    }
-
-    #[test]
-    fn signature_forgotten_long_after_the_start_requires_a_wait() {
-        let mut check = start(4, 3, Some(HistoryGap::Gone), 9);
-        check.settle();
-        check.begin_again(Epoch::new(500), None);
-        receive_from(&mut check, 1, 0, true, true);
-        let waiting = SigningReadiness::Waiting { gap: HistoryGap::Forgotten, last: Epoch::new(501) };
-        assert_eq!(check.readiness(Epoch::new(500), true), waiting);
-    }
-
-    // Shows: restart
-    #[test]
-    fn without_answers_a_wait_also_closes_unknown_sources() {
-        let mut check = start(4, 3, None, 9);
-        let asking = SigningReadiness::Asking { heard: 0, needed: 2, last: Epoch::new(10) };
-        assert_eq!(check.readiness(Epoch::new(10), true), asking);
-        let watermark = |source| {
-            SigningReadiness::Ready(Some(StartupWatermark { last: Epoch::new(10), source: Epoch::new(source) }))
-        };
-        assert_eq!(
-            check.readiness(Epoch::new(11), true),
-            watermark(9),
-            "the shares may have been used elsewhere"
-        );
-        let mut gone = start(4, 3, Some(HistoryGap::Gone), 9);
-        assert_eq!(gone.readiness(Epoch::new(11), true), watermark(9));
-        (1..4).for_each(|other| receive_from(&mut gone, other, 0, true, false));
-        assert_eq!(gone.readiness(Epoch::new(11), true), watermark(0), "the others know the sources");
-    }
-
-    // Shows: pause
-    #[test]
-    fn after_a_pause_as_many_answers_are_needed_as_when_new() {
-        for (last, needed) in [(9, 2), (8, 2), (7, 3), (0, 3)] {
-            let mut check = start(4, 3, None, 9).in_use_until(Epoch::new(last));
-            for other in 1..4 {
-                assert_eq!(ready(&check, 9), other > needed, "last vote in epoch {last}, {other}");
-                receive_from(&mut check, other, 0, true, false);
-            }
-            assert!(ready(&check, 9));
-        }
-    }
-
-    // Shows: long-power-cut
-    #[test]
-    fn operators_that_were_away_together_wait() {
-        for (last, at_once) in [(9, true), (8, true), (7, false), (0, false)] {
-            let mut check = start(4, 3, None, 9).in_use_until(Epoch::new(last));
-            (1..4).for_each(|other| receive_from(&mut check, other, 0, false, false));
-            assert_eq!(ready(&check, 9), at_once, "last vote in epoch {last}");
-            assert!(ready(&check, 11), "last vote in epoch {last}");
-            receive_from(&mut check, 1, 0, true, false);
-            assert!(ready(&check, 9), "one of them was there");
-        }
-    }
-
-    #[test]
-    fn clock_that_was_ahead_at_the_start_does_not_extend_the_wait() {
-        for gap in [None, Some(HistoryGap::Moved)] {
-            let mut check = start(4, 3, gap, 500).in_use_until(Epoch::new(9));
-            receive_from(&mut check, 1, 0, true, false);
-            let mut at = |epoch| check.readiness(Epoch::new(epoch), true);
-            assert!(!matches!(at(500), SigningReadiness::Ready(_)), "{gap:?}");
-            for corrected in [9, 10] {
-                assert!(!matches!(at(corrected), SigningReadiness::Ready(_)), "{gap:?}, epoch {corrected}");
-            }
-            let watermark = StartupWatermark { last: Epoch::new(10), source: Epoch::new(9) };
-            assert_eq!(at(11), SigningReadiness::Ready(Some(watermark)), "{gap:?}");
-        }
-    }
-
-    #[test]
-    fn wait_lasts_while_another_program_uses_the_key_shares() {
-        for gap in [None, Some(HistoryGap::Moved), Some(HistoryGap::Restored)] {
-            let mut check = start(4, 3, gap, 9);
-            for epoch in 10..20 {
-                check.ask_again();
-                tell_of(&mut check, 1, 0, true, Some(Epoch::new(epoch)));
-                let last = Epoch::new(epoch + 1);
-                let waiting = SigningReadiness::Waiting { gap: HistoryGap::Shared, last };
-                assert_eq!(check.readiness(last, true), waiting, "{gap:?}");
-            }
-            check.ask_again();
-            (1..4).for_each(|other| receive_from(&mut check, other, 0, true, false));
-            assert!(ready(&check, 21), "{gap:?}: the other program was stopped");
-        }
-    }
-
-    // Shows: earlier-program
-    #[test]
-    fn wait_lasts_while_the_chain_has_attestations_that_no_operator_signed() {
-        for (operators, threshold, connected) in [(3, 2, 1), (4, 3, 2), (7, 5, 4)] {
-            let mut check = start(operators, threshold, Some(HistoryGap::New), 9);
-            check.see_unsigned(Epoch::new(10), connected - 1);
-            assert!(ready(&check, 11), "{operators} operators: the signatures may be lost");
-            for epoch in 9..20 {
-                check.see_unsigned(Epoch::new(epoch), connected);
-                assert!(!ready(&check, epoch + 2), "{operators} operators, epoch {epoch}");
-            }
-            assert!(ready(&check, 22), "{operators} operators: two epochs without an attestation");
-        }
-        let mut restored = start(4, 3, Some(HistoryGap::Restored), 9);
-        restored.see_unsigned(Epoch::new(9), 3);
-        assert!(!ready(&restored, 12), "a longer wait stays");
-    }
-
-    #[test]
-    fn slashed_validator_stops_the_others_until_they_resume() {
-        let mut check = start(4, 3, None, 9);
-        (1..4).for_each(|other| receive_from(&mut check, other, 0, true, false));
-        assert!(!check.see_slashed(0) && ready(&check, 9));
-        assert!(check.see_slashed(1) && !check.see_slashed(1));
-        for epoch in [9, 100] {
-            assert_eq!(check.readiness(Epoch::new(epoch), true), SigningReadiness::Halted { slashed: 1 });
-        }
-        assert_eq!(check.resume(None), 1);
-        assert!(ready(&check, 9) && !check.see_slashed(1), "the owner knows of that one");
-        assert!(check.see_slashed(2) && !ready(&check, 9));
-    }
-
-    // Shows: agreed-switch
-    #[test]
-    fn new_key_shares_wait_for_the_earlier_ones_whatever_others_answer() {
-        for gap in [None, Some(HistoryGap::New), Some(HistoryGap::Renewed)] {
-            let mut check = start(4, 3, gap, 9);
-            (1..4).for_each(|other| receive_from(&mut check, other, 0, true, false));
-            let at = |check: &StartupCheck, epoch| check.clone().readiness(Epoch::new(epoch), true);
-            let waiting = |last| SigningReadiness::Waiting { gap: HistoryGap::Renewed, last: Epoch::new(last) };
-            check.follow_earlier(None);
-            assert_eq!((at(&check, 9), at(&check, 900)), (waiting(10), waiting(901)), "{gap:?}");
-            check.follow_earlier(Some(Epoch::new(902)));
-            assert_eq!(at(&check, 901), waiting(901), "{gap:?}");
-            let watermark = StartupWatermark { last: Epoch::new(901), source: Epoch::new(898) };
-            assert_eq!(at(&check, 902), SigningReadiness::Ready(Some(watermark)), "{gap:?}");
-        }
-    }
-
-    #[test]
-    fn answer_without_two_epochs_of_signatures_does_not_count() {
-        let mut check = start(4, 3, None, 9);
-        (1..4).for_each(|other| receive_from(&mut check, other, 6 + u64::from(other), true, false));
-        assert!(matches!(
-            check.readiness(Epoch::new(9), true),
-            SigningReadiness::Asking { heard: 1, needed: 2, .. }
-        ));
-    }
+/// Gap of a start in epoch `now` without a sign of a loss. Validators attest once in each epoch, so a history that
+/// is older than the previous one was not in use.
+fn gap_of_start(in_use_until: Epoch, now: Epoch) -> Gap {
+    let reason = if now > in_use_until.next() { HistoryGap::Paused } else { HistoryGap::Restarted };
+    Gap { reason, since: now }
 }

@@ -18,15 +18,15 @@ mod common;
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_slashing::{
-    Agreements, EpochStart, Form, HistoryGap, ImportOptions, Interchange, PeerStatement, SignedAttestation,
-    SigningHistory, SigningReadiness, SlashingDb, StartupCheck,
+    Agreements, EpochStart, Form, Gap, HistoryGap, ImportOptions, Interchange, PeerStatement,
+    SignedAttestation, SigningHistory, SlashingDb, StartupCheck, StoredGap,
 };
 use hearth_testkit::seeds;
 use hearth_types::{Epoch, OperatorIndex, Quorum, Threshold, UnsignedAttestation, faulty_tolerated};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use common::{CHAIN, start_of, validator, vote};
+use common::{CHAIN, poll, start, validator, vote};
 
 /// Usual number of seeds.
 const SEEDS: u64 = 60;
@@ -170,10 +170,10 @@ impl Simulation {
             if chance < 25 && with_gaps < most && may_forget {
                 with_gaps += 1;
                 state.forget(if self.world.loss == Loss::Traced { now } else { state.begun });
-                let gap = (self.world.loss == Loss::Traced).then_some((HistoryGap::Older, now));
-                let threshold = self.threshold();
-                let last = self.members[usize::from(member)].db.newest_target();
-                let check = StartupCheck::new(self.world.operators, threshold, gap, now).in_use_until(last);
+                let older = StoredGap::Open(Gap { reason: HistoryGap::Older, since: now });
+                let gap = (self.world.loss == Loss::Traced).then_some(older);
+                let cluster = (self.world.operators, self.threshold());
+                let check = start(&self.members[usize::from(member)].db, cluster, gap, now);
                 self.members[usize::from(member)].check = self.world.startup_check.then_some(check);
             } else if chance < 60 {
                 state.copy.clone_from(&state.signed);
@@ -211,15 +211,11 @@ impl Simulation {
                     db.close(&Agreements { votes, blocks: Vec::new() }).unwrap();
                     PeerStatement { watching, certain, forgotten }
                 };
-                check.receive(from, statement);
+                check.receive(from, statement, now);
             }
             let member = &mut self.members[usize::from(me)];
-            match check.readiness(now, true) {
-                SigningReadiness::Ready(watermark) => {
-                    let watermark = watermark.map(|watermark| (watermark, start_of(watermark.last.get() + 1)));
-                    member.db.close_gap(&[validator(1)], watermark).unwrap();
-                }
-                _ => member.check = Some(check),
+            if !poll(&mut check, &mut member.db, now) {
+                member.check = Some(check);
             }
         }
     }

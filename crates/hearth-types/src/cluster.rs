@@ -131,7 +131,7 @@ pub const fn faulty_tolerated(operators: u8) -> usize {
 }
 
 /// Partial signatures needed for one group signature. Range `2..=n`, from the cluster lock.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(transparent)]
 pub struct Threshold(u8);
 

@@ -1,6 +1,6 @@
 //! Every route against recorded responses of a real consensus client (Lodestar 1.44) in Electra and Fulu.
 //!
-//! Recordings of routes that Hearth does not use are skipped: `config/deposit_contract`, `liveness`, and the
+//! Recordings of routes that Hearth does not use are skipped: `config/deposit_contract`, and the
 //! fork, finality checkpoints and sync committees of states.
 
 use std::collections::BTreeMap;

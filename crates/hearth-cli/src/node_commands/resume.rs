@@ -28,7 +28,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         if !arguments.node.json {
             output::line(
                 "First find out why validators were slashed, or which other program signed for them, and stop that program. Most often it had \
-                 the full key before the cluster. While it runs, the validators are at risk.",
+                 the full key before the cluster. While it runs, the validators are at risk.\n\
+                 If this node waits because the chain does not finalize: continue only if its signing history was never lost or \
+                 restored, and no other program has used its key shares.",
             );
         }
         if !arguments.yes && !agreed("Resume signing? Type yes to continue:", "yes") {

@@ -69,16 +69,6 @@ fn invalid_partial_is_refused_and_its_sender_reported() {
     }
 }
 
-// Shows: earlier-program
-#[test]
-fn duty_is_unsigned_until_any_signature_arrives() {
-    let mut operator = Operator::on_duty(SLOT, 1);
-    assert!(operator.workflow.is_unsigned(duty(SLOT)));
-    assert!(!operator.workflow.is_unsigned(duty(SLOT + 1)), "it has not begun");
-    let _waits = operator.step(partials(2, &[0], data(SLOT, 1)));
-    assert!(!operator.workflow.is_unsigned(duty(SLOT)));
-}
-
 #[test]
 fn refused_partial_does_not_count() {
     let mut operator = signed(1);

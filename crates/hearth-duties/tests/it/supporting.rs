@@ -238,13 +238,7 @@ fn held_back_prepare_is_not_sent_after_its_round_or_decision() {
 }
 
 #[test]
-fn consensus_slot_is_saved_and_infosync_ends_a_known_epoch() {
-    let saved = |outputs: &[Output]| -> Vec<u64> {
-        let slot = |output: &Output| {
-            if let Output::SaveConsensusSlot(slot) = output { Some(slot.get()) } else { None }
-        };
-        outputs.iter().filter_map(slot).collect()
-    };
+fn infosync_ends_a_known_epoch() {
     let starts_infosync =
         |outputs: &[Output]| outputs.iter().any(|output| matches!(output, Output::StartInfosync(_)));
     let last = SLOT / SLOTS_PER_EPOCH * SLOTS_PER_EPOCH + SLOTS_PER_EPOCH - 1;
@@ -256,7 +250,6 @@ fn consensus_slot_is_saved_and_infosync_ends_a_known_epoch() {
     operator.load_duties(SLOT, 1);
     for number in SLOT..=last {
         let outputs = operator.start_slot(number);
-        assert_eq!(saved(&outputs), if number == SLOT { vec![number] } else { vec![] });
         assert_eq!(starts_infosync(&outputs), number == last, "slot {number}");
     }
 }

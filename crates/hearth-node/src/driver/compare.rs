@@ -19,11 +19,7 @@ impl Driver {
         let now = clock::now();
         let orders = self.infosync.run_due(now);
         self.carry_out(orders);
-        if let Some(slot) = self.infosync.follow_peers(&self.spec, now) {
-            self.reserve(slot, tasks);
-        }
-        let guard = self.consensus.guard();
-        if let Some(slot) = self.infosync.take_next(|slot| !guard.needs_save(slot)) {
+        if let Some(slot) = self.infosync.take_next(&self.spec, now) {
             let hands = (self.network.host(), &self.results.sender, tasks);
             let orders = self.infosync.begin((now, slot), self.local.node_key(), hands);
             self.carry_out(orders);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hearth_obol::wire::switch::SWITCH_PROTOCOL;
 use hearth_p2p::{Bytes, Event, Events, Host};
 use hearth_types::OperatorIndex;
 
@@ -13,11 +14,13 @@ pub(crate) struct Network {
     host: Host,
     events: Events,
     penalties: PeerPenalties,
+    /// Size of the cluster. Later peers are operators who have left.
+    operators: u8,
 }
 
 impl Network {
-    pub(crate) fn new(host: Host, events: Events) -> Self {
-        Self { host, events, penalties: PeerPenalties::default() }
+    pub(crate) fn new(host: Host, events: Events, operators: u8) -> Self {
+        Self { host, events, penalties: PeerPenalties::default(), operators }
     }
 
     pub(super) const fn host(&self) -> &Host {
@@ -26,7 +29,18 @@ impl Network {
 
     /// Waits for the next event. `None`: the host has ended. Dropping the future is safe.
     pub(super) async fn recv(&mut self) -> Option<Event> {
-        self.events.recv().await
+        loop {
+            let event = self.events.recv().await?;
+            let is_step = matches!(event, Event::Request { protocol: SWITCH_PROTOCOL, .. });
+            if is_step || event.peer().is_none_or(|peer| !self.has_left(peer)) {
+                return Some(event);
+            }
+        }
+    }
+
+    /// Whether a peer is an operator of the earlier cluster. It may only exchange the steps of the switch.
+    pub(super) fn has_left(&self, peer: OperatorIndex) -> bool {
+        peer.position() >= usize::from(self.operators)
     }
 
     pub(super) fn send(&self, to: &[OperatorIndex], protocol: &'static str, bytes: Vec<u8>) {

@@ -20,7 +20,7 @@ impl Driver {
         }
         let against = if self.peer_protocols.peer_info.gives_way(clock::now()).is_some() {
             Some(runs_twice())
-        } else if request.duty.kind.can_be_slashed() && !self.startup_check.is_open() {
+        } else if request.duty.kind.can_be_slashed() && !self.may_sign(request.duty) {
             Some(text!("refuses.unconfirmed"))
         } else if request.duty.kind.can_be_slashed() && self.is_replaced_for(request.duty) {
             Some(text!("refuses.replaced"))

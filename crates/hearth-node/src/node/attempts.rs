@@ -6,9 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_cluster::folder::DataFolder;
-use hearth_cluster::{
-    PreviousCluster, destroy_unused_changes, left_clusters, previous_clusters, start_changed_clusters,
-};
+use hearth_cluster::{PreviousCluster, left_clusters, previous_clusters, start_changed_clusters};
 use hearth_history::ClusterReplacement;
 use hearth_setup::{ClusterImporter, SettingsHandle};
 use tokio_util::sync::CancellationToken;
@@ -45,9 +43,6 @@ impl NodeContext<'_> {
         let (home, installation) = (self.folder.path().to_owned(), Arc::clone(&self.signer.installation));
         let read = tokio::task::spawn_blocking(move || {
             let started = start_changed_clusters(&home, &installation);
-            if let Err(error) = destroy_unused_changes(&home) {
-                tracing::warn!(%error, "cannot delete unused key shares");
-            }
             (started, previous_clusters(&home), left_clusters(&home))
         });
         let Ok((started, previous, left)) = read.await else { return (None, false) };

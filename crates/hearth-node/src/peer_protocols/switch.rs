@@ -2,8 +2,9 @@
 //! shares of this cluster when it is replaced.
 //!
 //! A cluster can be the new one of an earlier switch and the old one of a later switch.
-//! [`Switch`](hearth_obol::change::Switch) has the rules.
+//! [`hearth_obol::change`] has the rules.
 
+mod steps;
 #[cfg(test)]
 pub(super) mod tests;
 
@@ -18,14 +19,12 @@ use hearth_api::updates::UpdateState;
 use hearth_api::view::NodeView;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::folder::LOCK;
-use hearth_cluster::{
-    Installation, LostKeyShare, OldGeneration, Replacement, SWITCH_STEPS, changes_set_aside, stored_switch,
-    waiting_change_of,
-};
-use hearth_crypto::k1::NodeKey;
-use hearth_obol::change::{SwitchAction, SwitchStep};
+use hearth_cluster::{Installation, LostKeyShare, OldGeneration, Replacement};
+use hearth_crypto::k1::NodePublicKey;
+use hearth_obol::change::{Holding, Standing, SwitchAction, SwitchStep, next_action};
 use hearth_obol::wire::switch::{
-    OldCluster, SWITCH_FRAME_BYTES, SWITCH_PROTOCOL, SignedSwitch, old_lock_in, switch_question,
+    OldCluster, SWITCH_FRAME_BYTES, SWITCH_PROTOCOL, SignedSwitch, SwitchRejection, old_lock_in,
+    switch_question,
 };
 use hearth_p2p::Reply;
 use hearth_slashing::StartupCheck;
@@ -34,12 +33,12 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
-use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, ProtocolEvent};
 use crate::clock;
 use crate::startup_check::epoch_at;
 use crate::status::ClusterEvent;
-use crate::stored_file::StoredFile;
+use crate::stored_file::UnwrittenContent;
+use steps::{Found, StoredSteps};
 
 /// Time between two checks of the disk.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
@@ -51,89 +50,8 @@ const MOST_UNFINALIZED: u64 = 4;
 pub(crate) enum SwitchEvent {
     /// State on disk, and whether a switch may begin.
     Found(Box<Found>, bool),
-    /// Result of stopping the key shares of this cluster permanently.
-    Stopped(io::Result<()>),
-}
-
-/// State of all switches on disk.
-pub(crate) struct Found {
-    /// Change of this cluster: its folder, steps, and whether the owner has removed the old key shares from
-    /// the validator client.
-    change: Option<(PathBuf, SignedSwitch, bool)>,
-    /// Earlier changes of this cluster that were set aside, with their folders.
-    set_aside: Vec<(PathBuf, SignedSwitch)>,
-    /// Earlier clusters whose key shares this operator has destroyed, newest first.
-    destroyed: Vec<LockHash>,
-    /// Lost key shares by the lock of each earlier cluster.
-    lost: Vec<(LockHash, Vec<LostKeyShare>)>,
-}
-
-impl Found {
-    fn read(folder: &Path, lock: LockHash) -> Self {
-        let change = waiting_change_of(folder, lock).and_then(|(change, previous)| {
-            let switch = stored_switch(&previous, &change.join(SWITCH_STEPS))?;
-            Some((change, switch, previous.client_cleared))
-        });
-        let set_aside = changes_set_aside(folder, lock).into_iter().filter_map(|(change, previous)| {
-            let switch = stored_switch(&previous, &change.join(SWITCH_STEPS))?;
-            Some((change, switch))
-        });
-        let set_aside = set_aside.collect();
-        let earlier = OldGeneration::all(folder);
-        let destroyed = earlier.iter().filter(|old| old.is_destroyed()).map(OldGeneration::lock).collect();
-        let lost = earlier.iter().map(|old| (old.lock(), old.cluster.lost_until(clock::now()))).collect();
-        Self { change, set_aside, destroyed, lost }
-    }
-}
-
-/// Steps of a switch, in memory and on disk.
-struct StoredSteps {
-    switch: SignedSwitch,
-    /// `None`: this operator has no folder for them.
-    file: Option<StoredFile>,
-    /// Whether there are steps to store and to send.
-    is_new: bool,
-    rounds: Rounds,
-}
-
-impl StoredSteps {
-    fn new(switch: SignedSwitch, path: Option<PathBuf>) -> Self {
-        Self { switch, file: path.map(StoredFile::new), is_new: false, rounds: Rounds::default() }
-    }
-
-    fn report(&mut self, step: SwitchStep, identity: &NodeKey) {
-        let own = identity.public();
-        let mut all = OperatorIndex::all(u8::MAX).zip(&self.switch.old().operators);
-        if let Some(me) = all.find(|(_, key)| **key == own).map(|(operator, _)| operator)
-            && self.switch.report(me, identity, step)
-        {
-            // An own step does not wait for the next round.
-            self.is_new = true;
-            self.rounds.reset();
-        }
-    }
-
-    /// Stores new steps and sends them to all peers. If storing fails, the peers return them after a restart.
-    /// `unanswered` counts the requests until their replies arrive.
-    fn publish(&mut self, node: &NodeContext<'_>, unanswered: &TaskTracker) {
-        if !self.is_new || !self.rounds.is_due() {
-            return;
-        }
-        self.is_new = false;
-        self.rounds.begin();
-        let bytes = self.switch.write();
-        for peer in node.peers {
-            let exchange = node.exchange(*peer, SWITCH_PROTOCOL, bytes.clone().into());
-            node.tasks.spawn(unanswered.track_future(exchange));
-        }
-        let Some(file) = &mut self.file else { return };
-        let content = file.next_content(bytes);
-        node.tasks.spawn_blocking(move || {
-            if let Err(error) = content.write() {
-                tracing::error!(%error, "cannot store steps of the switch");
-            }
-        });
-    }
+    /// Result of stopping the key shares of this cluster permanently, for the cluster with this lock.
+    Stopped(LockHash, io::Result<()>),
 }
 
 /// Switch that led to this cluster, or to an earlier one.
@@ -157,32 +75,23 @@ impl Earlier {
     }
 }
 
-/// Switch from this cluster to a new one, whose files are complete.
+/// Switch from this cluster to a new one.
 struct Later {
     steps: StoredSteps,
-    folder: PathBuf,
-    may_begin: bool,
+    holding: Holding,
+    /// Folder of the new cluster, if this operator has one.
+    folder: Option<PathBuf>,
 }
 
-/// Switch in which this operator has taken part, although it has no files of the new cluster. Its folder comes
-/// from an earlier backup, for example. The others may wait for its last step.
-struct Lost {
-    steps: StoredSteps,
-    /// Whether an operator with the new files has that step.
-    is_confirmed: bool,
-}
-
-impl Lost {
-    fn new(switch: SignedSwitch, me: OperatorIndex) -> Self {
-        // The lost computer may have reported the step.
-        let is_confirmed = shows_stop(&switch, me);
-        Self { steps: StoredSteps::new(switch, None), is_confirmed }
-    }
-}
-
-/// Whether these steps show that the old key share of an operator has stopped.
-fn shows_stop(switch: &SignedSwitch, operator: OperatorIndex) -> bool {
-    switch.switch().step_of(operator).is_some_and(SwitchStep::is_stopped)
+/// State of this cluster's key shares.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum KeyShares {
+    InUse,
+    Stopping,
+    /// They could not be stopped. The next check of the disk allows another attempt.
+    NotStopped,
+    /// They have stopped permanently, for the cluster with this lock.
+    Stopped(LockHash),
 }
 
 /// All switches that concern a cluster.
@@ -199,22 +108,19 @@ pub(crate) struct SwitchBook {
     cluster: OldCluster,
     /// Earlier switches, newest first.
     before: Vec<Earlier>,
-    after: Option<Later>,
-    /// Switches to clusters that were set aside, because the operators began another change, oldest first. Some may
-    /// know an agreement on an earlier one, and follow it.
-    set_aside: Vec<StoredSteps>,
-    lost: Option<Lost>,
+    /// Switches to later clusters, in the order that [`next_action`] needs.
+    after: Vec<Later>,
+    /// Whether an operator with the files of the new cluster has replied with the stop of this one.
+    is_confirmed: bool,
+    /// Peers that have rejected this node.
+    rejecting: BTreeSet<OperatorIndex>,
     /// Earlier clusters whose key shares this operator has destroyed, newest first.
     destroyed: watch::Sender<Vec<LockHash>>,
     /// Requests with new steps that wait for a reply. Closed, so that [`Self::reported`] can end.
     unanswered: TaskTracker,
     /// Operators of this cluster whose old key shares keep the new ones from signing, as the view shows them.
     awaited: Vec<u8>,
-    is_stopping: bool,
-    /// Cluster that replaces this one, once its key shares stop.
-    successor: Option<LockHash>,
-    /// Whether the key shares of this cluster have stopped permanently.
-    has_stopped: bool,
+    key_shares: KeyShares,
     polled: Instant,
 }
 
@@ -239,16 +145,14 @@ impl SwitchBook {
             view: None,
             has_client,
             before: OldGeneration::all(folder).into_iter().filter_map(earlier).collect(),
-            after: None,
-            set_aside: Vec::new(),
-            lost: None,
+            after: Vec::new(),
+            is_confirmed: false,
+            rejecting: BTreeSet::new(),
             cluster,
             destroyed: watch::Sender::default(),
             unanswered: TaskTracker::new(),
             awaited: Vec::new(),
-            is_stopping: false,
-            successor: None,
-            has_stopped: false,
+            key_shares: KeyShares::InUse,
             polled: Instant::now(),
         };
         book.unanswered.close();
@@ -271,6 +175,13 @@ impl SwitchBook {
         check.follow_earlier(starts.and_then(|starts| starts.into_iter().max()));
     }
 
+    /// Node keys of the operators who have left, while the new key shares wait. Their stops count too.
+    pub(crate) fn guests(&self, spec: &ChainSpec) -> Vec<NodePublicKey> {
+        let waiting = self.before.first().filter(|earlier| earlier.starts_at(spec).is_none());
+        let old = waiting.iter().flat_map(|earlier| &earlier.steps.switch.old().operators);
+        old.filter(|key| !self.cluster.operators.contains(key)).copied().collect()
+    }
+
     /// Number of key shares that can still exist, by the lock of each earlier cluster.
     pub(crate) fn alive(&self) -> impl Iterator<Item = (LockHash, usize)> + '_ {
         self.before.iter().map(|earlier| {
@@ -291,13 +202,25 @@ impl SwitchBook {
 
     /// Whether all reachable peers have replied to all steps that this node knows.
     pub(crate) fn has_reported_all(&self) -> bool {
-        !self.is_reporting() && self.known().all(|steps| !steps.is_new)
+        !self.is_reporting() && self.known().all(StoredSteps::is_published)
     }
 
-    /// Whether this cluster must not end yet, because no operator with the new files has the last step of this
-    /// one. After a restart, nothing here could send it.
+    /// Whether this cluster must not end yet, because the others may wait for the stop of this operator. Without the
+    /// files of the new cluster, nothing here could send it after a restart.
     pub(crate) fn awaits_confirmation(&self) -> bool {
-        self.lost.as_ref().is_some_and(|lost| !lost.is_confirmed)
+        let is_followed = |later: &&Later| self.key_shares == KeyShares::Stopped(later.steps.switch.new_lock());
+        let without_files = self.after.iter().find(is_followed).filter(|later| later.folder.is_none());
+        // A new cluster accepts this node only while it waits.
+        without_files.is_some_and(|later| {
+            !self.is_confirmed && self.rejecting.len() <= later.steps.switch.switch().tolerated()
+        })
+    }
+
+    /// Notes that a peer rejects this node.
+    pub(crate) fn note_rejection(&mut self, peer: OperatorIndex) {
+        if self.key_shares != KeyShares::InUse {
+            self.rejecting.insert(peer);
+        }
     }
 
     /// Waits until all reachable peers have replied to new steps. Dropping the future is safe.
@@ -307,8 +230,7 @@ impl SwitchBook {
 
     fn known(&self) -> impl Iterator<Item = &StoredSteps> + '_ {
         let before = self.before.iter().map(|earlier| &earlier.steps);
-        let after = self.after.iter().map(|later| &later.steps);
-        before.chain(after).chain(&self.set_aside).chain(self.lost.iter().map(|lost| &lost.steps))
+        before.chain(self.after.iter().map(|later| &later.steps))
     }
 
     fn update(&mut self, found: Found, is_good_time: bool) {
@@ -320,152 +242,156 @@ impl SwitchBook {
             }
         }
         self.destroyed.send_replace(found.destroyed);
-        for (folder, switch) in found.set_aside {
-            let mut known = self.set_aside.iter();
-            if known.any(|steps| steps.switch.new_lock() == switch.new_lock()) {
-                continue;
-            }
+        let mut known = std::mem::take(&mut self.after);
+        let has_files = |lock| found.changes.iter().any(|change| change.switch.new_lock() == lock);
+        let is_unknown =
+            |later: &mut Later| later.folder.is_none() && !has_files(later.steps.switch.new_lock());
+        self.after.extend(known.extract_if(.., is_unknown));
+        for change in found.changes {
+            let may_agree = is_good_time && (change.client_cleared || !self.has_client);
+            let holding = if change.is_set_aside { Holding::SetAside } else { Holding::Latest { may_agree } };
             // Its latest steps may not be on disk yet.
-            let steps = self.after.take_if(|later| later.folder == folder).map(|later| later.steps);
-            let file = folder.join(SWITCH_STEPS);
-            self.set_aside.push(steps.unwrap_or_else(|| StoredSteps::new(switch, Some(file))));
-        }
-        let Some((folder, switch, client_cleared)) = found.change else {
-            self.after = None;
-            return;
-        };
-        let may_begin = is_good_time && (client_cleared || !self.has_client);
-        match &mut self.after {
-            Some(later) if later.folder == folder => later.may_begin = may_begin,
-            after => {
-                let steps = StoredSteps::new(switch, Some(folder.join(SWITCH_STEPS)));
-                *after = Some(Later { steps, folder, may_begin });
-            }
+            let same = known.extract_if(.., |later| later.folder.as_ref() == Some(&change.folder)).next();
+            let steps =
+                same.map_or_else(|| StoredSteps::in_folder(change.switch, &change.folder), |later| later.steps);
+            self.after.push(Later { steps, holding, folder: Some(change.folder) });
         }
     }
 
     pub(super) fn handle(&mut self, event: SwitchEvent, node: &NodeContext<'_>) -> Option<Effect> {
+        // The duties of this epoch may be in progress.
+        let first = epoch_at(node.spec, clock::now()).next();
         match event {
+            SwitchEvent::Found(found, _) if found.has_rival => {
+                tracing::warn!("operators follow another change, restarting");
+                return Some(Effect::Restart(first));
+            }
             SwitchEvent::Found(found, is_good_time) => self.update(*found, is_good_time),
-            SwitchEvent::Stopped(Ok(())) => {
-                let by = self.successor;
-                let follows = |steps: &StoredSteps| by.is_none_or(|by| steps.switch.new_lock() == by);
-                let mut own = self.after.iter().map(|later| &later.steps).chain(&self.set_aside);
-                if own.any(follows) {
-                    tracing::warn!("key shares of this cluster were replaced and have stopped, restarting");
-                } else {
-                    tracing::warn!("key shares of this cluster were replaced, and this node has no new ones");
-                }
-                self.has_stopped = true;
-                // The duties of this epoch may be in progress.
-                let first = epoch_at(node.spec, clock::now()).next();
-                let after = self.after.iter_mut().map(|later| &mut later.steps).chain(&mut self.set_aside);
-                let all = after.chain(self.lost.iter_mut().map(|lost| &mut lost.steps));
-                // Before the restart, because operators that leave are only in this cluster.
-                for steps in all.filter(|steps| follows(steps)) {
+            SwitchEvent::Stopped(by, Ok(())) => {
+                self.key_shares = KeyShares::Stopped(by);
+                for Later { steps, folder, .. } in &mut self.after {
+                    if steps.switch.new_lock() != by {
+                        continue;
+                    }
+                    if folder.is_some() {
+                        tracing::warn!("key shares of this cluster were replaced and have stopped, restarting");
+                    } else {
+                        tracing::warn!(
+                            "key shares of this cluster were replaced, and this node has no new ones"
+                        );
+                    }
+                    // Before the restart, because operators that leave are only in this cluster.
                     steps.report(SwitchStep::Stopped(first), node.identity);
                 }
                 return Some(Effect::Restart(first));
             }
-            SwitchEvent::Stopped(Err(error)) => {
+            SwitchEvent::Stopped(_, Err(error)) => {
+                self.key_shares = KeyShares::NotStopped;
                 tracing::error!(%error, "cannot stop replaced key shares, trying again");
             }
         }
         None
     }
 
-    /// Stops the key shares of this cluster permanently, because those of the cluster `by` replace them.
-    /// `successor`: its folder, if this operator has it.
-    fn stop(&mut self, by: LockHash, successor: Option<PathBuf>, node: &NodeContext<'_>) {
-        if std::mem::replace(&mut self.is_stopping, true) {
+    /// Takes the next step towards a later cluster.
+    fn act(&mut self, node: &NodeContext<'_>) {
+        // After another change, this owner could not confirm that the key share of an operator that left is lost.
+        let may_sign = self.before.iter().all(|earlier| earlier.starts_at(node.spec).is_some());
+        let standing = |later: &Later| {
+            let holding = match later.holding {
+                Holding::Latest { may_agree } => Holding::Latest { may_agree: may_agree && may_sign },
+                other => other,
+            };
+            Standing::of(later.steps.switch.switch(), node.me, holding, next_epoch(node.spec))
+        };
+        let Some((position, action)) = next_action(&self.after.iter().map(standing).collect::<Vec<_>>()) else {
             return;
+        };
+        let Some(Later { steps, holding, folder }) = self.after.get_mut(position) else { return };
+        match action {
+            SwitchAction::Report(step) => {
+                if let Err(error) = steps.store_and_report(step, node.identity) {
+                    tracing::error!(%error, "cannot store steps of the switch");
+                    *holding = Holding::Latest { may_agree: false };
+                }
+            }
+            SwitchAction::Stop => {
+                let lock =
+                    folder.as_ref().filter(|_| *holding != Holding::SetAside).map(|folder| folder.join(LOCK));
+                let (by, content) = (steps.switch.new_lock(), steps.content());
+                self.stop(by, lock, content, node);
+            }
         }
-        self.successor = Some(by);
+    }
+
+    /// Stops the key shares of this cluster permanently, because those of the cluster `by` replace them. `lock`: the
+    /// file that this one must still have. `steps` have its certificate, which the others need after a restart.
+    fn stop(
+        &mut self,
+        by: LockHash,
+        lock: Option<PathBuf>,
+        steps: Option<UnwrittenContent>,
+        node: &NodeContext<'_>,
+    ) {
+        self.key_shares = KeyShares::Stopping;
         let (cluster, share, from) = (self.cluster.lock, node.me.share(), next_epoch(node.spec));
         let replacement = Replacement { cluster, share, by, from, destroyed: false };
         let (folder, installation) = (self.folder.clone(), Arc::clone(&self.installation));
         let results = node.results.clone();
         node.tasks.spawn_blocking(move || {
-            // The owner may have discarded the change a moment ago.
-            let is_there = successor.map_or(Ok(()), |folder| std::fs::metadata(folder.join(LOCK)).map(drop));
-            let stopped = is_there.and_then(|()| replacement.store(&folder, &installation));
-            let stopped = ProtocolEvent::Switch(SwitchEvent::Stopped(stopped));
-            let _stopping = results.blocking_send(stopped);
+            let stop = || {
+                // The owner may have set the change aside a moment ago.
+                lock.map(std::fs::metadata).transpose()?;
+                steps.map(UnwrittenContent::write).transpose()?;
+                replacement.store(&folder, &installation)
+            };
+            let _stopping = results.blocking_send(ProtocolEvent::Switch(SwitchEvent::Stopped(by, stop())));
         });
     }
 
     /// Looks for a new change, and for key shares that the owner has destroyed.
     fn poll(&mut self, node: &NodeContext<'_>) {
-        // A failed attempt is repeated.
-        self.is_stopping = self.has_stopped;
+        if self.key_shares == KeyShares::NotStopped {
+            self.key_shares = KeyShares::InUse;
+        }
         let (folder, lock, beacon) = (self.folder.clone(), self.cluster.lock, self.beacon.clone());
         let (spec, results) = (Arc::clone(node.spec), node.results.clone());
         let is_proven = self.view.as_mut().is_some_and(|view| is_proven(&view.current()));
         node.tasks.spawn(async move {
             let found = tokio::task::spawn_blocking(move || Found::read(&folder, lock)).await;
             let Ok(found) = found else { return };
-            let is_good_time = is_proven && found.change.is_some() && finalizes(beacon, &spec).await;
+            let is_good_time = is_proven
+                && found.changes.iter().any(|change| !change.is_set_aside)
+                && finalizes(beacon, &spec).await;
             let found = SwitchEvent::Found(Box::new(found), is_good_time);
             let _stopping = results.send(ProtocolEvent::Switch(found)).await;
         });
     }
 
-    /// Adds the steps in a message.
-    fn receive(&mut self, from: OperatorIndex, message: &[u8], node: &NodeContext<'_>) -> Option<Effect> {
+    /// Adds the steps in a message. Returns them if they are about this cluster.
+    fn receive(
+        &mut self,
+        message: &[u8],
+        node: &NodeContext<'_>,
+    ) -> Result<Option<SignedSwitch>, SwitchRejection> {
         let now = epoch_at(node.spec, clock::now());
         let before = self.before.iter_mut().map(|earlier| &mut earlier.steps);
-        let after = self.after.iter_mut().map(|later| &mut later.steps).chain(&mut self.set_aside);
-        for steps in before.chain(after).chain(self.lost.iter_mut().map(|lost| &mut lost.steps)) {
-            match steps.switch.receive(message, now) {
-                Ok(is_new) => steps.is_new |= is_new,
-                Err(rejection) => return Some(Effect::reject(from, SWITCH_PROTOCOL, &rejection)),
-            }
+        for steps in before.chain(self.after.iter_mut().map(|later| &mut later.steps)) {
+            steps.receive(message, now)?;
         }
-        // This operator may have left the cluster, or lost the files of the new one.
-        match SignedSwitch::unexpected(self.cluster.clone(), message, now) {
-            Ok(Some(unexpected)) => {
-                let by = unexpected.new_lock();
-                let mut own = self.after.iter().map(|later| &later.steps).chain(&self.set_aside);
-                let is_known = own.any(|steps| steps.switch.new_lock() == by);
-                if unexpected.switch().is_replaced() && !is_known {
-                    // An operator that leaves has no step, and the others do not wait for it.
-                    if self.lost.is_none() && unexpected.switch().step_of(node.me).is_some() {
-                        self.lost = Some(Lost::new(unexpected, node.me));
-                    }
-                    self.stop(by, None, node);
-                }
-                None
-            }
-            Ok(None) => None,
-            Err(rejection) => Some(Effect::reject(from, SWITCH_PROTOCOL, &rejection)),
-        }
-    }
-
-    /// Notes whether the sender of a reply has the last step of this operator. Only operators with the new files
-    /// reply with steps.
-    fn confirm(&mut self, answer: &[u8], node: &NodeContext<'_>) {
-        let Some(lost) = self.lost.as_mut().filter(|lost| !lost.is_confirmed) else { return };
-        let now = epoch_at(node.spec, clock::now());
-        let Ok(Some(theirs)) = SignedSwitch::unexpected(self.cluster.clone(), answer, now) else { return };
-        let is_same = theirs.new_lock() == lost.steps.switch.new_lock();
-        lost.is_confirmed = is_same && shows_stop(&theirs, node.me);
-    }
-
-    /// Change that was set aside, but replaces this cluster.
-    ///
-    /// All participants of a later change have set the earlier ones aside before. So once this node has had the later
-    /// one, only operators that leave can follow an earlier one. They are too few to replace the cluster. If it is
-    /// replaced, a participant has followed the earlier change, and the later one never begins.
-    fn resumed(&self, node: &NodeContext<'_>) -> Option<LockHash> {
-        let latest = self.set_aside.last().filter(|_| self.after.is_none());
-        let latest = latest.map(|steps| steps.switch.new_lock());
-        let is_resumed = |steps: &&StoredSteps| {
-            let switch = steps.switch.switch();
-            let must_stop = switch.next(node.me, false, next_epoch(node.spec)) == Some(SwitchAction::Stop);
-            let is_latest = latest == Some(steps.switch.new_lock());
-            must_stop && (switch.is_replaced() || (switch.has_begun() && is_latest))
+        let Some(received) = SignedSwitch::unexpected(self.cluster.clone(), message, now)? else {
+            return Ok(None);
         };
-        self.set_aside.iter().find(is_resumed).map(|steps| steps.switch.new_lock())
+        // This operator may have left the cluster, or lost the files of the new one.
+        let is_known =
+            |later: &Later| later.folder.is_none() || later.steps.switch.new_lock() == received.new_lock();
+        if received.switch().is_replaced() && !self.after.iter().any(is_known) {
+            let steps = StoredSteps::new(received.clone(), None);
+            self.after.insert(0, Later { steps, holding: Holding::Nothing, folder: None });
+        }
+        let mut without_files = self.after.iter().filter(|later| later.folder.is_none());
+        self.is_confirmed |= without_files.any(|later| !later.steps.switch.switch().needs(node.me));
+        Ok(Some(received))
     }
 
     /// Numbers of the operators in this cluster whose old key shares keep the new ones from signing.
@@ -488,8 +414,8 @@ impl SwitchBook {
     /// next one.
     fn steps_of(&self, old: LockHash) -> Option<&SignedSwitch> {
         let before = self.before.iter().map(|earlier| &earlier.steps.switch);
-        let mut all = before.chain(self.after.iter().map(|later| &later.steps.switch));
-        all.find(|switch| switch.old().lock == old)
+        let latest = self.after.last().filter(|later| later.folder.is_some());
+        before.chain(latest.map(|later| &later.steps.switch)).find(|switch| switch.old().lock == old)
     }
 }
 
@@ -522,7 +448,7 @@ impl PeerProtocol for SwitchBook {
         for steps in self.known() {
             node.request(peer, SWITCH_PROTOCOL, steps.switch.write());
         }
-        if self.after.is_none() && self.lost.is_none() {
+        if self.after.is_empty() {
             node.request(peer, SWITCH_PROTOCOL, switch_question(self.cluster.lock));
         }
     }
@@ -536,7 +462,7 @@ impl PeerProtocol for SwitchBook {
             node.status.send(ClusterEvent::AwaitedOperators(awaited));
         }
         let may_sign = |earlier: &Earlier| earlier.starts_at(node.spec).is_some();
-        if self.after.is_some() || self.awaits_confirmation() || !self.before.iter().all(may_sign) {
+        if !self.after.is_empty() || !self.before.iter().all(may_sign) {
             node.peers.iter().for_each(|peer| self.on_connected(*peer, node));
         }
     }
@@ -549,11 +475,11 @@ impl PeerProtocol for SwitchBook {
         reply: Reply,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        let effect = self.receive(from, question, node);
+        let received = self.receive(question, node);
         if let Some(switch) = old_lock_in(question).and_then(|old| self.steps_of(old)) {
             reply.send(switch.write());
         }
-        effect
+        received.err().map(|rejection| Effect::reject(from, SWITCH_PROTOCOL, &rejection))
     }
 
     fn on_reply(
@@ -563,8 +489,16 @@ impl PeerProtocol for SwitchBook {
         _: Duration,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        self.confirm(answer, node);
-        self.receive(from, answer, node)
+        match self.receive(answer, node) {
+            // Only operators with the new files reply with steps.
+            Ok(theirs) => {
+                let has_stop =
+                    |theirs: SignedSwitch| theirs.switch().stopped().any(|stopped| stopped == node.me);
+                self.is_confirmed |= theirs.is_some_and(has_stop);
+                None
+            }
+            Err(rejection) => Some(Effect::reject(from, SWITCH_PROTOCOL, &rejection)),
+        }
     }
 
     fn on_turn(&mut self, node: &NodeContext<'_>) {
@@ -580,28 +514,9 @@ impl PeerProtocol for SwitchBook {
             }
             steps.publish(node, &self.unanswered);
         }
-        if let Some(Lost { steps, .. }) = &mut self.lost {
-            steps.publish(node, &self.unanswered);
+        if self.key_shares == KeyShares::InUse {
+            self.act(node);
         }
-        for steps in &mut self.set_aside {
-            steps.publish(node, &self.unanswered);
-        }
-        if let Some(by) = self.resumed(node) {
-            return self.stop(by, None, node);
-        }
-        let is_stopping = self.is_stopping;
-        let Some(Later { steps, folder, may_begin }) = &mut self.after else { return };
-        // After another change, this owner could not confirm that the key share of an operator that left is lost.
-        let may_sign = |earlier: &Earlier| earlier.starts_at(node.spec).is_some();
-        let may_agree = *may_begin && !is_stopping && self.before.iter().all(may_sign);
-        let action = steps.switch.switch().next(node.me, may_agree, next_epoch(node.spec));
-        if let Some(SwitchAction::Report(step)) = action {
-            steps.report(step, node.identity);
-        }
-        steps.publish(node, &self.unanswered);
-        if action == Some(SwitchAction::Stop) {
-            let (by, successor) = (steps.switch.new_lock(), folder.clone());
-            self.stop(by, Some(successor), node);
-        }
+        self.after.iter_mut().for_each(|later| later.steps.publish(node, &self.unanswered));
     }
 }

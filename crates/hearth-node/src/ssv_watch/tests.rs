@@ -2,12 +2,12 @@
 
 use hearth_cluster::Installation;
 use hearth_cluster::ssv::KeysharesFile;
-use hearth_signer_process::{Chain, Check, Message, OpenHistory, Resume, SeeOnChain};
+use hearth_signer_process::{Chain, Check, Message, OpenHistory, Resume};
 use hearth_ssv::contract::ClusterSnapshot;
 use hearth_testkit::chain_spec;
 use hearth_types::{
     AttestationData, Checkpoint, CommitteeIndex, ContractLog, Epoch, ForkName, LockHash, Root, ShareIndex,
-    SigningRoot, Slot, UnixMillis, UnsignedAttestation,
+    Slot, UnixMillis,
 };
 use tempfile::TempDir;
 
@@ -172,23 +172,6 @@ async fn removed_validator_is_not_resumed_while_its_operators_may_sign() {
     node.watch.removal = Duration::ZERO;
     node.watch.check().await.unwrap();
     assert!(node.stopped_after_resume().await.is_empty());
-    node.stop().await;
-}
-
-// Shows: ssv-registered
-#[tokio::test]
-async fn attestations_of_registered_validators_are_expected_on_the_chain() {
-    let home = Home::new();
-    let node = home.start().await;
-    home.register(0);
-    node.watch.check().await.unwrap();
-    let (source, target) = (Epoch::new(1), Epoch::new(2));
-    let vote = UnsignedAttestation { slot: Slot::new(64), source, target, root: SigningRoot::new([3; 32]) };
-    for (validators, expected) in [(0..1, true), (1..2, false), (0..2, false)] {
-        let votes = validators.clone().map(|position| (home.validator(position), vote)).collect();
-        let seen = node.thread.request(SeeOnChain(votes)).await.unwrap().unwrap();
-        assert_eq!(seen.was_expected, expected, "validators {validators:?}");
-    }
     node.stop().await;
 }
 

@@ -401,7 +401,7 @@ mod tests {
         let mut state = ClusterState::new(membership);
         let last = Epoch::new(1);
         for (event, expected) in [
-            (ClusterEvent::SigningReadiness(SigningReadiness::Ready(None)), None),
+            (ClusterEvent::SigningReadiness(SigningReadiness::Ready), None),
             (ClusterEvent::Rejected(operator(0)), None),
             (ClusterEvent::Rejected(operator(1)), Some("reject it")),
             (
@@ -409,7 +409,7 @@ mod tests {
                 Some("it has new key shares"),
             ),
             (ClusterEvent::AwaitedOperators(vec![2]), Some("waits for operator 2")),
-            (ClusterEvent::SigningReadiness(SigningReadiness::Ready(None)), Some("reject it")),
+            (ClusterEvent::SigningReadiness(SigningReadiness::Ready), Some("reject it")),
             (ClusterEvent::Connected(operator(1), "/ip4/10.0.0.2/tcp/3610".into()), None),
         ] {
             state.apply(&mut cluster, event, Some(&spec), now);
@@ -435,8 +435,8 @@ mod tests {
             ("known plan", ClusterEvent::PlannedStart(start), true),
             ("restored backup", waiting(HistoryGap::Restored), false),
             ("new key shares", waiting(HistoryGap::Renewed), true),
-            ("full disk", ClusterEvent::Obstacle(SigningObstacle::Folder, Some("full".into())), false),
-            ("free disk", ClusterEvent::Obstacle(SigningObstacle::Folder, None), true),
+            ("full disk", ClusterEvent::Obstacle(SigningObstacle::Record, Some("full".into())), false),
+            ("free disk", ClusterEvent::Obstacle(SigningObstacle::Record, None), true),
         ] {
             state.apply(&mut cluster, event, Some(&spec), before);
             assert_eq!(state.pauses_as_planned(before), expected, "{name}");

@@ -188,8 +188,6 @@ pub(crate) enum KeyShareCheck {
 pub(crate) enum SigningObstacle {
     /// The battery is nearly empty, and the cluster is stopped.
     Battery,
-    /// The data directory cannot be written.
-    Folder,
     /// The signing history cannot be written.
     Record,
     /// The clock may be ahead.
@@ -203,7 +201,6 @@ impl SigningObstacle {
     pub(super) fn describe(self, error: &str) -> String {
         match self {
             Self::Battery => text!("refuses.battery"),
-            Self::Folder => text!("refuses.folder", error),
             Self::Record => text!("refuses.history", error),
             Self::Clock => text!("refuses.clock"),
             Self::Client => text!("refuses.client", error),

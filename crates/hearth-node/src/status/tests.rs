@@ -329,7 +329,6 @@ fn hindrance_is_shown_until_it_ends() {
     let spec = spec();
     for (obstacle, expected) in [
         (SigningObstacle::Battery, "It signs again when the power is back"),
-        (SigningObstacle::Folder, "it cannot write to its data folder (I/O error)"),
         (SigningObstacle::Record, "it cannot write its signing history (I/O error)"),
         (SigningObstacle::Clock, "Check the date, the time and the internet connection"),
         (SigningObstacle::Client, "I/O error. Start the validator client"),

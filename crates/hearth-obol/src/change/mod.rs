@@ -18,11 +18,13 @@
 //!
 //! Source: obol-changes.md 2, 3, 6, 9.
 
+mod choice;
 mod member;
 mod plan;
 mod refusal;
 mod switch;
 
+pub use choice::{Holding, Standing, next_action};
 pub use member::ChangeMember;
 pub use plan::{ChangePlan, Participant, Role};
 pub use refusal::ChangeRefusal;

@@ -1,8 +1,8 @@
 //! Signed steps of a switch to new key shares ([`Switch`]). Any operator can forward them, also to one that was
 //! offline.
 //!
-//! Each side sends all steps that it knows. Every step is signed by an operator of the old cluster, and belongs
-//! to one old and one new cluster lock. The protocol is specific to Hearth, and Charon does not support it.
+//! Each side sends all steps that it knows, and the certificate. Every step is signed by an operator of the old
+//! cluster, and belongs to one old and one new cluster lock. Charon does not support this protocol.
 //!
 //! Source: ADR 33.
 
@@ -17,8 +17,8 @@ use crate::change::{Switch, SwitchStep};
 
 /// Protocol in which each side sends all known steps; request and response.
 pub const SWITCH_PROTOCOL: &str = "/hearth/switch/1.0.0";
-/// Length limit of a message: one step of 90 bytes for each of 254 operators, and two hashes.
-pub const SWITCH_FRAME_BYTES: usize = 32 << 10;
+/// Length limit of a message: three steps of at most 120 bytes for each of 254 operators, and two hashes.
+pub const SWITCH_FRAME_BYTES: usize = 96 << 10;
 
 /// Epochs that a step may be ahead. Otherwise an operator could move the switch to any time.
 const MOST_AHEAD: u64 = 8;
@@ -35,6 +35,9 @@ struct Entry {
     epoch: u64,
     #[prost(bytes = "vec", tag = "4")]
     signature: Vec<u8>,
+    /// Only in a stop for another change.
+    #[prost(bytes = "vec", tag = "5")]
+    new_lock: Vec<u8>,
 }
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -45,18 +48,30 @@ struct StepsMessage {
     new_lock: Vec<u8>,
     #[prost(message, repeated, tag = "3")]
     steps: Vec<Entry>,
+    #[prost(message, repeated, tag = "4")]
+    certificate: Vec<Entry>,
+    #[prost(message, repeated, tag = "5")]
+    elsewhere: Vec<Entry>,
 }
+
+/// Step of an operator in the change to this lock, with its signature.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+struct Signed {
+    new_lock: LockHash,
+    step: SwitchStep,
+    signature: [u8; 65],
+}
+
+type SignedSteps = BTreeMap<OperatorIndex, Signed>;
 
 /// Asks for the steps of the change that replaces this cluster, if there is one.
 pub fn switch_question(old_lock: LockHash) -> Vec<u8> {
-    let old_lock = old_lock.as_bytes().to_vec();
-    StepsMessage { old_lock, new_lock: Vec::new(), steps: Vec::new() }.encode_to_vec()
+    StepsMessage { old_lock: old_lock.as_bytes().to_vec(), ..StepsMessage::default() }.encode_to_vec()
 }
 
 /// Lock of the old cluster that any message is about. `None`: it is malformed.
 pub fn old_lock_in(message: &[u8]) -> Option<LockHash> {
-    let StepsMessage { old_lock, .. } = StepsMessage::decode(message).ok()?;
-    old_lock.try_into().ok().map(LockHash::new)
+    lock_of(&StepsMessage::decode(message).ok()?.old_lock)
 }
 
 /// Reason to reject the complete message of another operator.
@@ -90,7 +105,10 @@ pub struct SignedSwitch {
     old: OldCluster,
     new_lock: LockHash,
     switch: Switch,
-    signatures: BTreeMap<OperatorIndex, [u8; 65]>,
+    steps: SignedSteps,
+    certificate: SignedSteps,
+    /// Stops for other changes of the same cluster.
+    elsewhere: SignedSteps,
 }
 
 impl SignedSwitch {
@@ -98,7 +116,14 @@ impl SignedSwitch {
     pub fn new(old: OldCluster, new_lock: LockHash, staying: BTreeSet<OperatorIndex>) -> Self {
         let operators = u8::try_from(old.operators.len()).unwrap_or(u8::MAX);
         let switch = Switch::new(operators, old.threshold, staying);
-        Self { old, new_lock, switch, signatures: BTreeMap::new() }
+        Self {
+            old,
+            new_lock,
+            switch,
+            steps: BTreeMap::new(),
+            certificate: BTreeMap::new(),
+            elsewhere: BTreeMap::new(),
+        }
     }
 
     /// Steps that reach an operator without the files of a new cluster. `None`: they belong to another cluster.
@@ -106,8 +131,7 @@ impl SignedSwitch {
     /// Errors: [`SwitchRejection`].
     pub fn unexpected(old: OldCluster, bytes: &[u8], now: Epoch) -> Result<Option<Self>, SwitchRejection> {
         let message = StepsMessage::decode(bytes).map_err(|_| SwitchRejection::Undecodable)?;
-        let new_lock = <[u8; 32]>::try_from(message.new_lock.as_slice()).map(LockHash::new);
-        let Ok(new_lock) = new_lock else { return Ok(None) };
+        let Some(new_lock) = lock_of(&message.new_lock) else { return Ok(None) };
         let mut received = Self::new(old, new_lock, BTreeSet::new());
         Ok(received.receive(bytes, now)?.then_some(received))
     }
@@ -127,6 +151,15 @@ impl SignedSwitch {
         self.new_lock
     }
 
+    /// Another change of the same cluster for which so many operators have stopped that its key shares may sign.
+    pub fn winner(&self) -> Option<LockHash> {
+        let mut locks = self.elsewhere.values().map(|signed| signed.new_lock);
+        locks.find(|lock| {
+            let stopped = self.elsewhere.values().filter(|signed| signed.new_lock == *lock).count();
+            self.switch.are_harmless(self.old.operators.len().saturating_sub(stopped))
+        })
+    }
+
     /// Signs and adds a step of this operator. Returns whether it is new.
     ///
     /// A destroyed key share keeps the epoch of its stop if that is earlier. The others would ignore a later one.
@@ -137,76 +170,122 @@ impl SignedSwitch {
             }
             _ => step,
         };
-        let is_new = self.switch.record(me, step);
+        let (new_lock, is_new) = (self.new_lock, self.switch.record(me, step));
         if is_new {
-            self.signatures.insert(me, key.sign(&self.digest(me, step)));
+            self.store(me, Signed { new_lock, step, signature: key.sign(&self.digest(me, new_lock, step)) });
         }
         is_new
     }
 
+    /// Stores the signature of a step that the switch has recorded, and the certificate if this step completes it.
+    fn store(&mut self, operator: OperatorIndex, signed: Signed) {
+        self.steps.insert(operator, signed);
+        if self.certificate.is_empty() && self.switch.agreed().is_some() {
+            self.certificate.clone_from(&self.steps);
+        }
+    }
+
     /// Encodes all steps, for another operator or for storage.
     pub fn write(&self) -> Vec<u8> {
-        let entry = |(operator, step): (OperatorIndex, SwitchStep)| {
-            let signature = self.signatures.get(&operator)?.to_vec();
-            let epoch = step.epoch().map_or(0, Epoch::get);
-            Some(Entry { share: operator.share().get().into(), step: number(step), epoch, signature })
+        let entry = |(operator, Signed { new_lock, step, signature }): (&OperatorIndex, &Signed)| Entry {
+            share: operator.share().get().into(),
+            step: number(*step),
+            epoch: step.epoch().map_or(0, Epoch::get),
+            signature: signature.to_vec(),
+            new_lock: if *new_lock == self.new_lock { Vec::new() } else { new_lock.as_bytes().to_vec() },
         };
         StepsMessage {
             old_lock: self.old.lock.as_bytes().to_vec(),
             new_lock: self.new_lock.as_bytes().to_vec(),
-            steps: self.switch.steps().filter_map(entry).collect(),
+            steps: self.steps.iter().map(entry).collect(),
+            certificate: self.certificate.iter().map(entry).collect(),
+            elsewhere: self.elsewhere.iter().map(entry).collect(),
         }
         .encode_to_vec()
     }
 
-    /// Adds the steps of a message or from storage. Returns whether any of them is new. Ignores a message about
-    /// another change, and steps that are too far ahead of this epoch.
+    /// Adds the steps of a message or from storage. Returns whether any of them is new. Of another change of the same
+    /// cluster, it takes only the stops. Ignores steps that are too far ahead of this epoch.
     ///
     /// Errors: [`SwitchRejection`]. Then nothing has changed.
     pub fn receive(&mut self, bytes: &[u8], now: Epoch) -> Result<bool, SwitchRejection> {
-        let StepsMessage { old_lock, new_lock, steps, .. } =
-            StepsMessage::decode(bytes).map_err(|_| SwitchRejection::Undecodable)?;
-        if old_lock != self.old.lock.as_bytes() || new_lock != self.new_lock.as_bytes() {
-            return Ok(false);
-        }
-        if steps.len() > self.old.operators.len() {
-            return Err(SwitchRejection::TooMany(steps.len()));
-        }
+        let message = StepsMessage::decode(bytes).map_err(|_| SwitchRejection::Undecodable)?;
+        let new_lock = lock_of(&message.new_lock).filter(|_| message.old_lock == self.old.lock.as_bytes());
+        let Some(new_lock) = new_lock else { return Ok(false) };
+        let [steps, certificate, elsewhere] = [message.steps, message.certificate, message.elsewhere]
+            .map(|entries| self.read(entries, new_lock, now));
         let mut next = self.clone();
-        for Entry { share, step, epoch, signature } in steps {
-            let operator = u8::try_from(share).ok().and_then(ShareIndex::new).map(ShareIndex::operator);
-            let key =
-                operator.and_then(|operator| Some((operator, self.old.operators.get(operator.position())?)));
-            let (operator, key) = key.ok_or(SwitchRejection::Undecodable)?;
-            // A later version may have more steps.
-            let Some(step) = step_of(step, Epoch::new(epoch)) else { continue };
-            if step.epoch().is_some_and(|epoch| epoch > now.saturating_add(MOST_AHEAD)) {
-                continue;
+        let certificate: SignedSteps =
+            certificate?.into_iter().filter(|(_, one)| one.new_lock == self.new_lock).collect();
+        if next.switch.adopt(&certificate.iter().map(|(operator, signed)| (*operator, signed.step)).collect()) {
+            certificate.iter().try_for_each(|(operator, signed)| self.verify(*operator, signed))?;
+            next.certificate = certificate;
+        }
+        for (operator, signed) in steps?.into_iter().chain(elsewhere?) {
+            if signed.new_lock == self.new_lock {
+                if next.switch.record(operator, signed.step) {
+                    self.verify(operator, &signed)?;
+                    next.store(operator, signed);
+                }
+            } else if signed.step.is_stopped() && !next.switch.is_elsewhere(operator) {
+                self.verify(operator, &signed)?;
+                next.switch.record_elsewhere(operator);
+                next.elsewhere.insert(operator, signed);
             }
-            if !next.switch.record(operator, step) {
-                continue;
-            }
-            let signed = recover(&self.digest(operator, step), &signature).is_ok_and(|signer| signer == *key);
-            let signature = <[u8; 65]>::try_from(signature).ok().filter(|_| signed);
-            let signature = signature.ok_or(SwitchRejection::NotSigned(operator.share()))?;
-            next.signatures.insert(operator, signature);
         }
         let is_new = next != *self;
         *self = next;
         Ok(is_new)
     }
 
-    fn digest(&self, operator: OperatorIndex, step: SwitchStep) -> [u8; 32] {
+    /// Decodes a list of steps in a message about the change to `new_lock`, without checking their signatures.
+    fn read(
+        &self,
+        entries: Vec<Entry>,
+        new_lock: LockHash,
+        now: Epoch,
+    ) -> Result<Vec<(OperatorIndex, Signed)>, SwitchRejection> {
+        if entries.len() > self.old.operators.len() {
+            return Err(SwitchRejection::TooMany(entries.len()));
+        }
+        let mut steps = Vec::new();
+        for entry in entries {
+            let share = u8::try_from(entry.share).ok().and_then(ShareIndex::new);
+            let share = share.filter(|share| usize::from(share.get()) <= self.old.operators.len());
+            let share = share.ok_or(SwitchRejection::Undecodable)?;
+            // A later version may have more steps.
+            let step = step_of(entry.step, Epoch::new(entry.epoch));
+            let Some(step) = step.filter(|step| step.epoch() <= Some(now.saturating_add(MOST_AHEAD))) else {
+                continue;
+            };
+            let signature = entry.signature.try_into().map_err(|_| SwitchRejection::NotSigned(share))?;
+            let new_lock = lock_of(&entry.new_lock).unwrap_or(new_lock);
+            steps.push((share.operator(), Signed { new_lock, step, signature }));
+        }
+        Ok(steps)
+    }
+
+    fn verify(&self, operator: OperatorIndex, signed: &Signed) -> Result<(), SwitchRejection> {
+        let signer = recover(&self.digest(operator, signed.new_lock, signed.step), &signed.signature);
+        let is_signed = signer.is_ok_and(|signer| self.old.operators.get(operator.position()) == Some(&signer));
+        if is_signed { Ok(()) } else { Err(SwitchRejection::NotSigned(operator.share())) }
+    }
+
+    fn digest(&self, operator: OperatorIndex, new_lock: LockHash, step: SwitchStep) -> [u8; 32] {
         let parts: [&[u8]; 6] = [
             SIGNED_PREFIX,
             self.old.lock.as_bytes(),
-            self.new_lock.as_bytes(),
+            new_lock.as_bytes(),
             &u64::from(operator.share().get()).to_be_bytes(),
             &u64::from(number(step)).to_be_bytes(),
             &step.epoch().map_or(0, Epoch::get).to_be_bytes(),
         ];
         keccak256(&parts.concat())
     }
+}
+
+fn lock_of(bytes: &[u8]) -> Option<LockHash> {
+    bytes.try_into().ok().map(LockHash::new)
 }
 
 const fn number(step: SwitchStep) -> u32 {
@@ -268,6 +347,58 @@ mod tests {
         assert!(learned.switch().is_replaced() && learned.new_lock() == here.new_lock());
         assert_eq!(SignedSwitch::unexpected(old(3), &here.write(), NOW), Ok(None), "another cluster");
         assert_eq!(SignedSwitch::unexpected(old(1), &[], NOW), Ok(None), "the sender knows no change");
+    }
+
+    // Shows: final-agreement
+    #[test]
+    fn certificate_is_forwarded_whole_after_later_steps() {
+        let mut here = switch();
+        [0, 2, 3].into_iter().for_each(|position| report(&mut here, position, SwitchStep::Agreed(NOW)));
+        report(&mut here, 3, SwitchStep::Agreed(NOW.saturating_add(6)));
+        report(&mut here, 0, SwitchStep::Stopped(NOW));
+        let mut there = switch();
+        assert_eq!((there.receive(&here.write(), NOW), there.switch().agreed()), (Ok(true), Some(NOW)));
+        assert_eq!(there, here);
+
+        let mut forged = StepsMessage::decode(&here.write()[..]).unwrap();
+        forged.certificate.iter_mut().for_each(|entry| entry.epoch -= 1);
+        assert_eq!(
+            there.receive(&forged.encode_to_vec(), NOW),
+            Err(SwitchRejection::NotSigned(operator(0).share()))
+        );
+    }
+
+    /// Until commit e52ab44f, messages and `switch.signed` had only the steps.
+    #[test]
+    fn agreed_steps_of_an_earlier_version_are_a_certificate() {
+        let mut here = switch();
+        [0, 2, 3].into_iter().for_each(|position| report(&mut here, position, SwitchStep::Agreed(NOW)));
+        report(&mut here, 0, SwitchStep::Stopped(NOW));
+        let earlier =
+            StepsMessage { certificate: Vec::new(), ..StepsMessage::decode(&here.write()[..]).unwrap() };
+        let mut there = switch();
+        assert_eq!(
+            (there.receive(&earlier.encode_to_vec(), NOW), there.switch().agreed()),
+            (Ok(true), Some(NOW))
+        );
+        assert_eq!(StepsMessage::decode(&there.write()[..]).unwrap().certificate.len(), 3);
+    }
+
+    #[test]
+    fn stops_for_another_change_are_forwarded() {
+        let (mut here, mut there) = (switch(), switch());
+        let mut other = SignedSwitch::new(old(1), LockHash::new([3; 32]), BTreeSet::new());
+        report(&mut other, 1, SwitchStep::Agreed(NOW));
+        for (position, winner) in [(0, None), (2, None), (3, Some(other.new_lock()))] {
+            report(&mut other, position, SwitchStep::Stopped(NOW));
+            assert_eq!(
+                (here.receive(&other.write(), NOW), there.receive(&here.write(), NOW)),
+                (Ok(true), Ok(true))
+            );
+            assert!(there.switch().is_elsewhere(operator(position)) && !there.switch().has_begun());
+            assert_eq!(there.winner(), winner);
+        }
+        assert!(!there.switch().is_elsewhere(operator(1)));
     }
 
     #[test]

@@ -16,7 +16,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{FormedCluster, OwnSeat};
 use hearth_cluster::clock;
 use hearth_cluster::folder::CLUSTERS;
-use hearth_cluster::{DEFINITION, check_room};
+use hearth_cluster::{DEFINITION, Installation, check_room, joined_earlier};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::write::replace_private;
 use hearth_lobby::{
@@ -27,7 +27,7 @@ use hearth_obol::cluster::Network;
 use hearth_obol::enr::Enr;
 use hearth_signer::identity;
 use hearth_text::text;
-use hearth_types::{Root, UnixMillis};
+use hearth_types::{LockHash, Root, UnixMillis};
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -115,7 +115,7 @@ impl Lobby {
             let organizer = (record, local.nickname.clone());
             Side::Organizer(Box::new(Organizer::new(terms, organizer, clock::now(), &mut rand::rng())))
         };
-        Self::begin_with(resources, (seat, Vec::new(), true), make).await
+        Self::begin_with(resources, (seat, Vec::new(), true), None, make).await
     }
 
     /// Accepts an invitation, with a new folder and node key.
@@ -129,29 +129,34 @@ impl Lobby {
         {
             return Self::join_change(resources, invite, own, seat).await;
         }
-        let met_at = invite.rendezvous.clone();
+        let (met_at, changed) = (invite.rendezvous.clone(), invite.change());
         let make = |record: String, local: &LocalNode| {
             Side::Participant(Box::new(Participant::new(invite, record, local.nickname.clone())))
         };
-        Self::begin_with(resources, (seat, met_at, true), make).await
+        Self::begin_with(resources, (seat, met_at, true), changed, make).await
     }
 
     /// Creates a node key in a new folder, for a definition from another source.
     pub(super) async fn prepare(resources: &LobbyResources, seat: &OwnSeat) -> Result<Self, UiError> {
         let make = |_, _: &LocalNode| Side::Named(Box::default());
-        Self::begin_with(resources, (seat, Vec::new(), false), make).await
+        Self::begin_with(resources, (seat, Vec::new(), false), None, make).await
     }
 
     async fn begin_with(
         resources: &LobbyResources,
         (seat, met_at, finds_routes): (&OwnSeat, Vec<String>, bool),
+        changed: Option<LockHash>,
         make: impl FnOnce(String, &LocalNode) -> Side,
     ) -> Result<Self, UiError> {
         let local = local_node(&resources.home, &resources.settings.in_effect(), seat, &met_at, finds_routes)?;
         let local = local.through_relays().await?;
         let folder = new_folder(resources);
-        let at = folder.clone();
-        let key = run_blocking(move || make_key(&at)).await?;
+        let (at, home) = (folder.clone(), resources.home.clone());
+        let key = run_blocking(move || match changed.and_then(|cluster| joined_earlier(&home, cluster)) {
+            Some(earlier) => copy_key(&earlier, &at),
+            None => make_key(&at),
+        });
+        let key = key.await?;
         let side = make(Enr::create(&key).text().to_owned(), &local);
         let mut lobby = Self::new(resources, folder, (key, side, local)).ok_or_else(unknown_network)?;
         lobby.keep()?;
@@ -515,6 +520,15 @@ pub(super) fn unknown_network() -> UiError {
 /// Path for the folder of a new lobby.
 fn new_folder(resources: &LobbyResources) -> PathBuf {
     resources.home.join(CLUSTERS).join(format!("{:08x}", rand::random::<u32>()))
+}
+
+/// Copies the node key of a folder into a new one.
+fn copy_key(from: &Path, folder: &Path) -> Result<NodeKey, UiError> {
+    let (from, file) = (from.join(identity::FILE_NAME), folder.join(identity::FILE_NAME));
+    let copied = Installation::make(Some(folder)).and_then(|()| std::fs::copy(from, &file));
+    let flushed = copied.and_then(|_| std::fs::File::options().write(true).open(&file)?.sync_all());
+    flushed.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+    identity::load(&file).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
 }
 
 /// Creates a node key in a new folder.

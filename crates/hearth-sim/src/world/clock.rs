@@ -1,5 +1,6 @@
 //! Clocks of the operators' computers.
 
+use hearth_node::startup_check::Moment;
 use hearth_types::UnixMillis;
 
 /// Clock of one computer.
@@ -13,16 +14,8 @@ pub(super) struct Clock {
     until: Option<UnixMillis>,
 }
 
-/// Time as a program on the computer sees it.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Moment {
-    /// Time that the clock shows.
-    pub(super) now: UnixMillis,
-    /// Elapsed milliseconds, without sleep. Changes of the clock do not affect them.
-    pub(super) passed_ms: u64,
-}
-
 impl Clock {
+    /// The elapsed time does not include sleep.
     pub(super) fn moment(&self, truly: UnixMillis) -> Moment {
         Moment { now: self.shows(truly), passed_ms: truly.get().saturating_sub(self.slept_ms) }
     }

@@ -10,6 +10,7 @@ use hearth_duties::{
     SignRequest, Signable, Workflow,
 };
 use hearth_node::peer_history::{HistoryVerifier, answer, proofs_to_store};
+use hearth_node::startup_check::{Moment, StartupCheckTask};
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, partial};
 use hearth_qbft::MessageKind;
@@ -20,9 +21,8 @@ use hearth_types::{
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;
 
-use super::clock::Moment;
 use super::memo::Memo;
-use super::memory::Memory;
+use super::memory::{Memory, Outside};
 use super::record::Record;
 use super::tricks::Tricks;
 use super::{Behaviour, Frame, Loss};
@@ -66,8 +66,6 @@ pub(super) struct Member {
     behaviour: Behaviour,
     protocol: ObolProtocol,
     workflow: Option<Workflow<ObolProtocol>>,
-    /// Latest consensus slot, which survives a crash, and the guard that follows from it.
-    consensus_slot: Option<Slot>,
     guard: ConsensusGuard,
     memory: Memory,
     forgotten: bool,
@@ -105,7 +103,6 @@ impl Member {
             key: NodeKey::from_bytes(&key.to_bytes()).expect("it is one"),
             behaviour,
             workflow: None,
-            consensus_slot: None,
             guard: ConsensusGuard::default(),
             memory: Memory::new(remembering && behaviour == Behaviour::Honest),
             forgotten: false,
@@ -166,7 +163,6 @@ impl Member {
     /// Crashes, and replaces the disk by an empty one or by an earlier copy.
     pub(super) fn forget(&mut self, loss: Loss, earlier: UnixMillis) {
         self.crash();
-        self.consensus_slot = None;
         self.forgotten = true;
         let (record, mark) = match loss {
             Loss::Record | Loss::Computer => self.record.as_of(UnixMillis::default()),
@@ -200,10 +196,10 @@ impl Member {
         if self.workflow.is_some() {
             return Vec::new();
         }
-        let has_gap = self.memory.start(&mut self.record, &self.cluster, (&self.spec, moment));
-        // If the signing history may lack something, the consensus slot may be too old as well.
-        let now = self.spec.slot_at(moment.now).filter(|_| has_gap);
-        self.guard = ConsensusGuard::new(self.consensus_slot.max(now));
+        self.memory.start(&mut self.record, (&self.cluster, &self.spec), moment);
+        // Without queries, an operator that has lost its history has no protection at all.
+        let is_guarded = moment.now > self.spec.genesis_time && (self.is_remembering() || !self.forgotten);
+        self.guard = ConsensusGuard::new(self.spec.slot_at(moment.now).filter(|_| is_guarded));
         let epochs = self.spec.slot_ms() * self.spec.slots_per_epoch() * QUIET_EPOCHS;
         let instance = InstanceId { started: moment.now, number: [0; 16] };
         self.detector = (!self.alone && self.is_remembering())
@@ -220,14 +216,22 @@ impl Member {
 
     /// Continues from the slot that the clock shows, after it was set back.
     pub(super) fn start_slots(&mut self, now: UnixMillis) -> Vec<Output> {
+        self.guard.start_in(self.spec.slot_at(now));
         self.workflow.as_mut().map_or_else(Vec::new, |workflow| workflow.start(now))
     }
 
     pub(super) fn step(&mut self, now: UnixMillis, instance: u32, input: Input) -> Vec<Output> {
-        if let Input::Chain(BeaconResponse::Validators(Ok(records))) = &input
-            && instance == self.instance
+        if let Input::Chain(response) = &input
+            && let Some(StartupCheckTask { check, .. }) =
+                self.memory.task.as_mut().filter(|_| instance == self.instance)
         {
-            self.memory.see_slashed(records.iter().filter(|record| record.slashed).count());
+            match response {
+                BeaconResponse::Validators(Ok(records)) => {
+                    check.see_slashed(records.iter().filter(|record| record.slashed).count() as u64);
+                }
+                BeaconResponse::AttestationData { data: Ok(data), .. } => check.see_source(data.source.epoch),
+                _ => {}
+            }
         }
         match &mut self.workflow {
             Some(workflow) if instance == self.instance => {
@@ -304,7 +308,8 @@ impl Member {
         if matches!(self.behaviour, Behaviour::LyingLeader(_)) {
             return self.sign_everything(now, request);
         }
-        let waits = request.duty.kind.can_be_slashed() && !self.memory.may_sign();
+        let waits =
+            request.duty.kind.can_be_slashed() && !self.memory.may_sign(self.spec.epoch_of(request.duty.slot));
         if waits || self.waits_for_duplicate(now) {
             let refused = |(validator, _): &(ValidatorPubkey, Signable)| {
                 (*validator, Err("incomplete signing history or duplicate instance".into()))
@@ -345,14 +350,18 @@ impl Member {
     }
 
     /// Returns queries for what this operator signed.
-    pub(super) fn poll(&mut self, moment: Moment) -> Vec<Addressed> {
+    pub(super) fn poll(&mut self, moment: Moment, outside: Outside<'_>) -> Vec<Addressed> {
         let may_vote = may_vote(self.workflow.as_ref());
-        self.memory.poll(&mut self.record, (&self.cluster, &may_vote), (&self.spec, moment))
+        let (queries, has_jumped) = self.memory.poll(&mut self.record, &may_vote, moment, outside);
+        if has_jumped {
+            self.guard.start_in(self.spec.slot_at(moment.now));
+        }
+        queries
     }
 
     /// Returns the query for an operator that has connected.
     pub(super) fn connect(&mut self, from: OperatorIndex, moment: Moment) -> Vec<Addressed> {
-        self.memory.connect(from, moment)
+        self.memory.connect(from, moment).into_iter().collect()
     }
 
     /// Replies to a history query, as far as this program knows. `None` sends nothing. `Some(None)` reports
@@ -367,9 +376,9 @@ impl Member {
         match self.behaviour {
             Behaviour::LyingLeader(lie) => Some(Some(self.tricks.answer_query(lie))),
             _ if !self.is_remembering() => Some(None),
-            _ if !self.memory.may_answer(to, moment) => None,
             _ => {
-                let certain = self.memory.may_sign();
+                self.memory.task.as_mut()?.may_answer(to, moment.passed_ms).then_some(())?;
+                let certain = self.memory.is_certain();
                 let reply = answer(self.record.db(), (to.share(), question), certain);
                 Some(Some(reply.expect("memory is always readable")))
             }
@@ -388,7 +397,7 @@ impl Member {
         if self.memory.is_asking(from) {
             let reply = reply.map(|reply| memo.read_answer(reply, verifier));
             let may_vote = may_vote(self.workflow.as_ref());
-            self.memory.receive(&mut self.record, (from, reply), &may_vote, (&self.spec, moment));
+            self.memory.receive(&mut self.record, (from, reply), &may_vote, moment.now);
         }
     }
 
@@ -410,7 +419,7 @@ impl Member {
 
     /// Whether it may sign attestations and blocks.
     pub(super) fn may_sign(&self) -> bool {
-        self.memory.may_sign()
+        self.memory.task.as_ref().is_none_or(|task| task.check.may_sign(task.epoch()))
     }
 
     /// Resumes stopped validators, as the owner requested.
@@ -418,21 +427,13 @@ impl Member {
         self.memory.resume(&mut self.record);
     }
 
-    /// Objections of the signing history to a proposal. `None` if it may lack something.
+    /// Objections of the signing history to a proposal. `None` if this operator may not sign.
     pub(super) fn check(&self, request: &CheckRequest) -> Option<CheckReply> {
         if self.behaviour.supports_everything() {
             let (duty, round) = (request.duty, request.round);
             return Some(CheckReply { duty, round, asked: request.messages.len(), objections: Vec::new() });
         }
-        (!self.memory.has_gap()).then(|| self.record.check(request))
-    }
-
-    /// Stores the consensus slot before the first message in `slot`.
-    pub(super) fn reserve(&mut self, slot: Slot) {
-        if self.guard.needs_save(slot) {
-            self.consensus_slot = self.consensus_slot.max(Some(slot));
-            self.guard.confirm_saved(slot);
-        }
+        self.memory.may_sign(self.spec.epoch_of(request.duty.slot)).then(|| self.record.check(request))
     }
 
     /// Conflicting votes of this operator.
@@ -524,6 +525,11 @@ impl Member {
 
     fn note(&mut self, outputs: &[Output]) {
         for output in outputs {
+            if let Output::Report(DutyEvent::Decided { duty, .. }) = output
+                && let Some(task) = self.memory.task.as_mut().filter(|_| duty.kind.can_be_slashed())
+            {
+                task.check.see_decision(self.spec.epoch_of(duty.slot));
+            }
             if let Output::Sign(SignRequest { duty, agreed: Some(certificate), .. }) = output {
                 if duty.kind == DutyKind::Attester {
                     self.decisions.push((*duty, certificate.value.digest));

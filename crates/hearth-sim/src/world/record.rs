@@ -5,8 +5,7 @@ use hearth_duties::{CheckReply, CheckRequest, SignReply, SignRequest};
 use hearth_node::{check_request, sign_request};
 use hearth_signer::{Keyring, Signer};
 use hearth_slashing::{
-    Agreements, EpochStart, HistoryGap, OpenedHistory, RollbackMarker, SigningHistory, SlashingDb,
-    StartupWatermark,
+    Agreements, EpochStart, FenceUpdate, OpenedHistory, RollbackMarker, SigningHistory, SlashingDb,
 };
 use hearth_types::{
     BlockHeader, ChainSpec, Duty, Epoch, ShareIndex, SignatureBytes, SigningRoot, UnixMillis, ValidatorPubkey,
@@ -31,8 +30,7 @@ enum Entry {
     Seen(Duty, Vec<(ShareIndex, Vec<u8>)>),
     Recovered(Vec<SigningHistory>, Epoch),
     Closed(Agreements),
-    GapClosed(Vec<ValidatorPubkey>, Option<(StartupWatermark, EpochStart)>),
-    GapStored(HistoryGap, Epoch),
+    Fenced(FenceUpdate),
 }
 
 impl Record {
@@ -68,10 +66,7 @@ impl Record {
                     let _forgotten = record.recover_signatures(signed, *now).expect(WRITABLE);
                 }
                 Entry::Closed(agreed) => record.close(agreed).expect(WRITABLE),
-                Entry::GapClosed(validators, watermark) => {
-                    record.close_gap(validators, *watermark).expect(WRITABLE)
-                }
-                Entry::GapStored(gap, since) => record.store_gap(*gap, *since).expect(WRITABLE),
+                Entry::Fenced(update) => copy.store_fence(*update),
             }
             copy.written.push((at, entry));
         }
@@ -134,19 +129,15 @@ impl Record {
         self.written.push((now, Entry::Closed(agreed)));
     }
 
-    pub(super) fn close_gap(
-        &mut self,
-        now: UnixMillis,
-        validators: Vec<ValidatorPubkey>,
-        watermark: Option<(StartupWatermark, EpochStart)>,
-    ) {
-        self.db().close_gap(&validators, watermark).expect(WRITABLE);
-        self.written.push((now, Entry::GapClosed(validators, watermark)));
+    pub(super) fn raise_fence(&mut self, now: UnixMillis, update: FenceUpdate) {
+        self.store_fence(update);
+        self.written.push((now, Entry::Fenced(update)));
     }
 
-    pub(super) fn store_gap(&mut self, now: UnixMillis, gap: HistoryGap, since: Epoch) {
-        self.db().store_gap(gap, since).expect(WRITABLE);
-        self.written.push((now, Entry::GapStored(gap, since)));
+    fn store_fence(&mut self, update: FenceUpdate) {
+        let validators: Vec<ValidatorPubkey> = self.shares.iter().map(|(validator, _)| *validator).collect();
+        let start = EpochStart::of(&self.spec, update.fence.epoch);
+        self.db().raise_fence(&validators, update, start).expect(WRITABLE);
     }
 
     /// Signs anything, without a check and without an entry.

@@ -9,9 +9,11 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_slashing::{EpochStart, SigningRefusal, SlashingDb};
+use hearth_slashing::{
+    EpochStart, OpenedHistory, RollbackMarker, SigningRefusal, SlashingDb, StartupCheck, StoredGap,
+};
 use hearth_testkit::chain_spec;
-use hearth_types::{Epoch, ForkName, Root, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
+use hearth_types::{Epoch, ForkName, Root, SigningRoot, Slot, Threshold, UnsignedAttestation, ValidatorPubkey};
 
 pub const CHAIN: Root = Root::new([7; 32]);
 
@@ -67,6 +69,28 @@ pub fn propose(
 /// Returns the start of `epoch`, with 32 slots per epoch.
 pub fn start_of(epoch: u64) -> EpochStart {
     EpochStart::of(&chain_spec(ForkName::Fulu, 32), Epoch::new(epoch))
+}
+
+/// Begins the startup check of a cluster whose validator has no other program, for a history with this gap.
+pub fn start(
+    db: &SlashingDb,
+    (operators, threshold): (u8, Threshold),
+    gap: Option<StoredGap>,
+    now: Epoch,
+) -> StartupCheck {
+    let mark = RollbackMarker { line: String::new(), starts: 1, signed: db.newest_target() };
+    let mut check = StartupCheck::new(operators, threshold, &OpenedHistory { gap, slashed: 0, mark }, now);
+    check.see_decision(Epoch::FAR_FUTURE);
+    check
+}
+
+/// Stores the fence of validator 1 as the check decides it. Returns whether signing is allowed.
+pub fn poll(check: &mut StartupCheck, db: &mut SlashingDb, now: Epoch) -> bool {
+    if let Some(update) = check.update(now, true) {
+        db.raise_fence(&[validator(1)], update, start_of(update.fence.epoch.get())).unwrap();
+        check.confirm_stored(update, now);
+    }
+    check.may_sign(now)
 }
 
 pub fn database(folder: &Path) -> PathBuf {

@@ -6,13 +6,13 @@ use std::fs;
 
 use hearth_slashing::{
     Agreements, Form, ImportOptions, Interchange, PeerStatement, RollbackMarker, SignedAttestation,
-    SignedBlock, SigningHistory, SigningReadiness, SlashingDb, StartupCheck,
+    SignedBlock, SigningHistory, SlashingDb, StartupCheck,
 };
 use hearth_types::{Epoch, OperatorIndex, Slot, Threshold, UnsignedAttestation};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use crate::common::{CHAIN, database, propose, root, start_of, validator, vote};
+use crate::common::{CHAIN, database, poll, propose, root, start, start_of, validator, vote};
 
 /// Epoch of the first start.
 const BIRTH: u64 = 6;
@@ -88,17 +88,14 @@ impl Lifecycle {
         let mut db = SlashingDb::open(&database(self.folder.path()), CHAIN).unwrap();
         let clock = Epoch::new(clock);
         let taken = db.open_history(self.mark.as_ref(), clock).unwrap();
-        let check = StartupCheck::new(4, Threshold::new(3, 4).unwrap(), taken.gap, clock);
-        self.check = Some(check.in_use_until(taken.mark.signed));
+        self.check = Some(start(&db, (4, Threshold::default_for(4)), taken.gap, clock));
         (self.mark, self.db) = (Some(taken.mark), Some(db));
     }
 
     /// Resumes signing if the answers are enough, or the wait is over.
     fn poll(&mut self) {
-        let Some(check) = &mut self.check else { return };
-        if let SigningReadiness::Ready(watermark) = check.readiness(Epoch::new(self.now), true) {
-            let watermark = watermark.map(|watermark| (watermark, start_of(watermark.last.get() + 1)));
-            self.db().close_gap(&[validator(1)], watermark).unwrap();
+        let Some((check, db)) = self.check.as_mut().zip(self.db.as_mut()) else { return };
+        if poll(check, db, Epoch::new(self.now)) {
             self.check = None;
         }
     }
@@ -149,7 +146,7 @@ impl Lifecycle {
                 if let Some(check) = &mut self.check {
                     for other in 1..4 {
                         let statement = PeerStatement { watching: Epoch::new(0), certain: true, forgotten };
-                        check.receive(OperatorIndex::new(other).unwrap(), statement);
+                        check.receive(OperatorIndex::new(other).unwrap(), statement, Epoch::new(now));
                     }
                 } else {
                     assert_eq!(forgotten, None, "an active signer has its complete history");

@@ -10,8 +10,8 @@
 use std::collections::BTreeMap;
 
 use hearth_slashing::{
-    Agreements, Form, HistoryGap, ImportOptions, Interchange, RecordedVote, SignedAttestation, SignedBlock,
-    SigningHistory, SigningRefusal, SlashingDb, StartupWatermark,
+    Agreements, Fence, FenceUpdate, Form, Gap, HistoryGap, ImportOptions, Interchange, RecordedVote,
+    SignedAttestation, SignedBlock, SigningHistory, SigningRefusal, SlashingDb,
 };
 use hearth_types::{Epoch, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
 use proptest::collection::vec;
@@ -199,8 +199,8 @@ fn decision_that_contradicts_our_history_is_not_signed() {
 #[test]
 fn wait_closes_votes_and_blocks_up_to_its_end() {
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
-    let watermark = StartupWatermark { last: Epoch::new(9), source: Epoch::new(8) };
-    db.close_gap(&[validator(1)], Some((watermark, start_of(10)))).unwrap();
+    let fence = Fence { epoch: Epoch::new(10), source: Epoch::new(8) };
+    db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: None }, start_of(10)).unwrap();
     for (source, target, allowed) in [(8, 9, false), (7, 10, false), (8, 10, true), (10, 11, true)] {
         assert_eq!(
             ask(&mut db, validator(1), vote(source, target, 1)).is_ok(),
@@ -267,7 +267,7 @@ fn nothing_is_permitted_while_the_history_may_have_gaps() {
     assert_eq!(ask(&mut db, validator(2), vote(6, 7, 1)), Err(refused));
     assert_eq!(propose(&mut db, validator(2), 300, root(1)), Err(refused));
     assert_eq!(db.refusals(&[(validator(1), vote(6, 7, 1))]).unwrap(), [(validator(1), refused)]);
-    db.close_gap(&[], None).unwrap();
+    db.raise_fence(&[], FenceUpdate::default(), start_of(0)).unwrap();
     assert_eq!(ask(&mut db, validator(1), vote(6, 7, 1)), Ok(()));
     assert_eq!(db.recover_signatures(&returned, Epoch::new(7)).unwrap(), None, "it is recorded");
 }
@@ -285,12 +285,28 @@ fn returned_signature_is_new_even_if_its_decision_was_known() {
     assert_eq!(db.recover_signatures(&returned, Epoch::new(5)).unwrap(), Some(Epoch::new(5)));
 }
 
+// Shows: running-charon
+#[test]
+fn signature_from_the_last_epoch_of_a_wait_is_new() {
+    for (target, is_new) in [(9, false), (10, true)] {
+        let mut db = SlashingDb::in_memory(CHAIN).unwrap();
+        let gap = Gap { reason: HistoryGap::Moved, since: Epoch::new(9) };
+        let fence = Fence { epoch: gap.first_epoch(), source: Epoch::new(0) };
+        db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: Some(gap) }, start_of(11)).unwrap();
+        let target_epoch = Epoch::new(target);
+        let signed =
+            SignedAttestation { source_epoch: Epoch::new(0), target_epoch, signing_root: Some(root(1)) };
+        let forgotten = db.recover_signatures(&interchange(&[(1, signed)], &[]).data, Epoch::new(10)).unwrap();
+        assert_eq!(forgotten, is_new.then_some(target_epoch));
+    }
+}
+
 #[test]
 fn returned_signature_is_not_new_after_the_wait_for_it() {
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
     db.close(&Agreements { votes: vec![(validator(1), vote(4, 5, 1))], blocks: Vec::new() }).unwrap();
-    let waited = StartupWatermark { last: Epoch::new(6), source: Epoch::new(5) };
-    db.close_gap(&[validator(1)], Some((waited, start_of(7)))).unwrap();
+    let fence = Fence { epoch: Epoch::new(7), source: Epoch::new(5) };
+    db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: None }, start_of(7)).unwrap();
     let signed = SignedAttestation {
         source_epoch: Epoch::new(4),
         target_epoch: Epoch::new(5),
@@ -455,7 +471,7 @@ fn happen(db: &mut SlashingDb, messages: &mut SignedMessages, event: &Event) {
             db.recover_signatures(&interchange(votes, blocks).data, Epoch::new(0)).unwrap();
             messages.add_reports(votes, blocks);
             // As after a wait that closes nothing: the rules alone must be enough.
-            db.close_gap(&[], None).unwrap();
+            db.raise_fence(&[], FenceUpdate::default(), start_of(0)).unwrap();
         }
         Event::Close(votes, blocks) => {
             let decided = Agreements {

@@ -1,25 +1,76 @@
 //! First votes of an operator without a signing history, as the startup check allows them.
 #![allow(clippy::unwrap_used, reason = "it is a test")]
 
-use hearth_slashing::{HistoryGap, SigningReadiness, SlashingDb, StartupCheck};
+use hearth_slashing::{
+    Form, Gap, HistoryGap, PeerStatement, SigningRefusal, SlashingDb, StartupCheck, StoredGap,
+};
+use hearth_testkit::operator;
 use hearth_types::{Epoch, Threshold};
 
-use crate::common::{CHAIN, ask, start_of, validator, vote};
+use crate::common::{self, CHAIN, ask, database, poll, validator, vote};
+
+const FOUR: (u8, Threshold) = (4, Threshold::default_for(4));
 
 /// One of four operators, which starts without a history in this epoch.
 fn start(epoch: u64) -> StartupCheck {
-    let epoch = Epoch::new(epoch);
-    StartupCheck::new(4, Threshold::default_for(4), Some((HistoryGap::New, epoch)), epoch)
+    let gap = Gap { reason: HistoryGap::New, since: Epoch::new(epoch) };
+    common::start(&SlashingDb::in_memory(CHAIN).unwrap(), FOUR, Some(StoredGap::Open(gap)), gap.since)
 }
 
 /// Whether the operator may cast this vote in the epoch of its target.
 fn may_vote(check: &StartupCheck, source: u64, target: u64) -> bool {
-    let readiness = check.clone().readiness(Epoch::new(target), true);
-    let SigningReadiness::Ready(watermark) = readiness else { return false };
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
-    let watermark = watermark.map(|watermark| (watermark, start_of(watermark.last.get() + 1)));
-    db.close_gap(&[validator(1)], watermark).unwrap();
-    ask(&mut db, validator(1), vote(source, target, 1)).is_ok()
+    poll(&mut check.clone(), &mut db, Epoch::new(target))
+        && ask(&mut db, validator(1), vote(source, target, 1)).is_ok()
+}
+
+// Shows: unjustified-chain
+#[test]
+fn bound_on_sources_survives_a_restart_and_ends_with_the_last_answer() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut mark, old_source) = (None, vote(2, 20, 1));
+    for now in [9, 20].map(Epoch::new) {
+        let mut db = SlashingDb::open(&database(folder.path()), CHAIN).unwrap();
+        let opened = db.open_history(mark.as_ref(), now).unwrap();
+        let (mut check, later) = (common::start(&db, FOUR, opened.gap, now), Epoch::new(now.get() + 2));
+        mark = Some(opened.mark);
+        let statement = PeerStatement { watching: Epoch::new(0), certain: true, forgotten: None };
+        (1..3).for_each(|other| check.receive(operator(other), statement, now));
+        assert!(poll(&mut check, &mut db, later));
+        let refused = SigningRefusal::SourceUnconfirmed { source_epoch: Epoch::new(2), bound: now };
+        assert_eq!(ask(&mut db, validator(1), old_source), Err(refused));
+        for form in [Form::Complete, Form::Minimal] {
+            let exported = &db.export(form).unwrap().data[0].signed_attestations;
+            assert_eq!(exported.iter().map(|vote| vote.source_epoch).collect::<Vec<_>>(), [now], "{form:?}");
+        }
+        if now == Epoch::new(20) {
+            check.receive(operator(3), statement, later);
+            assert!(poll(&mut check, &mut db, later));
+            assert!(ask(&mut db, validator(1), vote(2, 21, 1)).is_err(), "the fence stays");
+            assert_eq!(ask(&mut db, validator(1), vote(2, 22, 1)), Ok(()));
+        }
+    }
+}
+
+/// Commits da9f37d and e52ab44f store a wait as the number of its reason, and its epoch.
+#[test]
+fn history_that_an_earlier_version_left_in_a_wait_still_waits() {
+    for (number, first) in [(1, 12), (2, 12), (3, 12), (4, 12), (5, 14), (6, 12), (7, 12), (8, 12)] {
+        let (folder, now) = (tempfile::tempdir().unwrap(), Epoch::new(10));
+        let path = database(folder.path());
+        let mark = SlashingDb::open(&path, CHAIN).unwrap().open_history(None, Epoch::new(0)).unwrap().mark;
+        let earlier = rusqlite::Connection::open(&path).unwrap();
+        earlier.execute("UPDATE ledger SET doubt = ?1, doubt_since = 9", [number]).unwrap();
+        drop(earlier);
+        let mut db = SlashingDb::open(&path, CHAIN).unwrap();
+        let gap = db.open_history(Some(&mark), now).unwrap().gap;
+        let mut check = common::start(&db, FOUR, gap, now);
+        let signs = |target: &u64| {
+            poll(&mut check, &mut db, Epoch::new(*target));
+            ask(&mut db, validator(1), vote(target - 1, *target, 1)).is_ok()
+        };
+        assert_eq!((10..20).find(signs), Some(first), "reason {number}");
+    }
 }
 
 /// After a change of the cluster, two epochs without a vote follow the last one by old key shares. A new

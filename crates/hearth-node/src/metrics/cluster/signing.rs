@@ -9,10 +9,6 @@ use super::{GenerationLabel, Metrics};
 const GENERATION_NAME: usize = 10;
 
 impl Metrics {
-    pub(crate) fn may_sign(&self, may: bool) {
-        self.may_sign.set(may.into());
-    }
-
     pub(crate) fn run_by_ssv(&self, validators: usize) {
         self.run_by_ssv.set(i64::try_from(validators).unwrap_or(i64::MAX));
     }
@@ -27,11 +23,14 @@ impl Metrics {
     }
 
     pub(crate) fn readiness(&self, readiness: &SigningReadiness) {
+        self.may_sign.set((*readiness == SigningReadiness::Ready).into());
         self.readiness.set(match readiness {
-            SigningReadiness::Asking { .. } => 0,
-            SigningReadiness::Waiting { .. } => 1,
+            SigningReadiness::Asking { .. } | SigningReadiness::Watching { attested: false } => 0,
+            SigningReadiness::Waiting { .. }
+            | SigningReadiness::Watching { attested: true }
+            | SigningReadiness::SourceUnconfirmed => 1,
             SigningReadiness::Halted { .. } => 2,
-            SigningReadiness::Ready(_) => 3,
+            SigningReadiness::Ready => 3,
         });
     }
 }

@@ -1,10 +1,11 @@
 //! Nodes whose key shares are replaced.
 
 use hearth_cluster::folder::CLUSTERS;
-use hearth_cluster::{CHANGES, PreviousCluster, PreviousOperator, discard_changes};
+use hearth_cluster::{CHANGES, PreviousCluster, PreviousOperator, SWITCH_STEPS, discard_changes};
+use hearth_crypto::k1::NodeKey;
 use hearth_obol::enr::Enr;
 use hearth_p2p::Event;
-use hearth_slashing::SigningReadiness;
+use hearth_slashing::{OpenedHistory, RollbackMarker, SigningReadiness};
 use hearth_testkit::operator;
 use hearth_types::Threshold;
 use tokio::sync::mpsc;
@@ -98,10 +99,27 @@ impl Home {
     /// Waits until the cluster has stopped, and returns the effect.
     async fn stopped(&mut self, book: &mut SwitchBook) -> Option<Effect> {
         loop {
-            if let Some(ProtocolEvent::Switch(event @ SwitchEvent::Stopped(_))) = self.results.recv().await {
+            if let Some(ProtocolEvent::Switch(event @ SwitchEvent::Stopped(..))) = self.results.recv().await {
                 return book.handle(event, &self.node.context());
             }
         }
+    }
+}
+
+impl SwitchBook {
+    /// Handles a reply with these steps, and acts on it.
+    fn hear(&mut self, message: &[u8], home: &Home) {
+        assert!(self.on_reply(operator(2), message, Duration::ZERO, &home.node.context()).is_none());
+        self.on_turn(&home.node.context());
+    }
+
+    /// Step of operator 1 in the change at this position.
+    fn own_step(&self, position: usize) -> Option<SwitchStep> {
+        self.after[position].steps.switch.switch().step_of(operator(0))
+    }
+
+    fn is_stopping(&self) -> bool {
+        self.key_shares == KeyShares::Stopping
     }
 }
 
@@ -120,9 +138,11 @@ async fn operator_without_the_new_files_stops_once_the_cluster_is_replaced() {
     let now = next_epoch(home.node.context().spec);
     let mut others = SignedSwitch::new(home.old(), NEW, BTreeSet::new());
     let one = steps(&mut others, &[2], SwitchStep::Stopped(now));
-    assert!(book.receive(operator(1), &one, &home.node.context()).is_none() && !book.is_stopping);
+    book.hear(&one, &home);
+    assert!(!book.is_stopping());
     let two = steps(&mut others, &[3], SwitchStep::Stopped(now));
-    assert!(book.receive(operator(1), &two, &home.node.context()).is_none() && book.is_stopping);
+    book.hear(&two, &home);
+    assert!(book.is_stopping());
     assert!(matches!(home.stopped(&mut book).await, Some(Effect::Restart(_))));
     let stored = Replacement::in_folder(&home.cluster()).unwrap();
     assert_eq!((stored.by, stored.share), (NEW, operator(0).share()));
@@ -139,8 +159,8 @@ async fn operator_without_the_new_files_reports_its_stop_until_another_one_knows
     let mut others = home.previous(None).switch().unwrap();
     steps(&mut others, &[1], SwitchStep::Agreed(now));
     let message = steps(&mut others, &[3, 4], SwitchStep::Stopped(now));
-    assert!(book.receive(operator(2), &message, &home.node.context()).is_none());
-    let own = |book: &SwitchBook| book.lost.as_ref().unwrap().steps.switch.switch().step_of(operator(0));
+    book.hear(&message, &home);
+    let own = |book: &SwitchBook| book.own_step(0);
     assert_eq!(own(&book), Some(SwitchStep::Agreed(now)), "the old key share can still sign");
     assert!(matches!(home.stopped(&mut book).await, Some(Effect::Restart(_))));
     assert!(Replacement::in_folder(&home.cluster()).is_some() && !home.cluster().join(LOCK).exists());
@@ -149,11 +169,65 @@ async fn operator_without_the_new_files_reports_its_stop_until_another_one_knows
     book.on_reply(operator(2), &message, Duration::ZERO, &home.node.context());
     assert!(book.awaits_confirmation(), "operator 3 has not received the step");
     assert_eq!(others.switch().starts_at(), None);
-    let reported = book.lost.as_ref().unwrap().steps.switch.write();
+    let reported = book.after[0].steps.switch.write();
     assert_eq!(others.receive(&reported, now), Ok(true));
     assert!(others.switch().starts_at().is_some(), "the others complete the switch");
     book.on_reply(operator(2), &others.write(), Duration::ZERO, &home.node.context());
     assert!(!book.awaits_confirmation());
+}
+
+// Shows: leaving-operator
+#[tokio::test]
+async fn operator_that_leaves_reports_its_stop() {
+    let mut home = Home::new().await;
+    let (mut book, now) = (home.open(&home.cluster(), home.old()), next_epoch(home.node.context().spec));
+    // Operator 4 stays, but is offline.
+    let mut others = SignedSwitch::new(home.old(), NEW, (1..4).map(operator).collect());
+    book.hear(&steps(&mut others, &[2, 3], SwitchStep::Stopped(now)), &home);
+    assert!(matches!(home.stopped(&mut book).await, Some(Effect::Restart(_))) && book.awaits_confirmation());
+    others.receive(&book.after[0].steps.switch.write(), now).unwrap();
+    assert!(others.switch().starts_at().is_some());
+    for (peer, awaits) in [(1, true), (1, true), (2, false)] {
+        book.note_rejection(operator(peer));
+        assert_eq!(book.awaits_confirmation(), awaits, "a dishonest operator can reject it");
+    }
+}
+
+// Shows: leaving-operator
+#[tokio::test]
+async fn new_cluster_accepts_the_operator_that_left_only_while_it_waits() {
+    let home = Home::new().await;
+    let (node, now) = (home.node.context(), next_epoch(home.node.context().spec));
+    let (folder, mut known) = (home.changed(CLUSTERS, Some(now)), home.previous(None).switch().unwrap());
+    let operators = [1, 5, 3, 4].map(|number| key(number).public()).to_vec();
+    for (stopped, guests) in [(&[1, 3][..], vec![key(2).public()]), (&[2], Vec::new())] {
+        std::fs::write(folder.join(SWITCH_STEPS), steps(&mut known, stopped, SwitchStep::Stopped(now)))
+            .unwrap();
+        let book = home.open(&folder, OldCluster { lock: NEW, operators: operators.clone(), ..home.old() });
+        assert_eq!(book.guests(node.spec), guests);
+    }
+}
+
+#[tokio::test]
+async fn agreement_is_on_disk_before_it_is_sent_and_the_certificate_before_the_stop() {
+    let mut home = Home::new().await;
+    let (change, now) = (home.changed(CHANGES, None), next_epoch(home.node.context().spec));
+    let (mut book, mut others) =
+        (home.open(&home.cluster(), home.old()), home.previous(None).switch().unwrap());
+    let file = change.join(SWITCH_STEPS);
+    book.receive(&steps(&mut others, &[1, 3, 4], SwitchStep::Ready), &home.node.context()).unwrap();
+    std::fs::create_dir(&file).unwrap();
+    for expected in [SwitchStep::Ready, SwitchStep::Agreed(now.saturating_add(2))] {
+        book.update(Found::read(&home.cluster(), home.node.id), true);
+        book.act(&home.node.context());
+        assert_eq!(book.own_step(0), Some(expected));
+        let _writable = std::fs::remove_dir(&file);
+    }
+    book.receive(&steps(&mut others, &[1, 3, 4], SwitchStep::Agreed(now)), &home.node.context()).unwrap();
+    book.act(&home.node.context());
+    assert!(home.stopped(&mut book).await.is_some());
+    let stored = hearth_cluster::stored_switch(&home.previous(None), &file).unwrap();
+    assert_eq!(stored.switch().agreed(), Some(now));
 }
 
 // Shows: agreed-switch
@@ -162,7 +236,7 @@ async fn old_key_shares_stop_at_the_agreed_epoch_unless_the_change_is_gone() {
     let mut home = Home::new().await;
     let change = home.changed(CHANGES, None);
     let mut book = home.open(&home.cluster(), home.old());
-    let known = |book: &SwitchBook| book.after.as_ref().unwrap().steps.switch.switch().step_of(operator(0));
+    let known = |book: &SwitchBook| book.own_step(0);
     book.on_turn(&home.node.context());
     assert_eq!(known(&book), None, "it is not known whether the chain finalizes");
     let found = SwitchEvent::Found(Box::new(Found::read(&home.cluster(), home.node.id)), true);
@@ -173,7 +247,7 @@ async fn old_key_shares_stop_at_the_agreed_epoch_unless_the_change_is_gone() {
     let now = next_epoch(home.node.context().spec);
     let mut others = home.previous(None).switch().unwrap();
     let agreed = steps(&mut others, &[1, 3, 4], SwitchStep::Agreed(now));
-    book.receive(operator(2), &agreed, &home.node.context());
+    book.receive(&agreed, &home.node.context()).unwrap();
     let lock = std::fs::read(change.join(LOCK)).unwrap();
     std::fs::remove_file(change.join(LOCK)).unwrap();
     book.on_turn(&home.node.context());
@@ -181,7 +255,7 @@ async fn old_key_shares_stop_at_the_agreed_epoch_unless_the_change_is_gone() {
     assert!(home.cluster().join(LOCK).exists(), "the old one continues");
 
     std::fs::write(change.join(LOCK), lock).unwrap();
-    book.is_stopping = false;
+    book.key_shares = KeyShares::InUse;
     book.on_turn(&home.node.context());
     assert!(matches!(home.stopped(&mut book).await, Some(Effect::Restart(_))));
 }
@@ -195,16 +269,16 @@ async fn change_that_was_set_aside_continues_once_an_operator_follows_it() {
     let now = next_epoch(home.node.context().spec);
     let mut others = home.previous(None).switch().unwrap();
     let agreed = steps(&mut others, &[1, 3, 4], SwitchStep::Agreed(now));
-    book.receive(operator(2), &agreed, &home.node.context());
+    book.receive(&agreed, &home.node.context()).unwrap();
     book.on_turn(&home.node.context());
-    assert!(!book.is_stopping, "the old cluster continues");
+    assert!(!book.is_stopping(), "the old cluster continues");
 
     let stopped = steps(&mut others, &[3], SwitchStep::Stopped(now));
-    book.receive(operator(2), &stopped, &home.node.context());
+    book.receive(&stopped, &home.node.context()).unwrap();
     book.on_turn(&home.node.context());
     assert!(matches!(home.stopped(&mut book).await, Some(Effect::Restart(_))));
     assert_eq!(Replacement::in_folder(&home.cluster()).unwrap().by, NEW);
-    assert!(shows_stop(&book.set_aside[0].switch, operator(0)) && !book.awaits_confirmation());
+    assert!(book.own_step(0).is_some_and(SwitchStep::is_stopped) && !book.awaits_confirmation());
 }
 
 // Shows: interrupting-change
@@ -216,19 +290,19 @@ async fn earlier_change_continues_after_a_later_one_only_if_it_replaces_the_clus
     // The operators begin a third change.
     discard_changes(home.path.path(), home.node.id).unwrap();
     let mut book = home.open(&home.cluster(), home.old());
-    let locks: Vec<LockHash> = book.set_aside.iter().map(|steps| steps.switch.new_lock()).collect();
+    let locks: Vec<LockHash> = book.after.iter().map(|later| later.steps.switch.new_lock()).collect();
     assert_eq!(locks, [NEW, LATER], "oldest first");
 
     let now = next_epoch(home.node.context().spec);
     let mut first = home.previous(None).switch().unwrap();
     steps(&mut first, &[1, 4], SwitchStep::Agreed(now));
     let one = steps(&mut first, &[3], SwitchStep::Stopped(now));
-    book.receive(operator(2), &one, &home.node.context());
+    book.receive(&one, &home.node.context()).unwrap();
     book.on_turn(&home.node.context());
-    assert!(!book.is_stopping, "the others may have stopped for the second change");
+    assert!(!book.is_stopping(), "the others may have stopped for the second change");
 
     let two = steps(&mut first, &[4], SwitchStep::Stopped(now));
-    book.receive(operator(2), &two, &home.node.context());
+    book.receive(&two, &home.node.context()).unwrap();
     book.on_turn(&home.node.context());
     assert!(matches!(home.stopped(&mut book).await, Some(Effect::Restart(_))));
     assert_eq!(Replacement::in_folder(&home.cluster()).unwrap().by, NEW);
@@ -248,7 +322,7 @@ async fn operators_agree_on_another_change_only_after_the_new_key_shares_may_sig
         let found = SwitchEvent::Found(Box::new(Found::read(&folder, NEW)), true);
         assert!(book.handle(found, &node).is_none());
         book.on_turn(&node);
-        let own = book.after.as_ref().unwrap().steps.switch.switch().step_of(operator(0));
+        let own = book.own_step(0);
         assert_eq!(own, expected, "operators {stopped:?} have stopped");
     }
 }
@@ -263,7 +337,7 @@ async fn switch_waits_until_the_validator_client_has_no_old_key_shares() {
         let found = SwitchEvent::Found(Box::new(Found::read(&home.cluster(), home.node.id)), true);
         assert!(book.handle(found, &home.node.context()).is_none());
         book.on_turn(&home.node.context());
-        let known = book.after.as_ref().unwrap().steps.switch.switch().step_of(operator(0));
+        let known = book.own_step(0);
         assert_eq!(known, step, "confirmed by the owner: {client_cleared}");
     }
 }
@@ -284,16 +358,19 @@ async fn new_key_shares_wait_for_the_steps_of_the_others() {
     let folder = home.changed(CLUSTERS, Some(now));
     let mut book = home.open(&folder, OldCluster { lock: NEW, ..home.old() });
     let signs = |book: &SwitchBook, epoch: Epoch| {
-        let mut check = StartupCheck::new(4, Threshold::default_for(4), None, now);
+        let mark = RollbackMarker { line: String::new(), starts: 1, signed: now };
+        let history = OpenedHistory { gap: None, slashed: 0, mark };
+        let mut check = StartupCheck::new(4, Threshold::default_for(4), &history, now);
         book.limit(&mut check, home.node.context().spec);
-        !matches!(check.readiness(epoch, true), SigningReadiness::Waiting { .. })
+        check.update(epoch, true).into_iter().for_each(|update| check.confirm_stored(update, epoch));
+        !matches!(check.readiness(epoch), SigningReadiness::Waiting { .. })
     };
     book.on_turn(&home.node.context());
     let later = now.saturating_add(5);
     assert!(!signs(&book, later), "the others may still use their old key shares");
     let mut others = home.previous(None).switch().unwrap();
     let stopped = steps(&mut others, &[3, 4], SwitchStep::Stopped(now));
-    book.receive(operator(2), &stopped, &home.node.context());
+    book.receive(&stopped, &home.node.context()).unwrap();
     assert!(signs(&book, later) && !signs(&book, now.next()));
     assert_eq!(book.alive().collect::<Vec<_>>(), [(home.node.id, 4)]);
     let asked = book.steps_of(home.node.id).unwrap();
@@ -323,7 +400,7 @@ async fn new_key_shares_do_not_wait_for_a_lost_one() {
         let lost = confirmed_ms.map(|confirmed_ms| LostKeyShare { share: operator(3).share(), confirmed_ms });
         let lost = lost.into_iter().collect();
         PreviousCluster { lost, ..home.previous(Some(now)) }.write(&folder).unwrap();
-        running.receive(operator(2), &stored, &node);
+        running.receive(&stored, &node).unwrap();
         let found = SwitchEvent::Found(Box::new(Found::read(&folder, NEW)), true);
         assert!(running.handle(found, &node).is_none());
         let mut restarted = open();
@@ -342,7 +419,7 @@ async fn stopped_operator_waits_until_its_peers_have_replied() {
     let home = Home::of(node, mpsc::channel(1).1);
     home.changed(CHANGES, None);
     let mut book = home.open(&home.cluster(), home.old());
-    let effect = book.handle(SwitchEvent::Stopped(Ok(())), &home.node.context());
+    let effect = book.handle(SwitchEvent::Stopped(NEW, Ok(())), &home.node.context());
     assert!(matches!(effect, Some(Effect::Restart(_))) && !book.is_reporting());
     book.on_turn(&home.node.context());
     let reply = loop {
@@ -356,7 +433,7 @@ async fn stopped_operator_waits_until_its_peers_have_replied() {
     assert!(book.has_reported_all());
     let mut others = home.previous(None).switch().unwrap();
     let step = steps(&mut others, &[3], SwitchStep::Stopped(next_epoch(home.node.context().spec)));
-    book.receive(operator(1), &step, &home.node.context());
+    book.receive(&step, &home.node.context()).unwrap();
     assert!(!book.is_reporting() && !book.has_reported_all(), "the next round sends the step of operator 3");
 }
 

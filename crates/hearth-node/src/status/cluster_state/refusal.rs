@@ -56,11 +56,16 @@ impl ClusterState {
                 Some(text!("refuses.historyGap", gap, minutes = minutes(last)?))
             }
             (SigningReadiness::Halted { .. }, _) => Some(text!("refuses.slashed")),
+            (SigningReadiness::Watching { attested: true }, _) => Some(text!("refuses.attested")),
+            (SigningReadiness::SourceUnconfirmed, _) => Some(text!("refuses.source")),
             // After the first reason, which a new operator sees until the others accept its node.
             _ if self.rejecting.len() > self.dispensable => Some(text!("refuses.rejected")),
             // The check takes a moment after each start.
             (SigningReadiness::Asking { heard, needed, last }, since) if now.millis_since(since) > GRACE_MS => {
                 Some(text!("refuses.checking", heard, needed, minutes = minutes(last)?))
+            }
+            (SigningReadiness::Watching { .. }, since) if now.millis_since(since) > GRACE_MS => {
+                Some(text!("refuses.watching"))
             }
             _ => None,
         }

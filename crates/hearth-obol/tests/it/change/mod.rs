@@ -7,6 +7,7 @@ mod inputs;
 mod lock;
 mod messages;
 mod switch;
+mod switch_model;
 mod world;
 
 use std::sync::Arc;

@@ -690,7 +690,6 @@ impl RawVote {
 /// Marks a draft as checked.
 fn checked(draft: ConsensusDraft) -> CheckedDraft {
     let mut guard = ConsensusGuard::default();
-    guard.confirm_saved(draft.duty.slot);
     guard.check(draft).unwrap()
 }
 

@@ -43,8 +43,7 @@ impl World {
         let keys: Vec<NodeKey> = (0..4).map(|_| NodeKey::generate(&mut rng)).collect();
         let ids = keys.iter().enumerate().map(|(at, key)| (key.public(), format!("peer-{at}"))).collect();
         let machine = |at| Infosync::new(operator(at), 4, Threshold::new(3, 4).unwrap(), spec());
-        let mut guard = ConsensusGuard::default();
-        guard.confirm_saved(Slot::new(SLOT));
+        let guard = ConsensusGuard::default();
         Self {
             now: at(SLOT * 12_000),
             consensus: ConsensusCodec::new(keys.iter().map(NodeKey::public).collect()),

@@ -1,0 +1,143 @@
+//! Changes of one cluster in which this operator is new. Without old key shares it has no switch to follow, so it
+//! runs the cluster that is in force, or else the latest one.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use hearth_files::write::{parent, sync_folder};
+use hearth_obol::wire::switch::SignedSwitch;
+use hearth_types::{Epoch, LockHash, OperatorIndex};
+
+use super::{
+    CHANGES, PreviousCluster, REPLACED_LOCK, SWITCH_STEPS, folders_in, hide_lock, home_of, show_lock,
+    stored_switch,
+};
+use crate::folder::{CLUSTERS, LOCK};
+use crate::installation::Installation;
+
+/// Change in which this operator is new.
+struct Joined {
+    folder: PathBuf,
+    previous: PreviousCluster,
+    switch: SignedSwitch,
+}
+
+impl Joined {
+    fn read(folder: PathBuf) -> Option<Self> {
+        let previous = PreviousCluster::read(&folder).filter(|previous| !previous.was_member)?;
+        let switch = stored_switch(&previous, &folder.join(SWITCH_STEPS))?;
+        Some(Self { folder, previous, switch })
+    }
+
+    /// Whether its key shares may have signed.
+    fn is_in_force(&self) -> bool {
+        let lost = self.previous.lost.iter().map(|lost| lost.share.operator());
+        self.switch.switch().starts_without(lost.map(|lost: OperatorIndex| (lost, Epoch::default()))).is_some()
+    }
+
+    fn gives_way_to(&self, other: &Self) -> bool {
+        let has_won =
+            |one: &Self, rival: &Self| one.is_in_force() || rival.switch.winner() == Some(one.previous.next);
+        let is_later = other.folder.join(LOCK).exists() && other.previous.changed_ms > self.previous.changed_ms;
+        other.previous.lock == self.previous.lock && !has_won(self, other) && (has_won(other, self) || is_later)
+    }
+}
+
+/// Folder of another change that this operator must run in place of the cluster in `folder`.
+pub fn rival_of(folder: &Path) -> Option<PathBuf> {
+    let own = Joined::read(folder.to_owned()).filter(|_| folder.join(LOCK).exists())?;
+    let startable =
+        folders_in(&home_of(folder).join(CLUSTERS)).into_iter().filter(|other| other.join(LOCK).exists());
+    let others = startable.chain(folders_in(&home_of(folder).join(CHANGES))).filter_map(Joined::read);
+    others.filter(|other| own.gives_way_to(other)).map(|other| other.folder).next()
+}
+
+/// Folder of an earlier change of this cluster in which this operator is new. It must take part in the next one with
+/// the same node key, because only then does it reach the operators whichever of the two they follow.
+pub fn joined_earlier(home: &Path, cluster: LockHash) -> Option<PathBuf> {
+    let all = [CLUSTERS, CHANGES].into_iter().flat_map(|place| folders_in(&home.join(place)));
+    all.filter_map(Joined::read).find(|joined| joined.previous.lock == cluster).map(|joined| joined.folder)
+}
+
+/// Sets the cluster in `folder` aside if it has a rival, and lets that one start. It must not run.
+pub(super) fn give_way_to_rival(folder: &Path) -> io::Result<()> {
+    let Some(rival) = rival_of(folder) else { return Ok(()) };
+    // First, so that a power cut leaves a folder that starts. The next start repeats the rest.
+    if rival.join(REPLACED_LOCK).exists() {
+        show_lock(&rival)?;
+    }
+    let changes = home_of(folder).join(CHANGES);
+    let aside = changes.join(folder.file_name().unwrap_or_default());
+    Installation::make(Some(&changes))?;
+    std::fs::rename(folder, &aside)?;
+    sync_folder(parent(folder))?;
+    hide_lock(&aside)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_crypto::k1::NodeKey;
+    use hearth_obol::change::SwitchStep;
+    use hearth_obol::enr::Enr;
+    use hearth_testkit::operator;
+
+    use super::*;
+    use crate::folder::cluster_folders;
+    use crate::generation::{PreviousOperator, start_changed_clusters};
+
+    fn key(position: u8) -> NodeKey {
+        NodeKey::from_bytes(&[position + 1; 32]).unwrap()
+    }
+
+    /// Stores the result of the ceremony with this number, in which this operator replaces the fourth one.
+    fn join(home: &Path, name: &str, number: u8) -> PreviousCluster {
+        let operator = |position: u8| PreviousOperator {
+            record: Enr::create(&key(position)).text().to_owned(),
+            number: (position < 3).then_some(position + 1),
+        };
+        let previous = PreviousCluster {
+            lock: LockHash::new([0; 32]),
+            next: LockHash::new([number; 32]),
+            threshold: 3,
+            operators: (0..4).map(operator).collect(),
+            was_member: false,
+            stopped: None,
+            client_cleared: false,
+            lost: Vec::new(),
+            changed_ms: number.into(),
+            started_ms: None,
+        };
+        let folder = home.join(CLUSTERS).join(name);
+        std::fs::create_dir_all(&folder).unwrap();
+        std::fs::write(folder.join(LOCK), "{}").unwrap();
+        previous.write(&folder).unwrap();
+        previous
+    }
+
+    /// Starts the node, and returns the names of its clusters.
+    fn start(home: &Path) -> Vec<String> {
+        let started = start_changed_clusters(home, &Installation::at(home.join("state")));
+        assert!(started.iter().all(|(_, outcome)| outcome.is_ok()), "{started:?}");
+        let name = |folder: PathBuf| folder.file_name().unwrap().to_str().unwrap().to_owned();
+        cluster_folders(home).unwrap().into_iter().map(name).collect()
+    }
+
+    #[test]
+    fn new_operator_of_two_changes_runs_the_later_one_unless_the_earlier_one_wins() {
+        for (first, second) in [("a", "b"), ("b", "a")] {
+            let place = tempfile::tempdir().unwrap();
+            let home = place.path();
+            let earlier = join(home, first, 1);
+            assert_eq!(joined_earlier(home, earlier.lock), Some(home.join(CLUSTERS).join(first)));
+            assert_eq!(joined_earlier(home, earlier.next), None);
+            let later = join(home, second, 2);
+            assert_eq!([start(home), start(home)], [[second], [second]]);
+
+            let (mut won, mut known) = (earlier.switch().unwrap(), later.switch().unwrap());
+            (0..3).for_each(|at| _ = won.report(operator(at), &key(at), SwitchStep::Stopped(Epoch::new(9))));
+            known.receive(&won.write(), Epoch::new(9)).unwrap();
+            std::fs::write(home.join(CLUSTERS).join(second).join(SWITCH_STEPS), known.write()).unwrap();
+            assert_eq!([start(home), start(home)], [[first], [first]]);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Choice among several changes of one cluster. Pure.
+//!
+//! Operators begin another change when one stalls, and the certificate of the first can still appear. An operator
+//! stops for only one change, and all who stay in the later one choose the same.
+//!
+//! Source: ADR 33.
+
+use std::collections::BTreeSet;
+
+use hearth_types::{Epoch, OperatorIndex};
+
+use super::{Switch, SwitchAction, SwitchStep};
+
+/// What an operator has of a change.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Holding {
+    /// No files: the operator leaves, or has lost them.
+    Nothing,
+    /// Its files, but the operators have begun another change since.
+    SetAside,
+    /// Its files, and it is the latest one.
+    Latest {
+        /// Whether this is a good time for the switch.
+        may_agree: bool,
+    },
+}
+
+/// Position of an operator in one change.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub struct Standing {
+    /// Next action, if there is no other change.
+    action: Option<SwitchAction>,
+    has_files: bool,
+    has_agreed: bool,
+    is_replaced: bool,
+    stopped: BTreeSet<OperatorIndex>,
+    staying: BTreeSet<OperatorIndex>,
+    tolerated: usize,
+}
+
+impl Standing {
+    /// `now`: epoch of the next slot.
+    pub fn of(switch: &Switch, me: OperatorIndex, holding: Holding, now: Epoch) -> Self {
+        let action = switch.next(me, holding == Holding::Latest { may_agree: true }, now);
+        Self {
+            // Those who have a later change follow only if the cluster is replaced. That takes a second operator.
+            action: action.filter(|_| holding != Holding::SetAside || switch.has_begun()),
+            has_files: holding != Holding::Nothing,
+            has_agreed: matches!(switch.step_of(me), Some(SwitchStep::Agreed(_))),
+            is_replaced: switch.is_replaced(),
+            stopped: switch.stopped().collect(),
+            staying: switch.staying().clone(),
+            tolerated: switch.tolerated(),
+        }
+    }
+
+    /// Whether this change can no longer come into force, so that the operator may stop for an earlier one.
+    fn yields_to(&self, earlier: &Self) -> bool {
+        if self.has_agreed {
+            // Another operator may have its certificate. That is ruled out once an honest one who stays has chosen the
+            // earlier change, since that one has never agreed on this one.
+            earlier.stopped.intersection(&self.staying).count() > self.tolerated
+        } else {
+            earlier.is_replaced || !self.has_files
+        }
+    }
+}
+
+/// Returns the next action of an operator, with the position of its change. `changes`: first those without files,
+/// then the others in the order of their ceremonies.
+pub fn next_action(changes: &[Standing]) -> Option<(usize, SwitchAction)> {
+    let may_follow = |(position, change): &(usize, &Standing)| {
+        let mut later = changes.iter().skip(position + 1);
+        change.action == Some(SwitchAction::Stop) && later.all(|later| later.yields_to(change))
+    };
+    let (position, change) =
+        changes.iter().enumerate().rfind(may_follow).or(changes.iter().enumerate().next_back())?;
+    Some((position, change.action?))
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::operator;
+    use hearth_types::Threshold;
+
+    use super::*;
+
+    const NOW: Epoch = Epoch::new(12);
+
+    fn switch(staying: std::ops::Range<u8>, steps: &[(u8, SwitchStep)]) -> Switch {
+        let mut switch = Switch::new(4, Threshold::default_for(4), staying.map(operator).collect());
+        steps.iter().for_each(|(position, step)| _ = switch.record(operator(*position), *step));
+        switch
+    }
+
+    // Shows: interrupting-change
+    #[test]
+    fn earlier_change_does_not_win_after_an_operator_has_stopped_for_the_later_one() {
+        // Operator 0 is replaced in the later change, and operator 3 is dishonest. This is operator 2.
+        let (stopped, agreed) = (SwitchStep::Stopped(NOW), SwitchStep::Agreed(NOW.next()));
+        for (name, own, stops, expected) in [
+            ("operator 1 may have stopped for the later one", agreed, &[0, 3][..], None),
+            ("the later one has no certificate", SwitchStep::Ready, &[0, 3], Some((0, SwitchAction::Stop))),
+            ("one stop does not replace the cluster", SwitchStep::Ready, &[0], None),
+            ("an honest operator has never agreed", agreed, &[1, 3], Some((0, SwitchAction::Stop))),
+        ] {
+            let steps: Vec<_> = stops.iter().map(|position| (*position, stopped)).collect();
+            let later =
+                Standing::of(&switch(1..4, &[(2, own)]), operator(2), Holding::Latest { may_agree: true }, NOW);
+            for holding in [Holding::SetAside, Holding::Nothing] {
+                let earlier = Standing::of(&switch(0..4, &steps), operator(2), holding, NOW);
+                assert_eq!(next_action(&[earlier, later.clone()]), expected, "{name}, {holding:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,368 @@
+//! Starts of one operator.
+
+use hearth_testkit::operator;
+
+use super::*;
+use crate::RollbackMarker;
+
+/// Start in an epoch of a history that has signed until another one, in a cluster that always has a recent decision.
+fn start_of(operators: u8, threshold: u64, gap: Option<StoredGap>, (signed, now): (u64, u64)) -> StartupCheck {
+    let mark = RollbackMarker { line: String::new(), starts: 1, signed: Epoch::new(signed) };
+    let history = OpenedHistory { gap, slashed: 0, mark };
+    let threshold = Threshold::new(threshold, operators).unwrap();
+    let mut check = StartupCheck::new(operators, threshold, &history, Epoch::new(now));
+    check.see_decision(Epoch::FAR_FUTURE);
+    check
+}
+
+fn gap(reason: HistoryGap, since: u64) -> Gap {
+    Gap { reason, since: Epoch::new(since) }
+}
+
+/// Start of one of four operators in epoch 9.
+fn start(reason: Option<HistoryGap>) -> StartupCheck {
+    start_of(4, 3, reason.map(|reason| StoredGap::Open(gap(reason, 9))), (9, 9))
+}
+
+/// Stores what is due in an epoch, and returns the readiness.
+fn poll(check: &mut StartupCheck, now: u64) -> SigningReadiness {
+    if let Some(update) = check.update(Epoch::new(now), true) {
+        check.confirm_stored(update, Epoch::new(now));
+    }
+    check.readiness(Epoch::new(now))
+}
+
+fn ready(check: &StartupCheck, now: u64) -> bool {
+    poll(&mut check.clone(), now) == SigningReadiness::Ready
+}
+
+fn waiting(gap: HistoryGap, last: u64) -> SigningReadiness {
+    SigningReadiness::Waiting { gap, last: Epoch::new(last) }
+}
+
+fn answer(check: &mut StartupCheck, from: impl IntoIterator<Item = u8>, certain: bool) {
+    let statement = PeerStatement { watching: Epoch::new(0), certain, forgotten: None };
+    from.into_iter().for_each(|from| check.receive(operator(from), statement, Epoch::new(9)));
+}
+
+fn prove_signature(check: &mut StartupCheck, signed: u64, now: u64) {
+    let statement =
+        PeerStatement { watching: Epoch::new(0), certain: true, forgotten: Some(Epoch::new(signed)) };
+    check.receive(operator(1), statement, Epoch::new(now));
+}
+
+/// First epoch, and the provisional bound on sources.
+fn limits(check: &StartupCheck) -> (u64, Option<u64>) {
+    (check.stored.fence.epoch.get(), check.stored.fenced.map(|gap| gap.lowest_source().get()))
+}
+
+/// Answers the questions of an epoch as a beacon node with these reports.
+fn watch(check: &mut StartupCheck, now: u64, chain: impl Fn(u64) -> Activity) -> SigningReadiness {
+    for _ in 0..3 {
+        if let Some(past) = check.wanted_epoch(Epoch::new(now)) {
+            check.see_activity(past, Epoch::new(now), chain(past.get()));
+        }
+    }
+    poll(check, now)
+}
+
+// Shows: restart
+#[test]
+fn used_history_needs_one_cosigner_and_a_new_one_needs_more() {
+    for (operators, threshold, known, new) in
+        [(3, 2, 2, 2), (4, 3, 2, 3), (5, 4, 2, 3), (6, 4, 3, 4), (7, 5, 3, 5), (10, 7, 4, 7)]
+    {
+        for (gap, needed) in [(None, known), (Some(StoredGap::Open(gap(HistoryGap::New, 9))), new)] {
+            let mut check = start_of(operators, threshold, gap, (9, 9));
+            for other in 1..operators {
+                assert_eq!(ready(&check, 9), other > needed, "{operators} operators, {gap:?}, {other}");
+                answer(&mut check, [other], true);
+            }
+            assert_eq!((poll(&mut check, 9), limits(&check)), (SigningReadiness::Ready, (0, None)));
+        }
+    }
+}
+
+// Shows: power-cut-everywhere
+#[test]
+fn operators_with_gaps_count_only_if_all_have_answered() {
+    let mut check = start(None);
+    answer(&mut check, 1..3, false);
+    assert!(matches!(poll(&mut check, 9), SigningReadiness::Asking { heard: 0, .. }));
+    assert!(check.wants(operator(1)));
+    answer(&mut check, [3], false);
+    assert!(ready(&check, 9));
+}
+
+#[test]
+fn all_answers_are_awaited_before_some_are_enough() {
+    let mut check = start(None);
+    answer(&mut check, 1..3, true);
+    assert_eq!(check.update(Epoch::new(9), false), None);
+    assert!(ready(&check, 9));
+}
+
+#[test]
+fn possible_gap_requires_a_wait_whatever_others_answer() {
+    for (reason, last) in
+        [(HistoryGap::Gone, 10), (HistoryGap::Moved, 10), (HistoryGap::Older, 10), (HistoryGap::Restored, 12)]
+    {
+        let mut check = start(Some(reason));
+        answer(&mut check, 1..4, true);
+        assert!(!check.wants(operator(1)));
+        assert_eq!(check.readiness(Epoch::new(99)), waiting(reason, last), "before the fence is stored");
+        assert_eq!((poll(&mut check, 9), limits(&check)), (waiting(reason, last), (last + 1, Some(last - 1))));
+        assert_eq!(poll(&mut check, last), waiting(reason, last));
+        assert_eq!((poll(&mut check, last + 1), limits(&check)), (SigningReadiness::Ready, (last + 1, None)));
+    }
+}
+
+#[test]
+fn restart_continues_a_wait_whose_fence_is_stored() {
+    let fenced = Some(StoredGap::Fenced(gap(HistoryGap::Restored, 9)));
+    let mut check = start_of(4, 3, fenced, (12, 10));
+    assert_eq!(poll(&mut check, 12), waiting(HistoryGap::Restored, 12));
+    assert_eq!((poll(&mut check, 13), limits(&check)), (SigningReadiness::Ready, (13, Some(11))));
+}
+
+// Shows: unflushed-disk
+#[test]
+fn unrecorded_signature_requires_a_wait_whenever_it_is_found() {
+    for now in [9, 500] {
+        let mut check = start(None);
+        answer(&mut check, 2..4, true);
+        assert_eq!(poll(&mut check, 9), SigningReadiness::Ready);
+        prove_signature(&mut check, now - 1, now);
+        assert!(!check.may_sign(Epoch::new(now)));
+        assert_eq!(poll(&mut check, now), waiting(HistoryGap::Forgotten, now + 1));
+    }
+}
+
+#[test]
+fn outdated_update_leaves_the_gap_open() {
+    let mut check = start(None);
+    answer(&mut check, 1..4, true);
+    let update = check.update(Epoch::new(9), true).unwrap();
+    check.begin_again(Epoch::new(9), Epoch::new(9));
+    check.confirm_stored(update, Epoch::new(9));
+    assert!(!check.may_sign(Epoch::new(9)));
+}
+
+// Shows: restart
+#[test]
+fn without_answers_a_restart_closes_its_epoch_and_a_pause_one_more() {
+    for (signed, last) in [(9, 9), (8, 9), (7, 10)] {
+        let mut check = start_of(4, 3, None, (signed, 9));
+        assert!(matches!(poll(&mut check, last), SigningReadiness::Asking { heard: 0, .. }), "{signed}");
+        assert_eq!(poll(&mut check, last + 1), SigningReadiness::Ready, "{signed}");
+        assert_eq!(limits(&check), (last + 1, Some(9)), "{signed}");
+    }
+}
+
+/// The chain does not justify, an operator restarts after a pause, and the fourth one is offline.
+fn unconfirmed() -> StartupCheck {
+    let mut check = start_of(4, 3, None, (5, 9));
+    answer(&mut check, 1..3, true);
+    check.see_source(Epoch::new(2));
+    assert_eq!((poll(&mut check, 11), limits(&check)), (SigningReadiness::SourceUnconfirmed, (11, Some(9))));
+    check
+}
+
+// Shows: unjustified-chain
+#[test]
+fn one_offline_operator_of_four_closes_the_sources_after_a_pause_until_it_answers() {
+    let mut check = unconfirmed();
+    assert!(check.wants(operator(3)));
+    answer(&mut check, [3], true);
+    assert_eq!((poll(&mut check, 40), limits(&check)), (SigningReadiness::Ready, (11, None)));
+}
+
+// Shows: unjustified-chain
+#[test]
+fn owner_lifts_the_bound_on_sources_only_while_it_is_the_reason() {
+    let mut check = unconfirmed();
+    check.see_source(Epoch::new(10));
+    check.resume(Epoch::new(11));
+    assert_eq!((poll(&mut check, 11), limits(&check)), (SigningReadiness::Ready, (11, Some(9))));
+    let mut check = unconfirmed();
+    check.resume(Epoch::new(11));
+    assert_eq!((poll(&mut check, 11), limits(&check)), (SigningReadiness::Ready, (11, None)));
+}
+
+// Shows: pause
+#[test]
+fn after_a_pause_as_many_answers_are_needed_as_when_new() {
+    for (signed, needed) in [(9, 2), (8, 2), (7, 3), (0, 3)] {
+        let mut check = start_of(4, 3, None, (signed, 9));
+        for other in 1..4 {
+            assert_eq!(ready(&check, 9), other > needed, "last vote in epoch {signed}, {other}");
+            answer(&mut check, [other], true);
+        }
+        assert!(ready(&check, 9));
+    }
+}
+
+/// Start in epoch 9 with all answers, whose latest decision is of this epoch.
+fn answered(decided: Option<u64>) -> StartupCheck {
+    let mut check = StartupCheck { decided: decided.map(Epoch::new), ..start_of(4, 3, None, (0, 9)) };
+    answer(&mut check, 1..4, false);
+    check
+}
+
+// Shows: long-power-cut
+#[test]
+fn operators_that_were_away_together_sign_once_the_chain_shows_the_silence() {
+    for (decided, at_once) in [(9, true), (8, true), (7, false), (6, false)] {
+        let mut check = answered(Some(decided));
+        assert_eq!(ready(&check, 9), at_once, "last decision in epoch {decided}");
+        assert_eq!(check.wanted_epoch(Epoch::new(9)).is_none(), at_once);
+        assert!(!ready(&check, 900), "time is no evidence");
+        assert_eq!(watch(&mut check, 9, |_| Activity::Silent), SigningReadiness::Ready);
+    }
+}
+
+// Shows: earlier-program
+#[test]
+fn last_operator_of_a_cluster_that_never_signed_does_not_sign_at_once() {
+    let mut check = answered(None);
+    answer(&mut check, [1], true);
+    assert_eq!(poll(&mut check, 9), SigningReadiness::Watching { attested: false });
+    let until_20 = |epoch| if epoch <= 20 { Activity::Attested } else { Activity::Silent };
+    for now in 9..=22 {
+        assert_eq!(watch(&mut check, now, until_20), SigningReadiness::Watching { attested: true }, "{now}");
+    }
+    assert_eq!(watch(&mut check, 23, until_20), SigningReadiness::Ready);
+}
+
+// Shows: later-program
+#[test]
+fn node_that_could_sign_stops_when_another_program_attests() {
+    let mut check = answered(None);
+    let from_12 = |epoch| if epoch >= 12 { Activity::Attested } else { Activity::Silent };
+    assert_eq!(watch(&mut check, 12, from_12), SigningReadiness::Ready);
+    assert!(!ready(&check, 13), "each epoch needs its own report");
+    assert_eq!(watch(&mut check, 13, from_12), SigningReadiness::Watching { attested: true });
+    check.see_decision(Epoch::new(13));
+    assert!(ready(&check, 13), "the attestations are those of the other operators");
+}
+
+// Shows: later-program
+#[test]
+fn epochs_after_the_latest_decision_must_be_silent() {
+    let until = |last| move |epoch| if epoch <= last { Activity::Attested } else { Activity::Silent };
+    assert_eq!(watch(&mut answered(Some(7)), 9, until(7)), SigningReadiness::Ready);
+    assert_eq!(watch(&mut answered(Some(7)), 9, until(8)), SigningReadiness::Watching { attested: true });
+}
+
+// Shows: earlier-program
+#[test]
+fn beacon_node_that_has_restarted_shows_no_silence() {
+    let mut check = answered(None);
+    for now in 9..12 {
+        let from_memory = |epoch| if epoch + 1 == now { Activity::Silent } else { Activity::Attested };
+        assert_eq!(watch(&mut check, now, from_memory), SigningReadiness::Watching { attested: true }, "{now}");
+    }
+}
+
+#[test]
+fn clock_that_was_behind_at_the_start_does_not_shorten_the_wait() {
+    let mut check = start(Some(HistoryGap::Restored));
+    poll(&mut check, 9);
+    check.begin_again(Epoch::new(9), Epoch::new(500));
+    answer(&mut check, 1..4, true);
+    assert_eq!(poll(&mut check, 500), waiting(HistoryGap::Restored, 503));
+}
+
+#[test]
+fn restart_with_new_key_shares_is_like_any_other() {
+    let mut check = start(None);
+    check.follow_earlier(Some(Epoch::new(5)));
+    assert!(matches!(poll(&mut check, 9), SigningReadiness::Asking { heard: 0, .. }));
+}
+
+#[test]
+fn beacon_node_that_reports_only_some_epochs_is_enough() {
+    let only =
+        |known: fn(u64) -> bool| move |epoch| if known(epoch) { Activity::Silent } else { Activity::Unknown };
+    assert_eq!(watch(&mut answered(None), 9, only(|epoch| epoch < 8)), SigningReadiness::Ready, "only rewards");
+    let mut check = answered(None);
+    let unknown = SigningReadiness::Watching { attested: false };
+    assert_eq!(watch(&mut check, 9, only(|epoch| epoch == 8)), unknown, "only the previous epoch");
+    assert_eq!(watch(&mut check, 10, only(|epoch| epoch == 9)), SigningReadiness::Ready);
+    assert_eq!(watch(&mut answered(None), 9, only(|_| false)), unknown);
+}
+
+#[test]
+fn clock_that_was_ahead_at_the_start_does_not_extend_the_wait() {
+    for reason in [None, Some(HistoryGap::Moved)] {
+        let mut check = start_of(4, 3, reason.map(|reason| StoredGap::Open(gap(reason, 500))), (9, 500));
+        check.begin_again(Epoch::new(500), Epoch::new(9));
+        assert!(!ready(&check, 10), "{reason:?}");
+        assert_eq!(
+            (poll(&mut check, 11), limits(&check)),
+            (SigningReadiness::Ready, (11, Some(9))),
+            "{reason:?}"
+        );
+    }
+}
+
+#[test]
+fn wait_lasts_while_another_program_uses_the_key_shares() {
+    for reason in [None, Some(HistoryGap::Moved), Some(HistoryGap::Restored)] {
+        let mut check = start(reason);
+        for epoch in 12..20 {
+            prove_signature(&mut check, epoch, epoch);
+            assert!(matches!(poll(&mut check, epoch + 1), SigningReadiness::Waiting { .. }), "{reason:?}");
+        }
+        assert_eq!(poll(&mut check, 20), waiting(HistoryGap::Shared, 20), "{reason:?}");
+        assert!(ready(&check, 21), "{reason:?}: the other program was stopped");
+    }
+}
+
+#[test]
+fn slashed_validator_stops_the_others_until_they_resume() {
+    let mut check = start(None);
+    answer(&mut check, 1..4, true);
+    check.see_slashed(0);
+    assert!(ready(&check, 9));
+    check.see_slashed(1);
+    for epoch in [9, 100] {
+        assert_eq!(poll(&mut check, epoch), SigningReadiness::Halted { slashed: 1 });
+    }
+    assert_eq!(check.resume(Epoch::new(9)), 1);
+    check.see_slashed(1);
+    assert!(ready(&check, 9), "the owner knows of that one");
+    check.see_slashed(2);
+    assert!(!ready(&check, 9));
+}
+
+// Shows: agreed-switch
+#[test]
+fn new_key_shares_wait_for_the_earlier_ones_whatever_others_answer() {
+    for reason in [None, Some(HistoryGap::New), Some(HistoryGap::Renewed)] {
+        let mut check = start(reason);
+        answer(&mut check, 1..4, true);
+        check.follow_earlier(None);
+        assert_eq!(poll(&mut check, 9), waiting(HistoryGap::Renewed, 10), "{reason:?}");
+        assert_eq!(poll(&mut check, 900), waiting(HistoryGap::Renewed, 901), "{reason:?}");
+        // A dishonest operator names a late epoch, before an honest one names an earlier one.
+        for first in [908, 902] {
+            check.follow_earlier(Some(Epoch::new(first)));
+            assert!(!ready(&check, 901), "{reason:?}");
+        }
+        assert!(!check.may_sign(Epoch::new(902)), "the fence is not stored");
+        assert_eq!(poll(&mut check, 902), SigningReadiness::Ready, "{reason:?}");
+        assert_eq!(check.stored.fence, Fence { epoch: Epoch::new(902), source: Epoch::new(898) });
+    }
+}
+
+#[test]
+fn answer_without_two_epochs_of_signatures_does_not_count() {
+    let mut check = start(None);
+    for other in 1..4 {
+        let statement =
+            PeerStatement { watching: Epoch::new(6 + u64::from(other)), certain: true, forgotten: None };
+        check.receive(operator(other), statement, Epoch::new(9));
+    }
+    assert!(matches!(poll(&mut check, 9), SigningReadiness::Asking { heard: 1, needed: 2, .. }));
+}
