@@ -9,6 +9,7 @@ mod bounds;
 #[cfg(target_os = "linux")]
 mod closed_network;
 mod earnings;
+mod exit_by_file;
 mod faulty_beacon_node;
 mod fee_recipient;
 mod forks;

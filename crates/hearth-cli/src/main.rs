@@ -12,6 +12,7 @@ mod data_folder;
 mod demo;
 mod dkg;
 mod edit;
+mod exit_by_file;
 mod given;
 mod installation;
 mod keychain;
@@ -118,6 +119,12 @@ enum Command {
     /// Keep the node running until the validator has left, because it still has duties. That takes at least
     /// half an hour, and weeks if many validators exit.
     Exit(node_commands::ExitArguments),
+    /// Exit validators with files that the operators exchange, if their nodes cannot do it.
+    ///
+    /// Use this if a change of the cluster is stuck. Old key shares that have stopped can sign too, until they are
+    /// destroyed. The nodes need not run or reach each other.
+    #[command(subcommand)]
+    ExitByFile(exit_by_file::Command),
     /// Show the fee recipient, or propose a new one.
     ///
     /// It changes once enough operators propose the same address.
@@ -292,6 +299,7 @@ fn main() -> ExitCode {
         Command::Relay(arguments) => relay::run(arguments),
         Command::Enr(arguments) => create::show_enr(&arguments),
         Command::Cluster(command) => cluster::run(command),
+        Command::ExitByFile(command) => exit_by_file::run(command),
         Command::Backup(command) => backup::run(command),
         Command::Combine(arguments) => combine::run(arguments),
         Command::Ssv(command) => ssv::run(command),

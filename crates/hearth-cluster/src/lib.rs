@@ -22,6 +22,7 @@
 //! changed_folder         folder of the changed cluster, with copied_history
 //! descriptions           the owner's descriptions of the operators, for a changed cluster
 //! generation             which folder of a changed cluster may sign
+//! exit_files             voluntary exits by all its key shares, without a node
 //! old_generation         earlier key shares of its validators, and who may still have them
 //! old_shares             destroying key shares that were replaced
 //! settings               the file settings.toml
@@ -52,6 +53,7 @@ mod deposits;
 mod descriptions;
 pub mod disclosure;
 mod draft;
+mod exit_files;
 mod export;
 pub mod folder;
 mod formed;
@@ -98,6 +100,7 @@ pub use damage::DamagedFile;
 pub use deposits::{DepositsError, add_deposits, checked_deposits};
 pub use descriptions::DESCRIPTIONS;
 pub use draft::Unwritable;
+pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};
 pub use export::{ExportError, Exported, export_charon};
 pub use formed::{CONFIRMED_OPERATORS, Keystores, SaveError, check_room, holds, save};
 pub use generation::{

@@ -1,0 +1,289 @@
+//! Voluntary exits without running nodes: each operator signs a file, and one of them submits the files.
+//!
+//! An exit cannot be slashed, so every key share on the disk signs: also one that has stopped, and one that has never
+//! been in use. Any generation of key shares with enough operators can exit a validator, whatever became of a switch.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use hearth_beacon::{BeaconNodes, NodeUrl, block_on, connect_within};
+use hearth_crypto::threshold::recombine;
+use hearth_crypto::{PublicKey, Signature};
+use hearth_duties::{BeaconRequest, BeaconResponse, Cluster, Deadlined, SignedDuty};
+use hearth_files::read::read_json;
+use hearth_signer::NonSlashableMessage;
+use hearth_signer::folder::FOLDER_NAME;
+use hearth_types::{
+    ChainSpec, Duty, DutyKind, Epoch, ShareIndex, SignatureBytes, SignedObject, Slot, ValidatorIndex,
+    ValidatorPubkey, VoluntaryExit,
+};
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use crate::clock;
+use crate::cluster_folder::ClusterFolder;
+use crate::cluster_member::{locked_validators, open_key_shares};
+use crate::folder::{CLUSTERS, LOCK};
+use crate::generation::{CHANGES, REPLACED_LOCK, folders_in, home_of};
+use crate::installation::Installation;
+use crate::verify::VerifyOptions;
+
+/// Epoch in all exits. It has passed on every chain.
+const EPOCH: Epoch = Epoch::new(0);
+/// Largest file: several generations of some thousand validators.
+const MOST_BYTES: u64 = 16 << 20;
+/// Time limit for each request to the beacon nodes.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// Reason why exits were not signed or submitted.
+#[derive(Debug, Error)]
+pub enum ExitFileError {
+    /// The folder has no key shares.
+    #[error("{} has no key shares. Name the data folder of the node with --data-dir", .0.display())]
+    NoKeyShares(PathBuf),
+    /// A file or a folder cannot be used.
+    #[error("cannot use {}: {reason}", path.display())]
+    Unusable {
+        /// The file or folder.
+        path: PathBuf,
+        /// The cause.
+        reason: String,
+    },
+    /// No beacon node can be used.
+    #[error(
+        "no beacon node can be used: {0}. Name a synced one of the cluster's network with --beacon-node URL"
+    )]
+    Beacon(String),
+    /// The system provides no runtime.
+    #[error(transparent)]
+    System(#[from] io::Error),
+}
+
+fn unusable(path: &Path, reason: impl ToString) -> ExitFileError {
+    ExitFileError::Unusable { path: path.to_owned(), reason: reason.to_string() }
+}
+
+/// Content of a file.
+#[derive(Default, Deserialize, Serialize)]
+struct ExitFile {
+    partial_exits: Vec<PartialExit>,
+}
+
+/// Exit with the signature of one key share.
+#[derive(Deserialize, Serialize)]
+struct PartialExit {
+    validator: ValidatorPubkey,
+    share: ShareIndex,
+    signature: SignatureBytes,
+}
+
+/// Validator that has not begun to exit.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct ActiveValidator {
+    /// Its public key.
+    pub pubkey: ValidatorPubkey,
+    /// Its index on the chain.
+    pub index: ValidatorIndex,
+}
+
+impl ActiveValidator {
+    const fn exit(self) -> NonSlashableMessage {
+        NonSlashableMessage::VoluntaryExit { epoch: EPOCH, validator_index: self.index }
+    }
+}
+
+/// Result for a validator that the files name.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum ExitOutcome {
+    /// A beacon node has accepted the exit.
+    Submitted,
+    /// The beacon nodes have refused the exit, for this reason.
+    Refused(String),
+    /// No generation of key shares has enough signatures. These are the numbers of the one that lacks the fewest.
+    Incomplete {
+        /// Valid signatures.
+        signed: usize,
+        /// Required signatures.
+        needed: usize,
+    },
+}
+
+/// All key shares of a node, with the state of their validators on the chain.
+pub struct ExitSigner {
+    /// Folder and cluster of each generation.
+    generations: Vec<(ClusterFolder, Cluster)>,
+    beacon_nodes: Vec<NodeUrl>,
+    spec: ChainSpec,
+    /// Validators that can exit.
+    pub validators: Vec<ActiveValidator>,
+    /// Folders with key shares that cannot be used.
+    pub skipped: Vec<ExitFileError>,
+}
+
+impl ExitSigner {
+    /// Finds the key shares of the node with this folder, and asks the beacon nodes about their validators. The node
+    /// may run. Blocks.
+    pub fn open(
+        folder: &Path,
+        options: &VerifyOptions,
+        beacon_nodes: &[String],
+    ) -> Result<Self, ExitFileError> {
+        let home = home_of(folder);
+        let all = [vec![home.to_owned()], folders_in(&home.join(CLUSTERS)), folders_in(&home.join(CHANGES))];
+        let (mut generations, mut skipped) = (Vec::new(), Vec::new());
+        for path in all.into_iter().flatten().filter(|path| path.join(FOLDER_NAME).exists()) {
+            let lock = if path.join(LOCK).exists() { LOCK } else { REPLACED_LOCK };
+            match ClusterFolder::open_with(&path, lock, options) {
+                Ok(folder) => generations.push((folder.lock.cluster(folder.me), folder)),
+                Err(error) => skipped.push(unusable(&path, error)),
+            }
+        }
+        if generations.is_empty() {
+            return Err(skipped.pop().unwrap_or_else(|| ExitFileError::NoKeyShares(folder.to_owned())));
+        }
+        let urls = beacon_nodes.iter().map(|url| url.parse()).collect::<Result<Vec<NodeUrl>, _>>();
+        let beacon_nodes = urls.map_err(|error| ExitFileError::Beacon(error.to_string()))?;
+        let mut pubkeys: Vec<_> =
+            generations.iter().flat_map(|(cluster, _)| cluster.validators.keys()).copied().collect();
+        pubkeys.sort_unstable();
+        pubkeys.dedup();
+        let (spec, records) = block_on(async {
+            let (nodes, spec) = connect(&beacon_nodes).await?;
+            match ask(&nodes, BeaconRequest::Validators { pubkeys }).await {
+                BeaconResponse::Validators(records) => records.map_err(|error| error.to_string()),
+                _ => Ok(Vec::new()),
+            }
+            .map(|records| (spec, records))
+            .map_err(ExitFileError::Beacon)
+        })??;
+        let genesis = spec.forks.forks().first().map(|genesis| genesis.version);
+        generations.retain(|(_, folder)| Some(folder.lock.fork_version()) == genesis);
+        if generations.is_empty() {
+            return Err(ExitFileError::Beacon("it follows another network".into()));
+        }
+        let active = records.iter().filter(|record| record.active && record.leaves.is_none());
+        let mut validators: Vec<_> =
+            active.map(|one| ActiveValidator { pubkey: one.pubkey, index: one.index }).collect();
+        validators.sort_unstable_by_key(|validator| validator.index);
+        let generations = generations.into_iter().map(|(cluster, folder)| (folder, cluster)).collect();
+        Ok(Self { generations, beacon_nodes, spec, validators, skipped })
+    }
+
+    /// Signs the exits of these validators with all their key shares, and writes them to a new file. Returns the
+    /// folders whose key shares have signed. Others are added to [`Self::skipped`].
+    pub fn sign(
+        &mut self,
+        validators: &[ActiveValidator],
+        installation: &Installation,
+        path: &Path,
+    ) -> Result<Vec<PathBuf>, ExitFileError> {
+        let (mut file, mut folders) = (ExitFile::default(), Vec::new());
+        for (folder, cluster) in &self.generations {
+            let share = folder.me.share();
+            if !validators.iter().any(|validator| cluster.validators.contains_key(&validator.pubkey)) {
+                continue;
+            }
+            match open_key_shares(&folder.path, &locked_validators(&folder.lock), share, installation) {
+                Ok((keyring, _)) => {
+                    file.partial_exits.extend(validators.iter().filter_map(|one| {
+                        let signature =
+                            keyring.sign_non_slashable(&one.pubkey, &one.exit(), &self.spec).ok()?;
+                        Some(PartialExit { validator: one.pubkey, share, signature })
+                    }));
+                    folders.push(folder.path.clone());
+                }
+                Err(error) => self.skipped.push(unusable(&folder.path, error)),
+            }
+        }
+        if file.partial_exits.is_empty() {
+            return Err(self.skipped.pop().unwrap_or_else(|| unusable(path, "no key share has signed")));
+        }
+        let json = serde_json::to_vec_pretty(&file).map_err(io::Error::other)?;
+        hearth_files::write::create(path, &json, 0o600).map_err(|error| unusable(path, error))?;
+        Ok(folders)
+    }
+
+    /// Combines the signatures in these files, and submits each complete exit. Invalid signatures do not count.
+    pub fn submit(&self, files: &[PathBuf]) -> Result<Vec<(ActiveValidator, ExitOutcome)>, ExitFileError> {
+        let mut partials = BTreeMap::<ValidatorPubkey, Vec<PartialExit>>::new();
+        for path in files {
+            let json = read_json(path, MOST_BYTES).map_err(|error| unusable(path, error))?;
+            let file: ExitFile = serde_json::from_slice(&json).map_err(|error| {
+                unusable(path, format!("it is not a file of `hearth exit-by-file sign` ({error})"))
+            })?;
+            file.partial_exits.into_iter().for_each(|one| partials.entry(one.validator).or_default().push(one));
+        }
+        let named = self
+            .validators
+            .iter()
+            .filter_map(|one| Some((*one, self.combine(*one, partials.get(&one.pubkey)?))));
+        let combined: Vec<_> = named.collect();
+        block_on(async {
+            let (nodes, _) = connect(&self.beacon_nodes).await?;
+            let mut outcomes = Vec::new();
+            for (validator, signature) in combined {
+                let outcome = match signature {
+                    Ok(signature) => submit(&nodes, validator, signature).await,
+                    Err(incomplete) => incomplete,
+                };
+                outcomes.push((validator, outcome));
+            }
+            Ok(outcomes)
+        })?
+    }
+
+    /// Returns the signature of the validator, from the first generation with enough valid ones.
+    fn combine(
+        &self,
+        validator: ActiveValidator,
+        partials: &[PartialExit],
+    ) -> Result<SignatureBytes, ExitOutcome> {
+        let root = validator
+            .exit()
+            .signing_root(&self.spec)
+            .map_err(|error| ExitOutcome::Refused(error.to_string()))?;
+        let mut closest = (0, usize::MAX);
+        for (_, cluster) in &self.generations {
+            let Some(keys) = cluster.validators.get(&validator.pubkey) else { continue };
+            let valid = |partial: &PartialExit| {
+                let key: PublicKey = keys.share_key(partial.share)?;
+                let signature = Signature::from_bytes(partial.signature.as_bytes()).ok()?;
+                signature.verify(&key, &root).then_some((partial.share, signature))
+            };
+            let valid: Vec<_> =
+                partials.iter().filter_map(valid).collect::<BTreeMap<_, _>>().into_iter().collect();
+            let needed = cluster.threshold.count();
+            if let Some(Ok(signature)) = valid.get(..needed).map(recombine) {
+                return Ok(signature.to_bytes());
+            }
+            if needed.saturating_sub(valid.len()) < closest.1 - closest.0 {
+                closest = (valid.len().min(needed), needed);
+            }
+        }
+        Err(ExitOutcome::Incomplete { signed: closest.0, needed: closest.1 })
+    }
+}
+
+async fn connect(urls: &[NodeUrl]) -> Result<(BeaconNodes, ChainSpec), ExitFileError> {
+    let connected =
+        connect_within(urls, PATIENCE).await.map_err(|error| ExitFileError::Beacon(error.to_string()))?;
+    connected.ok_or_else(|| ExitFileError::Beacon("none answers".into()))
+}
+
+async fn ask(nodes: &BeaconNodes, query: BeaconRequest) -> BeaconResponse {
+    let now = clock::now();
+    nodes.answer(Deadlined { query, until: now.saturating_add(PATIENCE.as_secs() * 1_000) }, now).await
+}
+
+async fn submit(nodes: &BeaconNodes, validator: ActiveValidator, signature: SignatureBytes) -> ExitOutcome {
+    let exit =
+        SignedObject { message: VoluntaryExit { epoch: EPOCH, validator_index: validator.index }, signature };
+    let duty = Duty { slot: Slot::new(0), kind: DutyKind::Exit };
+    match ask(nodes, BeaconRequest::Submit { duty, finished: SignedDuty::Exits(vec![exit]) }).await {
+        BeaconResponse::Submitted { outcome: Ok(()), .. } => ExitOutcome::Submitted,
+        BeaconResponse::Submitted { outcome: Err(error), .. } => ExitOutcome::Refused(error.to_string()),
+        _ => ExitOutcome::Refused("the beacon nodes did not answer".into()),
+    }
+}
