@@ -383,9 +383,9 @@ fn node_restored_from_a_backup_waits_before_it_signs() {
         let status = status();
         status.contains("Not signing: it was restored from a backup") && status.contains("It signs again in")
     });
-    // The demo's epochs have one slot of three seconds.
+    // The demo's epochs have one slot of three seconds. Without peers, nothing shows who attests on its chain.
     wait_for("a node that has stopped waiting", &|| {
         let status = status();
-        status.contains("operators online") && !status.contains("restored")
+        status.contains("Not signing: the chain has recent attestations") && !status.contains("restored")
     });
 }

@@ -159,7 +159,8 @@ impl Verdict {
 
 fn why(seen: &SlotView, threshold: usize) -> String {
     if let Some(running) = too_few(seen, threshold) {
-        return format!("{running} operators were online, {threshold} are needed");
+        let new = if seen.just_started == 0 { "" } else { ". Those that have just started do not count" };
+        return format!("{running} operators were online, {threshold} are needed{new}");
     }
     let reasons: std::collections::BTreeSet<&str> = seen.failures.values().map(String::as_str).collect();
     if reasons.is_empty() {
@@ -168,7 +169,7 @@ fn why(seen: &SlotView, threshold: usize) -> String {
     reasons.into_iter().collect::<Vec<_>>().join("; ")
 }
 
-/// Number of operators that were online, if there were too few.
+/// Number of operators that were online and voted, if there were too few.
 fn too_few(seen: &SlotView, threshold: usize) -> Option<usize> {
-    seen.running.filter(|running| *running < threshold)
+    seen.running.map(|running| running.saturating_sub(seen.just_started)).filter(|running| *running < threshold)
 }

@@ -38,6 +38,8 @@ pub struct OperatorView {
     pub last_signed: Option<Slot>,
     /// Whether infosync has told it the others' features.
     knows_versions: bool,
+    /// Whether it started in the newest slot.
+    is_new: bool,
 }
 
 /// Duties of one slot.
@@ -57,6 +59,8 @@ pub struct SlotView {
     pub signers: BTreeSet<u8>,
     /// Number of operators that ran through the whole slot.
     pub running: Option<usize>,
+    /// Number of these that started in the slot before, and so send no votes (ADR 12).
+    pub just_started: usize,
     /// Whether infosync had told all of them the others' features, which takes an epoch.
     all_know_versions: bool,
     /// Assigned and performed duties other than attestations.
@@ -96,6 +100,7 @@ impl View {
             peers: BTreeSet::new(),
             last_signed: None,
             knows_versions: false,
+            is_new: false,
         };
         Self {
             operators: (1..=options.operators).map(operator).collect(),
@@ -166,7 +171,7 @@ impl View {
             |operator: &&mut OperatorView| operator.instance == *instance && operator.state != State::Stopped;
         if let Some(operator) = self.operator(number).filter(is_current) {
             match (kind, count("/operator")) {
-                ("started", _) => operator.state = State::Running,
+                ("started", _) => (operator.state, operator.is_new) = (State::Running, true),
                 ("peer_connected", Some(peer)) => drop(operator.peers.insert(peer)),
                 ("peer_disconnected", Some(peer)) => drop(operator.peers.remove(&peer)),
                 ("signed", _) => operator.last_signed = duty,
@@ -201,7 +206,13 @@ impl View {
         let knows_versions =
             |operator: &OperatorView| operator.state == State::Stopped || operator.knows_versions;
         let all_know_versions = self.operators.iter().all(knows_versions);
+        let is_new = |operator: &mut OperatorView| {
+            std::mem::take(&mut operator.is_new) && operator.state == State::Running
+        };
+        let just_started = self.operators.iter_mut().map(is_new).filter(|is_new| *is_new).count();
         let seen = self.slots.entry(now).or_default();
+        // Nothing was sent before genesis.
+        seen.just_started = if now > Slot::new(0) { just_started } else { 0 };
         (seen.running, seen.all_know_versions) = (Some(running), all_know_versions);
         for slot in (now.saturating_sub(4).get()..=now.get()).map(Slot::new) {
             let seen = self.slots.entry(slot).or_default();
