@@ -1,7 +1,7 @@
 //! Voluntary exits without running nodes: each operator signs a file, and one of them submits the files.
 //!
 //! An exit cannot be slashed, so every key share on the disk signs: also one that has stopped, and one that has never
-//! been in use. Any generation of key shares with enough operators can exit a validator, whatever became of a switch.
+//! been in use. Any generation of key shares with enough operators can exit a validator, after any fault of a switch.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -11,7 +11,7 @@ use hearth_types::{Epoch, OperatorIndex};
 
 use super::{Switch, SwitchAction, SwitchStep};
 
-/// What an operator has of a change.
+/// Files that an operator has of a change.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Holding {
     /// No files: the operator leaves, or has lost them.

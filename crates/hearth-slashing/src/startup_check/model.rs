@@ -178,7 +178,7 @@ impl Node {
     }
 }
 
-/// What a power cut takes, besides the writes that were not flushed.
+/// Loss in a power cut, besides the writes that were not flushed.
 #[derive(Clone, Copy, Debug)]
 enum Loss {
     Nothing,

@@ -1,7 +1,7 @@
 //! Complete searches over switches of four operators, with the real rules. The fourth operator is dishonest and has no
 //! script: at every step it may show any step that it can sign, and any that it has seen, to anyone.
 //!
-//! A node acts on a *view*: one step of each operator, and a certificate. The search chooses the view anew for each
+//! A node acts on a *view*: one step of each operator, and a certificate. The search chooses the view again for each
 //! action, among all that the signed steps allow. This includes every loss and delay of a message, every restart, and
 //! every write that was not flushed. Only what a node flushes stays: its own agreement, and its stop.
 
