@@ -13,8 +13,6 @@ const TRIED_MS: u64 = 86_400_000;
 /// The same for a release that closes a security hole, in epochs. A failing version is replaced after two complete
 /// ones. Part of another one is over before them, and the replacement takes some time.
 const TRIED_EPOCHS: u64 = 4;
-/// Most versions that are remembered.
-const MOST_VERSIONS: usize = 8;
 
 /// Another operator's Hearth.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -23,8 +21,6 @@ pub struct OperatorProgram {
     pub number: u8,
     /// Its version.
     pub version: Version,
-    /// Start of the node.
-    pub started_ms: u64,
 }
 
 /// Programs of a cluster's other operators.
@@ -42,7 +38,7 @@ pub struct ClusterPrograms {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct KnownVersions {
-    /// Time at which each version was first in use.
+    /// Time at which this node first saw the released version in use.
     first_ms: BTreeMap<Version, u64>,
     /// Latest version of each operator, by cluster.
     operators: BTreeMap<String, BTreeMap<u8, Version>>,
@@ -71,23 +67,24 @@ pub enum UpdateTurn {
 }
 
 impl KnownVersions {
-    /// Remembers the versions of the other operators. Returns whether any of them is new.
-    pub fn see(&mut self, clusters: &[ClusterPrograms], now_ms: u64) -> bool {
+    /// Remembers which of the other operators use the `released` version, and which have gone back from it. Returns
+    /// whether any of this is new. An operator can report any version and any time, so neither is stored.
+    pub fn see(&mut self, clusters: &[ClusterPrograms], released: &Version, now_ms: u64) -> bool {
         let before = self.clone();
+        self.first_ms.retain(|version, _| version == released);
+        self.given_up.take_if(|version| version != released);
         for ClusterPrograms { cluster, operators, .. } in clusters {
             let known = self.operators.entry(cluster.clone()).or_default();
-            for OperatorProgram { number, version, started_ms } in operators {
-                let since_ms = (*started_ms).min(now_ms);
-                self.first_ms.entry(version.clone()).or_insert(since_ms);
+            for OperatorProgram { number, version } in operators.iter().filter(|one| one.version <= *released) {
+                if version == released {
+                    self.first_ms.entry(version.clone()).or_insert(now_ms);
+                }
                 let replaced = known.insert(*number, version.clone()).filter(|before| before > version);
                 let is_young = |given_up: &Version| {
                     self.first_ms.get(given_up).is_some_and(|first| now_ms.saturating_sub(*first) < TRIED_MS)
                 };
                 self.given_up = replaced.filter(is_young).max(self.given_up.take());
             }
-        }
-        while self.first_ms.len() > MOST_VERSIONS {
-            self.first_ms.pop_first();
         }
         *self != before
     }
@@ -106,7 +103,7 @@ impl KnownVersions {
         let Some(since_ms) = self.first_ms.get(version).copied() else { return UpdateTurn::Own };
         let from_ms = since_ms.saturating_add(tried_ms);
         for ClusterPrograms { cluster, operators, spare } in clusters {
-            let mut first = operators.iter().filter(|operator| operator.version >= *version);
+            let mut first = operators.iter().filter(|operator| operator.version == *version);
             if now_ms < from_ms
                 && first.clone().count() >= (*spare).max(1)
                 && let Some(operator) = first.next()
@@ -136,7 +133,6 @@ mod tests {
         let operator = |(position, minor): (usize, &u64)| OperatorProgram {
             number: u8::try_from(position + 2).unwrap(),
             version: version(*minor),
-            started_ms: START_MS,
         };
         let operators = versions.iter().enumerate().map(operator).collect();
         vec![ClusterPrograms { cluster: "family".into(), operators, spare }]
@@ -159,7 +155,7 @@ mod tests {
             ("all needed, one has it", 0, vec![2, 1, 1], false, 0, true),
         ] {
             let (clusters, mut known) = (cluster(spare, &versions), KnownVersions::default());
-            known.see(&clusters, START_MS);
+            known.see(&clusters, &version(2), START_MS);
             let turn = known.turn(&clusters, (&version(2), security), (START_MS + after_ms, EPOCH_MS));
             assert_eq!(turn != UpdateTurn::Own, waits, "{name}: {turn:?}");
         }
@@ -168,20 +164,27 @@ mod tests {
     #[test]
     fn version_that_an_operator_gave_up_is_not_installed() {
         let mut known = KnownVersions::default();
-        assert!(known.see(&cluster(1, &[2, 1, 1]), START_MS));
-        assert!(!known.see(&cluster(1, &[2, 1, 1]), START_MS), "nothing new");
+        assert!(known.see(&cluster(1, &[2, 1, 1]), &version(2), START_MS));
+        assert!(!known.see(&cluster(1, &[2, 1, 1]), &version(2), START_MS), "nothing new");
         let back = cluster(1, &[1, 1, 1]);
-        assert!(known.see(&back, START_MS + HOUR_MS));
+        assert!(known.see(&back, &version(2), START_MS + HOUR_MS));
         let turn = |minor| known.turn(&back, (&version(minor), false), (START_MS + 99 * HOUR_MS, EPOCH_MS));
         assert_eq!((turn(2), turn(3)), (UpdateTurn::GivenUp, UpdateTurn::Own));
     }
 
     #[test]
-    fn few_versions_are_remembered() {
+    fn second_node_still_waits_after_invented_versions() {
         let mut known = KnownVersions::default();
-        for minor in 0..99 {
-            known.see(&cluster(1, &[minor]), START_MS);
+        // Earlier versions stored them.
+        known.first_ms.extend((900..908).map(|minor| (version(minor), 0)));
+        for minor in 900..908 {
+            known.see(&cluster(1, &[1, 1, minor]), &version(2), START_MS);
         }
-        assert_eq!(known.first_ms.len(), MOST_VERSIONS);
+        let turn = |known: &KnownVersions, now| known.turn(now, (&version(2), false), (START_MS, EPOCH_MS));
+        let (invented, tried) = (cluster(1, &[1, 1, 907]), cluster(1, &[2, 1, 1]));
+        assert_eq!(turn(&known, &invented), UpdateTurn::Own);
+        known.see(&tried, &version(2), START_MS);
+        assert!(matches!(turn(&known, &tried), UpdateTurn::Later { operator: 2, .. }));
+        assert_eq!(known.first_ms.len(), 1);
     }
 }

@@ -155,7 +155,7 @@ fn install(first_slot: u64, duty_slot: u64, security: bool) -> Vec<(u64, u64)> {
         for node in nodes.iter_mut().filter(|node| node.started_ms <= now_ms) {
             let view = node.view(seats.clone(), now_ms);
             let programs = programs(&view);
-            node.known.see(&programs, now_ms);
+            node.known.see(&programs, &BAD, now_ms);
             if node.version == BAD {
                 let seen = Seen { view: &view, battery_is_low: false, now_ms };
                 let window = node.trial.update(BEFORE, seen);
@@ -226,7 +226,7 @@ async fn node_waits_while_another_operator_tries_the_release_or_is_offline() {
     for (name, version, started_ms, state, expected) in [
         ("no operator has it", GOOD, now_ms, OperatorState::Here, true),
         ("one tries it", BAD, now_ms, OperatorState::Here, false),
-        ("one has tried it for a day", BAD, now_ms - DAY_MS, OperatorState::Here, true),
+        ("one claims to have tried it for a day", BAD, now_ms - DAY_MS, OperatorState::Here, false),
         ("one is offline", GOOD, now_ms, OperatorState::Offline, false),
     ] {
         let mut seats =

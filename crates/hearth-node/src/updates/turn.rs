@@ -23,7 +23,7 @@ pub(super) fn programs(view: &NodeView) -> Vec<ClusterPrograms> {
         let version =
             seat.version.as_deref().filter(|_| !seat.me && seat.client.as_deref() == Some("hearth"))?;
         let version = Version::parse(version.trim_start_matches('v')).ok()?;
-        Some(OperatorProgram { number: seat.number, version, started_ms: seat.started_ms? })
+        Some(OperatorProgram { number: seat.number, version })
     };
     let active = view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
     let of_cluster = |cluster: &ClusterView| ClusterPrograms {
