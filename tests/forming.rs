@@ -92,7 +92,11 @@ impl Friends {
         for owner in &mut self.all {
             let seen = owner.sees("a definition", |forming| forming.definition_hash.is_some()).await;
             let definition_hash = seen.definition_hash.unwrap_or_default();
-            owner.window.agree(ConfirmWordsRequest { definition_hash }).await.expect("the words are the same");
+            owner
+                .window
+                .agree(ConfirmWordsRequest { definition_hash, knows_newcomer: false })
+                .await
+                .expect("the words are the same");
         }
     }
 
@@ -415,7 +419,11 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
     let early = owner.window.begin_ceremony(BeginCeremonyRequest {}).await.expect_err("words are not compared");
     assert!(early.remedy.contains("Compare the words"), "{early:?}");
     let definition_hash = forming.definition_hash.expect("a hash");
-    owner.window.agree(ConfirmWordsRequest { definition_hash }).await.expect("they are the same");
+    owner
+        .window
+        .agree(ConfirmWordsRequest { definition_hash, knows_newcomer: false })
+        .await
+        .expect("they are the same");
     owner.restart().await;
     // The app sends the peer addresses last. The words need no second comparison.
     let addresses = SetDefinitionRequest { peers: peers.collect(), ..SetDefinitionRequest::default() };

@@ -648,6 +648,11 @@ export type ClusterChangeView = {
   cluster: string,
   /** Numbers of the operators that leave. The others learn them once all seats are taken. */
   leaving: Array<number>,
+  /** Sentences on who leaves, who joins and who can take the key, from the plan that this node runs. Empty until
+ * all seats are taken. */
+  effect: Array<string>,
+  /** Whether one operator and the new one reach the threshold, so that each must have spoken with the new one. */
+  needs_contact: boolean,
   /** Whether this operator is new. */
   is_newcomer: boolean,
   /** Number of operators that must destroy their old key shares afterwards, so that the rest are worthless. */
@@ -795,7 +800,9 @@ export type ConfirmOperatorRequest = {
 
 export type ConfirmWordsRequest = {
   /** Hash of the definition that the words belong to. */
-  definition_hash: string, };
+  definition_hash: string,
+  /** Whether this operator has spoken with the new one. Required if the change needs contact. */
+  knows_newcomer: boolean, };
 
 export type ConnectionPath = "direct" | "relay" | "none";
 
@@ -2378,7 +2385,9 @@ export type SetFeeRecipientRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null,
   /** The address, with its checksum. */
-  fee_recipient: string, };
+  fee_recipient: string,
+  /** Withdraws this operator's open proposal instead. The address is not used. */
+  withdraw: boolean, };
 
 export type SetHeartbeatRequest = {
   /** Address from the service; `None` turns the heartbeat off and deletes the address. */

@@ -13,6 +13,8 @@ pub struct SetFeeRecipientRequest {
     pub cluster: Option<LockHash>,
     /// The address, with its checksum.
     pub fee_recipient: String,
+    /// Withdraws this operator's open proposal instead. The address is not used.
+    pub withdraw: bool,
 }
 
 /// Reply to a proposal.

@@ -80,6 +80,13 @@ pub struct ClusterChangeView {
     pub cluster: LockHash,
     /// Numbers of the operators that leave. The others learn them once all seats are taken.
     pub leaving: Vec<u8>,
+    /// Sentences on who leaves, who joins and who can take the key, from the plan that this node runs. Empty until
+    /// all seats are taken.
+    #[serde(default)]
+    pub effect: Vec<String>,
+    /// Whether one operator and the new one reach the threshold, so that each must have spoken with the new one.
+    #[serde(default)]
+    pub needs_contact: bool,
     /// Whether this operator is new.
     pub is_newcomer: bool,
     /// Number of operators that must destroy their old key shares afterwards, so that the rest are worthless.
@@ -425,6 +432,8 @@ pub struct SaveInviteRequest {
 pub struct ConfirmWordsRequest {
     /// Hash of the definition that the words belong to.
     pub definition_hash: String,
+    /// Whether this operator has spoken with the new one. Required if the change needs contact.
+    pub knows_newcomer: bool,
 }
 
 /// Sets whether this operator is ready for the ceremony.

@@ -39,11 +39,17 @@ pub(crate) enum Command {
         #[command(flatten)]
         arguments: Arguments,
     },
-    /// Add operators. The number of operators needed for a signature stays the same.
+    /// Add operators.
+    ///
+    /// As with Charon, the number of operators needed for a signature stays the same. With real money, the change is
+    /// refused if that is less than two thirds of them.
     AddOperators {
         /// Node records (ENR) of the new operators.
         #[arg(long, num_args = 1.., value_name = "ENR", required = true)]
         new_operator_enrs: Vec<String>,
+        /// Raise that number to two thirds. All operators need Hearth and this option.
+        #[arg(long)]
+        raise_threshold: bool,
         #[command(flatten)]
         arguments: Arguments,
     },
@@ -128,8 +134,9 @@ impl Command {
     fn parts(self) -> anyhow::Result<(Change, Arguments)> {
         Ok(match self {
             Self::RecreatePrivateKeys { arguments } => (Change::RenewShares, arguments),
-            Self::AddOperators { new_operator_enrs, arguments } => {
-                (Change::AddOperators(items(&new_operator_enrs)), arguments)
+            Self::AddOperators { new_operator_enrs, raise_threshold, arguments } => {
+                let add = if raise_threshold { Change::Grow } else { Change::AddOperators };
+                (add(items(&new_operator_enrs)), arguments)
             }
             Self::RemoveOperators {
                 operator_enrs_to_remove,
@@ -181,6 +188,14 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let asks = !ceremony.yes && std::io::stdin().is_terminal();
     if asks {
         confirm("\nCompare the words with every operator who takes part.")?;
+    }
+    if plan.effect().needs_contact() && !ceremony.yes {
+        if !asks {
+            anyhow::bail!(
+                "all operators must first speak with the new one. Confirm that in a terminal, or with --yes"
+            );
+        }
+        confirm("\nThe new operator must be a person that the others have spoken with.")?;
     }
     let operators = plan.participants().len();
     runtime.block_on(find_way(&folder, &mut options, operators, asks))?;
@@ -238,6 +253,7 @@ fn show_plan(plan: &ChangePlan) {
             output::line(format!("  stake and rewards of {validators} go to {address}"));
         }
     }
+    output::line(format!("\n{}", plan.effect().sentences().join("\n")));
     output::line(format!(
         "\nAny {} of {} operators will be able to sign for {}.\n\n{}\n\nOperators with the same six words start the same change.",
         plan.threshold().count(),

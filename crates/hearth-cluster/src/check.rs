@@ -63,7 +63,7 @@ pub fn verify_folder(folder: &Path, options: &VerifyOptions) -> Result<Vec<FileC
     let Some(network) = options.networks().by_fork_version(lock.fork_version()).cloned() else {
         return Ok(checks);
     };
-    let credentials = credentials_of(&lock);
+    let credentials = credentials_of(lock.lock());
     checks.extend(deposits::copies(folder).into_iter().map(|name| FileCheck {
         sentence: format!("{name}: ignored, it is a copy of another deposit file"),
         failed: false,

@@ -9,16 +9,35 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::web_pages::LAUNCHPADS;
 use hearth_files::write::replace_private;
 use hearth_files::{names, read_json};
-use hearth_obol::cluster::{Deposit, DepositFileError, Network, deposit_files, file_name, read_deposit_file};
+use hearth_obol::cluster::{
+    Deposit, DepositFileError, Lock, Network, deposit_files, file_name, read_deposit_file,
+};
 use hearth_text::text;
-use hearth_types::{Gwei, ValidatorPubkey};
+use hearth_types::{DepositMessage, Gwei, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
 use crate::charon::{file_names, is_deposit_file};
 use crate::folder::LOCK;
 use crate::stake_plan::{Credentials, StakePlan, credentials_of};
-use crate::verify::VerifyOptions;
+use crate::verify::{VerifyOptions, read_bounded};
+
+/// Withdrawal credentials that the lock of a folder plans, for a process that verifies no lock.
+#[derive(Debug, Default)]
+pub struct PlannedCredentials(Credentials);
+
+impl PlannedCredentials {
+    /// Reads the lock. Without one, no deposit is planned.
+    pub fn in_folder(folder: &Path) -> Self {
+        let lock = read_bounded(&folder.join(LOCK)).ok().and_then(|json| Lock::from_json(&json).ok());
+        Self(lock.as_ref().map(credentials_of).unwrap_or_default())
+    }
+
+    /// Whether the stake of a deposit goes to the planned address.
+    pub fn allows(&self, deposit: &DepositMessage) -> bool {
+        self.0.get(deposit.pubkey.as_bytes()) == Some(&Some(deposit.withdrawal_credentials))
+    }
+}
 
 /// Size limit of a file. 65,536 validators need about 40 MiB.
 const MOST_BYTES: u64 = 64 << 20;
@@ -67,7 +86,7 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
     let networks = options.networks();
     let unknown = || UiError::because(ErrorCode::FileRefused, text!("deposit.unknownNetwork"));
     let network = networks.by_fork_version(lock.fork_version()).ok_or_else(unknown)?;
-    let credentials = credentials_of(&lock);
+    let credentials = credentials_of(lock.lock());
     let plan = &lock.lock().definition;
     let address = |key: &[u8]| {
         let position = lock.validators().iter().position(|keys| keys.group.to_bytes() == key)?;

@@ -153,7 +153,7 @@ pub fn import_charon(
     let folder = draft.folder("folder")?;
     let network = options.networks().by_fork_version(lock.fork_version()).cloned();
     if let Some(network) = &network {
-        let credentials = credentials_of(lock);
+        let credentials = credentials_of(lock.lock());
         for path in deposits::list(from)? {
             deposits::read(&path, network, &credentials)?;
         }

@@ -97,7 +97,7 @@ pub use combine::{Combination, CombineError, Combined, combine};
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
 pub use damage::DamagedFile;
-pub use deposits::{DepositsError, add_deposits, checked_deposits};
+pub use deposits::{DepositsError, PlannedCredentials, add_deposits, checked_deposits};
 pub use descriptions::DESCRIPTIONS;
 pub use draft::Unwritable;
 pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};

@@ -12,7 +12,7 @@ use hearth_api::deposit::DepositStep;
 use hearth_beacon::{PendingDeposit, ValidatorStake};
 use hearth_crypto::k1::checksum_address;
 use hearth_obol::cluster::{
-    AmountError, Deposit, UsableLock, amounts_to_sign, check_amounts, withdrawal_credentials,
+    AmountError, Deposit, Lock, UsableLock, amounts_to_sign, check_amounts, withdrawal_credentials,
 };
 use hearth_types::{DepositMessage, ExecutionAddress, ForkVersion, Gwei, Root, Slot, ValidatorPubkey};
 
@@ -83,7 +83,7 @@ impl StakePlan {
     /// Reads the plan from the cluster lock.
     pub(crate) fn of(lock: &UsableLock) -> Self {
         let plan = &lock.lock().definition;
-        let credentials = credentials_of(lock).into_iter();
+        let credentials = credentials_of(lock.lock()).into_iter();
         let signed = lock.lock().validators.iter().flat_map(|validator| &validator.deposits);
         let mut amounts: Vec<Gwei> = signed.map(|deposit| deposit.amount).collect();
         amounts.sort_unstable();
@@ -265,13 +265,14 @@ impl StakePlan {
 pub(crate) type Credentials = BTreeMap<[u8; 48], Option<[u8; 32]>>;
 
 /// Withdrawal credentials from the cluster's plan.
-pub(crate) fn credentials_of(lock: &UsableLock) -> Credentials {
-    let plan = &lock.lock().definition;
+pub(crate) fn credentials_of(lock: &Lock) -> Credentials {
+    let plan = &lock.definition;
     let of = |position| {
         let address: ExecutionAddress = plan.addresses_of(position)?.withdrawal.parse().ok()?;
         Some(withdrawal_credentials(&address, plan.compounding))
     };
-    lock.validators().iter().enumerate().map(|(at, keys)| (keys.group.to_bytes(), of(at))).collect()
+    let all = lock.validators.iter().enumerate();
+    all.filter_map(|(at, validator)| Some((validator.public_key.as_slice().try_into().ok()?, of(at)))).collect()
 }
 
 /// Withdrawal address in the credentials, if they have one.

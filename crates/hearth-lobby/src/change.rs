@@ -45,7 +45,7 @@ impl ClusterChange {
     pub fn kind(&self) -> Option<Change> {
         match (self.leaving.as_slice(), self.joining.as_slice()) {
             ([], []) => Some(Change::RenewShares),
-            ([], [_]) => Some(Change::AddOperators(self.joining.clone())),
+            ([], [_]) => Some(Change::Grow(self.joining.clone())),
             ([old], [new]) => Some(Change::ReplaceOperator { old: old.clone(), new: new.clone() }),
             (leaving, []) => Some(Change::RemoveOperators(Removal {
                 leaving: leaving.to_vec(),
@@ -118,7 +118,7 @@ mod tests {
         assert!(matches!(change(&[], &[]), Some(Change::RenewShares)));
         assert!(matches!(change(&["a"], &["b"]), Some(Change::ReplaceOperator { old, new }) if old < new));
         assert!(matches!(change(&["a", "b"], &[]), Some(Change::RemoveOperators(_))));
-        assert!(matches!(change(&[], &["a"]), Some(Change::AddOperators(_))));
+        assert!(matches!(change(&[], &["a"]), Some(Change::Grow(_))));
         for joining in [["a", "b"].as_slice(), &["a"]] {
             assert!(change(&["c", "d"], joining).is_none(), "several at a time");
         }

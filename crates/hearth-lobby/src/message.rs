@@ -16,7 +16,9 @@ use crate::{MOST_OPERATORS, NAME_BYTES};
 pub const PROTOCOL: &str = "/hearth/gathering/1.0.0";
 /// Version of the messages. In version 1, whose messages contain no version, the organizer alone created the
 /// definition.
-pub(crate) const VERSION: u8 = 2;
+pub(crate) const VERSION: u8 = 3;
+/// Oldest version that can take part, unless an operator is added. It would keep the threshold.
+pub(crate) const OLDEST: u8 = 2;
 /// Longest message, in bytes. A definition of 1,000 validators has about 200 KiB.
 pub const FRAME_BYTES: usize = 1 << 20;
 /// Longest address, in bytes. A multiaddr through a relay has about 150.

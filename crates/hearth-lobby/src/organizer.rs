@@ -1,6 +1,7 @@
 //! State of the organizer's lobby.
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
+use hearth_obol::change::Change;
 use hearth_obol::cluster::{Definition, Network, PlanError, timestamp_text};
 use hearth_obol::enr::{Enr, EnrError};
 use hearth_text::text;
@@ -13,7 +14,8 @@ use crate::change::{ClusterChange, ExpectedOperator, PlannedChange};
 use crate::contribution::{Bytes32, Contribution, Contributions, draft_of, hash_of};
 use crate::invite::Invite;
 use crate::message::{
-    Check, Kind, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed, SeatState, VERSION, proven,
+    Check, Kind, OLDEST, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed, SeatState, VERSION,
+    proven,
 };
 use crate::seat::{Seat, SeatAccess};
 use crate::terms::ClusterTerms;
@@ -276,6 +278,8 @@ impl Organizer {
         if expected.is_some_and(|record| Enr::parse(record).is_ok_and(|enr| *enr.public_key() != key)) {
             return OrganizerReply::Refused(Refusal::OtherOperator);
         }
+        let change = self.change.as_ref().and_then(|planned| planned.change.kind());
+        let oldest = if matches!(change, Some(Change::Grow(_))) { VERSION } else { OLDEST };
         let current_record = self.seat(seat).and_then(|seat| seat.record.clone());
         match current_record {
             Some(record) if record != report.record => return OrganizerReply::Refused(Refusal::Used),
@@ -289,7 +293,7 @@ impl Organizer {
             self.reset_agreement();
             return OrganizerReply::Refused(Refusal::NoSeat);
         }
-        if report.version.is_none_or(|version| version < VERSION) {
+        if report.version.is_none_or(|version| version < oldest) {
             place.outdated = true;
             return self.reply_outdated(now);
         }

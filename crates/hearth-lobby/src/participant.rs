@@ -12,7 +12,8 @@ use crate::change::ClusterChange;
 use crate::contribution::{Bytes32, Contribution, Contributions, hash_of};
 use crate::invite::Invite;
 use crate::message::{
-    Check, CheckKind, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed, SeatState, VERSION, prove,
+    Check, CheckKind, OLDEST, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed, SeatState, VERSION,
+    prove,
 };
 use crate::organizer::CannotStart;
 use crate::terms::{Difference, Field, has_seat};
@@ -218,7 +219,7 @@ impl Participant {
         // The reply was written at some time in between, so a slow connection does not count as a wrong clock.
         let (earliest, latest) = (asked.get(), now.get());
         self.clock_offset_ms = Some(earliest.saturating_sub(now_ms).max(now_ms.saturating_sub(latest)));
-        self.outdated = version.is_none_or(|version| version < VERSION);
+        self.outdated = version.is_none_or(|version| version < OLDEST);
         if self.outdated {
             self.reset_agreement();
             return Err(JoinError::Outdated);

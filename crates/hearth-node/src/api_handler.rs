@@ -493,6 +493,10 @@ impl Handler for ApiHandler {
         request: SetFeeRecipientRequest,
     ) -> Result<SetFeeRecipientReply, UiError> {
         let (handles, address) = (self.clusters.running(request.cluster)?, request.fee_recipient.clone());
+        if request.withdraw {
+            handles.obol_api.allow_withdrawal()?;
+            return handles.peer_protocols.set_fee_recipient(request).await;
+        }
         let reply = handles.peer_protocols.set_fee_recipient(request).await?;
         handles.obol_api.propose_fee_recipient(&address).await?;
         Ok(reply)

@@ -232,7 +232,10 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
         Order::Leave(request) => leave(current, &request).await,
         Order::Name(request) => there(current)?.name(&request).await,
         Order::Reopen(seat) => there(current)?.reopen(seat).await,
-        Order::Agree(ConfirmWordsRequest { definition_hash }) => {
+        Order::Agree(ConfirmWordsRequest { definition_hash, knows_newcomer }) => {
+            if !knows_newcomer && there(current)?.changed().is_some_and(|change| change.needs_contact) {
+                return Err(UiError::value_refused(text!("change.needsContact")));
+            }
             let hash: Root =
                 definition_hash.parse().map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
             there(current)?.agree(hash).await

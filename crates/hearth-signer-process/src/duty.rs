@@ -100,6 +100,9 @@ impl Perform for SignFree {
     type Reply = Result<Vec<SignatureBytes>, String>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        if let Err(refused) = self.0.iter().try_for_each(|(_, message)| signer.check_deposit(message)) {
+            return Ok(Err(refused));
+        }
         let (signer, spec) = signer.signer()?;
         let sign = |(validator, message): &(ValidatorPubkey, NonSlashableMessage)| {
             signer.sign_non_slashable(validator, message, spec).map_err(|refusal| refusal.to_string())
@@ -129,6 +132,8 @@ pub fn sign(
         Message::Block(header) => {
             signer.sign_block(validator, header, spec).map_err(|refusal| refusal.to_string())
         }
+        // No duty has a deposit.
+        Message::Free(NonSlashableMessage::Deposit(_)) => Err(text!("refuses.deposit")),
         Message::Free(message) => {
             signer.sign_non_slashable(validator, message, spec).map_err(|refusal| refusal.to_string())
         }

@@ -79,20 +79,21 @@ mod tests {
     use std::sync::mpsc::{Receiver, Sender, channel};
     use std::time::Duration;
 
+    use hearth_cluster::{Creation, Keys, create_cluster};
     use hearth_crypto::SecretKey;
     use hearth_signer::{Keyring, NonSlashableMessage, Signer};
     use hearth_slashing::SlashingDb;
     use hearth_testkit::chain_spec;
     use hearth_types::{
-        AttestationData, BlockHeader, Checkpoint, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorIndex,
-        ValidatorPubkey,
+        AttestationData, BlockHeader, Checkpoint, CommitteeIndex, DepositMessage, Epoch, ForkName, ForkVersion,
+        Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey,
     };
     use rand::{Rng, SeedableRng};
     use rand_chacha::ChaCha8Rng;
     use serde_json::json;
 
     use super::*;
-    use crate::{DutyMessages, Message, Sign, SignFree, SignerClient, SignerHandle};
+    use crate::{DutyMessages, Message, Perform as _, Sign, SignFree, SignerClient, SignerHandle};
 
     const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
 
@@ -201,6 +202,29 @@ mod tests {
             send(&mut bytes, &request).unwrap();
             let sent = String::from_utf8_lossy(&replies(&mut signer, bytes).0).into_owned();
             assert_eq!(sent.contains(r#""Ok""#), is_signed, "{name}: {sent}");
+        }
+    }
+
+    // Shows: signer-pipe
+    #[test]
+    fn deposit_is_signed_only_for_the_withdrawal_address_of_the_lock() {
+        let (place, spec) = (tempfile::tempdir().unwrap(), chain_spec(ForkName::Phase0, 32));
+        let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
+        let folder = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
+        let file: serde_json::Value =
+            serde_json::from_slice(&std::fs::read(folder.join("deposit-data.json")).unwrap()).unwrap();
+        let field = |name: &str| format!("0x{}", file[0][name].as_str().unwrap());
+        let pubkey: ValidatorPubkey = field("pubkey").parse().unwrap();
+        let planned: Root = field("withdrawal_credentials").parse().unwrap();
+        let keyring = Keyring::new([(pubkey, SecretKey::from_bytes(&[9; 32]).unwrap())]);
+        let history = SlashingDb::in_memory(spec.genesis_validators_root).unwrap();
+        let mut signer = SignerState::open(folder, Signer::new(keyring, history), spec);
+        for (withdrawal_credentials, is_signed) in [(*planned.as_bytes(), true), ([1; 32], false)] {
+            let amount = Gwei::new(1_000_000_000);
+            let deposit =
+                NonSlashableMessage::Deposit(DepositMessage { pubkey, withdrawal_credentials, amount });
+            assert_eq!(SignFree(vec![(pubkey, deposit)]).perform(&mut signer).unwrap().is_ok(), is_signed);
+            assert!(sign(pubkey, Message::Free(deposit)).perform(&mut signer).unwrap()[0].is_err());
         }
     }
 

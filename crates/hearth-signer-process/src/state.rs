@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::Installation;
-use hearth_signer::{Keyring, Signer};
+use hearth_cluster::{Installation, PlannedCredentials};
+use hearth_signer::{Keyring, NonSlashableMessage, Signer};
 use hearth_slashing::SlashingDb;
+use hearth_text::text;
 use hearth_types::ChainSpec;
 
 use crate::SignerError;
@@ -17,6 +18,8 @@ pub struct SignerState {
     /// Key shares until the signing history is open.
     keyring: Keyring,
     open: Option<OpenSigner>,
+    /// Read at the start, so that a later change of the lock has no effect.
+    planned: PlannedCredentials,
 }
 
 /// Signer with its signing history.
@@ -29,7 +32,8 @@ struct OpenSigner {
 impl SignerState {
     /// Signer of the cluster in `folder`, which signs nothing yet.
     pub fn new(folder: PathBuf, installation: Installation) -> Self {
-        Self { folder, installation, keyring: Keyring::new([]), open: None }
+        let planned = PlannedCredentials::in_folder(&folder);
+        Self { folder, installation, keyring: Keyring::new([]), open: None, planned }
     }
 
     /// Signer with an open signing history, for tests.
@@ -55,6 +59,16 @@ impl SignerState {
     pub(crate) fn begin(&mut self, record: SlashingDb, spec: ChainSpec) {
         let keyring = std::mem::replace(&mut self.keyring, Keyring::new([]));
         self.open = Some(OpenSigner { signer: Signer::new(keyring, record), spec });
+    }
+
+    /// Refuses a deposit for other withdrawal credentials than those of the lock.
+    pub(crate) fn check_deposit(&self, message: &NonSlashableMessage) -> Result<(), String> {
+        match message {
+            NonSlashableMessage::Deposit(deposit) if !self.planned.allows(deposit) => {
+                Err(text!("refuses.deposit"))
+            }
+            _ => Ok(()),
+        }
     }
 
     pub(crate) const fn is_open(&self) -> bool {

@@ -21,6 +21,9 @@ pub(crate) struct Arguments {
     /// New fee recipient, exactly as the wallet shows it. Without it, the command shows the current one.
     #[arg(value_name = "ADDRESS", value_parser = payee)]
     address: Option<PayeeAddress>,
+    /// Withdraw your proposal. This works until enough operators have proposed the same address.
+    #[arg(long, conflicts_with = "address")]
+    withdraw: bool,
     /// Do not ask for confirmation.
     #[arg(long, requires = "address")]
     yes: bool,
@@ -38,6 +41,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let current: BTreeSet<&str> =
             facts.validators.iter().map(|validator| validator.fee_recipient.as_str()).collect();
         let current: Vec<&str> = current.into_iter().collect();
+        if arguments.withdraw {
+            let request = SetFeeRecipientRequest { cluster, withdraw: true, ..Default::default() };
+            let reply = node.set_fee_recipient(request).await?;
+            if arguments.node.json {
+                print_json(&reply);
+            } else {
+                output::line(format!("Your proposal is withdrawn. Fee recipient: {}", current.join(", ")));
+            }
+            return Ok(ExitCode::SUCCESS);
+        }
         let Some(address) = &arguments.address else {
             let view = node.status(StatusRequest {}).await?;
             let cluster = view.clusters.iter().find(|cluster| cluster.id == facts.cluster);
@@ -68,8 +81,11 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             output::stderr_line("Nothing has changed.");
             return Ok(ExitCode::FAILURE);
         }
-        let request =
-            SetFeeRecipientRequest { cluster: Some(facts.cluster), fee_recipient: address.to_string() };
+        let request = SetFeeRecipientRequest {
+            cluster: Some(facts.cluster),
+            fee_recipient: address.to_string(),
+            withdraw: false,
+        };
         let reply = node.set_fee_recipient(request).await?;
         if arguments.node.json {
             print_json(&reply);

@@ -25,6 +25,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const TURN_OFF: &str =
     "To turn this off later: hearth tell --stop all, and explain-duties = \"never\" in the settings.";
 
+/// Question if one operator and the new one reach the threshold.
+const CONTACT: &str = "Have you spoken with the new operator yourself? Type yes to continue:";
+
 /// Options of each change.
 #[derive(Args)]
 pub(super) struct Options {
@@ -89,12 +92,17 @@ pub(super) async fn run(
                     output::stderr_line("Confirm the words in a terminal: hearth keys continue");
                     return Ok(ExitCode::FAILURE);
                 }
-                if !agreed("Do all operators have the same words? Type yes to continue:", "yes") {
+                let knows_newcomer = forming.change.as_ref().is_some_and(|change| change.needs_contact);
+                if !agreed(
+                    "Do you want this change, and do all have the same words? Type yes to continue:",
+                    "yes",
+                ) || (knows_newcomer && !agreed(CONTACT, "yes"))
+                {
                     output::stderr_line("Nothing has changed. To continue: hearth keys continue");
                     return Ok(ExitCode::FAILURE);
                 }
                 let definition_hash = forming.definition_hash.unwrap_or_default();
-                node.agree(ConfirmWordsRequest { definition_hash }).await?;
+                node.agree(ConfirmWordsRequest { definition_hash, knows_newcomer }).await?;
                 node.set_ready(SetReadyRequest { ready: true }).await?;
             }
             FormingStage::Lobby if !own(&forming).is_some_and(|seat| seat.ready) => {
@@ -206,7 +214,9 @@ fn text(forming: &Forming) -> String {
             let compare = format!("\n{}\n\nCompare these words with all operators.", output::words(&words));
             let is_new = forming.change.as_ref().is_some_and(|change| change.is_newcomer);
             let announced = if is_new { format!("{}\n{TURN_OFF}", announcement()) } else { String::new() };
-            vec![announced, compare, waiting(forming, |seat| seat.agreed)]
+            let effect = forming.change.iter().flat_map(|change| &change.effect);
+            let effect = effect.map(|sentence| format!("\n{sentence}")).collect();
+            vec![announced, effect, compare, waiting(forming, |seat| seat.agreed)]
         }
         FormingStage::Lobby => vec![waiting(forming, |seat| seat.ready)],
         FormingStage::Ceremony => vec!["Creating the new key shares. The cluster continues.".to_owned()],
@@ -288,6 +298,8 @@ mod tests {
         let change = |is_newcomer| ClusterChangeView {
             cluster: LockHash::new([1; 32]),
             leaving: vec![4],
+            effect: vec!["Operator 4 leaves.".into()],
+            needs_contact: false,
             is_newcomer,
             shares_to_destroy: 2,
         };
@@ -297,6 +309,7 @@ mod tests {
         };
         let announced = shown(true);
         assert!(announced.contains(&announcement()), "{announced}");
+        assert!(announced.contains("Operator 4 leaves.") && shown(false).contains("Operator 4 leaves."));
         assert!(announced.contains("hearth tell --stop all"), "{announced}");
         assert!(!shown(false).contains("hearth tell"), "the others have decided: {}", shown(false));
     }

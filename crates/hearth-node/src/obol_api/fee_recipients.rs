@@ -99,6 +99,11 @@ impl ObolApi {
         Ok(())
     }
 
+    /// Refuses to withdraw a proposal while the service is in use, because its signature would stay there.
+    pub(crate) fn allow_withdrawal(&self) -> Result<(), UiError> {
+        self.service()?.map_or(Ok(()), |_| Err(UiError::value_refused(text!("feeRecipient.atObol"))))
+    }
+
     /// Latest registration of each validator, stored here or signed by an operator. The service could invent
     /// others. One from the future would keep builders from using it.
     pub(super) fn latest_registrations(

@@ -10,11 +10,12 @@ use hearth_cluster::{AGREED_FEES, EARLIER_FEES, OldGeneration, PreviousCluster};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::{Cluster, Input};
 use hearth_obol::wire::fee_recipient::{
-    FEES_FRAME_BYTES, FEES_PROTOCOL, FeeRecipientVotes, ProposedFeeRecipient,
+    FEES_FRAME_BYTES, FEES_PROTOCOL, FeeRecipientVotes, NotWithdrawn, ProposedFeeRecipient,
 };
 use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::Reply;
 use hearth_setup::{not_stored, sentence};
+use hearth_text::text;
 use hearth_types::typed::PayeeAddress;
 use hearth_types::{ExecutionAddress, OperatorIndex, UnixMillis};
 use tokio::sync::oneshot;
@@ -30,10 +31,10 @@ type ProposalReply = oneshot::Sender<Result<SetFeeRecipientReply, UiError>>;
 
 /// Proposal of the owner.
 pub(crate) enum FeeRecipientEvent {
-    /// The owner proposes an address.
-    Proposed(ExecutionAddress, ProposalReply),
+    /// The owner proposes an address. `None`: the owner withdraws the open proposal.
+    Proposed(Option<ExecutionAddress>, ProposalReply),
     /// The proposal is on disk, or could not be stored. With the time of its signature.
-    Stored(io::Result<(ExecutionAddress, UnixMillis)>, ProposalReply),
+    Stored(io::Result<(Option<ExecutionAddress>, UnixMillis)>, ProposalReply),
 }
 
 impl PeerProtocolsHandle {
@@ -42,8 +43,11 @@ impl PeerProtocolsHandle {
         &self,
         request: SetFeeRecipientRequest,
     ) -> Result<SetFeeRecipientReply, UiError> {
-        let payee = request.fee_recipient.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
-        let address = payee.map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
+        let payee = || request.fee_recipient.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
+        let address = (!request.withdraw)
+            .then(payee)
+            .transpose()
+            .map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
         let proposed = |reply| ProtocolEvent::FeeRecipient(FeeRecipientEvent::Proposed(address, reply));
         self.0.request(proposed).await?
     }
@@ -127,19 +131,27 @@ impl FeeRecipientStore {
         self.votes.agreed() == Some(address) && paid.all(|paid| paid == Some(address))
     }
 
-    /// Votes with the operator's vote for this address.
+    /// Votes with the operator's vote for this address. A proposal of none, or of the one in force, withdraws its
+    /// open vote.
     fn with_proposal(
         &self,
-        address: ExecutionAddress,
+        address: Option<ExecutionAddress>,
         now: UnixMillis,
         node: &NodeContext<'_>,
-    ) -> FeeRecipientVotes {
+    ) -> Result<FeeRecipientVotes, UiError> {
         let mut votes = self.votes.clone();
-        if !self.is_in_force(address, node.cluster) {
+        if let Some(address) = address.filter(|address| !self.is_in_force(*address, node.cluster)) {
             votes.vote(node.me, node.identity, address, now);
             votes.confirm(node.me, node.identity, now);
+            return Ok(votes);
         }
-        votes
+        match votes.withdraw(node.me, node.identity, now) {
+            Err(NotWithdrawn::Confirmed) => Err(UiError::value_refused(text!("feeRecipient.confirmed"))),
+            Err(NotWithdrawn::NoVote) if address.is_none() => {
+                Err(UiError::value_refused(text!("feeRecipient.noProposal")))
+            }
+            Ok(()) | Err(NotWithdrawn::NoVote) => Ok(votes),
+        }
     }
 
     pub(crate) fn news(&self) -> ClusterEvent {
@@ -155,7 +167,13 @@ impl FeeRecipientStore {
         match event {
             FeeRecipientEvent::Proposed(address, reply) => {
                 let now = clock::now();
-                let next = self.with_proposal(address, now, node);
+                let next = match self.with_proposal(address, now, node) {
+                    Ok(next) => next,
+                    Err(refused) => {
+                        let _unheard = reply.send(Err(refused));
+                        return None;
+                    }
+                };
                 let is_changed = next.changes() > self.votes.changes();
                 let known_s = if is_changed { seconds(now) } else { self.known_s };
                 let (content, results) =
@@ -178,21 +196,24 @@ impl FeeRecipientStore {
     /// Replies to a proposal of the owner, and adds it if it is on disk.
     fn answer(
         &mut self,
-        stored: io::Result<(ExecutionAddress, UnixMillis)>,
+        stored: io::Result<(Option<ExecutionAddress>, UnixMillis)>,
         reply: ProposalReply,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        match stored {
+        let stored = stored.inspect_err(|error| tracing::error!(%error, "cannot store fee recipient votes"));
+        // The node may have confirmed the open vote since.
+        let next = |(address, signed_at)| Ok((address, self.with_proposal(address, signed_at, node)?));
+        match stored.map_err(not_stored).and_then(next) {
             Err(error) => {
-                tracing::error!(%error, "cannot store fee recipient votes");
-                let _unheard = reply.send(Err(not_stored(error)));
+                let _unheard = reply.send(Err(error));
                 None
             }
-            Ok((address, signed_at)) => {
-                let (before, is_in_force) = (self.votes.changes(), self.is_in_force(address, node.cluster));
-                self.votes = self.with_proposal(address, signed_at, node);
+            Ok((address, next)) => {
+                let is_in_force = address.is_some_and(|address| self.is_in_force(address, node.cluster));
+                let before = std::mem::replace(&mut self.votes, next).changes();
                 let is_changed = self.votes.changes() > before;
-                let agreed = is_in_force || is_changed || self.votes.has_enough_votes(address);
+                let agreed =
+                    is_in_force || is_changed || address.is_some_and(|one| self.votes.has_enough_votes(one));
                 let operators = match self.news() {
                     ClusterEvent::FeeProposal(Some(proposal)) if !agreed => proposal.operators,
                     _ => Vec::new(),
@@ -324,7 +345,7 @@ mod tests {
         };
         let mut store = open();
         let (reply, mut answer) = oneshot::channel();
-        let proposed = FeeRecipientEvent::Proposed(ExecutionAddress::new([7; 20]), reply);
+        let proposed = FeeRecipientEvent::Proposed(Some(ExecutionAddress::new([7; 20])), reply);
         assert!(store.handle(proposed, &node.context()).is_none());
         let Some(ProtocolEvent::FeeRecipient(stored)) = results.recv().await else { panic!("not stored") };
         assert!(open().votes.proposal().is_some(), "on disk");
@@ -351,7 +372,7 @@ mod tests {
         };
         let (mut store, address) = (open(), |number| ExecutionAddress::new([number; 20]));
         for number in 1..=64 {
-            store.votes = store.with_proposal(address(number), clock::now(), &node.context());
+            store.votes = store.with_proposal(Some(address(number)), clock::now(), &node.context()).unwrap();
             store.is_new = true;
             store.on_stop(&node.context());
         }
@@ -369,6 +390,27 @@ mod tests {
             assert!(votes.confirm(operator(position), &key(position), at));
         }
         votes
+    }
+
+    // Shows: withdrawn-vote
+    #[tokio::test]
+    async fn proposal_of_the_address_in_force_withdraws_the_open_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut node, _results) = TestNode::start().await;
+        let (paid, regretted, now) =
+            (ExecutionAddress::new([7; 20]), ExecutionAddress::new([8; 20]), clock::now());
+        node.cluster.validators.values_mut().for_each(|validator| validator.fee_recipient = Some(paid));
+        let mut store = FeeRecipientStore::in_folder(folder.path(), agreed_votes(&node, paid, now));
+        assert!(store.with_proposal(None, now, &node.context()).is_err(), "there is none to withdraw");
+        for address in [regretted, paid] {
+            store.votes = store.with_proposal(Some(address), now, &node.context()).unwrap();
+        }
+        for position in [1, 3] {
+            let key = NodeKey::from_bytes(&[position + 1; 32]).unwrap();
+            store.votes.vote(operator(position), &key, regretted, now);
+        }
+        assert!(!store.votes.has_enough_votes(regretted));
+        assert_eq!(store.votes.agreed(), Some(paid));
     }
 
     #[tokio::test]
@@ -409,7 +451,7 @@ mod tests {
         let (driver, mut asked) = mpsc::channel(1);
         let handle = PeerProtocolsHandle::new(driver);
         let good = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
-        let request = |text: &str| SetFeeRecipientRequest { cluster: None, fee_recipient: text.into() };
+        let request = |text: &str| SetFeeRecipientRequest { fee_recipient: text.into(), ..Default::default() };
         let zero = format!("0x{}", "0".repeat(40));
         for (wrong, reason) in
             [(good.replace("BeAed", "BeAeb"), "checksum"), (zero, "lost"), ("maya.eth".into(), "hex")]
@@ -422,7 +464,7 @@ mod tests {
             let taken = async {
                 match asked.recv().await {
                     Some(ProtocolEvent::FeeRecipient(FeeRecipientEvent::Proposed(address, _))) => {
-                        Some(address.to_string())
+                        address.map(|address| address.to_string())
                     }
                     _ => None,
                 }

@@ -19,12 +19,14 @@
 //! Source: obol-changes.md 2, 3, 6, 9.
 
 mod choice;
+mod effect;
 mod member;
 mod plan;
 mod refusal;
 mod switch;
 
 pub use choice::{Holding, Standing, next_action};
+pub use effect::ChangeEffect;
 pub use member::ChangeMember;
 pub use plan::{ChangePlan, Participant, Role};
 pub use refusal::ChangeRefusal;
@@ -35,8 +37,10 @@ pub use switch::{PLANNED_PAUSE, PLANNED_SWITCH, Switch, SwitchAction, SwitchStep
 pub enum Change {
     /// New key shares for the same operators.
     RenewShares,
-    /// Operators join the cluster. The threshold stays the same.
+    /// Operators join the cluster. The threshold stays the same, as Charon requires.
     AddOperators(Vec<String>),
+    /// Operators join the cluster, and the threshold rises to two thirds of all. Charon cannot take part.
+    Grow(Vec<String>),
     /// Operators leave the cluster.
     RemoveOperators(Removal),
     /// An operator gets the place of another one, which does not take part.
@@ -78,7 +82,7 @@ impl Change {
     pub const fn command(&self) -> &'static str {
         match self {
             Self::RenewShares => "recreate-private-keys",
-            Self::AddOperators(_) => "add-operators",
+            Self::AddOperators(_) | Self::Grow(_) => "add-operators",
             Self::RemoveOperators(_) => "remove-operators",
             Self::ReplaceOperator { .. } => "replace-operator",
             Self::AddValidators(_) => "add-validators",

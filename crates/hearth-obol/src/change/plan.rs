@@ -10,7 +10,7 @@ use hearth_types::{OperatorIndex, Quorum, Root, Threshold};
 use sha2::{Digest as _, Sha256};
 
 use super::refusal::ChangeRefusal;
-use super::{Change, NewValidators, Removal};
+use super::{Change, ChangeEffect, NewValidators, Removal};
 use crate::cluster::{
     Addresses, Creator, Definition, MATCHING_WORDS, MAX_VALIDATORS, Networks, OperatorEntry, PlanError,
     Unhashable, UsableLock, Version, matching_words, network_of_definition, new_addresses, threshold_warning,
@@ -52,7 +52,7 @@ pub struct ChangePlan {
     command: &'static str,
     participants: Vec<Participant>,
     definition: Definition,
-    threshold: Threshold,
+    effect: ChangeEffect,
     /// `None`: the existing key shares stay the same.
     reshare: Option<Params>,
 }
@@ -69,7 +69,7 @@ impl ChangePlan {
         let (mut participants, mut addresses) = (all.collect::<Vec<_>>(), Vec::new());
         match change {
             Change::RenewShares => {}
-            Change::AddOperators(records) => add(&mut participants, records)?,
+            Change::AddOperators(records) | Change::Grow(records) => add(&mut participants, records)?,
             Change::RemoveOperators(removal) => remove(&mut participants, removal)?,
             Change::ReplaceOperator { old, new } => replace(&mut participants, old, new)?,
             Change::AddValidators(new) => addresses = addresses_of(&lock, new, networks)?,
@@ -80,8 +80,22 @@ impl ChangePlan {
         }
         let threshold = match change {
             Change::RemoveOperators(removal) => threshold_for(operators, removal.threshold)?,
+            Change::Grow(_) => ChangeEffect::grown(lock.threshold(), count(operators)),
             _ => lock.threshold(),
         };
+        let network = network_of_definition(&lock.lock().definition, networks);
+        let stays =
+            |key: &NodePublicKey| participants.iter().any(|one| one.key == *key && one.role == Role::Stays);
+        let leaving = (1..).zip(lock.operators()).filter(|(_, operator)| !stays(&operator.key));
+        let effect = ChangeEffect {
+            leaving: leaving.map(|(number, _)| number).collect(),
+            joining: count(participants.iter().filter(|participant| participant.role == Role::Joins).count()),
+            before: (lock.threshold(), count(lock.operators().len())),
+            after: (threshold, count(operators)),
+            // Unknown networks are refused before the ceremony.
+            real_money: network.is_ok_and(|network| network.holds_real_money()),
+        };
+        effect.check()?;
         let keeps_shares = matches!(change, Change::AddValidators(_));
         let (version, needed) =
             (lock.lock().definition.version, if keeps_shares { Version::V1_6 } else { Version::V1_7 });
@@ -91,7 +105,7 @@ impl ChangePlan {
         let reshare = (!keeps_shares).then(|| reshare(&lock, &participants, threshold)).transpose()?;
         let definition = definition(&lock.lock().definition, &participants, threshold, addresses);
         let definition = definition.map_err(PlanError::from)?;
-        Ok(Self { lock, command: change.command(), participants, definition, threshold, reshare })
+        Ok(Self { lock, command: change.command(), participants, definition, effect, reshare })
     }
 
     /// Six words for the change. Operators with the same words have the same inputs. The hash behind them is
@@ -127,7 +141,7 @@ impl ChangePlan {
 
     /// Warning about the threshold of the new cluster, as a sentence; `None` if there is none.
     pub fn warning(&self) -> Option<String> {
-        threshold_warning(u8::try_from(self.definition.operators.len()).unwrap_or(u8::MAX), self.threshold)
+        threshold_warning(u8::try_from(self.definition.operators.len()).unwrap_or(u8::MAX), self.threshold())
     }
 
     /// Number of operators of the old cluster that must destroy their key shares, so that the old ones become
@@ -151,7 +165,12 @@ impl ChangePlan {
 
     /// Threshold of the new cluster.
     pub const fn threshold(&self) -> Threshold {
-        self.threshold
+        self.effect.after.0
+    }
+
+    /// Effect that the operators approve.
+    pub const fn effect(&self) -> &ChangeEffect {
+        &self.effect
     }
 
     /// All participants, in the order that they have in signed messages.
@@ -188,6 +207,10 @@ impl ChangePlan {
         }
         self.lock.validators().iter().filter_map(|keys| keys.share_key(operator.share())).collect()
     }
+}
+
+fn count(operators: usize) -> u8 {
+    u8::try_from(operators).unwrap_or(u8::MAX)
 }
 
 fn long(count: usize) -> u64 {

@@ -60,6 +60,12 @@ pub enum ChangeRefusal {
         /// Lowest allowed threshold.
         fewest: usize,
     },
+    /// With real money, more operators would have a threshold that a new cluster may not have. With the reason.
+    #[error("{}", text!("changeError.weakened", reason = .0))]
+    Weakened(String),
+    /// With real money, this many new operators and one of the others would reach the threshold.
+    #[error("{}", text!("changeError.tooManyNew", joining = .0))]
+    TooManyNew(u8),
     /// The cluster lock is too old for this change.
     #[error("{}", text!("changeError.oldLock", version, needed))]
     OldLock {

@@ -33,6 +33,7 @@ pub fn threshold_warning(operators: u8, threshold: Threshold) -> Option<String> 
 mod tests {
     use super::*;
 
+    // Shows: unsafe-plan
     #[test]
     fn real_money_needs_a_threshold_of_the_quorum() {
         for (operators, fewest) in [(3, 2), (4, 3), (5, 4), (6, 4), (7, 5), (10, 7), (16, 11)] {

@@ -46,6 +46,23 @@ struct Change {
     fee_recipient: ExecutionAddress,
 }
 
+impl Change {
+    /// Whether this is the address of a withdrawn vote. Each operator has its own, so that earlier versions find no
+    /// majority in these votes.
+    fn is_withdrawal(&self) -> bool {
+        self.fee_recipient.as_bytes().starts_with(&[0; 19])
+    }
+}
+
+/// Reason why a vote is not withdrawn.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum NotWithdrawn {
+    /// The operator has no open vote.
+    NoVote,
+    /// Its node has confirmed the vote. The others can complete the change with that.
+    Confirmed,
+}
+
 /// Votes for a change, with the revision and the signature of each operator.
 type Signers = BTreeMap<OperatorIndex, (u64, [u8; 65])>;
 /// Confirmations of a change.
@@ -145,7 +162,8 @@ impl FeeRecipientVotes {
 
     /// Address with the most votes for the next change, if there are any votes.
     pub fn proposal(&self) -> Option<ProposedFeeRecipient> {
-        let next = self.signed.iter().filter(|(change, _)| change.number == self.next());
+        let next =
+            self.signed.iter().filter(|(change, _)| change.number == self.next() && !change.is_withdrawal());
         let (change, signers) = next.max_by_key(|(_, signers)| signers.len())?;
         Some(ProposedFeeRecipient {
             fee_recipient: change.fee_recipient,
@@ -185,6 +203,21 @@ impl FeeRecipientVotes {
         self.update();
     }
 
+    /// Replaces this operator's open vote with one for no address.
+    pub fn withdraw(&mut self, me: OperatorIndex, key: &NodeKey, now: UnixMillis) -> Result<(), NotWithdrawn> {
+        let number = self.next();
+        let own =
+            self.latest_votes(number).remove(&me).map(|(_, fee_recipient)| Change { number, fee_recipient });
+        let open = own.filter(|change| !change.is_withdrawal()).ok_or(NotWithdrawn::NoVote)?;
+        if self.confirmed.get(&open).is_some_and(|confirmed| confirmed.contains_key(&me)) {
+            return Err(NotWithdrawn::Confirmed);
+        }
+        let mut no_address = [0; 20];
+        no_address[19] = me.share().get();
+        self.vote(me, key, ExecutionAddress::new(no_address), now);
+        Ok(())
+    }
+
     /// Signs this operator's vote with a higher revision than before.
     fn sign(&mut self, me: OperatorIndex, key: &NodeKey, change: Change, now: UnixMillis) {
         let before = self.latest_votes(change.number).get(&me).map_or(0, |(revision, _)| *revision);
@@ -198,7 +231,8 @@ impl FeeRecipientVotes {
     pub fn confirm(&mut self, me: OperatorIndex, key: &NodeKey, now: UnixMillis) -> bool {
         let next = self.next();
         let enough = |(change, signers): &(&Change, &Signers)| {
-            change.number == next && signers.len() >= self.needed && signers.contains_key(&me)
+            let is_open = change.number == next && !change.is_withdrawal();
+            is_open && signers.len() >= self.needed && signers.contains_key(&me)
         };
         let Some(change) = self.signed.iter().find(enough).map(|(change, _)| *change) else { return false };
         if self.confirmed.get(&change).is_some_and(|confirmed| confirmed.contains_key(&me)) {
@@ -413,6 +447,24 @@ mod tests {
     fn no_votes() -> FeeRecipientVotes {
         let keys = (0..4).map(|position| key(position).public()).collect();
         FeeRecipientVotes::new(CLUSTER, keys, Threshold::new(3, 4).unwrap())
+    }
+
+    #[test]
+    fn vote_is_withdrawn_until_its_node_has_confirmed_it() {
+        let withdraw = |votes: &mut FeeRecipientVotes, at| votes.withdraw(operator(at), &key(at), after(1));
+        let mut votes = no_votes();
+        assert_eq!(withdraw(&mut votes, 0), Err(NotWithdrawn::NoVote));
+        (0..3).for_each(|at| votes.vote(operator(at), &key(at), address(7), after(0)));
+        let earlier = votes.write();
+        assert!(votes.confirm(operator(2), &key(2), after(0)));
+        let outcomes = [0, 0, 1, 2].map(|at| withdraw(&mut votes, at));
+        assert_eq!(outcomes, [Ok(()), Err(NotWithdrawn::NoVote), Ok(()), Err(NotWithdrawn::Confirmed)]);
+        assert_eq!(votes.receive(&earlier), Ok(false), "the earlier votes are sent again");
+        assert_eq!(votes.proposal().unwrap().operators, [operator(2)].into());
+        // Two dishonest operators vote for the address of the first withdrawal.
+        let no_address = votes.latest_votes(1)[&operator(0)].1;
+        (2..4).for_each(|at| votes.vote(operator(at), &key(at), no_address, after(2)));
+        assert!(!votes.confirm(operator(0), &key(0), after(3)) && votes.proposal().is_none());
     }
 
     /// Adds a vote. Then every node confirms its vote if enough others agree.

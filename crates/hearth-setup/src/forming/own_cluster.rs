@@ -1,5 +1,6 @@
 //! Cluster of this node that its operators change.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -12,7 +13,7 @@ use hearth_cluster::settings::Settings;
 use hearth_cluster::{AGREED_FEES, Installation, check_key_files, is_being_replaced, read_bounded};
 use hearth_crypto::k1::NodeKey;
 use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Organizer};
-use hearth_obol::change::Switch;
+use hearth_obol::change::{ChangeEffect, Switch};
 use hearth_obol::cluster::{Lock, OVERRIDES_FILE, UsableLock};
 use hearth_signer::identity;
 use hearth_text::text;
@@ -43,6 +44,26 @@ fn unreadable(error: impl ToString) -> UiError {
 /// Whether a message of the lobby has room for a lock, later registrations and votes for a fee recipient.
 pub(super) fn fits_message(lock: &str, registrations: Option<&str>, fees: Option<&[u8]>) -> bool {
     lock.len() + registrations.map_or(0, str::len) + fees.map_or(0, <[u8]>::len) <= MOST_BYTES
+}
+
+/// Parameters of a cluster after a change to this threshold and number of operators.
+pub(super) fn terms_after(lock: &UsableLock, (threshold, operators): (Threshold, u8)) -> ClusterTerms {
+    let definition = &lock.lock().definition;
+    let payee = |text: &str| text.parse().map_or([0; 20], |payee: ExecutionAddress| *payee.as_bytes());
+    let addresses = definition.addresses_of(0);
+    let mut name = definition.name.clone();
+    let end = (0..=NAME_BYTES.min(name.len())).rev().find(|end| name.is_char_boundary(*end));
+    name.truncate(end.unwrap_or_default());
+    ClusterTerms {
+        name: if name.is_empty() { text!("change.unnamed") } else { name },
+        fork_version: *lock.fork_version().as_bytes(),
+        operators,
+        threshold: u8::try_from(threshold.count()).unwrap_or(u8::MAX),
+        validators: u32::try_from(lock.validators().len()).unwrap_or(u32::MAX),
+        withdrawal: addresses.map(|addresses| payee(&addresses.withdrawal)).unwrap_or_default(),
+        fee_recipient: addresses.map(|addresses| payee(&addresses.fee_recipient)).unwrap_or_default(),
+        compounding: definition.compounding,
+    }
 }
 
 fn hash_in(folder: &Path) -> Option<LockHash> {
@@ -206,23 +227,12 @@ impl OwnCluster {
                 text!("change.lowThreshold", needed = threshold.count())
             });
         }
-        let threshold = if leaving.is_empty() || *joins { threshold } else { Threshold::default_for(after) };
-        let definition = &self.lock.lock().definition;
-        let payee = |text: &str| text.parse().map_or([0; 20], |payee: ExecutionAddress| *payee.as_bytes());
-        let addresses = definition.addresses_of(0);
-        let mut name = definition.name.clone();
-        let end = (0..=NAME_BYTES.min(name.len())).rev().find(|end| name.is_char_boundary(*end));
-        name.truncate(end.unwrap_or_default());
-        let terms = ClusterTerms {
-            name: if name.is_empty() { text!("change.unnamed") } else { name },
-            fork_version: *self.lock.fork_version().as_bytes(),
-            operators: after,
-            threshold: u8::try_from(threshold.count()).unwrap_or(u8::MAX),
-            validators: u32::try_from(self.lock.validators().len()).unwrap_or(u32::MAX),
-            withdrawal: addresses.map(|addresses| payee(&addresses.withdrawal)).unwrap_or_default(),
-            fee_recipient: addresses.map(|addresses| payee(&addresses.fee_recipient)).unwrap_or_default(),
-            compounding: definition.compounding,
+        let threshold = match after.cmp(&before) {
+            Ordering::Less => Threshold::default_for(after),
+            Ordering::Equal => threshold,
+            Ordering::Greater => ChangeEffect::grown(threshold, after),
         };
+        let terms = terms_after(&self.lock, (threshold, after));
         let fits = fits_message(&self.json, self.registrations().as_deref(), self.fees().as_deref());
         if fits && terms.is_sensible() { Ok(terms) } else { refused(text!("change.tooLarge")) }
     }
@@ -264,11 +274,11 @@ mod tests {
     }
 
     #[test]
-    fn change_keeps_enough_operators_and_their_threshold() {
+    fn change_keeps_enough_operators_and_two_thirds_as_the_threshold() {
         let (own, _home) = own_cluster(4, None);
         for (leaving, joins, expected) in [
             (vec![4], true, Some((4, 3))),
-            (vec![], true, Some((5, 3))),
+            (vec![], true, Some((5, 4))),
             (vec![], false, Some((4, 3))),
             (vec![4], false, Some((3, 2))),
             // The organizer, an unknown operator, and more than the others can do without.

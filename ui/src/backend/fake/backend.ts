@@ -39,7 +39,7 @@ import { FakeDisclosure } from "./disclosure";
 import { describe, judged, whatIf } from "./diversity";
 import { FakeExits } from "./exits";
 import { explain } from "./explain";
-import { proposeFeeRecipient } from "./fee-recipient";
+import { proposeFeeRecipient, withdrawProposal } from "./fee-recipient";
 import { FakeForming, OPERATORS_SEE, RELAY_LEARNS } from "./forming";
 import { FakeKeys } from "./keys";
 import { logs, REPORT } from "./logs";
@@ -239,7 +239,8 @@ export class FakeBackend implements Backend {
     exit: (request) => this.#exits.exit(this.#find(request.cluster), request),
     resume: () => ({}),
     set_fee_recipient: (request) => {
-      const reply = proposeFeeRecipient(this.#find(request.cluster), request.fee_recipient);
+      const cluster = this.#find(request.cluster);
+      const reply = request.withdraw ? withdrawProposal(cluster) : proposeFeeRecipient(cluster, request.fee_recipient);
       this.#publish();
       return reply;
     },

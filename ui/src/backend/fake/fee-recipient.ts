@@ -18,3 +18,12 @@ export function proposeFeeRecipient(cluster: FakeCluster | undefined, address: s
   else cluster.feeProposal = { fee_recipient: address, operators };
   return { agreed, operators: agreed ? [] : operators };
 }
+
+/** Removes the owner from the open proposal. */
+export function withdrawProposal(cluster: FakeCluster | undefined): SetFeeRecipientReply {
+  const me = cluster?.seats.find((seat) => seat.me)?.number;
+  const open = cluster?.feeProposal ?? null;
+  const operators = open?.operators.filter((operator) => operator !== me) ?? [];
+  if (cluster !== undefined) cluster.feeProposal = open === null || operators.length === 0 ? null : { ...open, operators };
+  return { agreed: false, operators };
+}

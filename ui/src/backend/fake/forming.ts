@@ -145,7 +145,7 @@ export class FakeForming {
     const operators = cluster.seats - leaving.length + (joins ? 1 : 0);
     if (operators < 3) throw refusal("At least 3 of the present operators must stay.");
     this.#record = null;
-    this.#change = { cluster: cluster.id, leaving, is_newcomer: false, shares_to_destroy: 2 };
+    this.#change = { cluster: cluster.id, leaving, effect: [], needs_contact: false, is_newcomer: false, shares_to_destroy: 2 };
     this.#plan = { ...PLAN, name: cluster.name, operators };
     this.#takeSeat(1, seat.nickname);
     return this.show(null);

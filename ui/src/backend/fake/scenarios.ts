@@ -129,7 +129,8 @@ export const SCENARIOS = {
   },
   "keys-changing": (world: World) => {
     past(world);
-    const change = { cluster: first(world) ?? "", leaving: [4], is_newcomer: false, shares_to_destroy: 2 };
+    const effect = ["Operator 4 leaves.", "One new operator joins.", "Needed to sign: 3 of 4 operators before, 3 of 4 after.", "Any 3 operators together can then take the full key."];
+    const change = { cluster: first(world) ?? "", leaving: [4], effect, needs_contact: false, is_newcomer: false, shares_to_destroy: 2 };
     world.forming = { organizer: true, stage: "agreeing", held: true, change };
   },
   defining: (world: World) => {

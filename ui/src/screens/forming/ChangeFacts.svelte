@@ -25,7 +25,8 @@
 {#if formed === null}
   <Card title={t("keyChange.title")}>
     <div class="stack">
-      {#if change.leaving.length > 0}<p>{count("keyChange.leaving", change.leaving.length, { numbers: leaving })}</p>{/if}
+      {#if change.effect.length > 0}<p><strong>{change.effect.join(" ")}</strong></p>
+      {:else if change.leaving.length > 0}<p>{count("keyChange.leaving", change.leaving.length, { numbers: leaving })}</p>{/if}
       <p>{change.is_newcomer ? t("keyChange.newcomer") : t("keyChange.continues")}</p>
       {#if change.shares_to_destroy > 0}<p>{count("keyChange.destroy", change.shares_to_destroy)}</p>{/if}
     </div>

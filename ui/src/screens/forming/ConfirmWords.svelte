@@ -3,6 +3,7 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import Confirmation from "../../components/Confirmation.svelte";
   import { count, t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
   import PlanFacts from "./PlanFacts.svelte";
@@ -12,7 +13,9 @@
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
   const mine = $derived(forming.seats.find((seat) => seat.number === forming.me));
   const others = $derived(forming.seats.filter((seat) => seat.number !== forming.me && !seat.named && !seat.agreed).length);
+  const needsContact = $derived(forming.change?.needs_contact ?? false);
   let differs = $state(false);
+  let hasSpoken = $state(false);
 </script>
 
 <Card title={t("confirmWords.title")}>
@@ -22,8 +25,9 @@
     {#if mine?.agreed === true}
       <p role="status"><strong>{count("confirmWords.waiting", others)}</strong></p>
     {:else}
+      {#if needsContact}<Confirmation text={t("keyChange.contact")} bind:checked={hasSpoken} />{/if}
       <div class="buttons">
-        <Button kind="first" disabled={model.busy} onclick={() => { void model.act("agree", { definition_hash: forming.definition_hash ?? "" }); }}>{t("confirmWords.same")}</Button>
+        <Button kind="first" disabled={model.busy || (needsContact && !hasSpoken)} onclick={() => { void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken }); }}>{t("confirmWords.same")}</Button>
         <Button onclick={() => { differs = true; }}>{t("confirmWords.differs")}</Button>
       </div>
       {#if differs}<p role="alert"><strong>{t("confirmWords.stop")}</strong></p>{/if}

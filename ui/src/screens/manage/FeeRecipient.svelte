@@ -23,6 +23,7 @@
   const app = useApp();
   const known = new Query(app.backend, "cluster");
   const proposal = new Query(app.backend, "set_fee_recipient");
+  const withdrawal = new Query(app.backend, "set_fee_recipient");
   // The cluster is a new object in every view, but these values stay.
   const id = $derived(cluster.id);
   const paid = $derived([...new Set((known.latest?.validators ?? []).map((one) => one.fee_recipient))]);
@@ -54,7 +55,7 @@
   const missing = $derived(address.trim() === "" ? t("feeRecipient.needsAddress") : sure ? null : t("form.needsConfirmation"));
 
   async function propose(): Promise<void> {
-    await proposal.ask({ cluster: id, fee_recipient: address.trim() });
+    await proposal.ask({ cluster: id, fee_recipient: address.trim(), withdraw: false });
     if (proposal.answer.kind !== "done") return;
     [address, sure] = ["", false];
     await known.ask({ cluster: id });
@@ -64,6 +65,12 @@
 <Card title={t("feeRecipient.title")}>
   <div class="stack">
     {#if known.error !== null}<ErrorCard error={known.error} />{:else if known.latest === null}<Skeleton rows={1} />{:else}<Facts {facts} />{/if}
+    {#if proposed !== null && joined}
+      <div><Button small disabled={withdrawal.busy} onclick={() => void withdrawal.ask({ cluster: id, fee_recipient: "", withdraw: true })}>{t("feeRecipient.withdraw")}</Button></div>
+    {:else if withdrawal.answer.kind === "done"}
+      <p role="status">{t("feeRecipient.withdrawn")}</p>
+    {/if}
+    <ErrorCard error={withdrawal.error} />
     <p>{t("feeRecipient.text", { needed: signaturesNeeded(cluster), operators: cluster.seats.length })}</p>
     {#if paid.length > 1}<p><strong>{t("feeRecipient.several")}</strong></p>{/if}
     {#if charon.length > 0}

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hearth_obol::change::{Change, ChangePlan, ChangeRefusal, NewValidators, Removal, Role};
-use hearth_obol::cluster::{AddressError, Lock, Plan, PlanError, Version};
+use hearth_obol::cluster::{AddressError, Lock, Networks, Plan, PlanError, Version};
 use hearth_obol::enr::EnrError;
 use hearth_testkit::operator;
 
@@ -29,7 +29,52 @@ fn add_validators(count: usize, addresses: &[&str]) -> Change {
     })
 }
 
+fn on_mainnet(threshold: u64, operators: u8) -> Cluster {
+    let network = Networks::known().by_name("mainnet").unwrap().clone();
+    Cluster::with(Plan { network, threshold: Some(threshold), ..plan() }, operators, 1)
+}
+
+// Shows: unsafe-plan
+#[test]
+fn added_operator_and_the_organizer_do_not_reach_the_threshold() {
+    let three = on_mainnet(2, 3);
+    let next_to_charon = three.plan(&Change::AddOperators(three.records(&[3]))).map(drop).unwrap_err();
+    assert!(next_to_charon.to_string().contains("at least 3 of 4"), "{next_to_charon}");
+    let plan = three.plan(&Change::Grow(three.records(&[3]))).unwrap();
+    assert_eq!((plan.definition().threshold, plan.effect().needs_contact()), (3, false));
+    let expected = [
+        "No operator leaves.",
+        "One new operator joins.",
+        "Needed to sign: 2 of 3 operators before, 3 of 4 after.",
+        "Any 3 operators together can then take the full key.",
+    ];
+    assert_eq!(plan.effect().sentences(), expected);
+}
+
+// Shows: unsafe-plan
+#[test]
+fn no_change_with_real_money_gives_the_key_to_one_operator_unnoticed() {
+    for (threshold, operators) in [(2, 3), (3, 3), (2, 4), (3, 4), (4, 5), (4, 6), (5, 7)] {
+        let (cluster, old) = (on_mainnet(threshold, operators), usize::from(operators));
+        let mut changes = vec![(0, Change::RenewShares), (0, remove(&cluster, &[1], &[], None))];
+        changes.push((1, replace(&cluster, 1, old)));
+        for new in 1..=4 {
+            let records = cluster.records(&(old..old + new).collect::<Vec<_>>());
+            changes.extend([(new, Change::AddOperators(records.clone())), (new, Change::Grow(records))]);
+        }
+        for (new, change) in changes {
+            let Ok(plan) = cluster.plan(&change) else { continue };
+            let (needed, all) = (plan.threshold().count(), plan.definition().operators.len());
+            let name = format!("{threshold} of {operators} to {needed} of {all}, {new} new");
+            assert!(3 * needed >= 2 * all || (all, needed as u64) == (old, threshold), "{name}");
+            assert_eq!(plan.effect().needs_contact(), new + 1 >= needed, "{name}");
+            assert!(new < 2 || new + 1 < needed, "{name}");
+        }
+    }
+}
+
 /// Source: obol-changes.md 2.3.
+// Shows: unsafe-plan
 #[test]
 fn impossible_change_is_refused_with_its_reason() {
     let (four, seven, eight) = (Cluster::new(4, 1), Cluster::new(7, 1), Cluster::new(8, 1));

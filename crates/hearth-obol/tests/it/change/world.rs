@@ -501,6 +501,7 @@ fn each_change_succeeds_without_faults() {
     for (seed, change) in (0..).zip([
         Change::RenewShares,
         Change::AddOperators(cluster.records(&[4])),
+        Change::Grow(cluster.records(&[4])),
         Change::RemoveOperators(Removal { leaving: leaving.clone(), ..Removal::default() }),
         Change::RemoveOperators(Removal { leaving, participants, threshold: None }),
         Change::ReplaceOperator { old: cluster.record(0), new: cluster.record(4) },

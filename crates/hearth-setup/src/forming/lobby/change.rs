@@ -1,6 +1,7 @@
 //! Change of an existing cluster in a lobby. The old cluster runs until all operators have the new one, and
 //! then switches to it.
 
+mod invited;
 mod restart;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use hearth_cluster::{
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_files::write::replace_private;
 use hearth_lobby::{ClusterChange, ConnectionKey, Invite, Organizer, Outcome, Participant, Seat};
+use hearth_obol::change::ChangeEffect;
 use hearth_obol::cluster::OVERRIDES_FILE;
 use hearth_obol::enr::Enr;
 use hearth_text::text;
@@ -138,20 +140,14 @@ impl ChangeTask {
 
     pub(super) fn show(&self) -> ClusterChangeView {
         let plan = self.plan();
-        let members = plan.map(|plan| {
-            let members = plan.participants().iter().filter(|participant| participant.role != Role::Leaves);
-            members.map(|participant| participant.key).collect::<Vec<_>>()
-        });
-        let leaves = |record: &str, key: &NodePublicKey| match &members {
-            Some(members) => !members.contains(key),
-            None => self.leaving.iter().any(|leaving| leaving == record),
-        };
-        let lock = plan.map(|plan| plan.lock()).or(self.own.as_ref().map(|own| &own.lock));
-        let operators = lock.map(|lock| lock.operators()).unwrap_or_default();
-        let leaving = (1..).zip(operators).filter(|(_, operator)| leaves(&operator.enr, &operator.key));
+        let effect = plan.map(|plan| plan.effect());
+        let operators = self.own.as_ref().map(|own| own.lock.operators()).unwrap_or_default();
+        let named = (1..).zip(operators).filter(|(_, operator)| self.leaving.contains(&operator.enr));
         ClusterChangeView {
             cluster: self.cluster,
-            leaving: leaving.map(|(number, _)| number).collect(),
+            leaving: effect.map_or_else(|| named.map(|(number, _)| number).collect(), |it| it.leaving.clone()),
+            effect: effect.map(ChangeEffect::sentences).unwrap_or_default(),
+            needs_contact: !self.is_newcomer() && effect.is_some_and(ChangeEffect::needs_contact),
             is_newcomer: self.is_newcomer(),
             shares_to_destroy: plan.map(|plan| show::count(plan.shares_to_destroy())).unwrap_or_default(),
         }
@@ -235,6 +231,12 @@ impl Lobby {
             } else {
                 task.check(&wanted, options).await
             };
+            let checked = checked.and_then(|plan| match &self.side {
+                Side::Participant(participant) => {
+                    invited::check(&plan, &participant.invite().terms, &task.me).map(|()| plan).map_err(refused)
+                }
+                Side::Organizer(_) | Side::Named(_) => Ok(plan),
+            });
             let plan = match checked {
                 Ok(plan) => {
                     // An earlier plan may have been refused.
