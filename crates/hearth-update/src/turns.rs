@@ -38,11 +38,19 @@ pub struct ClusterPrograms {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct KnownVersions {
-    /// Time at which this node first saw the released version in use.
-    first_ms: BTreeMap<Version, u64>,
-    /// Latest version of each operator, by cluster.
-    operators: BTreeMap<String, BTreeMap<u8, Version>>,
-    /// Newest version that an operator has given up soon after its update.
+    /// One entry for each operator, by cluster. So no operator can displace the versions of others.
+    seen: BTreeMap<String, BTreeMap<u8, SeenProgram>>,
+    /// Version that an operator has given up, in a record of an earlier version of Hearth.
+    given_up: Option<Version>,
+}
+
+/// Versions that one operator has reported.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+struct SeenProgram {
+    version: Version,
+    /// Time at which this node first saw it. An operator can report any time.
+    since_ms: u64,
+    /// Version that the operator has given up soon after its update.
     given_up: Option<Version>,
 }
 
@@ -67,23 +75,19 @@ pub enum UpdateTurn {
 }
 
 impl KnownVersions {
-    /// Remembers which of the other operators use the `released` version, and which have gone back from it. Returns
-    /// whether any of this is new. An operator can report any version and any time, so neither is stored.
-    pub fn see(&mut self, clusters: &[ClusterPrograms], released: &Version, now_ms: u64) -> bool {
+    /// Remembers the versions of the other operators. Returns whether any of them is new.
+    pub fn see(&mut self, clusters: &[ClusterPrograms], now_ms: u64) -> bool {
         let before = self.clone();
-        self.first_ms.retain(|version, _| version == released);
-        self.given_up.take_if(|version| version != released);
         for ClusterPrograms { cluster, operators, .. } in clusters {
-            let known = self.operators.entry(cluster.clone()).or_default();
-            for OperatorProgram { number, version } in operators.iter().filter(|one| one.version <= *released) {
-                if version == released {
-                    self.first_ms.entry(version.clone()).or_insert(now_ms);
+            let known = self.seen.entry(cluster.clone()).or_default();
+            for OperatorProgram { number, version } in operators {
+                let new = |given_up| SeenProgram { version: version.clone(), since_ms: now_ms, given_up };
+                let seen = known.entry(*number).or_insert_with(|| new(None));
+                if seen.version != *version {
+                    let is_given_up =
+                        seen.version > *version && now_ms.saturating_sub(seen.since_ms) < TRIED_MS;
+                    *seen = new(if is_given_up { Some(seen.version.clone()) } else { seen.given_up.take() });
                 }
-                let replaced = known.insert(*number, version.clone()).filter(|before| before > version);
-                let is_young = |given_up: &Version| {
-                    self.first_ms.get(given_up).is_some_and(|first| now_ms.saturating_sub(*first) < TRIED_MS)
-                };
-                self.given_up = replaced.filter(is_young).max(self.given_up.take());
             }
         }
         *self != before
@@ -96,11 +100,13 @@ impl KnownVersions {
         (version, security): (&Version, bool),
         (now_ms, epoch_ms): (u64, u64),
     ) -> UpdateTurn {
-        if self.given_up.as_ref() == Some(version) {
+        let seen = || self.seen.values().flat_map(BTreeMap::values);
+        if seen().map(|seen| &seen.given_up).chain([&self.given_up]).flatten().any(|one| one == version) {
             return UpdateTurn::GivenUp;
         }
         let tried_ms = if security { epoch_ms.saturating_mul(TRIED_EPOCHS) } else { TRIED_MS };
-        let Some(since_ms) = self.first_ms.get(version).copied() else { return UpdateTurn::Own };
+        let since_ms = seen().filter(|seen| seen.version == *version).map(|seen| seen.since_ms).min();
+        let Some(since_ms) = since_ms else { return UpdateTurn::Own };
         let from_ms = since_ms.saturating_add(tried_ms);
         for ClusterPrograms { cluster, operators, spare } in clusters {
             let mut first = operators.iter().filter(|operator| operator.version == *version);
@@ -155,7 +161,7 @@ mod tests {
             ("all needed, one has it", 0, vec![2, 1, 1], false, 0, true),
         ] {
             let (clusters, mut known) = (cluster(spare, &versions), KnownVersions::default());
-            known.see(&clusters, &version(2), START_MS);
+            known.see(&clusters, START_MS);
             let turn = known.turn(&clusters, (&version(2), security), (START_MS + after_ms, EPOCH_MS));
             assert_eq!(turn != UpdateTurn::Own, waits, "{name}: {turn:?}");
         }
@@ -164,27 +170,32 @@ mod tests {
     #[test]
     fn version_that_an_operator_gave_up_is_not_installed() {
         let mut known = KnownVersions::default();
-        assert!(known.see(&cluster(1, &[2, 1, 1]), &version(2), START_MS));
-        assert!(!known.see(&cluster(1, &[2, 1, 1]), &version(2), START_MS), "nothing new");
+        assert!(known.see(&cluster(1, &[2, 1, 1]), START_MS));
+        assert!(!known.see(&cluster(1, &[2, 1, 1]), START_MS), "nothing new");
         let back = cluster(1, &[1, 1, 1]);
-        assert!(known.see(&back, &version(2), START_MS + HOUR_MS));
+        assert!(known.see(&back, START_MS + HOUR_MS));
         let turn = |minor| known.turn(&back, (&version(minor), false), (START_MS + 99 * HOUR_MS, EPOCH_MS));
         assert_eq!((turn(2), turn(3)), (UpdateTurn::GivenUp, UpdateTurn::Own));
     }
 
     #[test]
+    fn record_of_commit_e52ab44f_keeps_the_version_that_was_given_up() {
+        let record = r#"{"first_ms":{"0.2.0":1},"operators":{"family":{"2":"0.1.0"}},"given_up":"0.2.0"}"#;
+        let known: KnownVersions = serde_json::from_str(record).unwrap();
+        assert_eq!(known.turn(&[], (&version(2), false), (START_MS, EPOCH_MS)), UpdateTurn::GivenUp);
+    }
+
+    #[test]
     fn second_node_still_waits_after_invented_versions() {
         let mut known = KnownVersions::default();
-        // Earlier versions stored them.
-        known.first_ms.extend((900..908).map(|minor| (version(minor), 0)));
         for minor in 900..908 {
-            known.see(&cluster(1, &[1, 1, minor]), &version(2), START_MS);
+            known.see(&cluster(1, &[1, 1, minor]), START_MS);
         }
         let turn = |known: &KnownVersions, now| known.turn(now, (&version(2), false), (START_MS, EPOCH_MS));
         let (invented, tried) = (cluster(1, &[1, 1, 907]), cluster(1, &[2, 1, 1]));
         assert_eq!(turn(&known, &invented), UpdateTurn::Own);
-        known.see(&tried, &version(2), START_MS);
+        known.see(&tried, START_MS);
         assert!(matches!(turn(&known, &tried), UpdateTurn::Later { operator: 2, .. }));
-        assert_eq!(known.first_ms.len(), 1);
+        assert_eq!(known.seen["family"].len(), 3);
     }
 }

@@ -244,9 +244,8 @@ impl Updater {
 
     /// Remembers the versions of the other operators.
     pub fn see(&mut self, clusters: &[ClusterPrograms], now_ms: u64) -> Option<Output> {
-        let released = self.installed.as_ref().or(self.release.as_ref().map(|release| &release.version))?;
         // The record on disk is ahead of this one.
-        (!self.phase.is_final() && self.memory.versions.see(clusters, released, now_ms)).then(|| self.save())
+        (!self.phase.is_final() && self.memory.versions.see(clusters, now_ms)).then(|| self.save())
     }
 
     /// Whether it is this node's turn to use the new version. `epoch_ms`: length of an epoch.

@@ -25,7 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const TURN_OFF: &str =
     "To turn this off later: hearth tell --stop all, and explain-duties = \"never\" in the settings.";
 
-/// Question if one operator and the new one reach the threshold.
+/// Question if an operator joins a cluster with real money.
 const CONTACT: &str = "Have you spoken with the new operator yourself? Type yes to continue:";
 
 /// Options of each change.

@@ -155,7 +155,7 @@ fn install(first_slot: u64, duty_slot: u64, security: bool) -> Vec<(u64, u64)> {
         for node in nodes.iter_mut().filter(|node| node.started_ms <= now_ms) {
             let view = node.view(seats.clone(), now_ms);
             let programs = programs(&view);
-            node.known.see(&programs, &BAD, now_ms);
+            node.known.see(&programs, now_ms);
             if node.version == BAD {
                 let seen = Seen { view: &view, battery_is_low: false, now_ms };
                 let window = node.trial.update(BEFORE, seen);

@@ -41,9 +41,10 @@ impl ChangeEffect {
         }
     }
 
-    /// Whether each operator must confirm that they have spoken with the new one.
-    pub fn needs_contact(&self) -> bool {
-        self.real_money && self.depends_on_newcomers()
+    /// Whether each operator must confirm that they have spoken with the new one. A second seat that is too few for
+    /// the key can be enough after a removal.
+    pub const fn needs_contact(&self) -> bool {
+        self.real_money && self.joining > 0
     }
 
     /// Whether one operator who also has all new seats reaches the threshold.

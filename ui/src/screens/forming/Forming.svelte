@@ -67,7 +67,8 @@
     <ErrorCard error={model.error} />
     {#if reach !== null && (forming.stage === "inviting" || needsObol || isUnreached)}<Reach {forming} {model} />{/if}
     {#if forming.stage === "agreeing"}
-      <ConfirmWords {forming} {model} />
+      <!-- A confirmation belongs to one plan. -->
+      {#key forming.definition_hash}<ConfirmWords {forming} {model} />{/key}
     {:else if forming.stage === "defining"}
       <Define {forming} {model} />
     {:else if forming.stage === "gathering" && forming.record !== null}

@@ -41,7 +41,7 @@ fn added_operator_and_the_organizer_do_not_reach_the_threshold() {
     let next_to_charon = three.plan(&Change::AddOperators(three.records(&[3]))).map(drop).unwrap_err();
     assert!(next_to_charon.to_string().contains("at least 3 of 4"), "{next_to_charon}");
     let plan = three.plan(&Change::Grow(three.records(&[3]))).unwrap();
-    assert_eq!((plan.definition().threshold, plan.effect().needs_contact()), (3, false));
+    assert_eq!((plan.definition().threshold, plan.effect().needs_contact()), (3, true));
     let expected = [
         "No operator leaves.",
         "One new operator joins.",
@@ -67,7 +67,7 @@ fn no_change_with_real_money_gives_the_key_to_one_operator_unnoticed() {
             let (needed, all) = (plan.threshold().count(), plan.definition().operators.len());
             let name = format!("{threshold} of {operators} to {needed} of {all}, {new} new");
             assert!(3 * needed >= 2 * all || (all, needed as u64) == (old, threshold), "{name}");
-            assert_eq!(plan.effect().needs_contact(), new + 1 >= needed, "{name}");
+            assert_eq!(plan.effect().needs_contact(), new > 0, "{name}");
             assert!(new < 2 || new + 1 < needed, "{name}");
         }
     }
