@@ -651,7 +651,7 @@ export type ClusterChangeView = {
   /** Sentences on who leaves, who joins and who can take the key, from the plan that this node runs. Empty until
  * all seats are taken. */
   effect: Array<string>,
-  /** Whether one operator and the new one reach the threshold, so that each must have spoken with the new one. */
+  /** Whether an operator joins a cluster with real money, so that each must have spoken with the new one. */
   needs_contact: boolean,
   /** Whether this operator is new. */
   is_newcomer: boolean,

@@ -84,7 +84,7 @@ pub struct ClusterChangeView {
     /// all seats are taken.
     #[serde(default)]
     pub effect: Vec<String>,
-    /// Whether one operator and the new one reach the threshold, so that each must have spoken with the new one.
+    /// Whether an operator joins a cluster with real money, so that each must have spoken with the new one.
     #[serde(default)]
     pub needs_contact: bool,
     /// Whether this operator is new.
