@@ -287,11 +287,6 @@ impl Switch {
         usize::from(self.operators).saturating_sub(destroyed.count())
     }
 
-    /// Number of old key shares that must still be destroyed until the others are worthless.
-    pub fn left_to_destroy(&self) -> usize {
-        self.alive().saturating_add(1).saturating_sub(self.threshold.count())
-    }
-
     /// Number of operators that may use their old key shares.
     fn in_use(&self) -> usize {
         usize::from(self.operators).saturating_sub(self.stopped().count())

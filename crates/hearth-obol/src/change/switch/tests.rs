@@ -231,10 +231,10 @@ fn change_is_refused_if_those_who_leave_could_sign_alone() {
 fn old_key_shares_are_worthless_once_fewer_than_the_threshold_can_exist() {
     // Maya, Priya and Tomás replace Sam, who cannot be reached.
     let mut all = switch(&[0, 2, 3]);
-    for (destroyed, alive, left) in [(None, 4, 2), (Some(0), 3, 1), (Some(2), 2, 0), (Some(3), 1, 0)] {
+    for (destroyed, alive) in [(None, 4), (Some(0), 3), (Some(2), 2), (Some(3), 1)] {
         if let Some(position) = destroyed {
             report(&mut all, &[position], SwitchStep::Destroyed(Epoch::new(12)));
         }
-        assert_eq!((all.alive(), all.left_to_destroy()), (alive, left), "after operator {destroyed:?}");
+        assert_eq!(all.alive(), alive, "after operator {destroyed:?}");
     }
 }
