@@ -106,7 +106,7 @@ impl Switch {
     /// Whether the operators that leave could not sign with their old key shares once all others have stopped.
     /// Otherwise the switch never ends, and the change must not begin.
     pub fn is_possible(&self) -> bool {
-        self.are_harmless(usize::from(self.operators).saturating_sub(self.staying.len()))
+        self.staying.len() >= self.stops_needed()
     }
 
     /// Known steps.
@@ -237,7 +237,7 @@ impl Switch {
     /// Whether so many operators have stopped that the old cluster cannot sign anymore. Every other operator
     /// must then stop too, also one that leaves.
     pub fn is_replaced(&self) -> bool {
-        self.in_use() < self.threshold.count()
+        self.stopped().count() + self.threshold.count() > usize::from(self.operators)
     }
 
     /// Whether the new key shares will replace the old ones: the operators have agreed on the epoch, or enough
@@ -253,10 +253,7 @@ impl Switch {
         let stopped = self.steps.values().filter(|step| step.is_stopped()).filter_map(|step| step.epoch());
         let mut stopped: Vec<Epoch> = stopped.collect();
         stopped.sort_unstable();
-        let all = usize::from(self.operators);
-        let mut in_time = (1..).zip(stopped);
-        let last = in_time.find(|(count, _)| self.are_harmless(all.saturating_sub(*count)));
-        last.map(|(_, epoch)| epoch.saturating_add(PAUSE))
+        stopped.get(self.stops_needed().saturating_sub(1)).map(|last| last.saturating_add(PAUSE))
     }
 
     /// The same if the old key shares of some operators are lost. Each has an epoch from which it signs nothing.
@@ -276,8 +273,7 @@ impl Switch {
 
     /// Whether the stops of the other operators are too few for the new key shares to sign.
     pub fn needs(&self, operator: OperatorIndex) -> bool {
-        let others = self.stopped().filter(|stopped| *stopped != operator).count();
-        !self.are_harmless(usize::from(self.operators).saturating_sub(others))
+        self.stopped().filter(|stopped| *stopped != operator).count() < self.stops_needed()
     }
 
     /// Number of old key shares that can still exist: those that no operator reports as destroyed. With fewer
@@ -287,17 +283,12 @@ impl Switch {
         usize::from(self.operators).saturating_sub(destroyed.count())
     }
 
-    /// Number of operators that may use their old key shares.
-    fn in_use(&self) -> usize {
-        usize::from(self.operators).saturating_sub(self.stopped().count())
-    }
-
-    /// Whether too few old key shares sign if this many operators use theirs, and as many others as consensus
-    /// tolerates only claim that they have stopped.
+    /// Number of stops after which the other old key shares are too few to sign, even if as many operators as
+    /// consensus tolerates only claim that they have stopped.
     ///
     /// That the rest are too few for consensus does not count. Its messages name no cluster, so those of the
     /// new one could complete a decision of the old one.
-    pub(crate) fn are_harmless(&self, in_use: usize) -> bool {
-        in_use.saturating_add(self.tolerated()) < self.threshold.count()
+    pub(crate) fn stops_needed(&self) -> usize {
+        (usize::from(self.operators) + self.tolerated() + 1).saturating_sub(self.threshold.count())
     }
 }

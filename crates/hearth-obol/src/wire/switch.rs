@@ -156,7 +156,7 @@ impl SignedSwitch {
         let mut locks = self.elsewhere.values().map(|signed| signed.new_lock);
         locks.find(|lock| {
             let stopped = self.elsewhere.values().filter(|signed| signed.new_lock == *lock).count();
-            self.switch.are_harmless(self.old.operators.len().saturating_sub(stopped))
+            stopped >= self.switch.stops_needed()
         })
     }
 
