@@ -11,7 +11,8 @@ use hearth_cluster::{
     waiting_change_of,
 };
 use hearth_files::write::parent;
-use hearth_obol::change::{Switch, SwitchStep};
+use hearth_obol::change::SwitchStep;
+use hearth_obol::wire::switch::SignedSwitch;
 use hearth_text::text;
 use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, UnixMillis};
 
@@ -48,7 +49,7 @@ fn generation(old: &OldGeneration, members: &BTreeMap<u8, u8>) -> Option<KeyGene
         switch.switch().step_of(operator).map(|step| matches!(step, SwitchStep::Destroyed(_)))
     };
     let awaited = members.iter().filter(|(number, _)| is_destroyed(**number) != Some(true));
-    let unstopped = unstopped(old, switch.switch(), clock::now()).into_iter();
+    let unstopped = unstopped(old, &switch, clock::now()).into_iter();
     let count = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     Some(KeyGeneration {
         cluster: old.lock(),
@@ -70,17 +71,18 @@ fn generation(old: &OldGeneration, members: &BTreeMap<u8, u8>) -> Option<KeyGene
 
 /// Operators whose old key shares keep the new ones from signing, although the others are too few to sign with
 /// theirs. Empty while the operators may still be switching.
-fn unstopped(old: &OldGeneration, switch: &Switch, now: UnixMillis) -> Vec<ShareIndex> {
+fn unstopped(old: &OldGeneration, switch: &SignedSwitch, now: UnixMillis) -> Vec<ShareIndex> {
     // A start in the future shows that the clock was wrong.
     let is_late = old.cluster.started_ms.is_some_and(|since| since.abs_diff(now.get()) >= LONGEST_SWITCH_MS);
     let lost = old.cluster.lost_until(now).into_iter();
     let lost: Vec<OperatorIndex> = lost.map(|lost| lost.share.operator()).collect();
     // Only whether there is an epoch counts.
-    let starts = switch.starts_without(lost.iter().map(|operator| (*operator, Epoch::default())));
-    if !is_late || !switch.is_replaced() || starts.is_some() {
+    let starts = switch.switch().starts_without(lost.iter().map(|operator| (*operator, Epoch::default())));
+    if !is_late || !switch.switch().is_replaced() || starts.is_some() {
         return Vec::new();
     }
     switch
+        .switch()
         .awaited()
         .filter(|operator| !lost.contains(operator) && !switch.is_elsewhere(*operator))
         .map(OperatorIndex::share)
@@ -92,7 +94,7 @@ pub(crate) fn confirm_lost(folder: &Path, operator: u8) -> Result<(), UiError> {
     let (now, mut is_awaited) = (clock::now(), false);
     for (mut old, members) in generations(folder) {
         let Some(switch) = old.switch() else { continue };
-        let mut unstopped = unstopped(&old, switch.switch(), now).into_iter();
+        let mut unstopped = unstopped(&old, &switch, now).into_iter();
         let share = unstopped.find(|share| members.get(&share.get()) == Some(&operator));
         let Some(share) = share else { continue };
         old.cluster.lost.retain(|lost| lost.share != share);

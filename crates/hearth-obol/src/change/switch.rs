@@ -93,14 +93,12 @@ pub struct Switch {
     steps: BTreeMap<OperatorIndex, SwitchStep>,
     /// Earliest epoch with a certificate.
     agreed: Option<Epoch>,
-    /// Operators that have stopped for another change of the same cluster.
-    elsewhere: BTreeSet<OperatorIndex>,
 }
 
 impl Switch {
     /// A switch that has not begun. All values belong to the old cluster.
     pub const fn new(operators: u8, threshold: Threshold, staying: BTreeSet<OperatorIndex>) -> Self {
-        Self { operators, threshold, staying, steps: BTreeMap::new(), agreed: None, elsewhere: BTreeSet::new() }
+        Self { operators, threshold, staying, steps: BTreeMap::new(), agreed: None }
     }
 
     /// Whether the operators that leave could not sign with their old key shares once all others have stopped.
@@ -171,16 +169,6 @@ impl Switch {
         }
         let (first, last) = (epochs.iter().min()?, epochs.iter().max()?);
         (first.saturating_add(NOTICE) >= *last).then_some(*last)
-    }
-
-    /// Notes that an operator has stopped its old key share for another change of the same cluster.
-    pub fn record_elsewhere(&mut self, operator: OperatorIndex) {
-        self.elsewhere.insert(operator);
-    }
-
-    /// Whether an operator has stopped for another change. Its owner may run that one, so it is never taken for lost.
-    pub fn is_elsewhere(&self, operator: OperatorIndex) -> bool {
-        self.elsewhere.contains(&operator)
     }
 
     /// Next action of an operator; `None` if it waits for the others, or has stopped.

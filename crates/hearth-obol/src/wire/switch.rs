@@ -151,6 +151,11 @@ impl SignedSwitch {
         self.new_lock
     }
 
+    /// Whether an operator has stopped for another change. Its owner may run that one, so it is never taken for lost.
+    pub fn is_elsewhere(&self, operator: OperatorIndex) -> bool {
+        self.elsewhere.contains_key(&operator)
+    }
+
     /// Another change of the same cluster for which so many operators have stopped that its key shares may sign.
     pub fn winner(&self) -> Option<LockHash> {
         let mut locks = self.elsewhere.values().map(|signed| signed.new_lock);
@@ -227,9 +232,8 @@ impl SignedSwitch {
                     self.verify(operator, &signed)?;
                     next.store(operator, signed);
                 }
-            } else if signed.step.is_stopped() && !next.switch.is_elsewhere(operator) {
+            } else if signed.step.is_stopped() && !next.is_elsewhere(operator) {
                 self.verify(operator, &signed)?;
-                next.switch.record_elsewhere(operator);
                 next.elsewhere.insert(operator, signed);
             }
         }
@@ -395,10 +399,20 @@ mod tests {
                 (here.receive(&other.write(), NOW), there.receive(&here.write(), NOW)),
                 (Ok(true), Ok(true))
             );
-            assert!(there.switch().is_elsewhere(operator(position)) && !there.switch().has_begun());
+            assert!(there.is_elsewhere(operator(position)) && !there.switch().has_begun());
             assert_eq!(there.winner(), winner);
         }
-        assert!(!there.switch().is_elsewhere(operator(1)));
+        assert!(!there.is_elsewhere(operator(1)));
+    }
+
+    #[test]
+    fn later_stop_for_another_change_does_not_undo_a_confirmed_loss() {
+        let (mut here, lost) = (switch(), [(operator(3), Epoch::new(40))]);
+        [0, 2].into_iter().for_each(|position| report(&mut here, position, SwitchStep::Stopped(NOW)));
+        let mut other = SignedSwitch::new(old(1), LockHash::new([3; 32]), BTreeSet::new());
+        report(&mut other, 3, SwitchStep::Stopped(NOW));
+        assert_eq!(here.receive(&other.write(), NOW), Ok(true));
+        assert_eq!(here.switch().starts_without(lost), Some(Epoch::new(42)));
     }
 
     #[test]

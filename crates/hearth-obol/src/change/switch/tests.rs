@@ -177,14 +177,6 @@ fn earlier_of_two_certificates_counts() {
 }
 
 #[test]
-fn later_stop_for_another_change_does_not_undo_a_confirmed_loss() {
-    let (mut all, lost) = (switch(&[0, 2, 3]), [(operator(3), Epoch::new(40))]);
-    report(&mut all, &[0, 2], SwitchStep::Stopped(Epoch::new(12)));
-    all.record_elsewhere(operator(3));
-    assert_eq!(all.starts_without(lost), Some(Epoch::new(42)));
-}
-
-#[test]
 fn switch_stays_decided_once_the_operators_have_agreed() {
     let mut all = switch(&[0, 2, 3]);
     let epoch = Epoch::new(12);
