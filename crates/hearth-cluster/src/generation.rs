@@ -29,7 +29,6 @@ use hearth_signer::folder::FOLDER_NAME;
 use hearth_slashing::{HistoryGap, OpenError, SlashingDb};
 use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, Threshold, UnixMillis};
 use serde::{Deserialize, Serialize};
-use thiserror::Error;
 
 use crate::clock;
 use crate::copied_history::{HistoryError, copy_history};
@@ -304,23 +303,6 @@ pub fn confirmed_change(home: &Path, lock: LockHash) -> Option<PathBuf> {
     folders_in(&home.join(CHANGES)).into_iter().find(is_confirmed)
 }
 
-/// Reason why a changed cluster does not start. A later attempt can succeed.
-#[derive(Debug, Error)]
-pub enum GenerationError {
-    /// The signing history cannot be copied.
-    #[error(transparent)]
-    History(#[from] HistoryError),
-    /// A file cannot be written, or a folder not be moved.
-    #[error(transparent)]
-    Io(#[from] io::Error),
-}
-
-impl From<CopyError> for GenerationError {
-    fn from(error: CopyError) -> Self {
-        Self::Io(error.into())
-    }
-}
-
 /// Changed clusters of a node that wait for the switch, with their folders.
 fn waiting_changes(home: &Path) -> Vec<(PathBuf, PreviousCluster)> {
     changes_with(LOCK, home)
@@ -404,13 +386,13 @@ pub(crate) fn folders_in(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Moves all changed clusters whose old key shares have stopped to the clusters of the node. Call this while no
-/// cluster runs. Returns the outcome with the folder of each.
+/// cluster runs. Returns the outcome with the folder of each. After an error, a later attempt can succeed.
 ///
 /// An interrupted call leaves a cluster in its place, and the next one completes it.
 pub fn start_changed_clusters(
     home: &Path,
     installation: &Installation,
-) -> Vec<(PathBuf, Result<PreviousCluster, GenerationError>)> {
+) -> Vec<(PathBuf, io::Result<PreviousCluster>)> {
     let replaced = replaced_clusters(home);
     for (folder, replacement) in &replaced {
         replacement.complete(folder, installation);
@@ -418,7 +400,7 @@ pub fn start_changed_clusters(
     let mut started = Vec::new();
     for folder in folders_in(&home.join(CLUSTERS)) {
         if let Err(error) = give_way_to_rival(&folder) {
-            started.push((folder, Err(error.into())));
+            started.push((folder, Err(error)));
         }
     }
     for (folder, previous) in changes_with(REPLACED_LOCK, home) {
@@ -426,7 +408,7 @@ pub fn start_changed_clusters(
         if replaced.iter().any(|(_, replacement)| replacement.by == previous.next)
             && let Err(error) = show_lock(&folder)
         {
-            started.push((folder, Err(error.into())));
+            started.push((folder, Err(error)));
         }
     }
     for (folder, previous) in waiting_changes(home) {
@@ -444,7 +426,7 @@ pub fn join_changed_cluster(
     home: &Path,
     change: &Path,
     previous: PreviousCluster,
-) -> Result<PreviousCluster, GenerationError> {
+) -> io::Result<PreviousCluster> {
     start(home, change, previous, None)
 }
 
@@ -453,14 +435,14 @@ fn start(
     change: &Path,
     mut previous: PreviousCluster,
     old: Option<&(PathBuf, Replacement)>,
-) -> Result<PreviousCluster, GenerationError> {
+) -> io::Result<PreviousCluster> {
     if let Some((old, replacement)) = old {
-        let is_complete = copy_last_history(old, change)?;
+        let is_complete = copy_last_history(old, change).map_err(io::Error::other)?;
         // Its signatures belong to the old lock, which is described here.
         copy_existing(&old.join(AGREED_FEES), &change.join(EARLIER_FEES))?;
         let numbers: Vec<Option<u8>> = previous.operators.iter().map(|operator| operator.number).collect();
         copy_decisions(old, change, &numbers)?;
-        let signed = SlashingDb::open_existing(&change.join(SIGNING_HISTORY)).map_err(HistoryError::from)?;
+        let signed = SlashingDb::open_existing(&change.join(SIGNING_HISTORY)).map_err(io::Error::other)?;
         // Without the history, the last duty can be one of that epoch.
         let is_known = is_complete && signed.is_some();
         let last = signed.map_or(Epoch::default(), |signed| signed.newest_target());
