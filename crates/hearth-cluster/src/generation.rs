@@ -135,17 +135,19 @@ fn record_of(installation: &Installation, cluster: LockHash, share: ShareIndex) 
 /// Renames the lock in the folder of a cluster, so that no program starts it, also Charon and earlier versions. The
 /// other files stay.
 pub fn hide_lock(folder: &Path) -> io::Result<()> {
-    match std::fs::rename(folder.join(LOCK), folder.join(REPLACED_LOCK)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(error),
-        Ok(()) => sync_folder(folder),
-    }
+    rename_lock(folder, LOCK, REPLACED_LOCK)
 }
 
-/// Gives a folder its lock back, so that a program can start it.
+/// Gives a folder its lock back if that is hidden, so that a program can start it.
 fn show_lock(folder: &Path) -> io::Result<()> {
-    std::fs::rename(folder.join(REPLACED_LOCK), folder.join(LOCK))?;
-    sync_folder(folder)
+    rename_lock(folder, REPLACED_LOCK, LOCK)
+}
+
+fn rename_lock(folder: &Path, from: &str, to: &str) -> io::Result<()> {
+    match std::fs::rename(folder.join(from), folder.join(to)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        renamed => renamed.and_then(|()| sync_folder(folder)),
+    }
 }
 
 /// Operator of the old cluster.
@@ -255,7 +257,7 @@ impl PreviousCluster {
 }
 
 /// Steps from a file. Missing ones arrive from the other operators.
-pub fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<SignedSwitch> {
+pub(crate) fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<SignedSwitch> {
     let mut switch = cluster.switch()?;
     let stored = std::fs::read(file).unwrap_or_default();
     if let Err(error) = switch.receive(&stored, Epoch::FAR_FUTURE) {
@@ -303,24 +305,38 @@ pub fn confirmed_change(home: &Path, lock: LockHash) -> Option<PathBuf> {
     folders_in(&home.join(CHANGES)).into_iter().find(is_confirmed)
 }
 
-/// Changed clusters of a node that wait for the switch, with their folders.
-fn waiting_changes(home: &Path) -> Vec<(PathBuf, PreviousCluster)> {
-    changes_with(LOCK, home)
+/// Change whose files are complete, with the steps of its switch.
+#[derive(Debug)]
+pub struct StoredChange {
+    /// Folder of the new cluster.
+    pub folder: PathBuf,
+    /// Cluster before the change.
+    pub previous: PreviousCluster,
+    /// The stored steps.
+    pub switch: SignedSwitch,
+    /// Whether its lock is hidden, as after the operators have begun another change
+    /// ([`discard_changes`](crate::discard_changes)).
+    pub is_set_aside: bool,
 }
 
-/// Changed clusters of a node whose folders have this file.
-fn changes_with(file: &str, home: &Path) -> Vec<(PathBuf, PreviousCluster)> {
-    let complete = folders_in(&home.join(CHANGES)).into_iter().filter(|folder| folder.join(file).exists());
-    complete.filter_map(|folder| PreviousCluster::read(&folder).map(|previous| (folder, previous))).collect()
+impl StoredChange {
+    /// `is_wanted` decides before the signatures of the steps are checked.
+    fn read(folder: PathBuf, is_wanted: impl FnOnce(&PreviousCluster) -> bool) -> Option<Self> {
+        // In this order, a change that is set aside meanwhile is not missed.
+        let (has_lock, is_set_aside) = (folder.join(LOCK).exists(), folder.join(REPLACED_LOCK).exists());
+        let previous = PreviousCluster::read(&folder).filter(|_| has_lock || is_set_aside).filter(is_wanted)?;
+        let switch = stored_switch(&previous, &folder.join(SWITCH_STEPS))?;
+        Some(Self { folder, previous, switch, is_set_aside })
+    }
 }
 
-/// Changes of this cluster that were set aside for a later one, with their folders, oldest first
-/// ([`discard_changes`](crate::discard_changes)).
-pub fn changes_set_aside(folder: &Path, lock: LockHash) -> Vec<(PathBuf, PreviousCluster)> {
-    let mut all = changes_with(REPLACED_LOCK, home_of(folder));
-    all.retain(|(_, previous)| previous.lock == lock);
-    all.sort_by_key(|(_, previous)| previous.changed_ms);
-    all
+/// Changes of this cluster: those that were set aside, oldest first, and then the latest one that waits.
+pub fn changes_of(folder: &Path, lock: LockHash) -> Vec<StoredChange> {
+    let read = |change| StoredChange::read(change, |previous| previous.lock == lock);
+    let mut all: Vec<_> = folders_in(&home_of(folder).join(CHANGES)).into_iter().filter_map(read).collect();
+    all.sort_by_key(|change| change.previous.changed_ms);
+    let waiting = all.extract_if(.., |change| !change.is_set_aside).last();
+    all.into_iter().chain(waiting).collect()
 }
 
 /// Data directory of the node that runs the cluster in this folder. It can itself be in a folder with the name
@@ -343,10 +359,9 @@ pub fn node_above(cluster: &Path) -> Option<PathBuf> {
     (home != cluster).then(|| home.to_owned())
 }
 
-/// Latest change of this cluster that waits for the switch, with its folder.
-pub fn waiting_change_of(folder: &Path, lock: LockHash) -> Option<(PathBuf, PreviousCluster)> {
-    let all = waiting_changes(home_of(folder)).into_iter().filter(|(_, previous)| previous.lock == lock);
-    all.max_by_key(|(_, previous)| previous.changed_ms)
+/// Latest change of this cluster that waits for the switch.
+pub fn waiting_change_of(folder: &Path, lock: LockHash) -> Option<StoredChange> {
+    changes_of(folder, lock).pop().filter(|change| !change.is_set_aside)
 }
 
 /// Clusters before each change that this node has followed, oldest first.
@@ -403,18 +418,14 @@ pub fn start_changed_clusters(
             started.push((folder, Err(error)));
         }
     }
-    for (folder, previous) in changes_with(REPLACED_LOCK, home) {
-        // The operators have followed this change, although they began another one.
-        if replaced.iter().any(|(_, replacement)| replacement.by == previous.next)
-            && let Err(error) = show_lock(&folder)
-        {
-            started.push((folder, Err(error)));
-        }
-    }
-    for (folder, previous) in waiting_changes(home) {
+    for folder in folders_in(&home.join(CHANGES)) {
+        let Some(previous) = PreviousCluster::read(&folder) else { continue };
         let old = replaced.iter().find(|(_, replacement)| replacement.by == previous.next);
-        if old.is_some() || !previous.was_member {
-            let outcome = start(home, &folder, previous, old);
+        let has = |lock: &str| folder.join(lock).exists();
+        // The operators may have followed this change, although they began another one.
+        let is_followed = old.is_some() && (has(LOCK) || has(REPLACED_LOCK));
+        if is_followed || (has(LOCK) && !previous.was_member) {
+            let outcome = show_lock(&folder).and_then(|()| start(home, &folder, previous, old));
             started.push((folder, outcome));
         }
     }

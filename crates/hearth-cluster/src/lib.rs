@@ -105,9 +105,9 @@ pub use export::{ExportError, Exported, export_charon};
 pub use formed::{CONFIRMED_OPERATORS, Keystores, SaveError, check_room, holds, save};
 pub use generation::{
     AGREED_FEES, CHANGES, EARLIER_FEES, EXITS, LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster,
-    PreviousOperator, Replacement, SWITCH_STEPS, changes_set_aside, confirmed_change, gap_before_first_start,
-    hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers, node_above, previous_clusters,
-    rival_of, start_changed_clusters, stored_switch, waiting_change_of,
+    PreviousOperator, Replacement, SWITCH_STEPS, StoredChange, changes_of, confirmed_change,
+    gap_before_first_start, hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers,
+    node_above, previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };
 pub use hearth_obol::cluster::{
     DkgAlgorithm, IncompleteNetwork, Network, Networks, cluster_words, threshold_warning,

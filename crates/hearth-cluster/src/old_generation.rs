@@ -60,9 +60,7 @@ impl OldGeneration {
 /// Whether the operators have agreed when this cluster is replaced, or have replaced it. Then no other change
 /// may begin: it would discard the new key shares, which alone can still sign.
 pub fn is_being_replaced(folder: &Path, lock: LockHash) -> bool {
-    let change = waiting_change_of(folder, lock);
-    let switch = change.and_then(|(change, previous)| stored_switch(&previous, &change.join(SWITCH_STEPS)));
-    switch.is_some_and(|switch| switch.switch().is_decided())
+    waiting_change_of(folder, lock).is_some_and(|change| change.switch.switch().is_decided())
 }
 
 #[cfg(test)]

@@ -7,8 +7,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{DestroyOldSharesReply, KeyGeneration, KeySwitch, OldKeyShare};
 use hearth_cluster::{
     BackupNotes, Destroyed, Installation, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator,
-    SWITCH_STEPS, clock, destroy_key_shares, destroy_unused_changes, known_backups, stored_switch,
-    waiting_change_of,
+    StoredChange, clock, destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
 };
 use hearth_files::write::parent;
 use hearth_obol::change::SwitchStep;
@@ -108,8 +107,7 @@ pub(crate) fn confirm_lost(folder: &Path, operator: u8) -> Result<(), UiError> {
 
 /// Change of the cluster in this folder that waits for the operators.
 pub(crate) fn waiting(folder: &Path, cluster: LockHash) -> Option<KeySwitch> {
-    let (change, previous) = waiting_change_of(folder, cluster)?;
-    let steps = stored_switch(&previous, &change.join(SWITCH_STEPS))?;
+    let StoredChange { previous, switch: steps, .. } = waiting_change_of(folder, cluster)?;
     Some(KeySwitch {
         cluster: previous.next,
         agreed: steps.switch().is_decided(),
@@ -121,9 +119,9 @@ pub(crate) fn waiting(folder: &Path, cluster: LockHash) -> Option<KeySwitch> {
 /// Notes that the validator client has no old key shares.
 pub(crate) fn confirm_client(folder: &Path, cluster: LockHash) -> Result<(), UiError> {
     let none = || UiError::because(ErrorCode::NotReady, text!("oldKeys.noChange"));
-    let (change, mut previous) = waiting_change_of(folder, cluster).ok_or_else(none)?;
-    previous.client_cleared = true;
-    previous.write(&change).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
+    let mut change = waiting_change_of(folder, cluster).ok_or_else(none)?;
+    change.previous.client_cleared = true;
+    change.previous.write(&change.folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
 }
 
 /// Destroys the replaced key shares of all earlier generations that this operator still has, and those of changes
@@ -156,7 +154,7 @@ pub(crate) fn paths(paths: &[PathBuf]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use hearth_cluster::folder::LOCK;
-    use hearth_cluster::{CHANGES, PreviousCluster, Replacement};
+    use hearth_cluster::{CHANGES, PreviousCluster, Replacement, SWITCH_STEPS};
     use hearth_crypto::k1::NodeKey;
     use hearth_obol::enr::Enr;
 

@@ -5,30 +5,18 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::{parent, sync_folder};
-use hearth_obol::wire::switch::SignedSwitch;
 use hearth_types::{Epoch, LockHash, OperatorIndex};
 
-use super::{
-    CHANGES, PreviousCluster, REPLACED_LOCK, SWITCH_STEPS, folders_in, hide_lock, home_of, show_lock,
-    stored_switch,
-};
-use crate::folder::{CLUSTERS, LOCK};
+use super::{CHANGES, StoredChange, folders_in, hide_lock, home_of, show_lock};
+use crate::folder::CLUSTERS;
 use crate::installation::Installation;
 
-/// Change in which this operator is new.
-struct Joined {
-    folder: PathBuf,
-    previous: PreviousCluster,
-    switch: SignedSwitch,
+/// Change in a folder, if this operator is new in it.
+fn joined(folder: PathBuf) -> Option<StoredChange> {
+    StoredChange::read(folder, |previous| !previous.was_member)
 }
 
-impl Joined {
-    fn read(folder: PathBuf) -> Option<Self> {
-        let previous = PreviousCluster::read(&folder).filter(|previous| !previous.was_member)?;
-        let switch = stored_switch(&previous, &folder.join(SWITCH_STEPS))?;
-        Some(Self { folder, previous, switch })
-    }
-
+impl StoredChange {
     /// Whether its key shares may have signed.
     fn is_in_force(&self) -> bool {
         let lost = self.previous.lost.iter().map(|lost| lost.share.operator());
@@ -38,34 +26,31 @@ impl Joined {
     fn gives_way_to(&self, other: &Self) -> bool {
         let has_won =
             |one: &Self, rival: &Self| one.is_in_force() || rival.switch.winner() == Some(one.previous.next);
-        let is_later = other.folder.join(LOCK).exists() && other.previous.changed_ms > self.previous.changed_ms;
+        let is_later = !other.is_set_aside && other.previous.changed_ms > self.previous.changed_ms;
         other.previous.lock == self.previous.lock && !has_won(self, other) && (has_won(other, self) || is_later)
     }
 }
 
 /// Folder of another change that this operator must run in place of the cluster in `folder`.
 pub fn rival_of(folder: &Path) -> Option<PathBuf> {
-    let own = Joined::read(folder.to_owned()).filter(|_| folder.join(LOCK).exists())?;
-    let startable =
-        folders_in(&home_of(folder).join(CLUSTERS)).into_iter().filter(|other| other.join(LOCK).exists());
-    let others = startable.chain(folders_in(&home_of(folder).join(CHANGES))).filter_map(Joined::read);
-    others.filter(|other| own.gives_way_to(other)).map(|other| other.folder).next()
+    let own = joined(folder.to_owned()).filter(|own| !own.is_set_aside)?;
+    let joined_in = |place: &str| folders_in(&home_of(folder).join(place)).into_iter().filter_map(joined);
+    let mut others = joined_in(CLUSTERS).filter(|other| !other.is_set_aside).chain(joined_in(CHANGES));
+    others.find(|other| own.gives_way_to(other)).map(|other| other.folder)
 }
 
 /// Folder of an earlier change of this cluster in which this operator is new. It must take part in the next one with
 /// the same node key, because only then does it reach the operators whichever of the two they follow.
 pub fn joined_earlier(home: &Path, cluster: LockHash) -> Option<PathBuf> {
     let all = [CLUSTERS, CHANGES].into_iter().flat_map(|place| folders_in(&home.join(place)));
-    all.filter_map(Joined::read).find(|joined| joined.previous.lock == cluster).map(|joined| joined.folder)
+    all.filter_map(joined).find(|change| change.previous.lock == cluster).map(|change| change.folder)
 }
 
 /// Sets the cluster in `folder` aside if it has a rival, and lets that one start. It must not run.
 pub(super) fn give_way_to_rival(folder: &Path) -> io::Result<()> {
     let Some(rival) = rival_of(folder) else { return Ok(()) };
     // First, so that a power cut leaves a folder that starts. The next start repeats the rest.
-    if rival.join(REPLACED_LOCK).exists() {
-        show_lock(&rival)?;
-    }
+    show_lock(&rival)?;
     let changes = home_of(folder).join(CHANGES);
     let aside = changes.join(folder.file_name().unwrap_or_default());
     Installation::make(Some(&changes))?;
@@ -82,8 +67,8 @@ mod tests {
     use hearth_testkit::operator;
 
     use super::*;
-    use crate::folder::cluster_folders;
-    use crate::generation::{PreviousOperator, start_changed_clusters};
+    use crate::folder::{LOCK, cluster_folders};
+    use crate::generation::{PreviousCluster, PreviousOperator, SWITCH_STEPS, start_changed_clusters};
 
     fn key(position: u8) -> NodeKey {
         NodeKey::from_bytes(&[position + 1; 32]).unwrap()

@@ -63,8 +63,8 @@ fn new_cluster_starts_only_after_the_old_one_has_stopped() {
 
     assert!(start_changed_clusters(home.path(), &installation).is_empty());
     let waiting = waiting_change_of(&old, previous.lock);
-    assert_eq!(waiting.map(|(_, change)| change), Some(previous.clone()));
-    assert_eq!(waiting_change_of(&old, previous.next), None);
+    assert_eq!(waiting.map(|change| change.previous), Some(previous.clone()));
+    assert!(waiting_change_of(&old, previous.next).is_none());
     assert_eq!(cluster_folders(home.path()).unwrap(), std::slice::from_ref(&old));
     let (cluster, share) = (previous.lock, ShareIndex::new(1).unwrap());
     assert_eq!(Replacement::on_computer(&installation, cluster, share), None);
@@ -105,8 +105,9 @@ fn key_shares_stop_although_the_state_folder_is_not_writable() {
 fn change_that_was_set_aside_starts_if_the_operators_follow_it() {
     let Node { home, installation, old, previous } = node();
     discard_changes(home.path(), previous.lock).unwrap();
-    assert_eq!(waiting_change_of(&old, previous.lock), None, "another change can begin");
-    let set_aside = changes_set_aside(&old, previous.lock);
+    assert!(waiting_change_of(&old, previous.lock).is_none(), "another change can begin");
+    let set_aside = changes_of(&old, previous.lock).into_iter().filter(|change| change.is_set_aside);
+    let set_aside: Vec<_> = set_aside.map(|change| (change.folder, change.previous)).collect();
     assert_eq!(set_aside, [(home.path().join(CHANGES).join("new"), previous.clone())]);
     assert!(start_changed_clusters(home.path(), &installation).is_empty());
 
@@ -121,7 +122,7 @@ fn change_is_found_if_the_data_directory_is_in_a_folder_named_clusters() {
     // The old cluster's folder is the data directory.
     std::fs::rename(home.path().join(CHANGES), old.join(CHANGES)).unwrap();
     let waiting = waiting_change_of(&old, previous.lock);
-    assert_eq!(waiting.map(|(_, change)| change), Some(previous));
+    assert_eq!(waiting.map(|change| change.previous), Some(previous));
 }
 
 #[test]

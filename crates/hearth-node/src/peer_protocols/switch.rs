@@ -248,7 +248,7 @@ impl SwitchBook {
             |later: &mut Later| later.folder.is_none() && !has_files(later.steps.switch.new_lock());
         self.after.extend(known.extract_if(.., is_unknown));
         for change in found.changes {
-            let may_agree = is_good_time && (change.client_cleared || !self.has_client);
+            let may_agree = is_good_time && (change.previous.client_cleared || !self.has_client);
             let holding = if change.is_set_aside { Holding::SetAside } else { Holding::Latest { may_agree } };
             // Its latest steps may not be on disk yet.
             let same = known.extract_if(.., |later| later.folder.as_ref() == Some(&change.folder)).next();

@@ -3,9 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::{
-    LostKeyShare, OldGeneration, SWITCH_STEPS, changes_set_aside, rival_of, stored_switch, waiting_change_of,
-};
+use hearth_cluster::{LostKeyShare, OldGeneration, SWITCH_STEPS, StoredChange, changes_of, rival_of};
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::{SWITCH_PROTOCOL, SignedSwitch, SwitchRejection};
@@ -20,7 +18,7 @@ use crate::stored_file::{StoredFile, UnwrittenContent};
 /// State of all switches on disk.
 pub(crate) struct Found {
     /// Changes of this cluster, oldest first.
-    pub(super) changes: Vec<FoundChange>,
+    pub(super) changes: Vec<StoredChange>,
     /// Earlier clusters whose key shares this operator has destroyed, newest first.
     pub(super) destroyed: Vec<LockHash>,
     /// Lost key shares by the lock of each earlier cluster.
@@ -29,31 +27,13 @@ pub(crate) struct Found {
     pub(super) has_rival: bool,
 }
 
-/// Change whose files are complete.
-pub(super) struct FoundChange {
-    pub(super) folder: PathBuf,
-    pub(super) switch: SignedSwitch,
-    pub(super) is_set_aside: bool,
-    /// Whether the owner has removed the old key shares from the validator client.
-    pub(super) client_cleared: bool,
-}
-
 impl Found {
     pub(super) fn read(folder: &Path, lock: LockHash) -> Self {
-        // In this order, a change that is set aside meanwhile is not missed.
-        let waiting = waiting_change_of(folder, lock);
-        let set_aside = changes_set_aside(folder, lock);
-        let waiting = waiting.filter(|(waiting, _)| set_aside.iter().all(|(folder, _)| folder != waiting));
-        let all =
-            set_aside.into_iter().map(|change| (change, true)).chain(waiting.map(|change| (change, false)));
-        let changes = all.filter_map(|((folder, previous), is_set_aside)| {
-            let switch = stored_switch(&previous, &folder.join(SWITCH_STEPS))?;
-            Some(FoundChange { folder, switch, is_set_aside, client_cleared: previous.client_cleared })
-        });
+        let changes = changes_of(folder, lock);
         let earlier = OldGeneration::all(folder);
         let destroyed = earlier.iter().filter(|old| old.is_destroyed()).map(OldGeneration::lock).collect();
         let lost = earlier.iter().map(|old| (old.lock(), old.cluster.lost_until(clock::now()))).collect();
-        Self { changes: changes.collect(), destroyed, lost, has_rival: rival_of(folder).is_some() }
+        Self { changes, destroyed, lost, has_rival: rival_of(folder).is_some() }
     }
 }
 

@@ -226,7 +226,7 @@ async fn agreement_is_on_disk_before_it_is_sent_and_the_certificate_before_the_s
     book.receive(&steps(&mut others, &[1, 3, 4], SwitchStep::Agreed(now)), &home.node.context()).unwrap();
     book.act(&home.node.context());
     assert!(home.stopped(&mut book).await.is_some());
-    let stored = hearth_cluster::stored_switch(&home.previous(None), &file).unwrap();
+    let stored = hearth_cluster::waiting_change_of(&home.cluster(), home.node.id).unwrap().switch;
     assert_eq!(stored.switch().agreed(), Some(now));
 }
 
