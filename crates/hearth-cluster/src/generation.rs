@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 use hearth_crypto::k1::NodePublicKey;
 use hearth_files::write::{parent, replace_private, sync_folder};
-use hearth_obol::change::{ChangePlan, PLANNED_PAUSE, PLANNED_SWITCH, Role};
+use hearth_obol::change::{ChangePlan, PLANNED_PAUSE, PLANNED_SWITCH, Role, Switch};
 use hearth_obol::enr::Enr;
 use hearth_obol::wire::switch::{OldCluster, SignedSwitch};
 use hearth_signer::folder::FOLDER_NAME;
@@ -231,6 +231,14 @@ impl PreviousCluster {
     /// clock was wrong. The owner can repeat it.
     pub fn lost_until(&self, now: UnixMillis) -> Vec<LostKeyShare> {
         self.lost.iter().copied().filter(|lost| lost.confirmed_ms <= now.get()).collect()
+    }
+
+    /// Operators that stay, and whose old key shares keep the new ones from signing: neither stopped nor lost.
+    pub fn awaited(&self, switch: &Switch, now: UnixMillis) -> Vec<OperatorIndex> {
+        let lost: Vec<OperatorIndex> = self.lost_until(now).iter().map(|lost| lost.share.operator()).collect();
+        // Only whether there is an epoch counts.
+        let starts = switch.starts_without(lost.iter().map(|operator| (*operator, Epoch::default())));
+        switch.awaited().filter(|operator| starts.is_none() && !lost.contains(operator)).collect()
     }
 
     /// Latest time at which this node begins to sign with its new key shares, if all operators switch as planned.

@@ -13,7 +13,7 @@ use hearth_files::write::parent;
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_text::text;
-use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis};
 
 /// Earlier generations of the cluster in this folder, newest first.
 pub(crate) fn earlier(folder: &Path) -> Vec<KeyGeneration> {
@@ -73,19 +73,11 @@ fn generation(old: &OldGeneration, members: &BTreeMap<u8, u8>) -> Option<KeyGene
 fn unstopped(old: &OldGeneration, switch: &SignedSwitch, now: UnixMillis) -> Vec<ShareIndex> {
     // A start in the future shows that the clock was wrong.
     let is_late = old.cluster.started_ms.is_some_and(|since| since.abs_diff(now.get()) >= LONGEST_SWITCH_MS);
-    let lost = old.cluster.lost_until(now).into_iter();
-    let lost: Vec<OperatorIndex> = lost.map(|lost| lost.share.operator()).collect();
-    // Only whether there is an epoch counts.
-    let starts = switch.switch().starts_without(lost.iter().map(|operator| (*operator, Epoch::default())));
-    if !is_late || !switch.switch().is_replaced() || starts.is_some() {
+    if !is_late || !switch.switch().is_replaced() {
         return Vec::new();
     }
-    switch
-        .switch()
-        .awaited()
-        .filter(|operator| !lost.contains(operator) && !switch.is_elsewhere(*operator))
-        .map(OperatorIndex::share)
-        .collect()
+    let awaited = old.cluster.awaited(switch.switch(), now).into_iter();
+    awaited.filter(|operator| !switch.is_elsewhere(*operator)).map(OperatorIndex::share).collect()
 }
 
 /// Notes that the old key share of the operator with this number is lost. The new ones do not wait for it.
@@ -157,6 +149,7 @@ mod tests {
     use hearth_cluster::{CHANGES, PreviousCluster, Replacement, SWITCH_STEPS};
     use hearth_crypto::k1::NodeKey;
     use hearth_obol::enr::Enr;
+    use hearth_types::Epoch;
 
     use super::*;
 

@@ -19,7 +19,7 @@ use hearth_api::updates::UpdateState;
 use hearth_api::view::NodeView;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::folder::LOCK;
-use hearth_cluster::{Installation, LostKeyShare, OldGeneration, Replacement};
+use hearth_cluster::{Installation, OldGeneration, Replacement};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_obol::change::{Holding, Standing, SwitchAction, SwitchStep, next_action};
 use hearth_obol::wire::switch::{
@@ -57,17 +57,14 @@ pub(crate) enum SwitchEvent {
 /// Switch that led to this cluster, or to an earlier one.
 struct Earlier {
     steps: StoredSteps,
-    /// Epoch from which the old key shares of this operator sign nothing, if it had any.
-    stopped: Option<Epoch>,
-    is_destroyed: bool,
-    /// Old key shares that are lost, as the owner has confirmed.
-    lost: Vec<LostKeyShare>,
+    /// The old key shares, as of the last check of the disk.
+    old: OldGeneration,
 }
 
 impl Earlier {
     /// First epoch that the new key shares may sign for. `None`: old ones may still sign.
     fn starts_at(&self, spec: &ChainSpec) -> Option<Epoch> {
-        let lost = self.lost.iter().map(|lost| {
+        let lost = self.old.cluster.lost_until(clock::now()).into_iter().map(|lost| {
             let from = epoch_at(spec, UnixMillis::new(lost.confirmed_ms)).next();
             (lost.share.operator(), from)
         });
@@ -133,10 +130,8 @@ impl SwitchBook {
         has_client: bool,
     ) -> Self {
         let earlier = |old: OldGeneration| {
-            let switch = old.switch()?;
-            let stopped = old.cluster.stopped.filter(|_| old.cluster.was_member);
-            let steps = StoredSteps::new(switch, Some(old.steps));
-            Some(Earlier { steps, stopped, is_destroyed: false, lost: Vec::new() })
+            let steps = StoredSteps::new(old.switch()?, Some(old.steps.clone()));
+            Some(Earlier { steps, old })
         };
         let mut book = Self {
             folder: folder.to_owned(),
@@ -184,10 +179,7 @@ impl SwitchBook {
 
     /// Number of key shares that can still exist, by the lock of each earlier cluster.
     pub(crate) fn alive(&self) -> impl Iterator<Item = (LockHash, usize)> + '_ {
-        self.before.iter().map(|earlier| {
-            let switch = &earlier.steps.switch;
-            (switch.old().lock, switch.switch().alive())
-        })
+        self.before.iter().map(|earlier| (earlier.old.lock(), earlier.steps.switch.switch().alive()))
     }
 
     /// Subscribes to the earlier clusters whose key shares this operator has destroyed, newest first.
@@ -234,14 +226,13 @@ impl SwitchBook {
     }
 
     fn update(&mut self, found: Found, is_good_time: bool) {
-        for earlier in &mut self.before {
-            let lock = earlier.steps.switch.old().lock;
-            earlier.is_destroyed |= found.destroyed.contains(&lock);
-            if let Some((_, lost)) = found.lost.iter().find(|(old, _)| *old == lock) {
-                earlier.lost.clone_from(lost);
+        for Earlier { old, .. } in &mut self.before {
+            if let Some(stored) = found.earlier.iter().find(|stored| stored.lock() == old.lock()) {
+                old.clone_from(stored);
             }
         }
-        self.destroyed.send_replace(found.destroyed);
+        let destroyed = found.earlier.iter().filter(|old| old.is_destroyed()).map(OldGeneration::lock);
+        self.destroyed.send_replace(destroyed.collect());
         let mut known = std::mem::take(&mut self.after);
         let has_files = |lock| found.changes.iter().any(|change| change.switch.new_lock() == lock);
         let is_unknown =
@@ -395,13 +386,10 @@ impl SwitchBook {
     }
 
     /// Numbers of the operators in this cluster whose old key shares keep the new ones from signing.
-    fn awaited(&self, spec: &ChainSpec) -> Vec<u8> {
+    fn awaited(&self) -> Vec<u8> {
         let mut awaited = BTreeSet::new();
-        for earlier in self.before.iter().filter(|earlier| earlier.starts_at(spec).is_none()) {
-            let switch = &earlier.steps.switch;
-            let is_lost =
-                |operator: &OperatorIndex| earlier.lost.iter().any(|lost| lost.share == operator.share());
-            for operator in switch.switch().awaited().filter(|operator| !is_lost(operator)) {
+        for Earlier { steps: StoredSteps { switch, .. }, old } in &self.before {
+            for operator in old.cluster.awaited(switch.switch(), clock::now()) {
                 let key = switch.old().operators.get(operator.position());
                 let number = (1..).zip(&self.cluster.operators).find(|(_, known)| Some(*known) == key);
                 awaited.extend(number.map(|(number, _)| number));
@@ -456,7 +444,7 @@ impl PeerProtocol for SwitchBook {
     /// Repeats the exchange while a switch waits for a step, because a message can be lost without a lost
     /// connection.
     fn on_minute(&mut self, node: &NodeContext<'_>) {
-        let awaited = self.awaited(node.spec);
+        let awaited = self.awaited();
         if awaited != self.awaited {
             self.awaited.clone_from(&awaited);
             node.status.send(ClusterEvent::AwaitedOperators(awaited));
@@ -506,10 +494,10 @@ impl PeerProtocol for SwitchBook {
             self.polled = Instant::now();
             self.poll(node);
         }
-        for Earlier { steps, stopped, is_destroyed, .. } in &mut self.before {
-            if let Some(epoch) = *stopped {
+        for Earlier { steps, old } in &mut self.before {
+            if let Some(epoch) = old.cluster.stopped.filter(|_| old.cluster.was_member) {
                 let step =
-                    if *is_destroyed { SwitchStep::Destroyed(epoch) } else { SwitchStep::Stopped(epoch) };
+                    if old.is_destroyed() { SwitchStep::Destroyed(epoch) } else { SwitchStep::Stopped(epoch) };
                 steps.report(step, node.identity);
             }
             steps.publish(node, &self.unanswered);

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::{LostKeyShare, OldGeneration, SWITCH_STEPS, StoredChange, changes_of, rival_of};
+use hearth_cluster::{OldGeneration, SWITCH_STEPS, StoredChange, changes_of, rival_of};
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::{SWITCH_PROTOCOL, SignedSwitch, SwitchRejection};
@@ -12,17 +12,14 @@ use tokio_util::task::TaskTracker;
 
 use super::super::NodeContext;
 use super::super::rounds::Rounds;
-use crate::clock;
 use crate::stored_file::{StoredFile, UnwrittenContent};
 
 /// State of all switches on disk.
 pub(crate) struct Found {
     /// Changes of this cluster, oldest first.
     pub(super) changes: Vec<StoredChange>,
-    /// Earlier clusters whose key shares this operator has destroyed, newest first.
-    pub(super) destroyed: Vec<LockHash>,
-    /// Lost key shares by the lock of each earlier cluster.
-    pub(super) lost: Vec<(LockHash, Vec<LostKeyShare>)>,
+    /// Earlier generations, newest first.
+    pub(super) earlier: Vec<OldGeneration>,
     /// Whether this operator is new, and must run another change of the earlier cluster.
     pub(super) has_rival: bool,
 }
@@ -31,9 +28,7 @@ impl Found {
     pub(super) fn read(folder: &Path, lock: LockHash) -> Self {
         let changes = changes_of(folder, lock);
         let earlier = OldGeneration::all(folder);
-        let destroyed = earlier.iter().filter(|old| old.is_destroyed()).map(OldGeneration::lock).collect();
-        let lost = earlier.iter().map(|old| (old.lock(), old.cluster.lost_until(clock::now()))).collect();
-        Self { changes, destroyed, lost, has_rival: rival_of(folder).is_some() }
+        Self { changes, earlier, has_rival: rival_of(folder).is_some() }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Nodes whose key shares are replaced.
 
 use hearth_cluster::folder::CLUSTERS;
-use hearth_cluster::{CHANGES, PreviousCluster, PreviousOperator, SWITCH_STEPS, discard_changes};
+use hearth_cluster::{CHANGES, LostKeyShare, PreviousCluster, PreviousOperator, SWITCH_STEPS, discard_changes};
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::enr::Enr;
 use hearth_p2p::Event;
