@@ -80,7 +80,7 @@ impl Driver {
         if !std::mem::take(&mut self.gate.is_due) {
             return;
         }
-        self.peer_protocols.switch.limit(&mut self.gate.task.check, &self.spec);
+        self.gate.task.check.follow_earlier(self.peer_protocols.switch.first_epoch(&self.spec));
         let head_of = |status: &NodeStatus| status.head_slot.filter(|_| status.network_ok);
         let head = self.beacon.status().borrow().iter().filter_map(head_of).max().unwrap_or_default();
         let elsewhere = self.spec.slot_start(head).max(self.peer_protocols.peer_info.latest_time());

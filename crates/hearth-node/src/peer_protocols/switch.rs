@@ -27,7 +27,6 @@ use hearth_obol::wire::switch::{
     switch_question,
 };
 use hearth_p2p::Reply;
-use hearth_slashing::StartupCheck;
 use hearth_types::{ChainSpec, Epoch, LockHash, OperatorIndex, UnixMillis};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -160,14 +159,11 @@ impl SwitchBook {
         (self.beacon, self.view) = (Some(beacon), Some(view));
     }
 
-    /// Keeps new key shares from signing until those of all earlier generations have stopped.
-    pub(crate) fn limit(&self, check: &mut StartupCheck, spec: &ChainSpec) {
-        if self.before.is_empty() {
-            return;
-        }
-        let starts = self.before.iter().map(|earlier| earlier.starts_at(spec));
-        let starts = starts.collect::<Option<Vec<Epoch>>>();
-        check.follow_earlier(starts.and_then(|starts| starts.into_iter().max()));
+    /// First epoch that these key shares may sign for. `None`: those of an earlier generation may still sign.
+    pub(crate) fn first_epoch(&self, spec: &ChainSpec) -> Option<Epoch> {
+        self.before
+            .iter()
+            .try_fold(Epoch::default(), |first, earlier| Some(first.max(earlier.starts_at(spec)?)))
     }
 
     /// Node keys of the operators who have left, while the new key shares wait. Their stops count too.
@@ -287,7 +283,7 @@ impl SwitchBook {
     /// Takes the next step towards a later cluster.
     fn act(&mut self, node: &NodeContext<'_>) {
         // After another change, this owner could not confirm that the key share of an operator that left is lost.
-        let may_sign = self.before.iter().all(|earlier| earlier.starts_at(node.spec).is_some());
+        let may_sign = self.first_epoch(node.spec).is_some();
         let standing = |later: &Later| {
             let holding = match later.holding {
                 Holding::Latest { may_agree } => Holding::Latest { may_agree: may_agree && may_sign },
@@ -449,8 +445,7 @@ impl PeerProtocol for SwitchBook {
             self.awaited.clone_from(&awaited);
             node.status.send(ClusterEvent::AwaitedOperators(awaited));
         }
-        let may_sign = |earlier: &Earlier| earlier.starts_at(node.spec).is_some();
-        if !self.after.is_empty() || !self.before.iter().all(may_sign) {
+        if !self.after.is_empty() || self.first_epoch(node.spec).is_none() {
             node.peers.iter().for_each(|peer| self.on_connected(*peer, node));
         }
     }

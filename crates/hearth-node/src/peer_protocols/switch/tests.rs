@@ -5,7 +5,7 @@ use hearth_cluster::{CHANGES, LostKeyShare, PreviousCluster, PreviousOperator, S
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::enr::Enr;
 use hearth_p2p::Event;
-use hearth_slashing::{OpenedHistory, RollbackMarker, SigningReadiness};
+use hearth_slashing::{OpenedHistory, RollbackMarker, SigningReadiness, StartupCheck};
 use hearth_testkit::operator;
 use hearth_types::Threshold;
 use tokio::sync::mpsc;
@@ -361,7 +361,7 @@ async fn new_key_shares_wait_for_the_steps_of_the_others() {
         let mark = RollbackMarker { line: String::new(), starts: 1, signed: now };
         let history = OpenedHistory { gap: None, slashed: 0, mark };
         let mut check = StartupCheck::new(4, Threshold::default_for(4), &history, now);
-        book.limit(&mut check, home.node.context().spec);
+        check.follow_earlier(book.first_epoch(home.node.context().spec));
         check.update(epoch, true).into_iter().for_each(|update| check.confirm_stored(update, epoch));
         !matches!(check.readiness(epoch), SigningReadiness::Waiting { .. })
     };
