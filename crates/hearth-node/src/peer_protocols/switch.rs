@@ -114,8 +114,6 @@ pub(crate) struct SwitchBook {
     destroyed: watch::Sender<Vec<LockHash>>,
     /// Requests with new steps that wait for a reply. Closed, so that [`Self::reported`] can end.
     unanswered: TaskTracker,
-    /// Operators of this cluster whose old key shares keep the new ones from signing, as the view shows them.
-    awaited: Vec<u8>,
     key_shares: KeyShares,
     polled: Instant,
 }
@@ -145,7 +143,6 @@ impl SwitchBook {
             cluster,
             destroyed: watch::Sender::default(),
             unanswered: TaskTracker::new(),
-            awaited: Vec::new(),
             key_shares: KeyShares::InUse,
             polled: Instant::now(),
         };
@@ -440,11 +437,7 @@ impl PeerProtocol for SwitchBook {
     /// Repeats the exchange while a switch waits for a step, because a message can be lost without a lost
     /// connection.
     fn on_minute(&mut self, node: &NodeContext<'_>) {
-        let awaited = self.awaited();
-        if awaited != self.awaited {
-            self.awaited.clone_from(&awaited);
-            node.status.send(ClusterEvent::AwaitedOperators(awaited));
-        }
+        node.status.send(ClusterEvent::AwaitedOperators(self.awaited()));
         if !self.after.is_empty() || self.first_epoch(node.spec).is_none() {
             node.peers.iter().for_each(|peer| self.on_connected(*peer, node));
         }

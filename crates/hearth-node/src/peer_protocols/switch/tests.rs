@@ -406,7 +406,7 @@ async fn new_key_shares_do_not_wait_for_a_lost_one() {
         let mut restarted = open();
         for book in [&mut running, &mut restarted] {
             book.on_minute(&node);
-            assert_eq!(book.awaited, awaited, "operator {stopped} has stopped, confirmed: {confirmed_ms:?}");
+            assert_eq!(book.awaited(), awaited, "operator {stopped} has stopped, confirmed: {confirmed_ms:?}");
             let starts = book.before[0].starts_at(node.spec);
             assert!(if awaited.is_empty() { starts > Some(now.next()) } else { starts.is_none() });
         }
