@@ -121,7 +121,7 @@ pub use key_guard::{KeyGuard, KeyGuardError};
 pub use keys::{ExistingKeys, KeyOrder, KeysError, read_keys, read_keys_with};
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_shares::{
-    DestroyError, Destroyed, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,
+    DestroyError, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,
 };
 pub use plan::{ClusterOptions, DEFINITION, DefinitionError, Planned, create_definition, read_definition};
 pub use registrations::{FileState, RegistrationFile, RegistrationFileError};

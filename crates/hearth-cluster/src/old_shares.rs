@@ -6,6 +6,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
+use hearth_api::keys::DestroyOldSharesReply;
 use hearth_files::write::{replace_private, sync_folder};
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_text::text;
@@ -56,15 +57,6 @@ fn start_of(path: &Path) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&start).into_owned())
 }
 
-/// Result of destroying the key shares of a folder.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Destroyed {
-    /// Deleted backups.
-    pub backups: Vec<PathBuf>,
-    /// Backups that could not be deleted.
-    pub left: Vec<PathBuf>,
-}
-
 /// Reason why key shares were not destroyed completely.
 #[derive(Debug, Error)]
 pub enum DestroyError {
@@ -106,8 +98,12 @@ pub fn known_backups(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Deletes the replaced key shares in `folder` with their passwords, and their known backups. May be called
-/// again after an error.
-pub fn destroy_key_shares(folder: &Path, installation: &Installation) -> Result<Destroyed, DestroyError> {
+/// again after an error. Adds the backups to `reply`.
+pub fn destroy_key_shares(
+    folder: &Path,
+    installation: &Installation,
+    reply: &mut DestroyOldSharesReply,
+) -> Result<(), DestroyError> {
     let Some(replacement) = Replacement::in_folder(folder) else {
         return Err(DestroyError::InUse(folder.to_owned()));
     };
@@ -120,18 +116,14 @@ pub fn destroy_key_shares(folder: &Path, installation: &Installation) -> Result<
     for entry in entries.filter(|entry| has_key_shares(&entry.file_name().to_string_lossy())) {
         wipe(&entry.path()).map_err(failed(&entry.path()))?;
     }
-    let mut destroyed = Destroyed::default();
     for backup in known_backups(folder) {
-        match wipe(&backup) {
-            Ok(()) => destroyed.backups.push(backup),
-            Err(_) => destroyed.left.push(backup),
-        }
+        let list = if wipe(&backup).is_ok() { &mut reply.backups } else { &mut reply.left };
+        list.push(backup.display().to_string());
     }
     sync_folder(folder).map_err(failed(folder))?;
     // Last, so that an interrupted call can be repeated.
     let replacement = Replacement { destroyed: true, ..replacement };
-    replacement.store(folder, installation).map_err(failed(folder))?;
-    Ok(destroyed)
+    replacement.store(folder, installation).map_err(failed(folder))
 }
 
 /// Makes room for another change of the cluster with this lock. No ceremony of this node may run.
@@ -238,7 +230,8 @@ mod tests {
         remember_backup(&folder, &other, 28);
         assert_eq!(known_backups(&folder), std::slice::from_ref(&backup));
 
-        let refused = destroy_key_shares(&folder, &installation).unwrap_err();
+        let mut destroyed = DestroyOldSharesReply::default();
+        let refused = destroy_key_shares(&folder, &installation, &mut destroyed).unwrap_err();
         assert!(matches!(refused, DestroyError::InUse(_)) && keys.exists());
         let replacement = Replacement {
             cluster: LockHash::new([1; 32]),
@@ -248,12 +241,15 @@ mod tests {
             destroyed: false,
         };
         replacement.store(&folder, &installation).unwrap();
-        let destroyed = destroy_key_shares(&folder, &installation).unwrap();
-        assert_eq!(destroyed, Destroyed { backups: vec![backup.clone()], left: Vec::new() });
+        destroy_key_shares(&folder, &installation, &mut destroyed).unwrap();
+        assert_eq!(
+            destroyed,
+            DestroyOldSharesReply { backups: vec![backup.display().to_string()], left: Vec::new() }
+        );
         assert!(!keys.exists() && !failed.exists() && !backup.exists());
         assert!(history.exists() && other.exists(), "they contain no key share");
         assert!(Replacement::in_folder(&folder).unwrap().destroyed);
-        assert!(destroy_key_shares(&folder, &installation).is_ok(), "again");
+        assert!(destroy_key_shares(&folder, &installation, &mut destroyed).is_ok(), "again");
     }
 
     #[test]

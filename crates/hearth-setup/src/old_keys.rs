@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{DestroyOldSharesReply, KeyGeneration, KeySwitch, OldKeyShare};
 use hearth_cluster::{
-    BackupNotes, Destroyed, Installation, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator,
-    StoredChange, clock, destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
+    BackupNotes, Installation, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, StoredChange,
+    clock, destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
 };
 use hearth_files::write::parent;
 use hearth_obol::change::SwitchStep;
@@ -126,15 +126,9 @@ pub(crate) fn destroy(folder: &Path, installation: &Installation) -> Result<Dest
         return Err(UiError::value_refused(text!("oldKeys.noBackup")));
     }
     destroy_unused_changes(folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
-    for old in all {
-        let Some((own, _)) = old.own.as_ref().filter(|(_, replacement)| !replacement.destroyed) else {
-            continue;
-        };
-        let destroyed = destroy_key_shares(own, installation);
-        let Destroyed { backups, left } =
-            destroyed.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
-        reply.backups.extend(paths(&backups));
-        reply.left.extend(paths(&left));
+    for (own, _) in all.iter().flat_map(|old| &old.own).filter(|(_, replacement)| !replacement.destroyed) {
+        let destroyed = destroy_key_shares(own, installation, &mut reply);
+        destroyed.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
     }
     Ok(reply)
 }
