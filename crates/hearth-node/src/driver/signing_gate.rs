@@ -10,7 +10,7 @@ use hearth_history::chain_search::FoundAttestation;
 use hearth_signer_process::{CloseGap, Request, Resume, SeeOnChain};
 use hearth_slashing::{Activity, SigningReadiness};
 use hearth_types::{Duty, Epoch, UnsignedAttestation, ValidatorPubkey, unsigned_attestation};
-use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
+use tokio::time::{Instant, Sleep, sleep_until};
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
@@ -24,9 +24,8 @@ use crate::task_result::{GateEvent, TaskResult};
 pub(crate) struct SigningGate {
     pub(super) task: StartupCheckTask,
     started: Instant,
-    polls: Interval,
-    /// Whether a check is due.
-    is_due: bool,
+    /// Time of the next check.
+    due: Instant,
     doubts_clock: bool,
     /// Validators for which another program is known to sign. It may never stop, so the others do not wait for it.
     stopped: BTreeSet<ValidatorPubkey>,
@@ -39,29 +38,19 @@ impl SigningGate {
         task: impl FnOnce(Moment) -> StartupCheckTask,
         stopped: BTreeSet<ValidatorPubkey>,
     ) -> Self {
-        let mut polls = interval(Duration::from_millis(POLL_MS));
-        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let task = task(Moment { now: clock::now(), passed_ms: 0 });
-        Self {
-            task,
-            started: Instant::now(),
-            polls,
-            is_due: true,
-            doubts_clock: false,
-            stopped,
-            acknowledged_until: None,
-        }
+        let started = Instant::now();
+        Self { task, started, due: started, doubts_clock: false, stopped, acknowledged_until: None }
     }
 
     /// Waits for the next check. Dropping the future is safe, because the check stays due.
-    pub(super) async fn next_poll(&mut self) {
-        self.polls.tick().await;
-        self.is_due = true;
+    pub(super) fn next_poll(&self) -> Sleep {
+        sleep_until(self.due)
     }
 
     /// Runs the next check at once, because something has changed.
-    pub(super) const fn wake(&mut self) {
-        self.is_due = true;
+    pub(super) fn wake(&mut self) {
+        self.due = Instant::now();
     }
 
     pub(super) fn passed_ms(&self) -> u64 {
@@ -77,9 +66,10 @@ impl Driver {
 
     /// Runs the startup check if it is due.
     pub(super) fn check_gate(&mut self, tasks: &TaskTracker) {
-        if !std::mem::take(&mut self.gate.is_due) {
+        if Instant::now() < self.gate.due {
             return;
         }
+        self.gate.due = Instant::now() + Duration::from_millis(POLL_MS);
         self.gate.task.check.follow_earlier(self.peer_protocols.switch.first_epoch(&self.spec));
         let head_of = |status: &NodeStatus| status.head_slot.filter(|_| status.network_ok);
         let head = self.beacon.status().borrow().iter().filter_map(head_of).max().unwrap_or_default();
