@@ -47,9 +47,10 @@ pub(crate) struct DrillProgress {
 
 /// Event of comparing the signing history with the peers.
 pub(crate) enum HistoryEvent {
-    /// Verified reply of an operator; `None` if it did not reply. `true`: its program does not support the
-    /// query.
-    Replied(OperatorIndex, Option<VerifiedReply>, bool),
+    /// Verified reply of an operator; `None` if it did not reply.
+    Replied(OperatorIndex, Option<VerifiedReply>),
+    /// The program of an operator does not support the query.
+    Unsupported(OperatorIndex),
     /// An operator asked for its own signatures, and they can be read.
     Asked(OperatorIndex, Vec<u8>, Reply),
     /// The reply is stored.

@@ -31,30 +31,27 @@ impl Driver {
         let (spec, cluster, codec) =
             (Arc::clone(&self.spec), self.local.cluster().clone(), self.consensus.codec().clone());
         tasks.spawn(async move {
-            let answered = host.request(peer, LEDGER_PROTOCOL, question).await;
-            let unable = matches!(answered, Err(SendError::Unsupported));
-            let told = match answered {
+            let event = match host.request(peer, LEDGER_PROTOCOL, question).await {
                 Ok(bytes) => {
                     let read = move || {
                         read_answer(&bytes, HistoryVerifier { spec: &spec, cluster: &cluster, codec: &codec })
                     };
-                    tokio::task::spawn_blocking(read).await.ok().flatten()
+                    HistoryEvent::Replied(peer, tokio::task::spawn_blocking(read).await.ok().flatten())
                 }
-                Err(_) => None,
+                Err(SendError::Unsupported) => HistoryEvent::Unsupported(peer),
+                Err(_) => HistoryEvent::Replied(peer, None),
             };
-            let _unheard =
-                results.send(TaskResult::HistoryEvent(HistoryEvent::Replied(peer, told, unable))).await;
+            let _unheard = results.send(TaskResult::HistoryEvent(event)).await;
         });
     }
 
     pub(super) fn handle_history(&mut self, event: HistoryEvent) {
         match event {
-            HistoryEvent::Replied(peer, None, true) => self.gate.task.end_unsupported(peer),
-            HistoryEvent::Replied(peer, None, false) => self.gate.task.end_query(peer, None),
+            HistoryEvent::Unsupported(peer) => self.gate.task.end_unsupported(peer),
+            HistoryEvent::Replied(peer, None) => self.gate.task.end_query(peer, None),
             HistoryEvent::Replied(
                 peer,
                 Some(VerifiedReply { watching, certain, signed, agreed, worthless }),
-                _,
             ) => {
                 if worthless > 0 {
                     tracing::debug!(%peer, worthless, "ignored invalid proofs in signing history");
