@@ -117,18 +117,7 @@ impl Perform for OpenHistory {
             Err(error) => return Ok(Err(error.to_string())),
         };
         let (root, moment) = (spec.genesis_validators_root, (self.epoch, self.now));
-        let opened = open_history(signer.folder(), root, self.marker.as_ref(), moment).and_then(|opened| {
-            let (mut record, opened) = opened;
-            register(&mut record, self.registered)?;
-            let opened = OpenedRecord {
-                last_agreed: record.last_agreed()?,
-                stopped: record.stopped().clone(),
-                knows_registered: record.knows_registered(),
-                ..opened
-            };
-            Ok((record, opened))
-        });
-        Ok(match opened {
+        Ok(match open_history(signer.folder(), root, self.marker.as_ref(), moment, self.registered) {
             Ok((record, opened)) => {
                 signer.begin(record, spec);
                 Ok(opened)
@@ -157,6 +146,7 @@ fn open_history(
     chain: Root,
     marker: Option<&RollbackMarker>,
     (epoch, now): (Epoch, UnixMillis),
+    registered: Registrations,
 ) -> Result<(SlashingDb, OpenedRecord), OpenError> {
     let path = &folder.join(SIGNING_HISTORY);
     let mut damaged = None;
@@ -178,8 +168,10 @@ fn open_history(
         // The gap is stored, so the file is no longer needed.
         restored = std::fs::remove_file(folder.join(RESTORED)).err().map(|error| error.to_string());
     }
-    let (last_agreed, stopped) = (None, BTreeSet::new());
-    Ok((record, OpenedRecord { history, last_agreed, stopped, knows_registered: true, damaged, restored }))
+    register(&mut record, registered)?;
+    let (last_agreed, stopped) = (record.last_agreed()?, record.stopped().clone());
+    let knows_registered = record.knows_registered();
+    Ok((record, OpenedRecord { history, last_agreed, stopped, knows_registered, damaged, restored }))
 }
 
 /// Opens the database. Waits while the signer of a killed node ends.
@@ -249,7 +241,8 @@ mod tests {
         fn start(&mut self, computer: &'static str) -> Option<(HistoryGap, u64)> {
             let moment = (Epoch::new(self.epoch), UnixMillis::new(self.epoch));
             let (folder, marker) = (self.place.path().join("cluster"), self.markers.get(computer));
-            let (mut record, opened) = open_history(&folder, CHAIN, marker, moment).unwrap();
+            let (mut record, opened) =
+                open_history(&folder, CHAIN, marker, moment, Registrations::Unwatched).unwrap();
             let OpenedHistory { gap, mark, .. } = opened.history;
             self.markers.insert(computer, mark);
             let permitted = self.vote(&mut record, computer);
