@@ -83,7 +83,8 @@ impl ChangedFolder {
         let is_written = |name: &str| formed.deposits.iter().any(|deposit| deposit.name == name);
         self.copy_to(&node, network, |deposit| !is_written(deposit))?;
         if numbers.is_some() {
-            copy_history(old, &node)?;
+            let signed = SlashingDb::open_existing(&old.join(SIGNING_HISTORY)).map_err(HistoryError::from)?;
+            copy_history(signed, &node)?;
         }
         // Operators may still sign with the old cluster, also this one after the copy. So the node waits before
         // it signs, as after a restored backup.

@@ -22,10 +22,10 @@ pub enum HistoryError {
     Write(#[from] hearth_slashing::ImportError),
 }
 
-/// Adds the signing history of the folder `old` to that of `new`. No node may use either of them. Does nothing
-/// if there is no history, as for a new operator.
-pub(crate) fn copy_history(old: &Path, new: &Path) -> Result<(), HistoryError> {
-    let Some(db) = SlashingDb::open_existing(&old.join(SIGNING_HISTORY))? else { return Ok(()) };
+/// Adds a signing history to that of the folder `new`, which no node may use. Does nothing if there is no history,
+/// as for a new operator.
+pub(crate) fn copy_history(old: Option<SlashingDb>, new: &Path) -> Result<(), HistoryError> {
+    let Some(db) = old else { return Ok(()) };
     let signed = db.export(Form::Complete)?;
     let mut db = SlashingDb::open(&new.join(SIGNING_HISTORY), signed.metadata.genesis_validators_root)?;
     db.import(&signed, ImportOptions { form: Form::Complete, implausible_from: None })?;

@@ -504,17 +504,22 @@ fn copy_existing(from: &Path, to: &Path) -> Result<(), CopyError> {
 /// Copies the signing history of replaced key shares. Returns whether it is complete. The new ones sign nothing
 /// that can contradict the old ones, so they can do without it.
 fn copy_last_history(old: &Path, change: &Path) -> Result<bool, HistoryError> {
+    match after_last_signer(|| SlashingDb::open_existing(&old.join(SIGNING_HISTORY))) {
+        Err(OpenError::Damaged { path, detail }) => {
+            tracing::error!(kept = %path.display(), detail, "signing history damaged, starting a new one");
+            Ok(false)
+        }
+        opened => copy_history(opened?, change).map(|()| true),
+    }
+}
+
+/// Opens a signing history. Waits while the signer of a killed node ends.
+pub fn after_last_signer<T>(open: impl Fn() -> Result<T, OpenError>) -> Result<T, OpenError> {
     let deadline = Instant::now() + LAST_SIGNER;
     loop {
-        match copy_history(old, change) {
-            Err(HistoryError::Open(OpenError::InUse { .. })) if Instant::now() < deadline => {
-                std::thread::sleep(PAUSE);
-            }
-            Err(HistoryError::Open(OpenError::Damaged { path, detail })) => {
-                tracing::error!(kept = %path.display(), detail, "signing history damaged, starting a new one");
-                return Ok(false);
-            }
-            copied => return copied.map(|()| true),
+        match open() {
+            Err(OpenError::InUse { .. }) if Instant::now() < deadline => std::thread::sleep(PAUSE),
+            opened => return opened,
         }
     }
 }

@@ -105,7 +105,7 @@ pub use export::{ExportError, Exported, export_charon};
 pub use formed::{CONFIRMED_OPERATORS, Keystores, SaveError, check_room, holds, save};
 pub use generation::{
     AGREED_FEES, CHANGES, EARLIER_FEES, EXITS, LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster,
-    PreviousOperator, Replacement, SWITCH_STEPS, StoredChange, changes_of, confirmed_change,
+    PreviousOperator, Replacement, SWITCH_STEPS, StoredChange, after_last_signer, changes_of, confirmed_change,
     gap_before_first_start, hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers,
     node_above, previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use hearth_cluster::folder::{RESTORED, SIGNING_HISTORY};
-use hearth_cluster::gap_before_first_start;
+use hearth_cluster::{after_last_signer, gap_before_first_start};
 use hearth_slashing::{HistoryGap, OpenError, OpenedHistory, RollbackMarker, SlashingDb, StorageError};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root, ScheduledFork, Slot, UnixMillis,
@@ -14,12 +13,6 @@ use hearth_types::{
 use serde::{Deserialize, Serialize};
 
 use crate::{Perform, SignerError, SignerState};
-
-/// Longest wait for the signer of a node that was killed. It ends a moment after its node, but may have to wait
-/// for the disk.
-const LAST_SIGNER: Duration = Duration::from_secs(10);
-/// Time between two attempts to open the signing history.
-const PAUSE: Duration = Duration::from_millis(20);
 
 /// Parameters of the chain that signatures depend on.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -150,7 +143,7 @@ fn open_history(
 ) -> Result<(SlashingDb, OpenedRecord), OpenError> {
     let path = &folder.join(SIGNING_HISTORY);
     let mut damaged = None;
-    let mut record = match open(path, chain) {
+    let mut record = match after_last_signer(|| SlashingDb::open(path, chain)) {
         Err(OpenError::Damaged { detail, .. }) => {
             damaged = Some((rename_damaged(path, now)?.display().to_string(), detail));
             SlashingDb::open(path, chain)?
@@ -172,17 +165,6 @@ fn open_history(
     let (last_agreed, stopped) = (record.last_agreed()?, record.stopped().clone());
     let knows_registered = record.knows_registered();
     Ok((record, OpenedRecord { history, last_agreed, stopped, knows_registered, damaged, restored }))
-}
-
-/// Opens the database. Waits while the signer of a killed node ends.
-fn open(path: &Path, chain: Root) -> Result<SlashingDb, OpenError> {
-    let deadline = Instant::now() + LAST_SIGNER;
-    loop {
-        match SlashingDb::open(path, chain) {
-            Err(OpenError::InUse { .. }) if Instant::now() < deadline => std::thread::sleep(PAUSE),
-            opened => return opened,
-        }
-    }
 }
 
 /// Renames a damaged database and its log. The database first, because after a power cut in between, a log
