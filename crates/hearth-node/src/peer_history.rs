@@ -150,11 +150,7 @@ impl Histories {
         let new = || SigningHistory { pubkey, signed_blocks: Vec::new(), signed_attestations: Vec::new() };
         let history = self.0.entry(pubkey).or_insert_with(new);
         match recollection {
-            RecalledMessage::Vote(vote) => history.signed_attestations.push(SignedAttestation {
-                source_epoch: vote.source,
-                target_epoch: vote.target,
-                signing_root: Some(vote.root),
-            }),
+            RecalledMessage::Vote(vote) => history.signed_attestations.push(SignedAttestation::from(vote)),
             RecalledMessage::Block(slot, signing_root) => {
                 history.signed_blocks.push(SignedBlock { slot, signing_root });
             }

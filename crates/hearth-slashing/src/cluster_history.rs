@@ -3,8 +3,6 @@
 //!
 //! Source: ADR 16.
 
-use std::collections::BTreeMap;
-
 use hearth_types::{Duty, Epoch, ShareIndex, Slot, UnsignedAttestation, ValidatorPubkey};
 use rusqlite::{Connection, TransactionBehavior, params};
 use serde::{Deserialize, Serialize};
@@ -358,18 +356,10 @@ impl SlashingDb {
     ///
     /// Errors: [`ImportError`]. It is safe to try again.
     pub fn close(&mut self, agreed: &Agreements) -> Result<(), ImportError> {
-        let mut votes = BTreeMap::<ValidatorPubkey, Vec<SignedAttestation>>::new();
-        for (validator, UnsignedAttestation { source, target, root, .. }) in &agreed.votes {
-            votes.entry(*validator).or_default().push(SignedAttestation {
-                source_epoch: *source,
-                target_epoch: *target,
-                signing_root: Some(*root),
-            });
-        }
-        let votes = votes.into_iter().map(|(pubkey, signed_attestations)| SigningHistory {
-            pubkey,
+        let votes = agreed.votes.iter().map(|(pubkey, vote)| SigningHistory {
+            pubkey: *pubkey,
             signed_blocks: Vec::new(),
-            signed_attestations,
+            signed_attestations: vec![SignedAttestation::from(*vote)],
         });
         let blocks = agreed.blocks.iter().map(|(pubkey, slot)| SigningHistory {
             pubkey: *pubkey,

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read, Write};
 
 use hearth_files::read::clean_json;
-use hearth_types::{Epoch, Root, SigningRoot, Slot, ValidatorPubkey};
+use hearth_types::{Epoch, Root, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
@@ -84,6 +84,12 @@ pub struct SignedAttestation {
     /// Signing root, if the writer of the file knew it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signing_root: Option<SigningRoot>,
+}
+
+impl From<UnsignedAttestation> for SignedAttestation {
+    fn from(vote: UnsignedAttestation) -> Self {
+        Self { source_epoch: vote.source, target_epoch: vote.target, signing_root: Some(vote.root) }
+    }
 }
 
 /// Reads the entries of a list without the empty ones. Teku writes `{}` for a validator that has signed no
