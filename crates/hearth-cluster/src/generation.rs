@@ -441,12 +441,8 @@ pub fn start_changed_clusters(
 }
 
 /// Moves a changed cluster to the clusters of the node at once, because this operator had no old key shares.
-pub fn join_changed_cluster(
-    home: &Path,
-    change: &Path,
-    previous: PreviousCluster,
-) -> io::Result<PreviousCluster> {
-    start(home, change, previous, None)
+pub fn join_changed_cluster(home: &Path, change: &Path, previous: PreviousCluster) -> io::Result<()> {
+    start(home, change, previous, None).map(drop)
 }
 
 fn start(

@@ -291,32 +291,24 @@ impl SwitchBook {
         let Some((position, action)) = next_action(&self.after.iter().map(standing).collect::<Vec<_>>()) else {
             return;
         };
-        let Some(Later { steps, holding, folder }) = self.after.get_mut(position) else { return };
+        let Some(later) = self.after.get_mut(position) else { return };
         match action {
             SwitchAction::Report(step) => {
-                if let Err(error) = steps.store_and_report(step, node.identity) {
+                if let Err(error) = later.steps.store_and_report(step, node.identity) {
                     tracing::error!(%error, "cannot store steps of the switch");
-                    *holding = Holding::Latest { may_agree: false };
+                    later.holding = Holding::Latest { may_agree: false };
                 }
             }
-            SwitchAction::Stop => {
-                let lock =
-                    folder.as_ref().filter(|_| *holding != Holding::SetAside).map(|folder| folder.join(LOCK));
-                let (by, content) = (steps.switch.new_lock(), steps.content());
-                self.stop(by, lock, content, node);
-            }
+            SwitchAction::Stop => self.stop(position, node),
         }
     }
 
-    /// Stops the key shares of this cluster permanently, because those of the cluster `by` replace them. `lock`: the
-    /// file that this one must still have. `steps` have its certificate, which the others need after a restart.
-    fn stop(
-        &mut self,
-        by: LockHash,
-        lock: Option<PathBuf>,
-        steps: Option<UnwrittenContent>,
-        node: &NodeContext<'_>,
-    ) {
+    /// Stops the key shares of this cluster permanently, for the change at this position. Its steps are stored first,
+    /// because the others need their certificate after a restart.
+    fn stop(&mut self, position: usize, node: &NodeContext<'_>) {
+        let Some(Later { steps, holding, folder }) = self.after.get_mut(position) else { return };
+        let lock = folder.as_ref().filter(|_| *holding != Holding::SetAside).map(|folder| folder.join(LOCK));
+        let (by, steps) = (steps.switch.new_lock(), steps.content());
         self.key_shares = KeyShares::Stopping;
         let (cluster, share, from) = (self.cluster.lock, node.me.share(), next_epoch(node.spec));
         let replacement = Replacement { cluster, share, by, from, destroyed: false };

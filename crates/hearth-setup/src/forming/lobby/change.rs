@@ -379,7 +379,7 @@ impl Lobby {
             // Until then, a restart needs the lobby. The node key is in the new folder as well.
             let _lobby = acts::remove(&lobby);
             // The next start of the node repeats a failed attempt.
-            let joined = if is_new { join_changed_cluster(&home, &output, previous).map(drop) } else { Ok(()) };
+            let joined = if is_new { join_changed_cluster(&home, &output, previous) } else { Ok(()) };
             if let Err(error) = &joined {
                 tracing::error!(%error, "cannot start changed cluster");
             }
