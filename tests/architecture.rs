@@ -119,6 +119,8 @@ const HOMES: &[(&str, &[&str])] = &[
     ("ed25519-dalek", &["hearth-update"]),
     // Operators of SSV Network have certificates that no one vouches for. No other client may accept those.
     ("reqwest", &["hearth-beacon", "hearth-channels", "hearth-ssv-client", "hearth-update"]),
+    ("self_update", &["hearth-update"]),
+    ("tough", &["hearth-update"]),
     ("lettre", &["hearth-channels"]),
     ("rusqlite", &["hearth-slashing", "hearth-history"]),
     ("landlock", &["hearth-signer-process"]),

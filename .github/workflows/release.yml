@@ -72,7 +72,7 @@ jobs:
           name: windows
           path: release
           if-no-files-found: error
-  macos:
+  macos-programs:
     needs: tests
     runs-on: macos-latest
     steps:
@@ -85,6 +85,26 @@ jobs:
       - run: cargo build --release --locked --package hearth-cli --package hearth-app
         env:
           HEARTH_SIGNED: ${{ vars.APPLE_SIGNING_IDENTITY && '1' }}
+      # An artifact keeps no file modes.
+      - run: tar -cf programs.tar target/release/hearth target/release/hearth-app ui/dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: unsigned-programs
+          path: programs.tar
+          if-no-files-found: error
+  # On another machine, so that no build script of a library meets the certificate.
+  macos:
+    needs: macos-programs
+    runs-on: macos-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: actions/download-artifact@v4
+        with:
+          name: unsigned-programs
+      - run: tar -xf programs.tar target/release/hearth target/release/hearth-app ui/dist
       - run: installers/macos/bundle.sh
         env:
           APPLE_SIGNING_IDENTITY: ${{ vars.APPLE_SIGNING_IDENTITY }}
@@ -109,21 +129,11 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with:
+          pattern: "{linux,windows,macos}"
           path: packages
           merge-multiple: true
-      # Without the secret, the publisher signs this artifact on another computer.
-      - run: |
-          if [ -z "$KEY" ]; then
-            exec cargo xtask release packages
-          fi
-          umask 077
-          printf %s "$KEY" > "$RUNNER_TEMP/signing.key"
-          printf %s "$CERTIFICATE" > "$RUNNER_TEMP/signing.cert"
-          cargo xtask release packages -- --key "$RUNNER_TEMP/signing.key" --certificate "$RUNNER_TEMP/signing.cert" --url "$URL"
-        env:
-          KEY: ${{ secrets.HEARTH_SIGNING_KEY }}
-          CERTIFICATE: ${{ vars.HEARTH_SIGNING_CERTIFICATE }}
-          URL: ${{ vars.HEARTH_RELEASE_URL }}
+      # The signers check and sign this artifact on their own computers.
+      - run: cargo xtask release packages
       - uses: actions/upload-artifact@v4
         with:
           name: release

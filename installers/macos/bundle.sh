@@ -21,4 +21,4 @@ if [ -z "${APPLE_SIGNING_IDENTITY:-}${APPLE_CERTIFICATE:-}" ]; then
   # A signature without an identity. Macs with an Apple processor open no downloaded app without any.
   export APPLE_SIGNING_IDENTITY=-
 fi
-npx --yes @tauri-apps/cli@2 bundle --bundles dmg --config ../installers/bundle.json
+npx --yes @tauri-apps/cli@2.13.1 bundle --bundles dmg --config ../installers/bundle.json

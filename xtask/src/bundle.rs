@@ -9,6 +9,7 @@ use std::process::Command;
 use anyhow::{Context, Result, bail};
 
 use crate::prepare;
+use crate::reproduce::release_build;
 use crate::steps::{Runner, cargo, print_line, root, target_folder};
 use crate::window::in_ui;
 
@@ -64,10 +65,7 @@ pub(crate) fn run(debug: bool) -> Result<()> {
     prepare::check(prepare::Need::Everything)?;
     let mut runner = Runner::new(2);
     runner.step("Building the screens", in_ui("npm ci && npm run build"))?;
-    let mut build = cargo(["build", "--workspace", "--bins"]);
-    if !debug {
-        build.arg("--release");
-    }
+    let build = if debug { cargo(["build", "--workspace", "--bins"]) } else { release_build(&["--bins"])? };
     runner.step("Building hearth and the app", build)?;
     let target = target_folder();
     let programs = target.join(if debug { "debug" } else { "release" });

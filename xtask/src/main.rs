@@ -13,6 +13,7 @@ mod marks;
 mod prepare;
 mod release;
 mod report;
+mod reproduce;
 mod speed;
 mod steps;
 mod suite;
@@ -149,7 +150,13 @@ enum Task {
         #[command(flatten)]
         tools: windows::Tools,
     },
-    /// Create and certify the publisher's keys. docs/release-manifest.md has the steps.
+    /// Build hearth as a release does, and compare it with a program that another person has built. Needs Linux.
+    Reproduce {
+        /// The other program. Default: only print the hash
+        #[arg(value_name = "FILE")]
+        other: Option<std::path::PathBuf>,
+    },
+    /// Build the tool for the publisher's keys, or run it with arguments. docs/release-manifest.md has the steps.
     #[command(disable_help_flag = true)]
     ReleaseManifest {
         /// Arguments of the tool. --help lists them.
@@ -235,6 +242,7 @@ fn perform(task: Task) -> Result<()> {
             anyhow::bail!("packages for Linux are built on Linux. For Windows: cargo xtask bundle --windows")
         }
         Task::Release(arguments) => release::run(&arguments)?,
+        Task::Reproduce { other } => reproduce::run(other.as_deref())?,
         Task::ReleaseManifest { arguments } => release::run_tool(arguments)?,
         Task::Windows { installer, only, tools } => windows::run(installer, only, &tools)?,
         Task::Screens => window::screens()?,

@@ -19,8 +19,8 @@ use crate::steps::{Runner, built, cargo, print_line, run_in_terminal};
 const PROGRAMS: [&str; 2] = ["hearth-cli", "hearth-app"];
 const CHECKSUMS: &str = "SHA256SUMS";
 const LIBRARIES: &str = "libraries.cdx.json";
-/// Files that this task writes last. Checksums of an earlier run would be wrong.
-const SIGNED: [&str; 3] = [CHECKSUMS, "signing-key.pub", "updates.json"];
+/// Beginnings of the files that the signers write. Checksums of an earlier run would be wrong.
+const SIGNED: [&str; 3] = [CHECKSUMS, "signing-key", "updates."];
 
 /// Options of `cargo xtask release`.
 #[derive(Args)]
@@ -28,7 +28,8 @@ pub(crate) struct Arguments {
     /// Folder of the release, with a subfolder for each system, such as linux-x86_64.
     #[arg(default_value = "target/packages")]
     folder: PathBuf,
-    /// Options that sign the release, after `--`. docs/release-manifest.md explains them. Default: no signature
+    /// Options that sign a test release, after `--`. A real key belongs on a computer without cargo:
+    /// docs/release-manifest.md. Default: no signature
     #[arg(last = true)]
     signing: Vec<OsString>,
 }
@@ -126,9 +127,7 @@ pub(crate) fn run(Arguments { folder, signing }: &Arguments) -> Result<()> {
         return Ok(());
     }
     let files: [&OsStr; 3] = ["sign".as_ref(), "--files".as_ref(), folder.as_os_str()];
-    run_tool(files.into_iter().chain(signing.iter().map(OsString::as_os_str)))?;
-    print_line(&format!("Signed. Publish all files in {}.", folder.display()));
-    Ok(())
+    run_tool(files.into_iter().chain(signing.iter().map(OsString::as_os_str)))
 }
 
 /// Checksums of all files and subfolders in the format of `sha256sum`.
@@ -149,7 +148,7 @@ fn checksums(folder: &Path) -> Result<String> {
     Ok(sums.iter().map(|(name, sum)| format!("{sum}  {name}\n")).collect())
 }
 
-fn hash_of(path: &Path) -> Result<String> {
+pub(crate) fn hash_of(path: &Path) -> Result<String> {
     let (mut file, mut hash, mut part) = (File::open(path)?, Sha256::new(), vec![0; 1 << 16]);
     loop {
         match file.read(&mut part)? {
@@ -159,11 +158,23 @@ fn hash_of(path: &Path) -> Result<String> {
     }
 }
 
-/// Runs the tool that has the publisher's keys. Only it needs the libraries for that.
+/// Runs the tool that has the publisher's keys. It is built only if no argument can name a key, because build scripts
+/// of libraries could read it.
 pub(crate) fn run_tool(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Result<()> {
-    let build = ["build", "--package", "hearth-update", "--example", "release_manifest"];
-    Runner::new(1).step("Building the tool", cargo(build))?;
-    let mut command = Command::new(built("debug", "examples/release_manifest")?);
+    let arguments: Vec<OsString> = arguments.into_iter().map(|argument| argument.as_ref().to_owned()).collect();
+    let tool = built("debug", "examples/release_manifest")?;
+    if arguments.iter().all(|argument| argument == "--help") {
+        let build = ["build", "--locked", "--package", "hearth-update", "--example", "release_manifest"];
+        Runner::new(1).step("Building the tool", cargo(build))?;
+        print_line(
+            "Copy target/debug/examples/release_manifest to the computer with your key, which compiles nothing.",
+        );
+    }
+    ensure!(
+        tool.exists(),
+        "Build the tool first, while no key is on this computer: cargo xtask release-manifest --help"
+    );
+    let mut command = Command::new(tool);
     command.args(arguments);
     run_in_terminal(command)
 }
@@ -202,6 +213,27 @@ mod tests {
         let expected = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad  a.exe\n\
                         e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855  linux-x86_64/b.deb\n";
         assert_eq!(checksums(folder.path()).unwrap(), expected);
+    }
+
+    #[test]
+    fn no_job_of_a_workflow_has_a_secret_and_compiles() {
+        let mut with_secrets = 0;
+        for file in fs::read_dir(root().join(".github/workflows")).unwrap() {
+            let text = fs::read_to_string(file.unwrap().path()).unwrap();
+            let mut jobs = vec![String::new()];
+            for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
+                if line.len() - line.trim_start().len() == 2 && line.ends_with(':') {
+                    jobs.push(String::new());
+                }
+                jobs.last_mut().unwrap().push_str(line);
+            }
+            assert!(!jobs[0].contains("secrets."), "all jobs have it");
+            for job in jobs.iter().filter(|job| job.contains("secrets.")) {
+                assert!(["cargo ", "npm ", ".ci/run"].iter().all(|command| !job.contains(command)), "{job}");
+                with_secrets += 1;
+            }
+        }
+        assert_eq!(with_secrets, 1, "the signature for macOS");
     }
 
     #[test]

@@ -126,8 +126,11 @@ fn publish(program: &Path, folder: &Path, address: &str) -> Result<()> {
         Ok(publisher(&["key", file])?.lines().next().unwrap_or_default().to_owned())
     };
     let roots = [key("root-1.key")?, key("root-2.key")?].join(",");
-    let signing = key("signing.key")?;
-    publisher(&["certify", "--root", "root-1.key", "--key", &signing, "signing.cert"])?;
+    let signers = [key("signing-1.key")?, key("signing-2.key")?].map(|key| format!("--key={key}"));
+    for root in ["root-1.key", "root-2.key"] {
+        let [first, second] = &signers;
+        publisher(&["certify", "--root", root, "--roots", &roots, first, second, "signing.cert"])?;
+    }
 
     let (current, next) = (folder.join("hearth"), folder.join("files").join(published_program()));
     let (built_keys, version) = (built_keys(), next_version());
@@ -140,9 +143,11 @@ fn publish(program: &Path, folder: &Path, address: &str) -> Result<()> {
     // The tool signs them for people.
     fs::write(folder.join("files/SHA256SUMS"), "")?;
     let url = format!("http://{address}/{{system}}/{{file}}");
-    let keys = ["sign", "--key", "signing.key", "--certificate", "signing.cert", "--roots", roots.as_str()];
     let release = ["--release", "release.toml", "--files", "files", "--url", url.as_str()];
-    publisher(&[&keys[..], &release].concat())?;
+    for key in ["signing-1.key", "signing-2.key"] {
+        let keys = ["sign", "--key", key, "--certificate", "signing.cert", "--roots", roots.as_str()];
+        publisher(&[&keys[..], &release].concat())?;
+    }
     Ok(())
 }
 

@@ -16,7 +16,7 @@ pub struct UpdatesView {
     pub checking: bool,
     /// Time of the last successful check.
     pub checked_ms: Option<u64>,
-    /// Public key that signed the publisher's answer to it, in the format of minisign.
+    /// Public keys that signed the publisher's answer to it, in the format of minisign, separated by commas.
     pub signed_by: Option<String>,
     /// Whether the node also uses previews of coming versions. `None`: the publisher has none.
     pub previews: Option<bool>,

@@ -1,10 +1,11 @@
 //! Changes of the disk with the programs. Tests fill the disk, or cut the power before any change.
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::Path;
 
 use hearth_files::write::{parent, replace_private, sync_folder};
+use self_update::Move;
 use sha2::{Digest, Sha256};
 
 /// Bytes that are read at once.
@@ -46,15 +47,13 @@ impl Disk {
         Self { replaces_running: false, ..self }
     }
 
-    /// Creates a file, or empties an existing one.
-    pub(crate) fn create(&self, path: &Path) -> io::Result<File> {
+    /// Makes a fetched program durable. It can be started by the same users as `current`.
+    pub(crate) fn keep(&self, fetched: &Path, current: &Path) -> io::Result<()> {
         (self.fault)(Change::Content)?;
-        File::create(path)
-    }
-
-    pub(crate) fn write(&self, file: &mut File, bytes: &[u8]) -> io::Result<()> {
-        (self.fault)(Change::Content)?;
-        file.write_all(bytes)
+        // Windows flushes only a file that is open for writing.
+        let file = File::options().write(true).open(fetched)?;
+        file.set_permissions(fs::metadata(current)?.permissions())?;
+        file.sync_all()
     }
 
     /// Replaces a private file atomically.
@@ -66,7 +65,10 @@ impl Disk {
     /// Renames a file and replaces an existing one, unless it is a running program that cannot be replaced.
     pub(crate) fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         (self.fault)(Change::Name)?;
-        fs::rename(from, to)?;
+        Move::from_source(from).to_dest(to).map_err(|error| match error {
+            self_update::Error::Io(error) => error,
+            other => io::Error::other(other),
+        })?;
         sync_folder(parent(to))
     }
 

@@ -1,24 +1,23 @@
 //! Fetches manifests and programs over HTTP, and checks the programs before their use.
 
-use std::error::Error as _;
+mod download;
+
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use hearth_text::text;
-use reqwest::{Client, Response, redirect};
+use reqwest::{Client, redirect};
 use rustls::ClientConfig;
 use rustls_platform_verifier::BuilderVerifierExt;
 use semver::Version;
-use sha2::{Digest, Sha256};
 use thiserror::Error;
 use tokio::process::Command;
-use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
+use self::download::download;
 use crate::files::{NODE, ProgramFiles, Release};
 use crate::manifest::{Download, MOST_BYTES};
 
@@ -26,8 +25,6 @@ use crate::manifest::{Download, MOST_BYTES};
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Redirects that are followed. Stores of releases redirect to their files.
 const MOST_REDIRECTS: usize = 5;
-/// Parts of a program that wait for the disk.
-const MOST_PARTS: usize = 16;
 /// Longest time in which a program prints its version.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(20);
 /// Attempts to start a program that was just written. Another thread may be starting a process that has it
@@ -90,6 +87,7 @@ impl Fetcher {
             .redirect(redirect::Policy::limited(MOST_REDIRECTS))
             .referer(false)
             .connect_timeout(TIMEOUT)
+            .read_timeout(TIMEOUT)
             .build()
             .map_err(|error| failed(&error))?;
         Ok(Self(client))
@@ -97,9 +95,12 @@ impl Fetcher {
 
     /// Fetches a signed manifest.
     pub(crate) async fn manifest(&self, url: &str) -> Result<Vec<u8>, FetchError> {
-        let mut response = self.get(url).await?;
+        let mut response = self.0.get(url).send().await.map_err(|error| unreachable(&error))?;
+        if !response.status().is_success() {
+            return Err(FetchError::Refused(response.status().as_u16()));
+        }
         let mut manifest = Vec::new();
-        while let Some(part) = next(&mut response).await? {
+        while let Some(part) = response.chunk().await.map_err(|_| FetchError::CutOff)? {
             manifest.extend_from_slice(&part);
             if manifest.len() > MOST_BYTES {
                 return Err(FetchError::Damaged);
@@ -149,99 +150,25 @@ impl Fetcher {
             let (known, expected) = (path.clone(), program.clone());
             let is_there = tokio::task::spawn_blocking(move || expected.is_at(&known)).await;
             if !is_there.unwrap_or_default() {
-                self.fetch(files, program, path, &arrived).await?;
+                download(&self.0, release.version, program, &path, &arrived).await?;
             }
+            let files = Arc::clone(files);
+            let kept = tokio::task::spawn_blocking(move || files.disk.keep(&path, files.node())).await;
+            kept.map_err(io::Error::other)??;
             before = before.saturating_add(program.bytes);
         }
         let starts = version_of(&files.staged(NODE, release.version)).await;
         if starts.as_ref() == Some(release.version) { Ok(()) } else { Err(FetchError::DoesNotStart) }
     }
-
-    async fn fetch(
-        &self,
-        files: &Arc<ProgramFiles>,
-        program: &Download,
-        path: PathBuf,
-        arrived: &(dyn Fn(u64) + Send + Sync),
-    ) -> Result<(), FetchError> {
-        let mut response = self.get(&program.url).await?;
-        let (sender, parts) = mpsc::channel(MOST_PARTS);
-        let (writer, expected) = (Arc::clone(files), program.clone());
-        // The disk may be slow, and duties must not wait for it.
-        let writing = tokio::task::spawn_blocking(move || write(&writer, &path, &expected, parts));
-        let mut bytes = 0_u64;
-        let received = loop {
-            match next(&mut response).await {
-                Ok(Some(part)) => {
-                    bytes = bytes.saturating_add(length(&part));
-                    // If the disk has failed, `writing` has the reason.
-                    if sender.send(part).await.is_err() || bytes > program.bytes {
-                        break Ok(());
-                    }
-                    arrived(bytes);
-                }
-                Ok(None) => break Ok(()),
-                Err(error) => break Err(error),
-            }
-        };
-        drop(sender);
-        let written = writing.await.map_err(|error| FetchError::Disk(error.to_string()))?;
-        received.and(written)
-    }
-
-    async fn get(&self, url: &str) -> Result<Response, FetchError> {
-        let response = timeout(TIMEOUT, self.0.get(url).send()).await.map_err(|_| silent())?;
-        let response = response.map_err(|error| FetchError::Unreachable(deepest(&error.without_url())))?;
-        if response.status().is_success() {
-            Ok(response)
-        } else {
-            Err(FetchError::Refused(response.status().as_u16()))
-        }
-    }
 }
 
-/// Next part of a response.
-async fn next(response: &mut Response) -> Result<Option<Bytes>, FetchError> {
-    let part = timeout(TIMEOUT, response.chunk()).await.map_err(|_| silent())?;
-    part.map_err(|_| FetchError::CutOff)
-}
-
-fn silent() -> FetchError {
-    FetchError::Unreachable(text!("update.fetch.silent", seconds = TIMEOUT.as_secs()))
-}
-
-/// Innermost cause of an error. The outer ones only say that there was an error.
-fn deepest(error: &reqwest::Error) -> String {
-    let causes = std::iter::successors(error.source(), |&cause| cause.source());
-    causes.last().map_or_else(|| error.to_string(), ToString::to_string)
-}
-
-fn length(part: &[u8]) -> u64 {
-    u64::try_from(part.len()).unwrap_or(u64::MAX)
-}
-
-/// Writes a program. Blocks until all parts are there.
-fn write(
-    files: &ProgramFiles,
-    path: &Path,
-    expected: &Download,
-    mut parts: mpsc::Receiver<Bytes>,
-) -> Result<(), FetchError> {
-    let (mut file, mut hash, mut bytes) = (files.disk.create(path)?, Sha256::new(), 0_u64);
-    while let Some(part) = parts.blocking_recv() {
-        files.disk.write(&mut file, &part)?;
-        hash.update(&part);
-        bytes = bytes.saturating_add(length(&part));
+/// Failed request, with its innermost cause. The outer ones only say that there was an error, and have the address.
+fn unreachable(error: &(dyn std::error::Error + 'static)) -> FetchError {
+    if error.downcast_ref::<reqwest::Error>().is_some_and(reqwest::Error::is_timeout) {
+        return FetchError::Unreachable(text!("update.fetch.silent", seconds = TIMEOUT.as_secs()));
     }
-    if bytes < expected.bytes {
-        return Err(FetchError::CutOff);
-    }
-    if bytes > expected.bytes || !expected.sha256.eq_ignore_ascii_case(&hex::encode(hash.finalize())) {
-        return Err(FetchError::Damaged);
-    }
-    // It can be started by the same users as the current one.
-    file.set_permissions(std::fs::metadata(files.node())?.permissions())?;
-    Ok(file.sync_all()?)
+    let causes = std::iter::successors(Some(error), |&cause| cause.source());
+    FetchError::Unreachable(causes.last().unwrap_or(error).to_string())
 }
 
 /// Version that a program prints. `None`: it does not start.

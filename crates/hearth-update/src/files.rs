@@ -188,7 +188,10 @@ impl ProgramFiles {
     /// Removes the fetched programs of a version.
     pub fn discard(&self, version: &Version) {
         for name in PROGRAMS {
-            let _left = self.disk.remove(&self.staged(name, version));
+            let staged = self.staged(name, version);
+            // `self_update` leaves the second one if the disk fills while it copies from another.
+            let _left =
+                [staged.with_added_extension("self_update.tmp"), staged].map(|file| self.disk.remove(&file));
         }
     }
 

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use ed25519_dalek::{SigningKey, VerifyingKey};
+use ed25519_dalek::VerifyingKey;
 use hearth_text::text;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use crate::certificates::Untrusted;
 use crate::disk::hash_of;
 use crate::publisher::Publisher;
-use crate::signed::{Certificate, SignedText, Untrusted};
+use crate::signed::SignedText;
 
 /// Most bytes of a signed manifest.
 pub(crate) const MOST_BYTES: usize = 256 << 10;
@@ -122,7 +123,9 @@ pub enum Rejection {
 pub struct Expected<'a> {
     /// Current time.
     pub now_ms: u64,
-    /// Highest counter so far.
+    /// Hash of the newest certificate so far.
+    pub certificate: Option<&'a str>,
+    /// Highest counter under that certificate.
     pub counter: u64,
     /// Whether it can be about a preview, whose version ends with a part such as `-beta.1`.
     pub previews: bool,
@@ -133,17 +136,17 @@ pub struct Expected<'a> {
 }
 
 impl Manifest {
-    /// Reads a signed manifest. Returns also the key that signed it.
+    /// Reads a signed manifest. Returns also the keys that signed it.
     ///
     /// Errors: [`Rejection`] with the reason.
     pub fn read(
         signed: &[u8],
         publisher: &Publisher,
         expected: Expected<'_>,
-    ) -> Result<(Self, VerifyingKey), Rejection> {
+    ) -> Result<(Self, Vec<VerifyingKey>), Rejection> {
         let signed: SignedText = serde_json::from_slice(signed).map_err(|_| Rejection::Unreadable)?;
-        let (text, key) = signed.verified(publisher, expected.now_ms)?;
-        let mut manifest: Self = serde_json::from_str(text).map_err(|_| Rejection::Unreadable)?;
+        let signers = signed.check(publisher.roots(), expected.certificate, expected.now_ms)?;
+        let mut manifest: Self = serde_json::from_str(&signed.manifest).map_err(|_| Rejection::Unreadable)?;
         if expected.now_ms >= manifest.expires_ms {
             return Err(Rejection::Expired);
         }
@@ -162,15 +165,7 @@ impl Manifest {
             return Err(Rejection::NoWayBack);
         }
         manifest.notes.truncate(MOST_ITEMS);
-        Ok((manifest, key))
-    }
-
-    /// Signs the manifest with a certified key. Returns the file to publish.
-    ///
-    /// Errors: it cannot be written as JSON.
-    pub fn sign(&self, key: &SigningKey, certificate: Certificate) -> Result<Vec<u8>, serde_json::Error> {
-        let signed = SignedText::new(serde_json::to_string(self)?, key, certificate);
-        serde_json::to_vec_pretty(&signed)
+        Ok((manifest, signers))
     }
 
     /// Programs and packages for a system.

@@ -17,7 +17,9 @@ const LONGEST_MS: u64 = 86_400_000;
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct Memory {
-    /// Counter of the newest manifest. Older ones are refused.
+    /// Hash of the publisher's newest certificate. Earlier ones are revoked.
+    pub certificate: Option<String>,
+    /// Counter of the newest manifest under that certificate. Older ones are refused.
     pub counter: u64,
     /// The same for previews, whose manifests have another address.
     pub preview_counter: u64,

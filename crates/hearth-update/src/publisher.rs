@@ -10,7 +10,7 @@ const CHANNEL: &str = "{channel}";
 /// Root keys: 64 hexadecimal digits each, separated by commas.
 const KEYS: Option<&str> = option_env!("HEARTH_UPDATE_KEYS");
 
-// With a single key, its loss would end all updates.
+// A single key must not reach the operators.
 const _: () = assert!(
     is_complete(URL, KEYS),
     "HEARTH_UPDATE_KEYS needs two or more root keys of 64 hexadecimal digits, separated by commas"
@@ -69,7 +69,8 @@ impl Publisher {
         self.url.contains(CHANNEL)
     }
 
-    pub(crate) fn roots(&self) -> &[VerifyingKey] {
+    /// Root keys.
+    pub fn roots(&self) -> &[VerifyingKey] {
         &self.roots
     }
 }

@@ -1,106 +1,86 @@
-//! Texts that the publisher has signed.
-//!
-//! The root keys stay offline. One of them certifies a signing key until a date, and that key signs the
-//! manifests of releases. Programs know only the root keys.
+//! Texts that the publisher's signing keys have signed, with the certificates of these keys.
 
-use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
-use hearth_text::text;
+use std::collections::HashMap;
+use std::num::NonZeroU64;
+
+use ed25519_dalek::{SigningKey, VerifyingKey};
 use serde::{Deserialize, Serialize};
-use thiserror::Error;
+use sha2::{Digest, Sha256};
+use tough::TargetName;
+use tough::schema::{Hashes, RoleType, Root, Signature, Signed, Target, Targets};
 
-use crate::publisher::{Publisher, public_key};
+use crate::certificates::{Certificates, SPECIFICATION, Untrusted, add_signature, ed25519};
 
-/// Beginning of all signed texts of a kind. So no signature is valid for another kind.
-const OF_MANIFESTS: &str = "hearth release manifest 1\n";
-const OF_KEYS: &str = "hearth signing key 1\n";
+/// Kind of the text. The signatures cover it, so they are not valid for another kind.
+const KIND: &str = "hearth-release-manifest";
 
-/// Reason for not trusting a text.
-#[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
-pub enum Untrusted {
-    /// The publisher has not signed it.
-    #[error("{}", text!("update.rejected.forged"))]
-    Forged,
-    /// The time of its signing key is over.
-    #[error("{}", text!("update.rejected.keyExpired"))]
-    KeyExpired,
-}
-
-/// Text with its signature, as it is published.
+/// Text with its signatures, as it is published.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct SignedText {
-    /// The text. The signature is for exactly these bytes.
-    manifest: String,
-    /// Signature by the certified key.
-    signature: String,
-    certificate: Certificate,
-}
-
-/// Permission of a root key for a signing key.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct Certificate {
-    key: String,
-    /// End of the permission.
-    pub valid_until_ms: u64,
-    signature: String,
-}
-
-impl Certificate {
-    /// Certifies a signing key with a root key.
-    pub fn new(root: &SigningKey, key: &VerifyingKey, valid_until_ms: u64) -> Self {
-        let key = hex::encode(key.as_bytes());
-        let signature = sign(root, OF_KEYS, &permission(&key, valid_until_ms));
-        Self { key, valid_until_ms, signature }
-    }
-
-    /// The certified key.
-    ///
-    /// Errors: no root key has signed it, or its time is over.
-    fn key(&self, publisher: &Publisher, now_ms: u64) -> Result<VerifyingKey, Untrusted> {
-        let text = permission(&self.key, self.valid_until_ms);
-        let mut roots = publisher.roots().iter();
-        if !roots.any(|root| is_signed(root, (OF_KEYS, &text), &self.signature)) {
-            return Err(Untrusted::Forged);
-        }
-        if now_ms >= self.valid_until_ms {
-            return Err(Untrusted::KeyExpired);
-        }
-        public_key(&self.key).ok_or(Untrusted::Forged)
-    }
-}
-
-fn permission(key: &str, valid_until_ms: u64) -> String {
-    format!("{key} until {valid_until_ms}")
+    /// The text. The signatures are for exactly these bytes.
+    pub manifest: String,
+    /// Certificates of the publisher.
+    #[serde(default)]
+    pub certificates: Certificates,
+    #[serde(default)]
+    signatures: Vec<Signature>,
 }
 
 impl SignedText {
-    /// Signs the text of a manifest.
-    pub fn new(manifest: String, key: &SigningKey, certificate: Certificate) -> Self {
-        let signature = sign(key, OF_MANIFESTS, &manifest);
-        Self { manifest, signature, certificate }
+    /// Text of a manifest, without signatures.
+    pub const fn new(manifest: String, certificates: Certificates) -> Self {
+        Self { manifest, certificates, signatures: Vec::new() }
     }
 
-    /// The text, and the key that signed it.
+    /// Adds the signature of a signing key. `None`: there is no certificate.
+    pub fn sign(&mut self, key: &SigningKey) -> Option<()> {
+        let statement = self.statement(self.certificates.last()?)?;
+        add_signature(&mut self.signatures, &statement, key)
+    }
+
+    /// Checks the certificates as [`Certificates::check`] does, and the signatures. Returns the keys that have signed.
     ///
-    /// Errors: the publisher has not signed it.
-    pub(crate) fn verified(
+    /// Errors: [`Untrusted`] with the reason.
+    pub fn check(
         &self,
-        publisher: &Publisher,
+        roots: &[VerifyingKey],
+        seen: Option<&str>,
         now_ms: u64,
-    ) -> Result<(&str, VerifyingKey), Untrusted> {
-        let key = self.certificate.key(publisher, now_ms)?;
-        if !is_signed(&key, (OF_MANIFESTS, &self.manifest), &self.signature) {
-            return Err(Untrusted::Forged);
+    ) -> Result<Vec<VerifyingKey>, Untrusted> {
+        self.certificates.check(roots, seen, now_ms)?;
+        let root = self.certificates.last().ok_or(Untrusted::Forged)?;
+        let needed = root.roles.get(&RoleType::Targets).ok_or(Untrusted::Forged)?.threshold.get();
+        let signed = self.statement(root).ok_or(Untrusted::Forged)?;
+        let signed = Signed { signed, signatures: self.signatures.clone() };
+        let keys = valid_keys(root, &signed);
+        match root.verify_role(&signed) {
+            Ok(()) => Ok(keys),
+            Err(_) if (1..usize::try_from(needed).unwrap_or(usize::MAX)).contains(&keys.len()) => {
+                Err(Untrusted::FewSignatures { valid: keys.len(), needed })
+            }
+            Err(_) => Err(Untrusted::Forged),
         }
-        Ok((self.manifest.as_str(), key))
+    }
+
+    /// File of The Update Framework that the keys sign: the hash of the text, and the number of the certificate.
+    /// So no text of an earlier certificate comes back with a later one.
+    fn statement(&self, certificate: &Root) -> Option<Targets> {
+        let mut statement = Targets::new(SPECIFICATION.to_owned(), certificate.version, certificate.expires);
+        let hashes = Hashes { sha256: Sha256::digest(&self.manifest).to_vec().into(), _extra: HashMap::new() };
+        let length = u64::try_from(self.manifest.len()).ok()?;
+        let text = Target { length, hashes, custom: HashMap::new(), _extra: HashMap::new() };
+        statement.add_target(TargetName::new(KIND).ok()?, text);
+        Some(statement)
     }
 }
 
-fn sign(key: &SigningKey, kind: &str, text: &str) -> String {
-    hex::encode(key.sign(format!("{kind}{text}").as_bytes()).to_bytes())
-}
-
-fn is_signed(key: &VerifyingKey, (kind, text): (&str, &str), signature: &str) -> bool {
-    let mut bytes = [0; 64];
-    hex::decode_to_slice(signature, &mut bytes).is_ok()
-        && key.verify_strict(format!("{kind}{text}").as_bytes(), &Signature::from_bytes(&bytes)).is_ok()
+/// Signing keys whose signatures are valid.
+fn valid_keys(certificate: &Root, Signed { signed, signatures }: &Signed<Targets>) -> Vec<VerifyingKey> {
+    let mut any = certificate.clone();
+    any.roles.values_mut().for_each(|role| role.threshold = NonZeroU64::MIN);
+    let is_valid = |signature: &&Signature| {
+        any.verify_role(&Signed { signed: signed.clone(), signatures: vec![(*signature).clone()] }).is_ok()
+    };
+    let valid = signatures.iter().filter(is_valid);
+    valid.filter_map(|signature| ed25519(certificate.keys.get(&signature.keyid)?)).collect()
 }

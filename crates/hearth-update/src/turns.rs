@@ -40,6 +40,8 @@ pub struct ClusterPrograms {
 pub struct KnownVersions {
     /// One entry for each operator, by cluster. So no operator can displace the versions of others.
     seen: BTreeMap<String, BTreeMap<u8, SeenProgram>>,
+    /// Version of the newest signed release.
+    released: Option<Version>,
     /// Version that an operator has given up, in a record of an earlier version of Hearth.
     given_up: Option<Version>,
 }
@@ -75,6 +77,19 @@ pub enum UpdateTurn {
 }
 
 impl KnownVersions {
+    /// Remembers that a signed release has this version. Reports of it from before do not count.
+    pub(crate) fn release(&mut self, version: &Version, now_ms: u64) {
+        if self.released.replace(version.clone()).as_ref() == Some(version) {
+            return;
+        }
+        for seen in self.seen.values_mut().flat_map(BTreeMap::values_mut) {
+            seen.given_up.take_if(|given_up| given_up == version);
+            if seen.version == *version {
+                seen.since_ms = now_ms;
+            }
+        }
+    }
+
     /// Remembers the versions of the other operators. Returns whether any of them is new.
     pub fn see(&mut self, clusters: &[ClusterPrograms], now_ms: u64) -> bool {
         let before = self.clone();
@@ -183,6 +198,18 @@ mod tests {
         let record = r#"{"first_ms":{"0.2.0":1},"operators":{"family":{"2":"0.1.0"}},"given_up":"0.2.0"}"#;
         let known: KnownVersions = serde_json::from_str(record).unwrap();
         assert_eq!(known.turn(&[], (&version(2), false), (START_MS, EPOCH_MS)), UpdateTurn::GivenUp);
+    }
+
+    #[test]
+    fn version_that_an_operator_reported_before_its_release_is_neither_tried_nor_given_up() {
+        let (mut known, clusters) = (KnownVersions::default(), cluster(1, &[2, 1, 1]));
+        known.see(&cluster(1, &[2, 2, 1]), START_MS);
+        known.see(&clusters, START_MS);
+        let released_ms = START_MS + 99 * HOUR_MS;
+        known.release(&version(2), released_ms);
+        known.release(&version(2), released_ms + HOUR_MS);
+        let waits = |now_ms| known.turn(&clusters, (&version(2), false), (now_ms, EPOCH_MS)) != UpdateTurn::Own;
+        assert_eq!([released_ms + TRIED_MS - 1, released_ms + TRIED_MS].map(waits), [true, false]);
     }
 
     #[test]

@@ -7,6 +7,7 @@ use crate::manifest::{Expected, Manifest, this_system};
 use crate::memory::{Before, Memory, Verdict};
 use crate::minisign::minisign_key;
 use crate::publisher::Publisher;
+use crate::signed::SignedText;
 use crate::turns::{ClusterPrograms, UpdateTurn};
 
 /// Wait after the start, between two checks, and after a failed one.
@@ -151,7 +152,7 @@ pub struct Updater {
     /// Whether the last check was for previews.
     previews: Option<bool>,
     checked_ms: Option<u64>,
-    /// Key that signed the manifest of that check.
+    /// Keys that signed the manifest of that check.
     signed_by: Option<String>,
     problem: Option<String>,
 }
@@ -217,7 +218,7 @@ impl Updater {
         self.checked_ms
     }
 
-    /// Key that signed the manifest of that check, as minisign shows it.
+    /// Keys that signed the manifest of that check, as minisign shows them.
     pub fn signed_by(&self) -> Option<&str> {
         self.signed_by.as_deref()
     }
@@ -278,7 +279,10 @@ impl Updater {
             Input::Update(timing) => self.update(moment, timing),
             Input::Cancel => self.stop(false),
             Input::Skip => self.stop(true),
-            Input::Manifest(answer) => self.read(moment, answer),
+            Input::Manifest(answer) => {
+                let revoked = answer.as_ref().map(|signed| self.follow_certificates(moment, signed));
+                [revoked.unwrap_or_default(), self.read(moment, answer)].concat()
+            }
             Input::Progress(percent) => {
                 if let Phase::Fetching(_, arrived) = &mut self.phase {
                     *arrived = percent;
@@ -333,14 +337,32 @@ impl Updater {
         outputs
     }
 
+    /// Remembers a new certificate, even if its manifest is of no use here. It revokes the release that is known, and
+    /// starts the counters again, because stolen keys may have raised them.
+    fn follow_certificates(&mut self, moment: &Moment, signed: &[u8]) -> Vec<Output> {
+        let newest = self.publisher.as_ref().and_then(|publisher| {
+            let SignedText { certificates, .. } = serde_json::from_slice(signed).ok()?;
+            certificates.check(publisher.roots(), self.memory.certificate.as_deref(), moment.now_ms).ok()
+        });
+        if newest.is_none() || newest == self.memory.certificate {
+            return Vec::new();
+        }
+        (self.memory.certificate, self.memory.counter, self.memory.preview_counter) = (newest, 0, 0);
+        let Some(revoked) = self.release.take() else { return vec![self.save()] };
+        self.phase = Phase::Idle;
+        vec![self.save(), Output::Discard(revoked.version)]
+    }
+
     /// Reads the response of the publisher's server.
     fn read(&mut self, moment: &Moment, answer: Result<Vec<u8>, String>) -> Vec<Output> {
         self.is_checking = false;
         let Some(publisher) = &self.publisher else { return Vec::new() };
         let (system, previews) = (this_system(), self.previews.unwrap_or_default());
+        let counter = *self.memory.counter_of(previews);
         let expected = Expected {
             now_ms: moment.now_ms,
-            counter: *self.memory.counter_of(previews),
+            certificate: self.memory.certificate.as_deref(),
+            counter,
             // A publisher with a single address decides what everyone gets.
             previews: previews || !publisher.has_previews(),
             system: &system,
@@ -349,7 +371,7 @@ impl Updater {
         let read = answer.and_then(|signed| {
             Manifest::read(&signed, publisher, expected).map_err(|rejection| rejection.to_string())
         });
-        let (manifest, key) = match read {
+        let (manifest, signers) = match read {
             Ok(read) => read,
             Err(problem) => {
                 self.problem = Some(problem);
@@ -358,13 +380,11 @@ impl Updater {
             }
         };
         (self.checked_ms, self.problem) = (Some(moment.now_ms), None);
-        self.signed_by = Some(minisign_key(&key));
-        let mut outputs = Vec::new();
-        let counter = self.memory.counter_of(previews);
-        if manifest.counter > *counter {
-            *counter = manifest.counter;
-            outputs.push(self.save());
-        }
+        self.signed_by = Some(signers.iter().map(minisign_key).collect::<Vec<_>>().join(", "));
+        let remembered = self.memory.clone();
+        *self.memory.counter_of(previews) = manifest.counter;
+        self.memory.versions.release(&manifest.version, moment.now_ms);
+        let mut outputs = Vec::from_iter((self.memory != remembered).then(|| self.save()));
         let before = self.release.take().map(|release| release.version);
         let is_new = before.as_ref() != Some(&manifest.version);
         if is_new && let Some(before) = before {

@@ -63,8 +63,8 @@ fn may_write(folder: &Path) -> bool {
 /// Begins a record in another folder. A manifest that is older than the latest one of the node stays refused.
 fn copy_counters(program: &Path, folder: &Path, record: &Path) -> io::Result<()> {
     let files = |folder: &Path| ProgramFiles::new(program.to_owned(), folder, Disk::default());
-    let Memory { counter, preview_counter, .. } = files(folder).load();
-    files(record).save(&Memory { counter, preview_counter, ..Memory::default() })
+    let Memory { certificate, counter, preview_counter, .. } = files(folder).load();
+    files(record).save(&Memory { certificate, counter, preview_counter, ..Memory::default() })
 }
 
 /// Looks for a release, and installs it if the owner agrees. Returns the state after that.
@@ -119,10 +119,11 @@ mod tests {
         let program = folder.path().join("hearth");
         let files = |folder: &Path| ProgramFiles::new(program.clone(), folder, Disk::default());
         let skipped = Some(this_version());
-        let memory = Memory { counter: 7, preview_counter: 9, skipped, ..Memory::default() };
+        let certificate = Some("ab".to_owned());
+        let expected = Memory { certificate, counter: 7, preview_counter: 9, ..Memory::default() };
+        let memory = Memory { skipped, ..expected.clone() };
         files(folder.path()).save(&memory).unwrap();
         copy_counters(&program, folder.path(), other.path()).unwrap();
-        let expected = Memory { counter: 7, preview_counter: 9, ..Memory::default() };
         assert_eq!((files(other.path()).load(), files(folder.path()).load()), (expected, memory));
     }
 

@@ -7,6 +7,9 @@
     reason = "helpers of a test fail as tests do"
 )]
 
+mod keys;
+mod trust;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
@@ -18,27 +21,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use hearth_update::{
-    Before, Certificate, Change, Disk, Download, Input, Manifest, Memory, Moment, Next, Output, Phase,
-    ProgramFiles, Publisher, Release, SigningKey, SystemRelease, Timing, Updater, Version, Worker,
-    minisign_key, this_system,
+    Before, Change, Disk, Download, Input, Manifest, Memory, Moment, Next, Output, Phase, ProgramFiles,
+    Release, SystemRelease, Timing, Updater, Version, Worker, minisign_key, this_system,
 };
 use sha2::{Digest, Sha256};
 use tokio::net::TcpListener;
+
+use self::keys::{certified, first_certificate, key, publisher, signed_by};
 
 const NOW: u64 = 1_000_000;
 const OLD: Version = Version::new(0, 1, 0);
 const NEW: Version = Version::new(0, 2, 0);
 const BEFORE: Before = Before { duties: true, epoch_ms: 384_000 };
-
-fn key(number: u8) -> SigningKey {
-    SigningKey::from_bytes(&[number; 32])
-}
-
-/// Publisher with two root keys.
-fn publisher(url: &str) -> Publisher {
-    let root = |number| hex::encode(key(number).verifying_key().as_bytes());
-    Publisher::new(url, &format!("{},{}", root(1), root(2)))
-}
 
 /// Script that prints a version, as the program does.
 fn program(version: &Version) -> String {
@@ -69,10 +63,9 @@ fn manifest(url: &str) -> Manifest {
     }
 }
 
-/// Manifest as its publisher signs it: the second root key certifies the third key.
+/// Manifest as its publisher signs it.
 fn signed(manifest: &Manifest) -> Vec<u8> {
-    let certificate = Certificate::new(&key(2), &key(3).verifying_key(), NOW + 1);
-    manifest.sign(&key(3), certificate).unwrap()
+    signed_by(manifest, &first_certificate(), &[4, 5])
 }
 
 /// Server that returns `manifest` at `/manifest`, and `program` everywhere else.
@@ -157,11 +150,10 @@ fn with(edit: fn(&mut Manifest)) -> impl FnOnce(&str) -> Vec<u8> {
     }
 }
 
-/// Manifest by these keys.
-fn by(root: u8, signer: u8, until_ms: u64) -> impl FnOnce(&str) -> Vec<u8> {
+/// Manifest by these signing keys, under a certificate by these root keys.
+fn by(roots: &'static [u8], signers: &'static [u8], until_ms: u64) -> impl FnOnce(&str) -> Vec<u8> {
     move |url: &str| {
-        let certificate = Certificate::new(&key(root), &key(3).verifying_key(), until_ms);
-        manifest(url).sign(&key(signer), certificate).unwrap()
+        signed_by(&manifest(url), &certified(Default::default(), roots, &[4, 5, 6], until_ms), signers)
     }
 }
 
@@ -181,9 +173,11 @@ async fn unusable_manifest_changes_nothing_and_is_reported() {
         signed.replace("earlier", "later").into_bytes()
     };
     let cases = [
-        case("unknown root key", by(9, 3, NOW + 1), "not signed"),
-        case("other signing key", by(1, 4, NOW + 1), "not signed"),
-        case("expired signing key", by(1, 3, NOW), "signing key"),
+        case("unknown root keys", by(&[8, 9], &[4, 5], NOW + 1), "not signed"),
+        case("one root key", by(&[1], &[4, 5], NOW + 1), "not signed"),
+        case("other signing keys", by(&[1, 2], &[7, 8], 2 * NOW), "not signed"),
+        case("one signature too few", by(&[1, 2], &[4], 2 * NOW), "only 1 of the 2 signatures"),
+        case("another certificate with that number", by(&[1, 2], &[4, 5], NOW + 1), "revoked"),
         case("changed after signing", changed, "not signed"),
         case("expired", with(|manifest| manifest.expires_ms = NOW), "expired"),
         case("older than one before", with(|manifest| manifest.counter = 4), "older"),
@@ -195,7 +189,8 @@ async fn unusable_manifest_changes_nothing_and_is_reported() {
     ];
     for (name, served, reason) in cases {
         let installation = Installation::new(Disk::default());
-        let before = Memory { counter: 5, ..Memory::default() };
+        let certificate = first_certificate().check(publisher("").roots(), None, NOW).ok();
+        let before = Memory { certificate, counter: 5, ..Memory::default() };
         installation.files.save(&before).unwrap();
         let mut node = installation.updater(&server(served, program(&NEW)).await);
         assert!(!run(&mut node, Input::Check).await, "{name}");
@@ -227,6 +222,7 @@ async fn server_without_a_network_or_with_other_programs_changes_nothing() {
         ("missing", String::new(), "404"),
     ] {
         let mut node = installation.updater(&server(|url| signed(&manifest(url)), program).await);
+        fs::write(installation.folder.path().join("hearth.new-0.2.0.self_update.tmp"), "half a copy").unwrap();
         run(&mut node, Input::Check).await;
         assert!(!run(&mut node, Input::Update(Timing::Now)).await, "{name}");
         let problem = node.0.problem().unwrap_or_default();
@@ -271,6 +267,7 @@ async fn full_disk_changes_nothing_and_is_reported() {
     }
 }
 
+// Shows: any-program
 #[tokio::test]
 async fn update_waits_for_a_good_time_and_keeps_a_version_whose_duties_succeed() {
     let installation = Installation::new(Disk::default());
@@ -278,7 +275,10 @@ async fn update_waits_for_a_good_time_and_keeps_a_version_whose_duties_succeed()
     let mut node = installation.updater(&url);
     run(&mut node, Input::Check).await;
     assert_eq!(node.0.release().unwrap().notes, ["Blocks arrive earlier."]);
-    assert_eq!(node.0.signed_by(), Some(minisign_key(&key(3).verifying_key()).as_str()));
+    assert_eq!(
+        node.0.signed_by(),
+        Some([4, 5].map(|number| minisign_key(&key(number).verifying_key())).join(", ").as_str())
+    );
     assert!(!run(&mut node, Input::Update(Timing::GoodTime)).await);
     assert_eq!(node.0.phase(), Phase::Waiting);
     // A restart of the node keeps the decision, and the fetched programs.

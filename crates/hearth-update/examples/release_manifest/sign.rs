@@ -1,0 +1,206 @@
+//! The holder of a signing key signs a release.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, bail, ensure};
+use hearth_files::data_format;
+use hearth_update::{
+    Download, Expected, Manifest, Publisher, SignedText, SystemRelease, Timestamp, Untrusted, Version,
+    minisign_signature,
+};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::certify::CertificateFile;
+use crate::files::{read, read_json, secret_key, write};
+use crate::one_signature::OneSignature;
+use crate::{after, millis};
+
+/// Names of the programs. All other files are packages.
+const PROGRAMS: [&str; 2] = ["hearth", "hearth-app"];
+/// Signed manifest in the folder of a release, and the same while signatures are missing.
+const MANIFEST: &str = "updates.json";
+const DRAFT: &str = "updates.draft.json";
+const CHECKSUMS: &str = "SHA256SUMS";
+
+#[derive(clap::Args)]
+pub(crate) struct Arguments {
+    /// File of your signing key.
+    #[arg(long)]
+    key: PathBuf,
+    /// File with the certificates of the publisher.
+    #[arg(long)]
+    certificate: PathBuf,
+    /// Public parts of the root keys, as in the build of the programs.
+    #[arg(long, env = "HEARTH_UPDATE_KEYS")]
+    roots: String,
+    /// Version, notes and compatibility (TOML).
+    #[arg(long, default_value = "installers/release.toml")]
+    release: PathBuf,
+    /// Folder of the release, with a subfolder of files for each system, such as linux-x86_64.
+    #[arg(long)]
+    files: PathBuf,
+    /// Address of each file, with {system} and {file}.
+    #[arg(long)]
+    url: String,
+    /// Days until the manifest expires. Sign it again before.
+    #[arg(long, default_value_t = 60)]
+    days: u16,
+}
+
+/// Description of a release.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+struct Description {
+    version: Version,
+    notes: Vec<String>,
+    #[serde(default)]
+    security: bool,
+    #[serde(default)]
+    works_with: BTreeMap<String, String>,
+    /// Format of the data folder that the release writes. Default: that of the version of this tool.
+    writes: Option<u32>,
+}
+
+/// Content of the published file.
+#[derive(Serialize)]
+struct Published<'a> {
+    #[serde(flatten)]
+    signed: &'a SignedText,
+    #[serde(flatten)]
+    one: OneSignature<'a>,
+}
+
+pub(crate) fn run(release: &Arguments, now: Timestamp) -> Result<String> {
+    let (file, key) = (read_json(&release.certificate)?, secret_key(&release.key)?);
+    let CertificateFile { certificates, keys } = file.unwrap_or_default();
+    let (publisher, now_ms) = (Publisher::new("", &release.roots), millis(now));
+    ensure!(
+        certificates.check(publisher.roots(), None, now_ms).is_ok(),
+        "{} has no valid certificate by a majority of the root keys. The command certify makes one.",
+        release.certificate.display()
+    );
+    let own = keys.iter().enumerate().find(|(_, known)| known.is(&key.verifying_key()));
+    let (position, own) = own.context("The newest certificate does not name this signing key.")?;
+
+    let (mut manifest, draft) = (manifest(release, now)?, release.files.join(DRAFT));
+    let mut signed = match read_json::<SignedText>(&draft)? {
+        Some(begun) => {
+            manifest = same_release(&begun, manifest)
+                .with_context(|| format!("Nothing was signed. To begin again, remove {}", draft.display()))?;
+            begun
+        }
+        None => SignedText::new(serde_json::to_string(&manifest)?, certificates.clone()),
+    };
+    signed.certificates = certificates;
+    signed.sign(&key).context("cannot sign the release")?;
+
+    let of_checksums = read(&release.files.join(CHECKSUMS))?;
+    let of_checksums = minisign_signature(&key, &of_checksums, &format!("hearth {}", manifest.version));
+    let number = if position == 0 { String::new() } else { format!("-{}", position + 1) };
+    write(&release.files.join(format!("{CHECKSUMS}{number}.minisig")), of_checksums)?;
+    write(&release.files.join(format!("signing-key{number}.pub")), &own.public)?;
+    write(&release.files.join(format!("signing-key{number}.pub.minisig")), &own.signature)?;
+
+    if let Err(Untrusted::FewSignatures { valid, needed }) = signed.check(publisher.roots(), None, now_ms) {
+        write(&draft, serde_json::to_vec_pretty(&signed)?)?;
+        return Ok(format!("{valid} of {needed} signatures. Give the folder to the next signer."));
+    }
+    let published =
+        serde_json::to_vec_pretty(&Published { signed: &signed, one: own.sign(&key, &signed.manifest) })?;
+    // As the programs read it. A mistake would otherwise end all updates unnoticed.
+    let mut report = Vec::new();
+    for (system, files) in &manifest.systems {
+        let expected =
+            Expected { now_ms, certificate: None, counter: 0, previews: true, system, reads: u32::MAX };
+        Manifest::read(&published, &publisher, expected).with_context(|| format!("programs for {system}"))?;
+        report.push(format!("{system}: {} programs, {} packages", files.programs.len(), files.packages.len()));
+    }
+    write(&release.files.join(MANIFEST), published)?;
+    fs::remove_file(&draft).with_context(|| draft.display().to_string())?;
+    Ok(format!(
+        "{}\nThe release is signed. Publish all files in {}.",
+        report.join("\n"),
+        release.files.display()
+    ))
+}
+
+/// Manifest of the files and notes that this signer has.
+fn manifest(release: &Arguments, now: Timestamp) -> Result<Manifest> {
+    let description = String::from_utf8(read(&release.release)?)?;
+    let Description { version, notes, security, works_with, writes } = toml::from_str(&description)?;
+    Ok(Manifest {
+        // Increases by itself, without a file that remembers the last one.
+        counter: millis(now) / 1_000,
+        expires_ms: millis(after(now, release.days)?),
+        version,
+        notes,
+        security,
+        works_with,
+        writes: writes.unwrap_or(data_format::WRITES),
+        systems: systems(release)?,
+    })
+}
+
+/// Manifest that another signer has begun. Errors: it says anything else than the own one, except for an earlier time.
+fn same_release(begun: &SignedText, own: Manifest) -> Result<Manifest> {
+    let Manifest { counter, expires_ms, systems, .. } = serde_json::from_str(&begun.manifest)?;
+    ensure!(
+        counter <= own.counter && expires_ms <= own.expires_ms,
+        "The first signer has signed a later time."
+    );
+    for (system, files) in &own.systems {
+        let signed =
+            systems.get(system).into_iter().flat_map(|files| files.programs.iter().chain(&files.packages));
+        for file in files.programs.iter().chain(&files.packages) {
+            let is_same = signed.clone().any(|other| other.sha256 == file.sha256 && other.name == file.name);
+            ensure!(is_same, "The first signer has signed another {system}/{}.", file.name);
+        }
+    }
+    let own = Manifest { counter, expires_ms, ..own };
+    // As text, because later programs may read fields that this tool does not know.
+    ensure!(
+        serde_json::to_string(&own)? == begun.manifest,
+        "The first signer has signed other notes, addresses or further files."
+    );
+    Ok(own)
+}
+
+/// Programs and packages in the folders of all systems.
+fn systems(release: &Arguments) -> Result<BTreeMap<String, SystemRelease>> {
+    let mut systems = BTreeMap::new();
+    for folder in fs::read_dir(&release.files).with_context(|| release.files.display().to_string())? {
+        let folder = folder?;
+        if !folder.path().is_dir() {
+            continue;
+        }
+        let system = folder.file_name().to_string_lossy().into_owned();
+        let mut files = SystemRelease::default();
+        for file in fs::read_dir(folder.path()).with_context(|| format!("folder {system}"))? {
+            let file = file?;
+            let name = file.file_name().to_string_lossy().into_owned();
+            let content = read(&file.path())?;
+            let program = name.trim_end_matches(".exe");
+            let is_program = PROGRAMS.contains(&program);
+            let called = if is_program { program } else { name.as_str() };
+            let download = Download {
+                url: release.url.replace("{system}", &system).replace("{file}", &name),
+                name: called.to_owned(),
+                bytes: u64::try_from(content.len())?,
+                sha256: hex::encode(Sha256::digest(&content)),
+            };
+            if is_program { files.programs.push(download) } else { files.packages.push(download) }
+        }
+        // Each signer must get the same list.
+        for list in [&mut files.programs, &mut files.packages] {
+            list.sort_by(|one, other| one.name.cmp(&other.name));
+        }
+        systems.insert(system, files);
+    }
+    if systems.is_empty() {
+        bail!("{} has no folder for a system", release.files.display());
+    }
+    Ok(systems)
+}

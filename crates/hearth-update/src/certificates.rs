@@ -1,0 +1,178 @@
+//! Certificates of a publisher: the keys that sign its releases, and how many of them must.
+//!
+//! A certificate is a root file of The Update Framework, and `tough` checks its signatures. A majority of the root
+//! keys signs it. Each one revokes the one before, and can name other root keys.
+//! Source: <https://theupdateframework.github.io/specification/latest/>, sections 4.3 and 5.3.
+
+use std::collections::{BTreeSet, HashMap};
+use std::num::NonZeroU64;
+
+use ed25519_dalek::{Signer, SigningKey, VerifyingKey};
+use hearth_text::text;
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use thiserror::Error;
+use tough::schema::key::{Ed25519Key, Ed25519Scheme, Key};
+use tough::schema::{Role, RoleKeys, RoleType, Root, Signature, Signed};
+
+/// Version of The Update Framework.
+pub(crate) const SPECIFICATION: &str = "1.0.0";
+/// Fewest signatures of a certificate and of a release. So no single key reaches the operators.
+const FEWEST: u64 = 2;
+
+/// Reason for not trusting a text.
+#[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
+pub enum Untrusted {
+    /// The publisher has not signed it.
+    #[error("{}", text!("update.rejected.forged"))]
+    Forged,
+    /// Some of the publisher's signatures are missing.
+    #[error("{}", text!("update.rejected.fewSignatures", valid, needed))]
+    FewSignatures {
+        /// Signatures that it has.
+        valid: usize,
+        /// Threshold of the certificate.
+        needed: u64,
+    },
+    /// A later certificate was seen before.
+    #[error("{}", text!("update.rejected.revoked"))]
+    Revoked,
+    /// The time of its certificate is over.
+    #[error("{}", text!("update.rejected.keyExpired"))]
+    KeyExpired,
+}
+
+/// Content of a certificate.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Permission {
+    /// Root keys. A majority of them signs this certificate and the next one.
+    pub roots: Vec<VerifyingKey>,
+    /// Signing keys.
+    pub keys: Vec<VerifyingKey>,
+    /// Number of them that must sign a release.
+    pub threshold: u64,
+    /// End of the permission.
+    pub until: Timestamp,
+}
+
+impl Permission {
+    fn of(root: &Root) -> Self {
+        let keys = |role| root.keys(role).filter_map(ed25519).collect();
+        let threshold = root.roles.get(&RoleType::Targets).map_or(0, |role| role.threshold.get());
+        Self { roots: keys(RoleType::Root), keys: keys(RoleType::Targets), threshold, until: root.expires }
+    }
+
+    fn root(&self, version: NonZeroU64) -> Option<Root> {
+        let distinct: BTreeSet<_> = self.roots.iter().map(VerifyingKey::as_bytes).collect();
+        let majority = u64::try_from(distinct.len() / 2 + 1).ok()?.max(FEWEST);
+        let (mut keys, mut roles) = (HashMap::new(), HashMap::new());
+        for (role, of_role, threshold) in
+            [(RoleType::Root, &self.roots, majority), (RoleType::Targets, &self.keys, self.threshold)]
+        {
+            let mut keyids = Vec::new();
+            for key in of_role.iter().map(framework_key) {
+                let id = key.key_id().ok()?;
+                keyids.push(id.clone());
+                keys.insert(id, key);
+            }
+            let threshold = NonZeroU64::new(threshold)?;
+            roles.insert(role, RoleKeys { keyids, threshold, _extra: HashMap::new() });
+        }
+        let (spec_version, expires) = (SPECIFICATION.to_owned(), self.until);
+        Some(Root {
+            spec_version,
+            consistent_snapshot: false,
+            version,
+            expires,
+            keys,
+            roles,
+            _extra: HashMap::new(),
+        })
+    }
+}
+
+/// All certificates of a publisher, the oldest first. They may be forged.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(transparent)]
+pub struct Certificates(Vec<Signed<Root>>);
+
+impl Certificates {
+    /// Adds a certificate without signatures. `None`: its threshold is zero.
+    pub fn add(&mut self, permission: &Permission) -> Option<()> {
+        let version = self.last().map_or(NonZeroU64::MIN, |last| last.version.saturating_add(1));
+        self.0.push(Signed { signed: permission.root(version)?, signatures: Vec::new() });
+        Some(())
+    }
+
+    /// Signs the newest certificate with a root key. `None`: there is none.
+    pub fn sign(&mut self, root: &SigningKey) -> Option<()> {
+        let Signed { signed, signatures } = self.0.last_mut()?;
+        add_signature(signatures, signed, root)
+    }
+
+    /// Content of the newest certificate.
+    pub fn permission(&self) -> Option<Permission> {
+        self.last().map(Permission::of)
+    }
+
+    pub(crate) fn last(&self) -> Option<&Root> {
+        self.0.last().map(|last| &last.signed)
+    }
+
+    /// Checks the newest certificate, and returns its hash. `roots`: the root keys that this program was built with.
+    /// `seen`: hash of the newest certificate so far. It can only make the check stricter.
+    ///
+    /// Errors: [`Untrusted`] with the reason.
+    pub fn check(&self, roots: &[VerifyingKey], seen: Option<&str>, now_ms: u64) -> Result<String, Untrusted> {
+        let built =
+            Permission { roots: roots.to_vec(), keys: Vec::new(), threshold: FEWEST, until: Timestamp::MAX };
+        let built = built.root(NonZeroU64::MIN).ok_or(Untrusted::Forged)?;
+        let follows = |(before, next): (&Signed<Root>, &Signed<Root>)| {
+            before.signed.version.checked_add(1) == Some(next.signed.version)
+                && before.signed.verify_role(next).is_ok()
+        };
+        let is_complete = |one: &Signed<Root>| {
+            one.signed.roles.values().all(|role| role.threshold.get() >= FEWEST)
+                && one.signed.verify_role(one).is_ok()
+        };
+        let is_valid = self.0.iter().any(|one| built.verify_role(one).is_ok())
+            && self.0.iter().zip(self.0.iter().skip(1)).all(follows)
+            && self.0.iter().all(is_complete);
+        let newest = self.last().filter(|_| is_valid).ok_or(Untrusted::Forged)?;
+        if seen.is_some() && !self.0.iter().any(|one| hash(&one.signed).as_deref() == seen) {
+            return Err(Untrusted::Revoked);
+        }
+        if i128::from(now_ms) >= i128::from(newest.expires.as_millisecond()) {
+            return Err(Untrusted::KeyExpired);
+        }
+        hash(newest).ok_or(Untrusted::Forged)
+    }
+}
+
+fn hash(root: &Root) -> Option<String> {
+    Some(hex::encode(Sha256::digest(root.canonical_form().ok()?)))
+}
+
+/// Adds the signature of a key, in place of an earlier one.
+pub(crate) fn add_signature(
+    signatures: &mut Vec<Signature>,
+    signed: &impl Role,
+    key: &SigningKey,
+) -> Option<()> {
+    let keyid = framework_key(&key.verifying_key()).key_id().ok()?;
+    let sig = key.sign(&signed.canonical_form().ok()?).to_bytes().to_vec().into();
+    signatures.retain(|earlier| earlier.keyid != keyid);
+    signatures.push(Signature { keyid, sig });
+    Some(())
+}
+
+fn framework_key(key: &VerifyingKey) -> Key {
+    let keyval = Ed25519Key { public: key.as_bytes().to_vec().into(), _extra: HashMap::new() };
+    Key::Ed25519 { keyval, scheme: Ed25519Scheme::Ed25519, _extra: HashMap::new() }
+}
+
+pub(crate) fn ed25519(key: &Key) -> Option<VerifyingKey> {
+    let Key::Ed25519 { keyval, .. } = key else { return None };
+    VerifyingKey::try_from(&*keyval.public).ok()
+}
