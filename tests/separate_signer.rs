@@ -8,13 +8,16 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use hearth_api::alerts::AlertKind;
+use hearth_api::view::NodeView;
 use hearth_signer_process::{
-    AnyRequest, Chain, CloseGap, DutyMessages, Message, OpenHistory, OpenShares, PublicShares, Registrations,
-    Sign,
+    AnyRequest, Chain, CloseGap, DutyMessages, KeySplitter, Message, OpenHistory, OpenShares, PublicShares,
+    Registrations, Sign,
 };
-use hearth_testkit::skip;
+use hearth_testkit::{skip, write_program};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, hearth, new_chain, node_commands, workspace,
+    GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, hearth, new_chain, node_commands, open_window,
+    wait_for_view, workspace,
 };
 use hearth_types::{
     AttestationData, Checkpoint, CommitteeIndex, Epoch, Root, ShareIndex, Slot, UnixMillis, ValidatorPubkey,
@@ -244,4 +247,44 @@ fn signer_signs_nothing_for_random_bytes() {
         assert!(replies.is_empty(), "{random:?}: {}", String::from_utf8_lossy(&replies));
         assert!(!signer.0.wait().expect("it has ended").success());
     }
+}
+
+// Shows: signer-alert
+#[tokio::test]
+async fn signer_inside_the_node_raises_an_alert() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
+    let mut command = node_commands(folder.path(), 4, |_| "http://127.0.0.1:1").remove(0);
+    command.env("HEARTH_STATE_DIR", folder.path().join("state")).env("HEARTH_SIGNER_IN_NODE", "true");
+    let mut node = Running::start(command, &folder.path().join("node.log"));
+    let mut window = open_window(&folder.path().join("node0"), &mut node).await;
+    let is_raised =
+        |view: &NodeView| view.alerts.iter().any(|alert| matches!(alert.kind, AlertKind::SignerInNode { .. }));
+    wait_for_view(&mut window, "an alert about the signer", is_raised).await;
+}
+
+// Shows: whole-keys
+#[test]
+fn whole_keys_are_opened_by_a_child_without_a_network() {
+    let Some(inherited) = filters(std::process::id()) else {
+        return skip("this kernel has no seccomp: the process that splits keys is not tested");
+    };
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
+    // Any keystore is a key. The program leaves the number of its process.
+    let (keys, program) = (folder.path().join("node0/validator_keys"), folder.path().join("program"));
+    write_program(
+        &program,
+        &format!("#!/bin/sh\necho $$ > \"$0.pid\"\nexec '{}' \"$@\"\n", hearth().display()),
+    );
+    let (splitter, opened) =
+        KeySplitter::open(Some(&program), &keys, None, &folder.path().join("shares.json"), &mut |_, _| true)
+            .expect("it opens");
+    let child = std::fs::read_to_string(folder.path().join("program.pid")).expect("it has started");
+    assert_eq!(
+        (opened.validators.len(), filters(child.trim().parse().expect("a number"))),
+        (1, Some(inherited + 1))
+    );
+    drop(splitter);
+    assert!(!is_running(child.trim()));
 }

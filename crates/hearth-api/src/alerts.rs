@@ -327,6 +327,11 @@ pub enum AlertKind {
         /// The cause as a sentence without its full stop.
         reason: String,
     },
+    /// The key shares are in the process that talks to the network, because the signer has none of its own.
+    SignerInNode {
+        /// The cause as a sentence without its full stop.
+        reason: String,
+    },
     /// The node takes unusually long to start.
     SlowStart {
         /// Current step, as the end of "Starting: …".

@@ -16,6 +16,8 @@ pub struct NodeIncidents {
     /// Why the node cannot open its local socket, as a sentence without its full stop. The window cannot
     /// connect meanwhile.
     pub socket_failed: Option<String>,
+    /// Why the key shares are in the process of the node, as a sentence without its full stop.
+    pub signer_in_node: Option<String>,
 }
 
 /// An exit of the node that neither its owner nor the system had requested.

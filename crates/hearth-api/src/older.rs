@@ -4,12 +4,12 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 5;
+pub(crate) const LEVEL: u32 = 6;
 
 /// States that were added after level 0, with the closest older one.
 const STATES: [(&str, &str); 2] = [("not_signing", "dark"), ("outdated", "syncing")];
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 18] = [
+const ALERTS: [&str; 19] = [
     "alerts_not_sent",
     "budget",
     "connection_flood",
@@ -19,6 +19,7 @@ const ALERTS: [&str; 18] = [
     "node_keeps_exiting",
     "operator_not_signing",
     "other_withdrawal_address",
+    "signer_in_node",
     "slow_start",
     "ssv_balance_low",
     "ssv_fee_announced",

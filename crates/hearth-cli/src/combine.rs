@@ -34,6 +34,9 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let nodes = std::fs::read_dir(&arguments.cluster_dir).into_iter().flatten().flatten();
     let described = nodes.map(|node| node.path()).find(|path| path.join("settings.toml").is_file());
     let verify = arguments.verify.for_foreign(described.as_deref().unwrap_or(&arguments.cluster_dir));
+    if verify.execution_client.is_none() {
+        hearth_signer_process::give_up_network();
+    }
     let combination = Combination {
         cluster: arguments.cluster_dir,
         output: arguments.output_dir,

@@ -193,6 +193,9 @@ enum Command {
     /// Hold the key shares of a cluster. For hearth run.
     #[command(hide = true)]
     Signer(signer::Arguments),
+    /// Hold whole keys while they are split. For hearth run and hearth ssv split.
+    #[command(hide = true)]
+    KeySplitter(signer::SplitterArguments),
     /// Print an entry of the keychain. For hearth signer.
     #[cfg(target_os = "linux")]
     #[command(hide = true)]
@@ -291,6 +294,7 @@ fn main() -> ExitCode {
         Command::StopReason(arguments) => Ok(stop_reason::run(&arguments)),
         Command::PrepareService => installation::prepare_service(),
         Command::Signer(arguments) => signer::run(&arguments),
+        Command::KeySplitter(arguments) => signer::split(&arguments),
         #[cfg(target_os = "linux")]
         Command::KeychainEntry { entry } => keychain::print_entry(&entry),
         Command::Create(command) => create::run(command),

@@ -164,8 +164,8 @@ fn is_of_surroundings(error: &anyhow::Error) -> bool {
 }
 
 fn run_node(arguments: &Arguments, data_dir: &Path, control: Control) -> anyhow::Result<ExitCode> {
-    let signer = if arguments.signer_in_node { None } else { signer_program() };
-    let control = Control { signer, ..control };
+    let control =
+        Control { signer: Some(signer_program()), signer_in_node: arguments.signer_in_node, ..control };
     let settings = settings(arguments, data_dir)?;
     let services = settings.beacon_nodes.iter().chain(&settings.execution_client);
     if services.filter(|address| has_secret(address)).any(is_in_process_list) {

@@ -1,11 +1,11 @@
 //! `hearth signer`: the process with the key shares of a cluster. `hearth run` starts it, and talks to it through
-//! standard input and output.
+//! standard input and output. `hearth key-splitter` is the same for whole keys.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_signer_process::run_signer;
+use hearth_signer_process::{run_signer, run_splitter};
 
 use crate::installation::installation_with;
 use crate::run_again::path_of_this_program;
@@ -27,8 +27,24 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Program of the signers, of the same version as this process. On Linux, this path leads to the running program
-/// even if its file was replaced or moved. `None`: the path is unknown.
-pub(crate) fn signer_program() -> Option<PathBuf> {
-    if cfg!(target_os = "linux") { Some("/proc/self/exe".into()) } else { path_of_this_program().ok() }
+/// Arguments of `hearth key-splitter`.
+#[derive(Args)]
+pub(crate) struct SplitterArguments {
+    /// Folder with the keystores.
+    keystores: PathBuf,
+    /// New file for the key shares.
+    output: PathBuf,
+}
+
+pub(crate) fn split(arguments: &SplitterArguments) -> anyhow::Result<ExitCode> {
+    run_splitter(&arguments.keystores, &arguments.output)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Program of these processes, of the same version as this process. On Linux, this path leads to the running program
+/// even if its file was replaced or moved.
+pub(crate) fn signer_program() -> PathBuf {
+    let own = if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { path_of_this_program() };
+    // Without a path, the system looks for it.
+    own.unwrap_or_else(|_| "hearth".into())
 }

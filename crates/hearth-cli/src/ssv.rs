@@ -14,9 +14,9 @@ use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_cluster::ssv::{
     KeysharesFile, OperatorKeyFile, OperatorPrivateKey, Operators, OwnerAddress, OwnerNonce, Registration,
-    TypedOperators, check_output, check_own_shares, parse_operators, read_keyshares, split_for_ssv,
+    TypedOperators, check_output, check_own_shares, parse_operators, read_keyshares,
 };
-use hearth_cluster::{KeyOrder, read_keys};
+use hearth_signer_process::KeySplitter;
 
 use self::chain::ChainArguments;
 use self::handover::HandoverArguments;
@@ -25,6 +25,7 @@ use crate::installation::warn_after_sudo;
 use crate::output;
 use crate::progress::work;
 use crate::secret::secret;
+use crate::signer::signer_program;
 
 /// Number of validators that are listed.
 const SHOWN_VALIDATORS: usize = 20;
@@ -143,13 +144,12 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
     warn_after_sudo(output_file);
     check_output(output_file)?;
     let registration = registration(arguments)?;
-    let opened = work("Opening the keystores", |progress| read_keys(keys_dir, KeyOrder::Any, progress))??;
-    output::warnings(&opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>());
-    handover.check(&opened, chain.url())?;
-    let file = work("Encrypting the key shares", |progress| {
-        split_for_ssv(&opened.keys, &registration, output_file, progress)
+    let (splitter, opened) = work("Opening the keystores", |progress| {
+        KeySplitter::open(Some(&signer_program()), keys_dir, None, output_file, progress)
     })??;
-    drop(opened);
+    output::warnings(&opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>());
+    handover.check(&opened.validators, chain.url())?;
+    let file = work("Encrypting the key shares", |progress| splitter.split(&registration, progress))??;
     output::line(format!("Wrote {} with the key shares of:\n", output_file.display()));
     output::line(describe(&file));
     output::line(format!(

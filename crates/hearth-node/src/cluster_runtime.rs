@@ -144,10 +144,11 @@ impl OpenCluster {
         let shares = shares_of(&self.member.cluster);
         let opened = request_shares(&self.signing, shares.clone()).await;
         let copies = match opened {
-            Err(error) if signer.program.is_some() => {
+            Err(error) if signer.program.is_some() && self.signing.in_node.get().is_none() => {
                 let here = start_signer(&SignerPlace { program: None, ..signer.clone() }, self.folder.path())?;
                 let copies = request_shares(&here, shares).await?;
                 tracing::warn!(%error, "no signer process, signing in this one");
+                here.in_node.get_or_init(|| error.to_string());
                 self.signing = here;
                 copies
             }
@@ -183,7 +184,8 @@ impl OpenCluster {
 
     pub(crate) fn membership(&self) -> Membership {
         let Cluster { me, operators, .. } = self.member.cluster;
-        Membership { me, operators, nickname: self.settings.nickname.clone(), facts: self.member.facts.clone() }
+        let (nickname, signer_in_node) = (self.settings.nickname.clone(), self.signing.in_node.get().cloned());
+        Membership { me, operators, nickname, facts: self.member.facts.clone(), signer_in_node }
     }
 
     /// Handle for requests about key shares.

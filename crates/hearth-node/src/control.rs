@@ -17,8 +17,10 @@ pub struct Control {
     pub stop: CancellationToken,
     /// `None`: the program is not updated.
     pub updates: Option<Updates>,
-    /// Program whose command `signer` has the key shares of a cluster. `None`: this process has them.
+    /// Program whose processes have the secret keys. `None`: this process has them, as in a simulation.
     pub signer: Option<PathBuf>,
+    /// Whether the owner wants the key shares in this process.
+    pub signer_in_node: bool,
 }
 
 impl From<CancellationToken> for Control {

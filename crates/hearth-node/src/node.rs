@@ -65,7 +65,7 @@ pub async fn run(
 async fn run_with(
     (folder, settings, installation): (&Path, Settings, Installation),
     observer: Arc<dyn Observer>,
-    Control { stop, updates, signer }: Control,
+    Control { stop, updates, signer, signer_in_node }: Control,
     (pause, task_monitor): (&(dyn Fn(u32) -> Duration + Send + Sync), TaskMonitor),
 ) -> Result<(), RunError> {
     let folder = Arc::new(DataFolder::open(folder)?);
@@ -132,6 +132,7 @@ async fn run_with(
         forming: forming.clone(),
         updates: updates.is_some().then_some(updating),
         restart: updates.is_some().then_some(restarting),
+        program: signer.clone(),
     };
     let status = StatusService::open(
         folder.path(),
@@ -158,7 +159,11 @@ async fn run_with(
         lifetime: &lifetime,
         settings_handle: &settings_handle,
         importer: &importer,
-        signer: SignerPlace { installation: Arc::clone(&installation), program: signer },
+        signer: SignerPlace {
+            installation: Arc::clone(&installation),
+            program: signer,
+            in_node: signer_in_node,
+        },
         status: &status,
         observer,
         patient,

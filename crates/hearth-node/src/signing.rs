@@ -3,7 +3,7 @@
 //! The signer has the key shares and the signing history. It is a process of its own, or a part of this one.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ use hearth_signer_process::{
     OpenedRecord, Permit, Refusal, Request, Sign, SignFree, SignerError, SignerHandle, SignerProcess,
     SignerState, check, sign,
 };
+use hearth_text::text;
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, SignatureBytes, ValidatorPubkey};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
@@ -88,12 +89,19 @@ pub(crate) struct SignerPlace {
     pub(crate) installation: Arc<Installation>,
     /// Program whose command `signer` runs each of them. `None`: they are parts of this process.
     pub(crate) program: Option<PathBuf>,
+    /// Whether they are parts of this process although there is a program.
+    pub(crate) in_node: bool,
 }
 
 impl SignerPlace {
     /// Starts the signer of the cluster in `folder`. Calls `ended` if it is a process and ends.
-    fn start(&self, folder: &Path, ended: impl FnOnce() + Send + 'static) -> SignerHandle {
-        let Some(program) = &self.program else { return self.here(folder) };
+    ///
+    /// Errors: the reason why the program does not run it.
+    fn start(&self, folder: &Path, ended: impl FnOnce() + Send + 'static) -> Result<SignerHandle, String> {
+        let Some(program) = &self.program else { return Ok(self.here(folder)) };
+        if self.in_node {
+            return Err(text!("alert.signerInNode.chosen"));
+        }
         match SignerProcess::start(program, folder, ended) {
             Ok(process) => {
                 let Confinement { files, calls } = process.confinement();
@@ -103,11 +111,11 @@ impl SignerPlace {
                     network = !calls,
                     "signer runs in its own process"
                 );
-                SignerHandle::Process(process)
+                Ok(SignerHandle::Process(process))
             }
             Err(error) => {
                 tracing::warn!(%error, "no signer process, signing in this one");
-                self.here(folder)
+                Err(error.to_string())
             }
         }
     }
@@ -164,16 +172,24 @@ impl Connection {
 pub(crate) struct SigningThread {
     requests: mpsc::Sender<Work>,
     thread: JoinHandle<()>,
+    /// Reason why the signer is no process of its own. It is set before the first reply.
+    pub(crate) in_node: Arc<OnceLock<String>>,
 }
 
 impl SigningThread {
     /// Starts the thread, and the signer of the cluster in `folder`.
     pub(crate) fn start(place: &SignerPlace, folder: &Path) -> std::io::Result<Self> {
         let (place, folder) = (place.clone(), folder.to_owned());
-        Self::run(move |ended| {
-            let signer = place.start(&folder, ended);
+        let in_node = Arc::new(OnceLock::new());
+        let noted = Arc::clone(&in_node);
+        let thread = Self::run(move |ended| {
+            let signer = place.start(&folder, ended).unwrap_or_else(|reason| {
+                noted.get_or_init(|| reason);
+                place.here(&folder)
+            });
             Connection { signer, cluster: None, pruned: Epoch::default() }
-        })
+        });
+        Ok(Self { in_node, ..thread? })
     }
 
     /// Starts the thread with an open signing history.
@@ -208,7 +224,7 @@ impl SigningThread {
             connection.signer.close();
         };
         let thread = std::thread::Builder::new().name("signing".into()).spawn(work)?;
-        Ok(Self { requests, thread })
+        Ok(Self { requests, thread, in_node: Arc::default() })
     }
 
     /// Sends a request and waits for the reply. Errors: the signer has ended.
@@ -387,19 +403,23 @@ mod tests {
             let _disk = answers.recv();
             while waiting.blocking_recv().is_some() {}
         });
-        let hangs = SigningThread { requests, thread };
+        let hangs = SigningThread { requests, thread, in_node: Arc::default() };
         assert_eq!(hangs.close_within(Duration::from_millis(1)).await, Err(DriverError::Disk));
         drop(disk);
 
         let (requests, mut waiting) = mpsc::channel::<Work>(WAITING);
         let thread = std::thread::spawn(move || while waiting.blocking_recv().is_some() {});
-        assert_eq!(SigningThread { requests, thread }.close().await, Ok(()));
+        assert_eq!(SigningThread { requests, thread, in_node: Arc::default() }.close().await, Ok(()));
     }
 
     #[tokio::test]
     async fn end_of_the_signer_is_noticed_without_a_request() {
         let (told, ended) = blocking::channel();
-        let place = SignerPlace { installation: Arc::new(Installation::at("none".into())), program: None };
+        let place = SignerPlace {
+            installation: Arc::new(Installation::at("none".into())),
+            program: None,
+            in_node: false,
+        };
         let thread = SigningThread::run(move |ended| {
             told.send(ended).unwrap();
             Connection { signer: place.here("none".as_ref()), cluster: None, pruned: Epoch::default() }

@@ -39,6 +39,8 @@ struct Resources {
     home: PathBuf,
     settings: SettingsHandle,
     installation: Arc<Installation>,
+    /// Program that splits whole keys.
+    program: Option<PathBuf>,
 }
 
 #[derive(Default)]
@@ -57,8 +59,13 @@ enum Done {
 }
 
 impl SsvTasks {
-    pub(crate) fn new(home: &Path, settings: SettingsHandle, installation: Arc<Installation>) -> Self {
-        let resources = Resources { home: home.to_owned(), settings, installation };
+    pub(crate) fn new(
+        home: &Path,
+        settings: SettingsHandle,
+        installation: Arc<Installation>,
+        program: Option<PathBuf>,
+    ) -> Self {
+        let resources = Resources { home: home.to_owned(), settings, installation, program };
         Self { resources, state: Arc::default() }
     }
 
@@ -165,7 +172,7 @@ mod tests {
     /// Tasks of a node without an execution client and without beacon nodes.
     fn tasks(home: &Path) -> SsvTasks {
         let installation = Arc::new(Installation::at(home.join("state")));
-        SsvTasks::new(home, SettingsHandle::new(home, Settings::default()), installation)
+        SsvTasks::new(home, SettingsHandle::new(home, Settings::default()), installation, None)
     }
 
     fn request(task: SsvTask) -> SsvStartRequest {

@@ -397,7 +397,9 @@ impl StatusTask {
         self.view.make_plain();
         self.view.checks = checks(&self.view, &self.machine);
         let ChannelState { channels, telling, quiet, incidents } = self.posted.borrow().clone();
-        self.view.node.incidents = NodeIncidents { socket_failed: self.socket_failed.clone(), ..incidents };
+        let signer_in_node = self.states.values().find_map(|state| state.signer_in_node.clone());
+        self.view.node.incidents =
+            NodeIncidents { socket_failed: self.socket_failed.clone(), signer_in_node, ..incidents };
         (self.view.channels, self.view.telling, self.view.node.quiet) = (channels, telling, quiet);
         self.alerts.update(now.get(), &mut self.view);
         let ended = self.alerts.take_unsaved();
@@ -420,7 +422,7 @@ fn unknown_from(spec: &ChainSpec, statuses: &[NodeStatus]) -> Option<u64> {
     (first != Epoch::FAR_FUTURE).then(|| spec.slot_start(spec.first_slot(first)).get())
 }
 
-fn network_view(spec: &ChainSpec) -> NetworkView {
+pub(crate) fn network_view(spec: &ChainSpec) -> NetworkView {
     let genesis = spec.forks.forks().first().map(|fork| fork.version);
     let known = Networks::known();
     let network = genesis.and_then(|version| known.by_fork_version(version));

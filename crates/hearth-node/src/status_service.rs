@@ -2,7 +2,7 @@
 
 mod socket;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use hearth_api::publish::Watcher;
 use hearth_history::{ClusterReplacement, History};
@@ -38,6 +38,8 @@ pub(crate) struct SetupHandles {
     pub(crate) updates: Option<UpdatesHandle>,
     /// `None`: the program that runs the node cannot start it again.
     pub(crate) restart: Option<RestartHandle>,
+    /// Program that splits whole keys. `None`: this process does.
+    pub(crate) program: Option<PathBuf>,
 }
 
 /// Status view, alerts and local socket of a running node.
@@ -70,7 +72,7 @@ impl StatusService {
     /// If the socket cannot be opened, this raises an alert. Duties do not depend on it.
     pub(crate) fn open(
         folder: &Path,
-        SetupHandles { settings, keys, importer, forming, updates, restart }: SetupHandles,
+        SetupHandles { settings, keys, importer, forming, updates, restart, program }: SetupHandles,
         (dispatcher, channels): (AlertDispatcher, ChannelsHandle),
         (stop_node, task_monitor): (CancellationToken, TaskMonitor),
     ) -> Self {
@@ -84,7 +86,7 @@ impl StatusService {
             awake::Need { view: view.publisher.watch(), settings: settings.clone(), battery: battery.clone() };
         let waking = tokio::spawn(awake::keep(need, events.clone(), awake::lock));
         let posting = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
-        let ssv = SsvTasks::new(folder, settings.clone(), keys.installation());
+        let ssv = SsvTasks::new(folder, settings.clone(), keys.installation(), program);
         let (clusters, watch_list) = (ClusterHandles::new(keys), WatchList::load(view.history()));
         let absences = NodeAbsences::default();
         let contacts = Contacts::open(folder, channels.clone());

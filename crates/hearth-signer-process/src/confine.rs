@@ -1,4 +1,4 @@
-//! Rights that the signer's process gives up. Windows and macOS have no well-kept library for this.
+//! Rights that processes with secret keys give up. Windows and macOS have no well-kept library for this.
 
 #[cfg(target_os = "linux")]
 mod linux;
@@ -26,6 +26,22 @@ pub(crate) fn confine(cluster: &Path) -> Confinement {
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn confine(_: &Path) -> Confinement {
     Confinement::default()
+}
+
+/// This thread and those that it starts open no further file. Open ones stay usable.
+///
+/// A rule for a folder covers its subfolders, and a data folder can be a cluster and contain others.
+pub(crate) fn give_up_files(cluster: &Path) {
+    #[cfg(target_os = "linux")]
+    linux::give_up_files(cluster);
+    #[cfg(not(target_os = "linux"))]
+    let _unused = cluster;
+}
+
+/// This process opens no further connection and starts no program, where the system can enforce that.
+pub fn give_up_network() {
+    #[cfg(target_os = "linux")]
+    linux::give_up_network();
 }
 
 /// Ignores requests to stop. Service managers and terminals send them to all processes, and the node still

@@ -5,13 +5,13 @@
 //! ```
 //!
 //! A [`Request`] is a plain message with a plain reply. [`SignerHandle`] sends it to the process, or performs it
-//! in this one. Both run the same code.
+//! in this one. Both run the same code. A [`KeySplitter`] is a second kind of process, for whole keys.
 //!
 //! This crate does not know the network, the messages of other operators, or an async runtime. All functions
 //! block.
 //!
-//! Invariants: No request and no reply contains a secret. No request has the signing root of an attestation or a
-//! block, because the signer computes it. Nothing but a valid request makes it sign. It ends with its node.
+//! Invariants: No request and no reply of a signer contains a secret. No request has the signing root of an
+//! attestation or a block, because the signer computes it. Nothing but a valid request makes it sign. It ends with its node.
 
 mod client;
 mod confine;
@@ -24,10 +24,11 @@ mod process;
 mod request;
 mod serve;
 mod shares;
+mod splitter;
 mod state;
 
 pub use client::SignerClient;
-pub use confine::Confinement;
+pub use confine::{Confinement, give_up_network};
 pub use duty::{Check, Decision, DutyMessages, Message, Permit, Refusal, Sign, SignFree, check, sign};
 pub use history::{
     CloseGap, EndEpoch, EpochEnd, Export, Import, NewlyStopped, PeerHistory, ReadPeerHistory,
@@ -41,4 +42,5 @@ pub use process::{SignerHandle, SignerProcess};
 pub use request::{AnyRequest, Request};
 pub use serve::{run_signer, serve};
 pub use shares::{OpenShares, PublicShares};
+pub use splitter::{KeySplitter, OpenedKeystores, SplitterError, run_splitter};
 pub use state::SignerState;

@@ -1,8 +1,10 @@
 //! Starts the process of a signer.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
+
+use hearth_cluster::folder::SIGNING_HISTORY;
 
 use crate::{Confinement, Request, SignerClient, SignerError, SignerState};
 
@@ -15,11 +17,12 @@ pub struct SignerProcess {
     client: SignerClient,
     process: Running,
     confinement: Confinement,
+    folder: PathBuf,
 }
 
 /// Process that ends when it is dropped.
 #[derive(Debug)]
-struct Running(Child);
+pub(crate) struct Running(pub(crate) Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -39,13 +42,11 @@ impl SignerProcess {
     ) -> Result<Self, SignerError> {
         let (folder, mut command) = (std::path::absolute(folder)?, Command::new(program));
         command.args(["signer", "--data-dir"]).arg(&folder).stdin(Stdio::piped()).stdout(Stdio::piped());
-        // The usual folders for temporary files are out of its reach.
-        command.env("SQLITE_TMPDIR", folder);
         separate(&mut command);
         let mut process = Running(command.spawn()?);
         let pipes = process.0.stdin.take().zip(process.0.stdout.take());
         let (client, confinement) = SignerClient::connect(pipes.ok_or(SignerError::Ended)?, START, ended)?;
-        Ok(Self { client, process, confinement })
+        Ok(Self { client, process, confinement, folder })
     }
 
     /// Number of the process.
@@ -61,14 +62,14 @@ impl SignerProcess {
 
 /// Keeps Ctrl-C and other signals of a terminal away from the signer, because the node still finishes a duty.
 #[cfg(unix)]
-fn separate(command: &mut Command) {
+pub(crate) fn separate(command: &mut Command) {
     use std::os::unix::process::CommandExt;
     command.process_group(0).arg0("hearth");
 }
 
 /// The same on Windows, where a new console without a window does it.
 #[cfg(windows)]
-fn separate(command: &mut Command) {
+pub(crate) fn separate(command: &mut Command) {
     /// Source: Microsoft, "Process Creation Flags".
     const CREATE_NO_WINDOW: u32 = 0x0800_0000;
     std::os::windows::process::CommandExt::creation_flags(command, CREATE_NO_WINDOW);
@@ -100,6 +101,14 @@ impl SignerHandle {
             && process.client.close().is_ok()
         {
             let _status = process.process.0.wait();
+            let _left = remove_empty_log(&process.folder);
         }
     }
+}
+
+/// Removes the write-ahead log that a signer has emptied. The signer may not remove files.
+fn remove_empty_log(folder: &Path) -> std::io::Result<()> {
+    let mut log = folder.join(SIGNING_HISTORY).canonicalize()?.into_os_string();
+    log.push("-wal");
+    if std::fs::metadata(&log)?.len() == 0 { std::fs::remove_file(log) } else { Ok(()) }
 }

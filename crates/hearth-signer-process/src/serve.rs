@@ -52,7 +52,15 @@ pub fn serve(
 ) -> Result<(), SignerError> {
     send(&mut replies, &Greeting { version: VERSION.to_owned(), confinement })?;
     let (sender, received) = sync_channel(1);
+    let folder = signer.folder().to_owned();
+    let give_up_files = move || {
+        if confinement.files {
+            confine::give_up_files(&folder);
+        }
+    };
+    let mut until_open = Some(give_up_files.clone());
     let forward = move || {
+        give_up_files();
         loop {
             let request = receive(&mut requests);
             if matches!(request, Err(SignerError::Ended)) {
@@ -67,7 +75,13 @@ pub fn serve(
     thread::Builder::new().name("signer-requests".into()).spawn(forward)?;
     for request in received {
         let request: AnyRequest = serde_json::from_slice(&request?)?;
-        let Some(reply) = request.answer(signer)? else { return Ok(()) };
+        let Some(reply) = request.answer(signer)? else {
+            signer.close();
+            return Ok(());
+        };
+        if let Some(give_up_files) = until_open.take_if(|_| signer.is_open()) {
+            give_up_files();
+        }
         send_json(&mut replies, &reply)?;
     }
     Err(SignerError::Ended)

@@ -59,6 +59,15 @@ impl SignerState {
     pub(crate) fn begin(&mut self, record: SlashingDb, spec: ChainSpec) {
         let keyring = std::mem::replace(&mut self.keyring, Keyring::new([]));
         self.open = Some(OpenSigner { signer: Signer::new(keyring, record), spec });
+        // Its secret also opens the key shares of other clusters.
+        self.installation = Installation::at(self.folder.clone());
+    }
+
+    /// Leaves the whole signing history in its one file.
+    pub(crate) fn close(&mut self) {
+        if let Some(OpenSigner { mut signer, .. }) = self.open.take() {
+            signer.record().empty_log();
+        }
     }
 
     /// Refuses a deposit for other withdrawal credentials than those of the lock.

@@ -23,6 +23,12 @@ use crate::{OpenError, SlashingDb, StorageError};
 const APPLICATION_ID: i64 = 0x4853_4c44;
 
 impl SlashingDb {
+    /// Moves the content of the write-ahead log into the database, for a process that cannot remove the log. After a
+    /// failure, the next start reads the log.
+    pub fn empty_log(&self) {
+        let _kept = self.conn.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()));
+    }
+
     /// Opens the database at `path`, or creates one that only the owner can read. The folder must exist.
     ///
     /// A sibling file ending in `.lock` and a lock inside the database keep other processes out until the value
@@ -174,13 +180,14 @@ fn own(conn: &Connection) -> rusqlite::Result<()> {
     conn.set_prepared_statement_cache_capacity(32);
     // Exclusive before the first access, so there is no shared-memory file either. Full flushes are for macOS,
     // where a plain one does not reach the disk. The page cache is small, because the progress cache answers most
-    // requests.
+    // requests. The signer's process cannot create temporary files.
     conn.execute_batch(
         "PRAGMA locking_mode = EXCLUSIVE;
          PRAGMA cache_size = -512;
          PRAGMA synchronous = FULL;
          PRAGMA fullfsync = ON;
          PRAGMA checkpoint_fullfsync = ON;
+         PRAGMA temp_store = MEMORY;
          PRAGMA trusted_schema = OFF;
          PRAGMA cell_size_check = ON;",
     )

@@ -72,6 +72,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::NodeKeepsExiting { .. }
         | AlertKind::AlertsNotSent { .. }
         | AlertKind::LocalSocketFailed { .. }
+        | AlertKind::SignerInNode { .. }
         | AlertKind::SlowStart { .. }
         | AlertKind::ConnectionFlood { .. }
         | AlertKind::SsvBalanceLow { .. }
@@ -126,6 +127,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::NodeExited { .. }
         | AlertKind::AlertsNotSent { .. }
         | AlertKind::LocalSocketFailed { .. }
+        | AlertKind::SignerInNode { .. }
         | AlertKind::ConnectionFlood { .. }
         | AlertKind::SsvRemoved { .. }
         | AlertKind::SsvFeeAnnounced { .. }

@@ -124,6 +124,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "node_keeps_exiting":
     case "node_away":
     case "local_socket_failed":
+    case "signer_in_node":
     case "slow_start":
     case "connection_flood":
     case "ssv_balance_low":

@@ -9,6 +9,7 @@ use hearth_cluster::{
     Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, VerifyOptions, create_cluster, read_definition,
     read_keys,
 };
+use hearth_signer_process::give_up_network;
 
 use super::cluster_options::ClusterOptionArguments;
 use crate::given::path;
@@ -60,6 +61,11 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let splits = arguments.split_existing_keys;
     let keys_dir = arguments.split_keys_dir.clone();
     let (creation, validators, order) = creation(arguments)?;
+    // An execution client checks the signatures of a definition.
+    if !matches!(&creation.blueprint, Blueprint::Definition { verify, .. } if verify.execution_client.is_some())
+    {
+        give_up_network();
+    }
     let keys = match keys_dir {
         Some(folder) => {
             let opened = work("Opening the existing keys", |progress| read_keys(&folder, order, progress))??;

@@ -4,10 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
+use hearth_cluster::Networks;
 use hearth_cluster::ssv::{
     EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters, ssv_network,
 };
-use hearth_cluster::{ExistingKeys, Networks};
+use hearth_types::ValidatorPubkey;
 
 use crate::data_folder::data_folder;
 use crate::given::path;
@@ -53,11 +54,15 @@ impl HandoverArguments {
     /// Fails if another program may sign for the validators. `execution_client`: that of the registration.
     ///
     /// Without an option that shows it, only warns, so that scripts without these options keep working.
-    pub(super) fn check(&self, keys: &ExistingKeys, execution_client: Option<&str>) -> anyhow::Result<()> {
+    pub(super) fn check(
+        &self,
+        validators: &[ValidatorPubkey],
+        execution_client: Option<&str>,
+    ) -> anyhow::Result<()> {
         let Self { beacon_nodes, network, slashing_protection, .. } = self;
-        let (validators, home) = (keys.validators(), data_folder(self.data_dir.as_deref()));
+        let home = data_folder(self.data_dir.as_deref());
         if self.never_ran || beacon_nodes.is_empty() {
-            check_own_clusters(&home, &validators)?;
+            check_own_clusters(&home, validators)?;
             if !self.never_ran {
                 output::warnings(&[UNCHECKED.to_owned()]);
             }
@@ -76,7 +81,7 @@ impl HandoverArguments {
             None => EarlierHistory::Missing,
         };
         let handover = Handover { home: &home, history, beacon_nodes, network };
-        match work("Checking the latest duties", |_| check_handover(&validators, handover))? {
+        match work("Checking the latest duties", |_| check_handover(validators, handover))? {
             Err(error @ HandoverError::NoHistory) => bail!("{error}: --slashing-protection FILE"),
             checked => Ok(checked?),
         }

@@ -13,7 +13,7 @@ printf "\\000\\000\\000\\000\\000\\000\\000\\$(printf %o "${#greeting}")%s" "$gr
 "#;
 
 #[tokio::test]
-async fn node_signs_itself_if_its_signer_cannot_open_the_key_shares() {
+async fn node_signs_itself_and_says_why_if_its_signer_cannot_open_the_key_shares() {
     let place = tempfile::tempdir().unwrap();
     let creation = Creation::for_tests(place.path(), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
     let created = tokio::task::spawn_blocking(move || {
@@ -23,11 +23,16 @@ async fn node_signs_itself_if_its_signer_cannot_open_the_key_shares() {
     let program = place.path().join("signer");
     hearth_testkit::write_program(&program, &SHORT_LIVED.replace("VERSION", env!("CARGO_PKG_VERSION")));
     let installation = Arc::new(Installation::at(place.path().join("state")));
-    let signer = SignerPlace { installation, program: Some(program) };
+    let signer = SignerPlace { installation, program: Some(program), in_node: false };
     let (home, settings) = (Arc::new(DataFolder::open(&folder).unwrap()), Settings::load(&folder).unwrap());
     let (events, _told) = StatusSender::new();
-    let failed = OpenCluster::open(&home, &folder, &settings, &signer, &events).await.err();
-    assert!(failed.is_none(), "{failed:?}");
+    let absent = SignerPlace { program: Some(place.path().join("absent")), ..signer.clone() };
+    let chosen = SignerPlace { in_node: true, ..signer.clone() };
+    for (signer, reason) in [(signer, "signer"), (absent, "No such file"), (chosen, "HEARTH_SIGNER_IN_NODE")] {
+        let opened = OpenCluster::open(&home, &folder, &settings, &signer, &events).await.unwrap();
+        let reported = opened.membership().signer_in_node.unwrap_or_default();
+        assert!(reported.contains(reason), "{reported}");
+    }
 }
 
 #[test]

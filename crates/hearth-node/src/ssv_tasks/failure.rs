@@ -3,9 +3,9 @@
 use std::fmt::Display;
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_cluster::KeysError;
 use hearth_cluster::ssv::{ChainError, ContractRefusal, HandoverError, RegistrationProblem, SsvError};
 use hearth_setup::sentence;
+use hearth_signer_process::SplitterError;
 use hearth_ssv_client::ClientError;
 use hearth_text::text;
 use hearth_types::typed::AddressError;
@@ -41,14 +41,16 @@ impl From<AddressError> for Failure {
     }
 }
 
-impl From<KeysError> for Failure {
-    fn from(error: KeysError) -> Self {
-        let told = explained(ErrorCode::Unreadable, &error);
-        let remedy = match error {
-            KeysError::NoPassword { .. } | KeysError::None(_) => text!("ssv.keystores"),
-            _ => told.remedy,
-        };
-        UiError { remedy, ..told }.into()
+impl From<SplitterError> for Failure {
+    fn from(error: SplitterError) -> Self {
+        Self::from(match error {
+            SplitterError::Missing(_) => {
+                UiError { remedy: text!("ssv.keystores"), ..explained(ErrorCode::Unreadable, error) }
+            }
+            SplitterError::Keystores(_) => explained(ErrorCode::Unreadable, error),
+            SplitterError::Shares(_) => explained(ErrorCode::FileRefused, error),
+            SplitterError::Process(_) | SplitterError::Interrupted => explained(ErrorCode::Internal, error),
+        })
     }
 }
 

@@ -11,10 +11,10 @@ use hearth_beacon::block_on;
 use hearth_cluster::ssv::{
     EarlierHistory, Handover, KeyShares, NewDeposit, Operators, OwnerAddress, OwnerNonce, Registration,
     SsvError, Terms, check_handover, check_output, folder_of_all, look_up, parse_operators, save_ceremony,
-    split_for_ssv,
 };
-use hearth_cluster::{KeyOrder, Networks, clock, read_keys_with};
+use hearth_cluster::{Networks, clock};
 use hearth_setup::{absolute, sentence};
+use hearth_signer_process::KeySplitter;
 use hearth_ssv::OperatorId;
 use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};
 use hearth_text::text;
@@ -82,7 +82,8 @@ impl Worker {
         let registration = self.registration(terms)?;
         let typed = Some(password).filter(|password| !password.reveal().is_empty());
         let mut progress = self.progress(SsvStep::Keystores);
-        let opened = read_keys_with(typed, &keystores, KeyOrder::Any, &mut progress)?;
+        let program = self.resources.program.as_deref();
+        let (splitter, opened) = KeySplitter::open(program, &keystores, typed, &output, &mut progress)?;
         drop(self.progress(SsvStep::Duties));
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let handover = Handover {
@@ -91,9 +92,9 @@ impl Worker {
             beacon_nodes: &beacon_nodes,
             network: self.network,
         };
-        check_handover(&opened.validators(), handover)?;
+        check_handover(&opened.validators, handover)?;
         let mut progress = self.progress(SsvStep::Encryption);
-        let made = split_for_ssv(&opened.keys, &registration, &output, &mut progress)?;
+        let made = splitter.split(&registration, &mut progress)?;
         let not_split = |file: String| text!("ssv.notSplit", reason = file);
         Ok(SsvMade {
             file: output.display().to_string(),

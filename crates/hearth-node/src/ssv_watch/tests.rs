@@ -78,7 +78,7 @@ impl Home {
         let installation = Installation::at(folder.join("state"));
         let marker = RollbackMarkerFile::of(&installation, CLUSTER, ShareIndex::new(1).unwrap()).unwrap();
         let (driver, heard) = mpsc::channel(64);
-        let place = SignerPlace { installation: Arc::new(installation), program: None };
+        let place = SignerPlace { installation: Arc::new(installation), program: None, in_node: false };
         let thread = SigningThread::start(&place, folder).unwrap();
         let registered = recall_registered(folder);
         let (epoch, now) = (Epoch::default(), UnixMillis::default());

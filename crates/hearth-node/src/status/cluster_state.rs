@@ -39,6 +39,7 @@ use validators::{exit, exiting_validators, stage, update_validators};
 
 /// Data of a cluster that its view does not contain.
 pub(super) struct ClusterState {
+    pub(super) signer_in_node: Option<String>,
     duty_log: DutyLog,
     facts: ClusterReply,
     /// Progress of the startup check, and its time.
@@ -80,6 +81,7 @@ impl ClusterState {
         Self {
             duty_log: DutyLog::new(&membership),
             me: membership.me,
+            signer_in_node: membership.signer_in_node,
             facts: membership.facts,
             readiness: None,
             planned_start: None,
@@ -396,8 +398,13 @@ mod tests {
     #[test]
     fn node_shows_that_the_others_reject_it_unless_it_waits_for_their_switch() {
         let (spec, mut cluster, now) = (spec(), cluster(), UnixMillis::new(0));
-        let membership =
-            Membership { me: operator(3), operators: 4, nickname: "Tomás".into(), facts: facts() };
+        let membership = Membership {
+            me: operator(3),
+            operators: 4,
+            nickname: "Tomás".into(),
+            facts: facts(),
+            signer_in_node: None,
+        };
         let mut state = ClusterState::new(membership);
         let last = Epoch::new(1);
         for (event, expected) in [
@@ -424,7 +431,13 @@ mod tests {
     #[test]
     fn pause_is_planned_only_for_new_key_shares_and_until_their_start() {
         let (spec, mut cluster) = (spec(), cluster());
-        let membership = Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts: facts() };
+        let membership = Membership {
+            me: operator(0),
+            operators: 4,
+            nickname: "Maya".into(),
+            facts: facts(),
+            signer_in_node: None,
+        };
         let mut state = ClusterState::new(membership);
         let start = UnixMillis::new(1_000_000_000);
         let before = start.saturating_sub(1);
@@ -463,8 +476,13 @@ mod tests {
             exit: None,
         };
         let facts = ClusterReply { validators: vec![validator(1), validator(2)], ..facts() };
-        let mut state =
-            ClusterState::new(Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts });
+        let mut state = ClusterState::new(Membership {
+            me: operator(0),
+            operators: 4,
+            nickname: "Maya".into(),
+            facts,
+            signer_in_node: None,
+        });
         for stopped in [&[2][..], &[]] {
             let keys = stopped.iter().map(|key| ValidatorPubkey::new([*key; 48])).collect();
             let event = ClusterEvent::SignedElsewhere(keys);
@@ -478,7 +496,13 @@ mod tests {
     #[test]
     fn duties_on_another_chain_are_counted_until_one_matches() {
         let (spec, mut cluster) = (spec(), cluster());
-        let membership = Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts: facts() };
+        let membership = Membership {
+            me: operator(0),
+            operators: 4,
+            nickname: "Maya".into(),
+            facts: facts(),
+            signer_in_node: None,
+        };
         let mut state = ClusterState::new(membership);
         for (slot, other_chain, counted) in
             [(1, false, 0), (2, true, 1), (3, true, 2), (4, false, 0), (5, true, 1)]

@@ -16,6 +16,8 @@ pub(crate) struct Membership {
     pub(crate) nickname: String,
     /// Details of the cluster from its lock.
     pub(crate) facts: ClusterReply,
+    /// Reason why its signer is no process of its own.
+    pub(crate) signer_in_node: Option<String>,
 }
 
 impl Membership {
@@ -72,7 +74,14 @@ pub(super) mod tests {
     use super::*;
 
     pub(in crate::status) fn cluster() -> ClusterView {
-        Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts: facts() }.view()
+        Membership {
+            me: operator(0),
+            operators: 4,
+            nickname: "Maya".into(),
+            facts: facts(),
+            signer_in_node: None,
+        }
+        .view()
     }
 
     /// Details from the lock.
@@ -100,7 +109,9 @@ pub(super) mod tests {
         use hearth_api::view::NodeState;
         use hearth_status::{HealthInputs, health_state};
         let facts = ClusterReply { needed: 3, ..facts() };
-        let mut cluster = Membership { me: operator(0), operators: 7, nickname: "Maya".into(), facts }.view();
+        let mut cluster =
+            Membership { me: operator(0), operators: 7, nickname: "Maya".into(), facts, signer_in_node: None }
+                .view();
         assert_eq!((cluster.needed, cluster.threshold), (5, 3));
         for (here, expected) in [(4, HealthState::Dark), (5, HealthState::Low), (7, HealthState::Lit)] {
             for (position, seat) in cluster.seats.iter_mut().enumerate() {

@@ -83,7 +83,7 @@ impl TestNode {
         };
         let facts = membership::tests::facts();
         let me = hearth_types::OperatorIndex::new(0).unwrap();
-        let membership = Membership { me, operators: 4, nickname: "Maya".into(), facts };
+        let membership = Membership { me, operators: 4, nickname: "Maya".into(), facts, signer_in_node: None };
         task.view.clusters.push(membership.view());
         task.states.insert(ID, ClusterState::new(membership));
         let (followed, start) = (
@@ -335,7 +335,7 @@ fn hindrance_is_shown_until_it_ends() {
     ] {
         let facts = membership::tests::facts();
         let me = hearth_types::OperatorIndex::new(0).unwrap();
-        let membership = Membership { me, operators: 4, nickname: String::new(), facts };
+        let membership = Membership { me, operators: 4, nickname: String::new(), facts, signer_in_node: None };
         let (mut cluster, mut state) = (membership.view(), ClusterState::new(membership));
         let refuses =
             |state: &ClusterState| state.refuses(ClusterStage::Active, Some(&spec), UnixMillis::new(1));

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use hearth_signer::folder::FOLDER_NAME;
 use landlock::{
-    ABI, Access, AccessFs, AccessNet, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError, RulesetStatus,
-    path_beneath_rules,
+    ABI, Access, AccessFs, AccessNet, BitFlags, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError,
+    RulesetStatus, path_beneath_rules,
 };
 use seccompiler::{BackendError, BpfProgram, SeccompAction, SeccompFilter};
 
@@ -53,9 +53,20 @@ const SHORT_POINTERS: libc::c_long = 0x4000_0000;
 pub(super) fn confine(cluster: &Path) -> Confinement {
     // Lists of processes show this name.
     let _named = rustix::thread::set_name(c"hearth-signer");
-    let files = confine_files(&folders(cluster));
-    let calls = filter().is_ok_and(|filter| seccompiler::apply_filter(&filter).is_ok());
+    let files = confine_files(&folders(cluster), AccessFs::from_all(LANDLOCK));
+    let calls = filter(FORBIDDEN).is_ok_and(|filter| seccompiler::apply_filter(&filter).is_ok());
     Confinement { files: files.is_ok_and(|status| status != RulesetStatus::NotEnforced), calls }
+}
+
+pub(super) fn give_up_files(cluster: &Path) {
+    // SQLite opens the folder to make the name of its log durable.
+    let _as_before = confine_files(&folders(cluster), AccessFs::ReadDir.into());
+}
+
+pub(super) fn give_up_network() {
+    // A pair of sockets leads nowhere else. The handler of Ctrl-C needs one.
+    let filter = filter(FORBIDDEN.into_iter().filter(|call| *call != libc::SYS_socketpair));
+    let _enforced = filter.is_ok_and(|filter| seccompiler::apply_filter_all_threads(&filter).is_ok());
 }
 
 /// Folders with the files of a cluster. Some owners keep files elsewhere and leave links.
@@ -69,8 +80,11 @@ fn folders(cluster: &Path) -> BTreeSet<PathBuf> {
     targets.filter_map(folder).chain(known.clone()).collect()
 }
 
-fn confine_files(folders: &BTreeSet<PathBuf>) -> Result<RulesetStatus, RulesetError> {
-    let rules = path_beneath_rules(folders, AccessFs::from_all(LANDLOCK));
+fn confine_files(
+    folders: &BTreeSet<PathBuf>,
+    access: BitFlags<AccessFs>,
+) -> Result<RulesetStatus, RulesetError> {
+    let rules = path_beneath_rules(folders, access);
     // SQLite makes the random name of a signing history from it, and from the time without it.
     let random = path_beneath_rules(["/dev/urandom"], AccessFs::ReadFile);
     let ruleset = Ruleset::default()
@@ -80,8 +94,8 @@ fn confine_files(folders: &BTreeSet<PathBuf>) -> Result<RulesetStatus, RulesetEr
     Ok(ruleset.add_rules(rules)?.add_rules(random)?.restrict_self()?.ruleset)
 }
 
-fn filter() -> Result<BpfProgram, BackendError> {
-    let forbidden = FORBIDDEN.iter().flat_map(|call| [*call, *call | SHORT_POINTERS]);
+fn filter(calls: impl IntoIterator<Item = libc::c_long>) -> Result<BpfProgram, BackendError> {
+    let forbidden = calls.into_iter().flat_map(|call| [call, call | SHORT_POINTERS]);
     let rules = forbidden.map(|call| (call, Vec::new())).collect();
     let refuse = SeccompAction::Errno(libc::EPERM.unsigned_abs());
     SeccompFilter::new(rules, SeccompAction::Allow, refuse, std::env::consts::ARCH.try_into()?)?.try_into()
@@ -92,10 +106,14 @@ mod tests {
     use std::fs;
     use std::net::UdpSocket;
 
-    use hearth_testkit::skip;
+    use hearth_cluster::Installation;
+    use hearth_testkit::{chain_spec, skip};
+    use hearth_types::{Epoch, ForkName, UnixMillis};
     use landlock::{CompatLevel, Compatible};
 
     use super::*;
+    use crate::pipe::send;
+    use crate::{AnyRequest, Chain, EndEpoch, OpenHistory, Registrations, SignerState, serve};
 
     // Shows: signer-rights
     #[test]
@@ -131,6 +149,38 @@ mod tests {
         } else {
             skip("this kernel has no seccomp: system calls of the signer are not tested");
         }
+    }
+
+    // Shows: signer-rights
+    #[test]
+    fn signer_of_a_data_folder_works_without_reaching_the_clusters_in_it() {
+        if !has_landlock() {
+            return skip("this kernel has no Landlock: files of the signer are not tested");
+        }
+        let home = tempfile::tempdir().unwrap();
+        let (folder, other) = (home.path().to_owned(), home.path().join("clusters/other"));
+        fs::create_dir_all(&other).unwrap();
+        fs::write(other.join("share"), "secret").unwrap();
+        let chain = Chain::from(&chain_spec(ForkName::Electra, 32));
+        let (epoch, now, registered) = (Epoch::new(1), UnixMillis::new(1), Registrations::Unwatched);
+        let mut requests = Vec::new();
+        send(&mut requests, &AnyRequest::from(OpenHistory { chain, marker: None, epoch, now, registered }))
+            .unwrap();
+        send(&mut requests, &AnyRequest::from(EndEpoch(Epoch::new(9_000)))).unwrap();
+        send(&mut requests, &AnyRequest::Close).unwrap();
+        let thread = std::thread::spawn(move || {
+            let (confinement, mut replies) = (confine(&folder), Vec::new());
+            let mut signer = SignerState::new(folder.clone(), Installation::at(folder.join("state")));
+            serve(&mut signer, confinement, (std::io::Cursor::new(requests), &mut replies), || {}).unwrap();
+            let share = other.join("share");
+            let reached =
+                [fs::read(&share).is_ok(), fs::write(&share, "").is_ok(), fs::remove_file(&share).is_ok()];
+            (reached, String::from_utf8_lossy(&replies).into_owned())
+        });
+        let (reached, replies) = thread.join().unwrap();
+        assert_eq!(reached, [false; 3]);
+        assert!(replies.contains(r#"{"Ok":{"history""#) && replies.contains(r#""error":null"#), "{replies}");
+        assert_eq!(fs::metadata(home.path().join("slashing.sqlite-wal")).unwrap().len(), 0);
     }
 
     fn has_landlock() -> bool {

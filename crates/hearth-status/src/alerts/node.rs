@@ -20,6 +20,7 @@ pub(super) enum NodeCause {
     KeepsExiting,
     AlertsNotSent,
     SocketFailed,
+    SignerInNode,
     UpdateUndone,
     SlowStart,
 }
@@ -47,7 +48,8 @@ pub(super) fn start_finding(view: &NodeView, step: StartStep, is_blind: bool) ->
 
 /// Findings for the incidents of a node. The alert about a long absence also covers the exit that started it.
 pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Finding> {
-    let NodeIncidents { exit, absence, channels_unreadable, socket_failed } = &view.node.incidents;
+    let NodeIncidents { exit, absence, channels_unreadable, socket_failed, signer_in_node } =
+        &view.node.incidents;
     let found = |cause, severity, kind| Finding {
         cause: Cause::Node(cause),
         cluster: None,
@@ -80,13 +82,16 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
         let kind = AlertKind::LocalSocketFailed { reason: reason.clone() };
         found(NodeCause::SocketFailed, Severity::Warning, kind)
     });
+    let exposed = signer_in_node.as_ref().map(|reason| {
+        found(NodeCause::SignerInNode, Severity::Warning, AlertKind::SignerInNode { reason: reason.clone() })
+    });
     let updates = &view.node.updates;
     let undone = updates.undone.as_ref().map(|version| {
         let reason = updates.problem.clone().unwrap_or_default();
         let kind = AlertKind::UpdateUndone { version: version.clone(), reason };
         found(NodeCause::UpdateUndone, Severity::Warning, kind)
     });
-    [exit, unreadable, unreachable, undone].into_iter().flatten()
+    [exit, unreadable, unreachable, exposed, undone].into_iter().flatten()
 }
 
 #[cfg(test)]
@@ -144,6 +149,12 @@ mod tests {
                 NodeIncidents { socket_failed: taken, ..none() },
                 HOUR,
                 vec!["local_socket_failed"],
+            ),
+            (
+                "a signer that cannot start",
+                NodeIncidents { signer_in_node: Some("no such file".into()), ..none() },
+                HOUR,
+                vec!["signer_in_node"],
             ),
         ] {
             let mut engine = AlertEngine::default();

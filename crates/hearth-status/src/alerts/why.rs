@@ -76,6 +76,7 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::NodeKeepsExiting { .. } => text!("condition.nodeKeepsExiting", times = KEEPS_EXITING),
         AlertKind::AlertsNotSent { .. } => text!("condition.alertsNotSent"),
         AlertKind::LocalSocketFailed { .. } => text!("condition.localSocketFailed"),
+        AlertKind::SignerInNode { .. } => text!("condition.signerInNode"),
         AlertKind::SlowStart { .. } => text!("condition.slowStart"),
         AlertKind::ConnectionFlood { .. } => text!("condition.connectionFlood", connections = FLOOD),
         AlertKind::SsvBalanceLow { .. } => text!("condition.ssvBalanceLow", days = SSV_LOW_DAYS),

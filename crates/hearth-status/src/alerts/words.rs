@@ -215,6 +215,11 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.localSocketFailed.text", reason),
             Some(text!("alert.localSocketFailed.action")),
         ),
+        AlertKind::SignerInNode { reason } => (
+            text!("alert.signerInNode.title"),
+            text!("alert.signerInNode.text", reason),
+            Some(text!("alert.signerInNode.action")),
+        ),
         AlertKind::SlowStart { waiting_for } => (
             text!("alert.slowStart.title"),
             text!("alert.slowStart.text", waiting_for),

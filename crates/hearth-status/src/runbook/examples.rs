@@ -52,6 +52,7 @@ pub(super) fn examples() -> Vec<AlertKind> {
         AlertKind::ChannelFails { channel: 1, kind: ChannelKind::Ntfy, goes_to: "ntfy.sh".into() },
         AlertKind::AlertsNotSent { reason: reason.clone() },
         AlertKind::LocalSocketFailed { reason: reason.clone() },
+        AlertKind::SignerInNode { reason: reason.clone() },
         AlertKind::ConnectionFlood { address: None },
         AlertKind::UpdateUndone { version: "0.2.0".into(), reason: reason.clone() },
     ];

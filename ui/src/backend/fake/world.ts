@@ -153,7 +153,7 @@ export class World {
       seq: this.seq,
       at_ms: nowMs,
       slot: this.network === null ? null : slotAt(this.network, nowMs),
-      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates },
+      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates },
       network: this.network,
       beacons: this.beacons.map((one) => ({
         ...one,
