@@ -135,6 +135,7 @@ fn operators_create_enrs_and_a_definition_that_all_can_compare() {
     work.refuses("cluster verify changed.json", "config hash: failed");
 }
 
+// Shows: weak-threshold
 #[test]
 fn weak_threshold_on_mainnet_needs_an_option() {
     let work = WorkingFolder::new();
@@ -163,6 +164,7 @@ fn weak_threshold_on_mainnet_needs_an_option() {
     }
 }
 
+// Shows: cluster-words
 #[test]
 fn created_cluster_can_be_imported_exported_and_combined() {
     let work = WorkingFolder::new();
@@ -178,6 +180,12 @@ fn created_cluster_can_be_imported_exported_and_combined() {
     }
     let page = work.succeeds("cluster show c/node1");
     assert!(page.contains("A cluster \"friends\" on hoodi, with its keys."), "{page}");
+    let words = |folder: &str| {
+        let page = work.succeeds(&format!("cluster show {folder}"));
+        page.split_once("Cluster words").unwrap().1.lines().nth(1).unwrap().to_owned()
+    };
+    work.cluster("--cluster-dir other --num-validators 2 --name friends");
+    assert!(words("c/node1") == words("c/node2") && words("c/node1") != words("other/node1"));
 
     let imported = work.succeeds("import charon c/node1 --data-dir hearth");
     assert!(imported.contains("operator 2 of 4 in the cluster \"friends\", with 2 validators"), "{imported}");

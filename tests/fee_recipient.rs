@@ -42,6 +42,7 @@ async fn blocks_pay(
     paid(friends).into_iter().filter(|paid| *paid != account).collect()
 }
 
+// Shows: fees-by-threshold
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
 async fn fee_recipient_changes_once_enough_operators_agree() {

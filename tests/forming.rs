@@ -371,6 +371,7 @@ async fn node_killed_after_writing_keys_reports_the_missing_confirmation() {
     assert!(!folder.join("gathering.cbor").exists() && !folder.join("ceremony.sealed").exists());
 }
 
+// Shows: twelve-words
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
     let friends = Friends::new().await;

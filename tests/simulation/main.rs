@@ -93,6 +93,7 @@ fn older_version_with_one_contribution_causes_no_missed_duty() {
     assert!(missed.is_empty(), "{missed:?}");
 }
 
+// Shows: one-offline
 #[test]
 fn all_duties_are_done_with_one_operator_offline() {
     let mut world = World::seeded(3).validators(2).with_all_duties().start();
@@ -138,6 +139,7 @@ fn woken_operator_joins_all_duties_within_its_epoch() {
     }
 }
 
+// Shows: exit-by-threshold
 #[test]
 fn validator_exits_once_enough_operators_signed_the_exit() {
     for seed in seeds(2) {
@@ -205,6 +207,7 @@ fn four_operators_survive_one_crash_and_a_lossy_network() {
     }
 }
 
+// Shows: too-many-offline
 #[test]
 fn two_of_four_operators_cannot_sign_until_a_third_returns() {
     for seed in seeds(10) {

@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 5;
+export const LEVEL = 6;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -71,6 +71,7 @@ export type Commands = {
   deposit: { request: DepositRequest; reply: DepositReply; acts: false };
   announce_deposit: { request: AnnounceDepositRequest; reply: AnnounceDepositReply; acts: true };
   confirm_operator: { request: ConfirmOperatorRequest; reply: ConfirmOperatorReply; acts: true };
+  plan_deposits: { request: PlanDepositsRequest; reply: PlanDepositsReply; acts: false };
   sign_deposits: { request: SignDepositsRequest; reply: SignDepositsReply; acts: true };
   fetch_deposits: { request: FetchDepositsRequest; reply: FetchDepositsReply; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
@@ -294,6 +295,8 @@ export type AlertKind = { "code": "not_signing",
   reason: string | null, } | { "code": "alerts_not_sent",
   /** The cause as a sentence without its full stop. */
   reason: string, } | { "code": "local_socket_failed",
+  /** The cause as a sentence without its full stop. */
+  reason: string, } | { "code": "signer_in_node",
   /** The cause as a sentence without its full stop. */
   reason: string, } | { "code": "slow_start",
   /** Current step, as the end of "Starting: …". */
@@ -1804,7 +1807,9 @@ export type NodeIncidents = {
   channels_unreadable: string | null,
   /** Why the node cannot open its local socket, as a sentence without its full stop. The window cannot
  * connect meanwhile. */
-  socket_failed: string | null, };
+  socket_failed: string | null,
+  /** Why the key shares are in the process of the node, as a sentence without its full stop. */
+  signer_in_node: string | null, };
 
 export type NodeInfo = {
   /** Version of the node's program. */
@@ -2133,6 +2138,20 @@ export type PlanClusterRequest = {
   /** Name and addresses of the organizer. */
   seat: OwnSeat, };
 
+export type PlanDepositsReply = {
+  /** Sentences with their amounts and withdrawal addresses. */
+  sentences: Array<string>,
+  /** Identifies these deposits. */
+  hash: string, };
+
+export type PlanDepositsRequest = {
+  /** Cluster, by the hash of its lock. Default: the node's only one. */
+  cluster: string | null,
+  /** Public keys of the validators. Default: all of the cluster. */
+  validators: string[],
+  /** Amounts in Gwei. Each validator gets one deposit of each. */
+  amounts: string[], };
+
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
 
 export type QuietHours = {
@@ -2451,7 +2470,9 @@ export type SignDepositsRequest = {
   /** Public keys of the validators. Default: all of the cluster. */
   validators: string[],
   /** Amounts in Gwei. Each validator gets one deposit of each. */
-  amounts: string[], };
+  amounts: string[],
+  /** Hash from `plan_deposits`. The node signs nothing if the deposits have another one. Default: no check. */
+  seen?: string, };
 
 export type SlashingExportReply = {
   /** Path of the file. */
@@ -2923,7 +2944,7 @@ export type UpdatesView = {
   checking: boolean,
   /** Time of the last successful check. */
   checked_ms: number | null,
-  /** Public key that signed the publisher's answer to it, in the format of minisign. */
+  /** Public keys that signed the publisher's answer to it, in the format of minisign, separated by commas. */
   signed_by: string | null,
   /** Whether the node also uses previews of coming versions. `None`: the publisher has none. */
   previews: boolean | null,

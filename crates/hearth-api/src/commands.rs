@@ -23,7 +23,8 @@ use crate::cluster::{ClusterReply, ClusterRequest};
 use crate::contact::{AllowContactReply, AllowContactRequest};
 use crate::deposit::{
     AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositReply,
-    DepositRequest, FetchDepositsReply, FetchDepositsRequest, SignDepositsReply, SignDepositsRequest,
+    DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest,
+    SignDepositsReply, SignDepositsRequest,
 };
 use crate::disclosure::{DiscloseRequest, DisclosureReply, DisclosureRequest};
 use crate::display::{ChangeDisplayRequest, DisplayRequest, DisplaySettings};
@@ -230,6 +231,8 @@ commands! {
     ACTS announce_deposit: AnnounceDeposit(AnnounceDepositRequest) -> AnnounceDepositReply;
     /// Confirms that an operator has the same lock, if its node cannot prove it.
     ACTS confirm_operator: ConfirmOperator(ConfirmOperatorRequest) -> ConfirmOperatorReply;
+    /// Further deposits that this operator can sign.
+    READS plan_deposits: PlanDeposits(PlanDepositsRequest) -> PlanDepositsReply;
     /// Signs further deposits, for operators who exchange signatures through Obol's API.
     ACTS sign_deposits: SignDeposits(SignDepositsRequest) -> SignDepositsReply;
     /// Collects the deposits that enough operators signed there.

@@ -4,7 +4,7 @@
 //! added to the same validator. A small deposit therefore comes first, the node checks the chain, and only then
 //! the rest follows.
 
-use hearth_types::{Gwei, LockHash, ValidatorPubkey};
+use hearth_types::{Gwei, LockHash, Root, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::beacons::BeaconState;
@@ -203,6 +203,33 @@ pub struct ConfirmOperatorRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ConfirmOperatorReply {}
 
+/// Shows the deposits that `sign_deposits` would sign for the same values.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct PlanDepositsRequest {
+    /// Cluster, by the hash of its lock. Default: the node's only one.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<LockHash>,
+    /// Public keys of the validators. Default: all of the cluster.
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub validators: Vec<ValidatorPubkey>,
+    /// Amounts in Gwei. Each validator gets one deposit of each.
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub amounts: Vec<Gwei>,
+}
+
+/// Deposits that the owner can sign.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PlanDepositsReply {
+    /// Sentences with their amounts and withdrawal addresses.
+    pub sentences: Vec<String>,
+    /// Identifies these deposits.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub hash: Root,
+}
+
 /// Signs deposits with this operator's key shares, and leaves the partial signatures at Obol's API. They go to
 /// the withdrawal address of the plan.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -218,6 +245,11 @@ pub struct SignDepositsRequest {
     /// Amounts in Gwei. Each validator gets one deposit of each.
     #[cfg_attr(test, ts(type = "string[]"))]
     pub amounts: Vec<Gwei>,
+    /// Hash from `plan_deposits`. The node signs nothing if the deposits have another one. Default: no check.
+    // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, type = "string"))]
+    pub seen: Option<Root>,
 }
 
 /// Confirms that the service has the partial signatures.

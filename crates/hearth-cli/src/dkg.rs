@@ -9,11 +9,12 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use hearth_cluster::settings::Settings;
-use hearth_cluster::{DEFINITION, cluster_words, read_definition, threshold_warning, withdrawals};
+use hearth_cluster::{DEFINITION, Definition, VerifyOptions, cluster_words, read_definition, withdrawals};
 use hearth_setup::{
-    CEREMONY_FILE, CeremonyError, DkgConfig, DkgResult, StopSignals, run_ceremony, step_words, words_of,
+    CEREMONY_FILE, CeremonyError, CeremonyOptions, DkgConfig, DkgResult, PlanView, Planned, StopSignals,
+    run_ceremony, step_words,
 };
-use hearth_types::Threshold;
+use hearth_types::Approved;
 use hearth_types::typed::lacks_checksum;
 use tokio::sync::mpsc;
 
@@ -25,6 +26,7 @@ use crate::given::path;
 use crate::installation::{installation, warn_after_sudo};
 use crate::logging::{self, LogArguments};
 use crate::output;
+use crate::plan_text::plan_text;
 
 /// Options of `hearth dkg`.
 #[derive(Args)]
@@ -59,18 +61,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     logging::start(&arguments.log)?;
     let folder = data_folder(arguments.data_dir.as_deref());
     warn_after_sudo(&folder);
-    let mut config = config(arguments, folder)?;
-    show_plan(&config)?;
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    let (definition, options) = read(arguments, &folder)?;
     // An interrupted operator has confirmed before, and the others do not wait long.
-    let resumes = config.folder.join(CEREMONY_FILE).exists();
+    let resumes = folder.join(CEREMONY_FILE).exists();
     let asks = !arguments.ceremony.yes && !resumes && std::io::stdin().is_terminal();
-    if asks {
-        confirm(
-            "\nCompare the words with every operator, and each withdrawal address with its owner. An address is permanent after the \
-             first deposit.",
-        )?;
-    }
+    let definition = approve(definition, &options.verify, asks)?;
+    let mut config =
+        DkgConfig { folder, definition, accepts_weak_threshold: arguments.accept_weak_threshold, options };
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let operators = config.definition.operators.len();
     runtime.block_on(find_way(&config.folder, &mut config.options, operators, asks))?;
     let (stop, installation) = (StopSignals::default(), installation());
@@ -85,8 +83,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn config(arguments: &Arguments, folder: PathBuf) -> anyhow::Result<DkgConfig> {
-    let settings = Settings::load(&folder)?;
+fn read(arguments: &Arguments, folder: &Path) -> anyhow::Result<(Definition, CeremonyOptions)> {
+    let settings = Settings::load(folder)?;
     let definition = match &arguments.definition {
         Some(definition) => read_definition(definition)?,
         None => {
@@ -95,50 +93,41 @@ fn config(arguments: &Arguments, folder: PathBuf) -> anyhow::Result<DkgConfig> {
             read_definition(file.to_str().context(missing)?).context(missing)?
         }
     };
-    Ok(DkgConfig {
-        definition,
-        accepts_weak_threshold: arguments.accept_weak_threshold,
-        options: arguments.ceremony.options(&folder, settings, arguments.timeout)?,
-        folder,
-    })
+    Ok((definition, arguments.ceremony.options(folder, settings, arguments.timeout)?))
 }
 
-/// Prints the agreed plan before the node waits for other operators.
-fn show_plan(config: &DkgConfig) -> anyhow::Result<()> {
-    let definition = &config.definition;
-    let (hash, words) = words_of(definition).context("the definition cannot be hashed")?;
-    let validators = usize::try_from(definition.num_validators)?;
-    output::line(format!(
-        "Key ceremony of {} operators for {}. Any {} of them will be able to sign.\n\n  cluster  {}\n  definition hash  {hash}\n  \
-         words\n{}\n\nOperators with the same twelve words have the same definition. All twelve count, because the author of a definition can find\n\
-         another with the same first six. If another operator's app shows six, compare those.",
-        definition.operators.len(),
-        output::counted(validators, "validator"),
-        definition.threshold,
-        output::plain(&definition.name),
-        output::words(&words),
-    ));
-    let withdrawals = withdrawals(definition);
-    if withdrawals.len() > 1 {
-        output::line(format!("\nThere are {} different withdrawal addresses:", withdrawals.len()));
-    }
-    for (address, validators) in &withdrawals {
-        let address = output::plain(address);
-        output::line(format!(
-            "  stake and rewards of {} go to {address}",
-            output::counted(*validators, "validator")
-        ));
-    }
-    let operators = u8::try_from(definition.operators.len()).unwrap_or(u8::MAX);
-    let threshold = Threshold::new(definition.threshold, operators).ok();
-    let weak = threshold.and_then(|threshold| threshold_warning(operators, threshold));
-    let unchecked = withdrawals.iter().filter(|(address, _)| lacks_checksum(address)).map(|(address, _)| {
+/// Prints the plan before the node waits for other operators. `asks`: the owner confirms it.
+fn approve(
+    definition: Definition,
+    verify: &VerifyOptions,
+    asks: bool,
+) -> anyhow::Result<Approved<Planned<Definition>>> {
+    let unchecked = withdrawals(&definition).into_iter().filter(|(address, _)| lacks_checksum(address));
+    let unchecked = unchecked.map(|(address, _)| {
         format!("The withdrawal address {address} has no checksum. Compare every digit with its owner.")
     });
-    let payee_warning = config.options.verify.payee_warning(definition);
-    let warnings: Vec<String> = weak.into_iter().chain(payee_warning).chain(unchecked).collect();
-    output::warnings(&warnings);
-    Ok(())
+    let warnings: Vec<String> = verify.payee_warning(&definition).into_iter().chain(unchecked).collect();
+    let network = verify.networks().of(&definition).cloned();
+    let planned = Planned::cluster(definition, network.as_ref()).context("the definition cannot be hashed")?;
+    Approved::asked(planned, |PlanView { cluster, effect, hash, words }| {
+        output::line(format!(
+            "Key ceremony of {} operators for {}.\n\n{}\n\n  definition hash  {hash}\n  words\n{}\n\n\
+             Operators with the same twelve words have the same definition. All twelve count, because the author of a definition can find\n\
+             another with the same first six. If another operator's app shows six, compare those.",
+            cluster.operators,
+            output::counted(usize::try_from(cluster.validators)?, "validator"),
+            plan_text(&cluster, &effect),
+            output::words(&words),
+        ));
+        output::warnings(&cluster.threshold_warning.into_iter().chain(warnings).collect::<Vec<_>>());
+        if asks {
+            confirm(
+                "\nCompare the words with every operator, and each withdrawal address with its owner. An address is permanent after the \
+                 first deposit.",
+            )?;
+        }
+        Ok(())
+    })
 }
 
 /// Adds the next step to an error.

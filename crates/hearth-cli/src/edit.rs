@@ -13,12 +13,13 @@ use clap::{Args, Subcommand};
 use hearth_cluster::folder::CLUSTERS;
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{
-    Change, ChangePlan, NewValidators, Removal, Role, cluster_words, node_above, plan_change, withdrawals,
+    Change, ChangePlan, NewValidators, Removal, Role, cluster_words, node_above, plan_change,
 };
 use hearth_setup::{
-    CeremonyError, ChangeConfig, DkgResult, StopSignals, peers_in_change, renewal_step_words, run_change,
-    step_words,
+    CeremonyError, ChangeConfig, DkgResult, Planned, StopSignals, peers_in_change, renewal_step_words,
+    run_change, step_words,
 };
+use hearth_types::Approved;
 use hearth_types::typed::items;
 use tokio::sync::mpsc;
 
@@ -30,6 +31,7 @@ use crate::given::path;
 use crate::installation::{installation, warn_after_sudo};
 use crate::logging::{self, LogArguments};
 use crate::output;
+use crate::plan_text::plan_text;
 
 /// Changes of a cluster.
 #[derive(Subcommand)]
@@ -182,21 +184,26 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let (plan, warnings) = plan_change(&folder, &change, &ceremony.verify.for_own(&folder)?)?;
     settings.peers = peers_in_change(&plan, &settings.peers);
     let mut options = ceremony.options(&folder, settings, timeout)?;
-    show_plan(&plan);
-    output::warnings(&warnings);
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let asks = !ceremony.yes && std::io::stdin().is_terminal();
-    if asks {
-        confirm("\nCompare the words with every operator who takes part.")?;
-    }
-    if plan.effect().needs_contact() && !ceremony.yes {
-        if !asks {
-            anyhow::bail!(
+    show_operators(&plan);
+    let (network, plan) = (options.verify.networks().of(plan.definition()).cloned(), Arc::new(plan));
+    let approved = Approved::asked(Planned::change(Arc::clone(&plan), network.as_ref()), |view| {
+        let (facts, words) = (plan_text(&view.cluster, &view.effect), output::words(&view.words));
+        output::line(format!("{facts}\n\n{words}\n\nOperators with the same six words start the same change."));
+        output::warnings(&warnings);
+        if asks {
+            confirm("\nCompare the words with every operator who takes part.")?;
+        }
+        if plan.effect().needs_contact() && !ceremony.yes {
+            anyhow::ensure!(
+                asks,
                 "all operators must first speak with the new one. Confirm that in a terminal, or with --yes"
             );
+            confirm("\nThe new operator must be a person that the others have spoken with.")?;
         }
-        confirm("\nThe new operator must be a person that the others have spoken with.")?;
-    }
+        Ok(())
+    })?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let operators = plan.participants().len();
     runtime.block_on(find_way(&folder, &mut options, operators, asks))?;
     let steps = if plan.renews_shares() {
@@ -204,11 +211,10 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     } else {
         Steps { count: 7, words: step_words }
     };
-    let plan = Arc::new(plan);
     let config = ChangeConfig {
         folder: folder.clone(),
         output: output_dir.clone(),
-        plan: Arc::clone(&plan),
+        plan: approved,
         connections: None,
         options,
     };
@@ -230,9 +236,9 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the change before the node waits for other operators.
-fn show_plan(plan: &ChangePlan) {
-    let (lock, definition) = (plan.lock(), plan.definition());
+/// Prints the part of each operator in a change.
+fn show_operators(plan: &ChangePlan) {
+    let lock = plan.lock();
     output::line(format!("Change of the cluster {}, {}\n", output::plain(lock.name()), lock.lock_hash()));
     for (operator, number) in lock.operators().iter().zip(1_u32..) {
         let participant = plan.participants().iter().find(|participant| participant.key == operator.key);
@@ -247,20 +253,7 @@ fn show_plan(plan: &ChangePlan) {
     }
     if plan.renews_shares() {
         output::line("  all operators get new key shares");
-    } else {
-        for (address, validators) in withdrawals(definition) {
-            let (validators, address) = (output::counted(validators, "validator"), output::plain(address));
-            output::line(format!("  stake and rewards of {validators} go to {address}"));
-        }
     }
-    output::line(format!("\n{}", plan.effect().sentences().join("\n")));
-    output::line(format!(
-        "\nAny {} of {} operators will be able to sign for {}.\n\n{}\n\nOperators with the same six words start the same change.",
-        plan.threshold().count(),
-        definition.operators.len(),
-        output::counted(usize::try_from(definition.num_validators).unwrap_or(usize::MAX), "validator"),
-        output::words(&plan.words()),
-    ));
 }
 
 /// Adds the next step to an error.

@@ -7,6 +7,7 @@ use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{ActiveValidator, ExitOutcome, ExitSigner};
+use hearth_types::Approved;
 
 use crate::data_folder::data_folder;
 use crate::given::path;
@@ -83,15 +84,20 @@ fn sign(
     yes: bool,
 ) -> anyhow::Result<ExitCode> {
     let chosen = choose(&signer.validators, wanted)?;
-    chosen.iter().for_each(|validator| output::line(name(*validator)));
-    output::line(
-        "An exit cannot be undone. Once enough operators have signed, anyone with their files can submit it.",
-    );
-    let phrase = format!("exit {}", output::counted(chosen.len(), "validator"));
-    if !yes && !agreed(&format!("Exit permanently? Type {phrase} to continue:"), &phrase) {
+    let chosen = Approved::asked(chosen, |shown| {
+        shown.iter().for_each(|validator| output::line(name(*validator)));
+        output::line(
+            "An exit cannot be undone. Once enough operators have signed, anyone with their files can submit it.",
+        );
+        let phrase = format!("exit {}", output::counted(shown.len(), "validator"));
+        (yes || agreed(&format!("Exit permanently? Type {phrase} to continue:"), &phrase))
+            .then_some(())
+            .ok_or(())
+    });
+    let Ok(chosen) = chosen else {
         output::stderr_line("No exit was signed.");
         return Ok(ExitCode::FAILURE);
-    }
+    };
     output::stderr_line("Opening the key shares. With many validators, this can take minutes.");
     let folders = signer.sign(&chosen, &installation(), file)?;
     output::warnings(&signer.skipped.iter().map(ToString::to_string).collect::<Vec<_>>());

@@ -20,6 +20,7 @@ mod logging;
 mod monitoring;
 mod node_commands;
 mod output;
+mod plan_text;
 mod process;
 mod progress;
 mod relay;

@@ -410,6 +410,7 @@ mod tests {
         }
     }
 
+    // Shows: restored-backup
     #[test]
     fn backup_is_restored_on_another_computer() {
         let world = world();

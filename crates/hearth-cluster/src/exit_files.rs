@@ -16,8 +16,8 @@ use hearth_files::read::read_json;
 use hearth_signer::NonSlashableMessage;
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, Epoch, ShareIndex, SignatureBytes, SignedObject, Slot, ValidatorIndex,
-    ValidatorPubkey, VoluntaryExit,
+    Approvable, Approved, ChainSpec, Duty, DutyKind, Epoch, Root, ShareIndex, SignatureBytes, SignedObject,
+    Slot, ValidatorIndex, ValidatorPubkey, VoluntaryExit,
 };
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -91,6 +91,18 @@ pub struct ActiveValidator {
 impl ActiveValidator {
     const fn exit(self) -> NonSlashableMessage {
         NonSlashableMessage::VoluntaryExit { epoch: EPOCH, validator_index: self.index }
+    }
+}
+
+impl Approvable for ActiveValidator {
+    type View = Self;
+
+    fn view(&self) -> Self {
+        *self
+    }
+
+    fn digest(&self) -> Root {
+        self.pubkey.digest()
     }
 }
 
@@ -175,7 +187,7 @@ impl ExitSigner {
     /// folders whose key shares have signed. Others are added to [`Self::skipped`].
     pub fn sign(
         &mut self,
-        validators: &[ActiveValidator],
+        validators: &Approved<Vec<ActiveValidator>>,
         installation: &Installation,
         path: &Path,
     ) -> Result<Vec<PathBuf>, ExitFileError> {

@@ -110,7 +110,7 @@ pub use generation::{
     node_above, previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };
 pub use hearth_obol::cluster::{
-    DkgAlgorithm, IncompleteNetwork, Network, Networks, cluster_words, threshold_warning,
+    Definition, DkgAlgorithm, IncompleteNetwork, Network, Networks, cluster_words, threshold_warning,
 };
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};

@@ -261,6 +261,7 @@ fn ceremony_starts_only_if_every_operator_can_join() {
     }
 }
 
+// Shows: operator-leaves
 #[test]
 fn participant_that_leaves_cancels_the_started_ceremony() {
     let mut lobby = Lobby::ready();
@@ -356,6 +357,7 @@ fn with_draft(lobby: &mut Lobby, change: impl Fn(&mut Definition)) -> OrganizerR
     reply
 }
 
+// Shows: plan-as-invited
 #[test]
 fn plan_that_differs_from_the_invitation_is_refused() {
     type Change = fn(&mut Definition);
@@ -380,6 +382,19 @@ fn plan_that_differs_from_the_invitation_is_refused() {
         (Field::Signed, |draft| draft.operators[3].address = format!("0x{}", "ab".repeat(20))),
         (Field::Seats, |draft| draft.operators.swap(1, 2)),
     ];
+    // No difference hides another, whatever the organizer says about the seats.
+    let pairs = (1..)
+        .zip(changes)
+        .flat_map(|(next, first)| changes.into_iter().skip(next).map(move |second| (first, second)));
+    for (number, ((first, one), (second, other))) in pairs.enumerate() {
+        let mut lobby = Lobby::committed();
+        let mut reply = with_draft(&mut lobby, |draft| [other, one].iter().for_each(|change| change(draft)));
+        if let OrganizerReply::Seated { seats, .. } = &mut reply {
+            seats.resize(number % 7, seats[0].clone());
+        }
+        let refused = matches!(lobby.receive(2, reply), Err(JoinError::Differs(_)));
+        assert!(refused && lobby.participants[0].1.hash().is_none(), "{first:?} and {second:?}");
+    }
     for (field, change) in changes {
         let mut lobby = Lobby::committed();
         let reply = with_draft(&mut lobby, change);

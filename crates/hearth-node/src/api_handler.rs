@@ -23,7 +23,8 @@ use hearth_api::commands::{
 use hearth_api::contact::{AllowContactReply, AllowContactRequest};
 use hearth_api::deposit::{
     AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositReply,
-    DepositRequest, FetchDepositsReply, FetchDepositsRequest, SignDepositsReply, SignDepositsRequest,
+    DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest,
+    SignDepositsReply, SignDepositsRequest,
 };
 use hearth_api::disclosure::{DiscloseRequest, DisclosureReply, DisclosureRequest};
 use hearth_api::display::{ChangeDisplayRequest, DisplayRequest, DisplaySettings};
@@ -74,6 +75,7 @@ use crate::clock;
 use crate::contacts::Contacts;
 use crate::diversity;
 use crate::driver::LAST_DUTY;
+use crate::peer_protocols::typed_fee_recipient;
 use crate::recent_log;
 use crate::restart::RestartHandle;
 use crate::ssv_tasks::SsvTasks;
@@ -382,6 +384,10 @@ impl Handler for ApiHandler {
         self.clusters.running(request.cluster)?.deposits.confirm(request).await
     }
 
+    async fn plan_deposits(&self, request: PlanDepositsRequest) -> Result<PlanDepositsReply, UiError> {
+        self.clusters.running(request.cluster)?.obol_api.plan_deposits(&request)
+    }
+
     async fn sign_deposits(&self, request: SignDepositsRequest) -> Result<SignDepositsReply, UiError> {
         self.clusters.running(request.cluster)?.obol_api.sign_deposits(request).await
     }
@@ -492,13 +498,14 @@ impl Handler for ApiHandler {
         &self,
         request: SetFeeRecipientRequest,
     ) -> Result<SetFeeRecipientReply, UiError> {
-        let (handles, address) = (self.clusters.running(request.cluster)?, request.fee_recipient.clone());
+        let handles = self.clusters.running(request.cluster)?;
         if request.withdraw {
             handles.obol_api.allow_withdrawal()?;
-            return handles.peer_protocols.set_fee_recipient(request).await;
+            return handles.peer_protocols.set_fee_recipient(None).await;
         }
-        let reply = handles.peer_protocols.set_fee_recipient(request).await?;
-        handles.obol_api.propose_fee_recipient(&address).await?;
+        let address = typed_fee_recipient(&request.fee_recipient)?;
+        let reply = handles.peer_protocols.set_fee_recipient(Some(address)).await?;
+        handles.obol_api.propose_fee_recipient(address).await?;
         Ok(reply)
     }
 

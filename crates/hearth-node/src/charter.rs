@@ -12,6 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use self::view::ClusterCharter;
 use hearth_api::charter::{CharterChange, CharterForm, CharterReply, ReportReply, ReportRequest};
 use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
@@ -32,7 +33,9 @@ use hearth_obol::wire::seen_note::SEEN_NOTE;
 use hearth_setup::sentence;
 use hearth_status::describe_charters;
 use hearth_text::text;
-use hearth_types::{ChainSpec, LockHash, OperatorIndex, Root, ShareIndex, Slot, UnixMillis, operators_needed};
+use hearth_types::{
+    Approved, ChainSpec, LockHash, OperatorIndex, Root, ShareIndex, Slot, UnixMillis, operators_needed,
+};
 use tokio::sync::Notify;
 
 use crate::clock;
@@ -91,6 +94,7 @@ impl CharterHandle {
     pub(crate) async fn change(&self, change: CharterChange, view: &NodeView) -> Result<CharterReply, UiError> {
         let (notes, now) = (self.peers.notes(KINDS).await?, clock::now());
         let charters = Charters::read(&self.cluster, by_author(&notes));
+        let cluster = self.cluster.id;
         let signed = match change {
             CharterChange::Propose { form } => {
                 let month = Month::of(now).next();
@@ -98,12 +102,16 @@ impl CharterHandle {
                 let before = own.or_else(|| charters.of_cluster(&self.cluster, month));
                 let charter = charter_of(form, before.copied());
                 charter.check().map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
-                vec![self.signed(charter, &notes, (view, now))]
+                // The owner's request has the whole form. The node adds only the hash of the charter before.
+                let approved = Approved::asked(ClusterCharter { charter, cluster }, |_| Ok::<_, UiError>(()))?;
+                vec![self.signed(&approved, &notes, (view, now))]
             }
             CharterChange::Sign { hash } => {
                 let known =
-                    charters.get(&hash).ok_or_else(|| UiError::value_refused(text!("charter.unknown")))?;
-                vec![self.signed(known.charter.clone(), &notes, (view, now))]
+                    charters.get(&hash).map(|known| ClusterCharter { charter: known.charter.clone(), cluster });
+                let approved = known.and_then(|known| Approved::seen(known, hash));
+                let approved = approved.ok_or_else(|| UiError::value_refused(text!("charter.unknown")))?;
+                vec![self.signed(&approved, &notes, (view, now))]
             }
             CharterChange::Leave => {
                 let left = self.left(&notes, now);
@@ -129,10 +137,11 @@ impl CharterHandle {
     /// Own note that signs a charter. An earlier signature keeps its time.
     fn signed(
         &self,
-        charter: Charter,
+        approved: &Approved<ClusterCharter>,
         notes: &[ExportedNote],
         (view, now): (&NodeView, UnixMillis),
     ) -> CharterNote {
+        let charter = approved.charter.clone();
         let own = self.own_notes(notes).into_iter().find(|own| own.charter == charter);
         let mut note =
             own.unwrap_or(CharterNote { charter, signatures: BTreeMap::new(), hearths: BTreeSet::new() });

@@ -16,7 +16,7 @@ use hearth_duties::Input;
 use hearth_files::write::replace_private;
 use hearth_setup::{not_stored, run_blocking};
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{Approved, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -92,6 +92,11 @@ impl ExitHandle {
         if !asked.as_ref().is_some_and(fits) {
             return Err(UiError::value_refused(text!("exit.expired")));
         }
+        self.begin(Approved::stated(validators)).await
+    }
+
+    async fn begin(&self, approved: Approved<Vec<ValidatorPubkey>>) -> Result<ExitReply, UiError> {
+        let validators = approved.to_vec();
         let (path, writing, new) = (self.path.clone(), Arc::clone(&self.writing), validators.clone());
         let written = run_blocking(move || {
             let _turn = writing.lock().unwrap_or_else(PoisonError::into_inner);

@@ -4,6 +4,7 @@
 mod deposits;
 mod exits;
 mod fee_recipients;
+mod new_deposits;
 #[cfg(test)]
 mod tests;
 

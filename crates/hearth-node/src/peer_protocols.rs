@@ -45,6 +45,7 @@ use crate::signing::FreeRequest;
 use crate::status::{ClusterStatusSender, KeyShareCheck};
 use duty_accounts::DutyAccounts;
 pub(crate) use duty_accounts::{AccountSource, told};
+pub(crate) use fee_recipient::typed_fee_recipient;
 use fee_recipient::{FeeRecipientEvent, FeeRecipientStore};
 use key_shares::KeyShareProofs;
 use notes::NoteBook;

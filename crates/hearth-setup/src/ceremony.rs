@@ -28,19 +28,17 @@ use std::time::Duration;
 use hearth_cluster::folder::DataFolder;
 use hearth_cluster::{Installation, KeyGuard, VerifyOptions, check_room};
 use hearth_obol::ceremony::Ceremony;
-use hearth_obol::cluster::{
-    Definition, LONG_MATCHING_WORDS, Network, Networks, check_all_addresses, long_matching_words,
-    weak_threshold,
-};
+use hearth_obol::cluster::{Definition, Network, Networks, check_all_addresses, weak_threshold};
 use hearth_signer::identity;
 use hearth_text::text;
-use hearth_types::{LockHash, OperatorIndex, Root, Threshold};
+use hearth_types::{Approved, LockHash, OperatorIndex, Threshold};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
+use crate::Planned;
 use crate::relay_finder::RelayQuery;
 use connections::{Connections, host_config};
 use drive::Driver;
@@ -67,7 +65,7 @@ pub struct DkgConfig {
     /// Data directory with the node key, but without a cluster.
     pub folder: PathBuf,
     /// Cluster definition that all operators use.
-    pub definition: Definition,
+    pub definition: Approved<Planned<Definition>>,
     /// Whether the operator accepts a threshold that is too low for real money.
     pub accepts_weak_threshold: bool,
     /// All other options.
@@ -138,13 +136,6 @@ pub struct DkgResult {
     pub validators: Vec<[u8; 48]>,
 }
 
-/// Hash of a definition and twelve words for comparing it. The first six are enough if every operator's node
-/// contributed to the definition.
-pub fn words_of(definition: &Definition) -> Option<(Root, [&'static str; LONG_MATCHING_WORDS])> {
-    let hash = definition.compute_definition_hash().ok()?;
-    Some((hash, long_matching_words(&hash)))
-}
-
 /// Runs a ceremony until every operator has the cluster's files, or until it fails.
 ///
 /// Waits for the other operators without a time limit. Needs a multi-threaded runtime, because curve operations
@@ -172,7 +163,7 @@ async fn run(
         blocking(move || check(&config)).await??
     };
     let draw = |seed: &[u8; 32], release: Release| {
-        let definition = config.definition.clone();
+        let definition = Definition::clone(&config.definition);
         Ceremony::new(definition, &networks, release, &key, &mut StdRng::from_seed(*seed))
     };
     let (mut release, mut past) = interrupted(&config, installation).unzip();

@@ -15,6 +15,8 @@ mod own_cluster;
 mod reach;
 mod routes;
 mod show;
+#[cfg(test)]
+mod tests;
 mod usual_relays;
 
 use std::collections::BTreeMap;

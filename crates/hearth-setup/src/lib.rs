@@ -29,6 +29,7 @@ mod keys;
 mod mailbox;
 mod obol_relays;
 mod old_keys;
+mod planned;
 mod relay_finder;
 mod sentence;
 mod settings_check;
@@ -39,13 +40,13 @@ pub use blocking::{absolute, not_stored, run_blocking};
 pub use ceremony::{
     CEREMONY_FILE, CeremonyError, CeremonyOptions, ChangeConfig, ConnectionKeys, DkgConfig, DkgProgress,
     DkgResult, Release, StopSignals, peers_in_change, renewal_step_words, run_ceremony, run_change, step_words,
-    words_of,
 };
 pub use cluster_import::ClusterImporter;
 pub use display::DisplayHandle;
 pub use keys::KeysHandle;
 pub use mailbox::{Mailbox, WeakMailbox};
 pub use obol_relays::{OBOL_RELAYS, relay_learns};
+pub use planned::{PlanView, Planned, words_of};
 pub use relay_finder::{RelayQuery, find_relays};
 pub use sentence::sentence;
 pub use settings_check::check_settings;

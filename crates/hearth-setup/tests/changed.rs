@@ -1,19 +1,25 @@
-//! A change of a cluster over real sockets: a new operator replaces one that is gone.
+//! A change of a cluster over real sockets: a new operator replaces one that is gone, or joins.
 
-#![allow(clippy::unwrap_used, reason = "helpers of a test fail as tests do")]
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
 mod meeting;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
 
-use hearth_cluster::folder::DataFolder;
+use hearth_cluster::folder::{DataFolder, LOCK};
 use hearth_cluster::settings::Settings;
-use hearth_cluster::{ClusterMember, import_charon};
-use hearth_setup::{StopSignals, run_change};
+use hearth_cluster::{
+    Blueprint, Change, ClusterMember, Combination, Creation, Keys, Networks, VerifyOptions, combine,
+    create_cluster, create_identity, import_charon, plan_change,
+};
+use hearth_setup::{CeremonyOptions, ChangeConfig, Planned, StopSignals, run_change};
 use hearth_signer::folder::is_sealed;
+use hearth_types::{Approvable, ForkVersion};
 use tokio::sync::mpsc;
 
-use meeting::{free_ports, installation, replacement};
+use meeting::{approved, free_ports, installation, options, replacement};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_operator_replaces_one_that_is_gone() {
@@ -46,4 +52,49 @@ async fn new_operator_replaces_one_that_is_gone() {
         assert_eq!(member.cluster.validators.len(), 2);
         assert_eq!(is_sealed(&folder.validator_keys()), me == 3, "passwords stay as they were");
     }
+}
+
+/// The organizer of three operators on Mainnet adds a fourth, and takes that seat too.
+// Shows: no-whole-key
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn organizer_with_the_added_seat_cannot_combine_the_key() {
+    let home = tempfile::tempdir().unwrap();
+    let mut creation = Creation::for_tests(&home.path().join("cluster"), 3, ForkVersion::new([0; 4]));
+    if let Blueprint::Options { options, .. } = &mut creation.blueprint {
+        options.network = Networks::known().by_name("mainnet").unwrap().clone();
+        options.withdrawal_addresses = vec!["0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".into()];
+        options.fee_recipients.clone_from(&options.withdrawal_addresses);
+    }
+    creation.insecure_keys = false;
+    let mut folders = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders;
+    let second = home.path().join("second");
+    let change = Change::Grow(vec![create_identity(&second).unwrap().enr]);
+    std::fs::copy(folders[0].join(LOCK), second.join(LOCK)).unwrap();
+    folders.push(second);
+
+    let (ports, owners) = (free_ports(), ["organizer/first", "others/maya", "others/sam", "organizer/second"]);
+    ["organizer", "others"].iter().for_each(|owner| std::fs::create_dir(home.path().join(owner)).unwrap());
+    let changes = (0..).zip(folders).zip(owners).map(|((me, folder), output)| {
+        let plan = plan_change(&folder, &change, &VerifyOptions::default()).unwrap().0;
+        let plan = approved(Planned::change(Arc::new(plan), None));
+        assert_eq!(plan.view().effect[2], "Needed to sign: 2 of 3 operators before, 3 of 4 after.");
+        let options =
+            CeremonyOptions { insecure_keys: false, ..options((me, &ports), Duration::from_secs(600)) };
+        let config =
+            ChangeConfig { folder, output: home.path().join(output), plan, connections: None, options };
+        let installation = installation(home.path(), me);
+        async move {
+            run_change(config, &installation, mpsc::unbounded_channel().0, StopSignals::default())
+                .await
+                .unwrap()
+        }
+    });
+    futures::future::join_all(changes).await;
+
+    let (cluster, output) = (home.path().join("organizer"), home.path().join("whole"));
+    let combination = Combination { cluster, output, force: false, verify: VerifyOptions::default() };
+    let refused = combine(&combination, &mut |_, _| true).unwrap_err().to_string();
+    assert!(refused.contains('3') && !combination.output.exists(), "{refused}");
+    std::fs::rename(home.path().join("others/maya"), home.path().join("organizer/maya")).unwrap();
+    assert_eq!(combine(&combination, &mut |_, _| true).unwrap().validators.len(), 1, "three operators can");
 }

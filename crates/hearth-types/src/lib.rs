@@ -9,6 +9,7 @@
 
 mod address;
 mod aggregate;
+mod approval;
 mod backoff;
 mod block;
 mod bytes;
@@ -33,6 +34,7 @@ pub use aggregate::{
     AggregateAndProof, AggregatedAttestation, ContributionAndProof, SyncContribution, Voters, is_aggregator,
     is_sync_aggregator,
 };
+pub use approval::{Approvable, Approved};
 pub use backoff::{Backoff, Jitter};
 pub use block::{BlockHeader, ExecutionPayloadEnvelope, Proposal, SignedExecutionPayloadEnvelope};
 pub use bytes::{

@@ -1151,7 +1151,7 @@ describe("a user of the window", () => {
       await amount.fill("1.000,5");
       await deposits.getByText("without separators for thousands").waitFor();
       await amount.fill("1,5");
-      await deposits.getByText("You sign a deposit of 1.5 ETH for each validator.").waitFor();
+      await deposits.getByText(/of 1.5 ETH, whose stake and rewards go to 0x/).waitFor();
       await deposits.getByRole("button", { name: "Sign this amount" }).click();
       await deposits.getByText("Signed 2 deposits.").waitFor();
     }));

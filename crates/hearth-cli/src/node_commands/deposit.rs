@@ -2,6 +2,7 @@
 
 mod state;
 
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use anyhow::bail;
@@ -10,7 +11,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::{
     AnnounceDepositRequest, ConfirmOperatorRequest, DepositFile, DepositProgress, DepositReply, DepositRequest,
-    FetchDepositsRequest, SignDepositsRequest,
+    FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
 };
 use hearth_api::keys::KeysRequest;
 use hearth_api::view::ClusterView;
@@ -82,6 +83,9 @@ enum Command {
             value_name = "KEY"
         )]
         validators: Vec<ValidatorPubkey>,
+        /// Sign without the question. Without a terminal there is none.
+        #[arg(long)]
+        yes: bool,
     },
     /// Collect the deposits that enough operators signed there, and add them to the deposit files.
     Fetch,
@@ -146,9 +150,19 @@ async fn perform(
             let text = if *undo { "Removed the note." } else { "Noted on this computer." };
             (json!(reply), text.into())
         }
-        Some(Command::Sign { amounts, validators }) => {
+        Some(Command::Sign { amounts, validators, yes }) => {
             let amounts = items(amounts).iter().map(|text| gwei(text)).collect::<anyhow::Result<_>>()?;
-            let request = SignDepositsRequest { cluster: id, validators: validators.clone(), amounts };
+            let planned = PlanDepositsRequest { cluster: id, validators: validators.clone(), amounts };
+            let shown = node.plan_deposits(planned.clone()).await?;
+            shown.sentences.iter().for_each(|sentence| output::stderr_line(output::plain(sentence)));
+            if !yes
+                && std::io::stdin().is_terminal()
+                && !agreed("Sign these deposits? Type yes to continue:", "yes")
+            {
+                bail!("nothing was signed");
+            }
+            let PlanDepositsRequest { cluster, validators, amounts } = planned;
+            let request = SignDepositsRequest { cluster, validators, amounts, seen: Some(shown.hash) };
             let reply = node.sign_deposits(request).await?;
             (json!(reply), signed(&reply))
         }

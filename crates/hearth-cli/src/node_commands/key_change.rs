@@ -17,6 +17,7 @@ use hearth_types::LockHash;
 
 use super::{agreed, print_json, reach};
 use crate::output;
+use crate::plan_text::plan_text;
 
 /// Time between two requests for the state.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -93,10 +94,8 @@ pub(super) async fn run(
                     return Ok(ExitCode::FAILURE);
                 }
                 let knows_newcomer = forming.change.as_ref().is_some_and(|change| change.needs_contact);
-                if !agreed(
-                    "Do you want this change, and do all have the same words? Type yes to continue:",
-                    "yes",
-                ) || (knows_newcomer && !agreed(CONTACT, "yes"))
+                if !agreed("Do you want this, and do all have the same words? Type yes to continue:", "yes")
+                    || (knows_newcomer && !agreed(CONTACT, "yes"))
                 {
                     output::stderr_line("Nothing has changed. To continue: hearth keys continue");
                     return Ok(ExitCode::FAILURE);
@@ -214,8 +213,9 @@ fn text(forming: &Forming) -> String {
             let compare = format!("\n{}\n\nCompare these words with all operators.", output::words(&words));
             let is_new = forming.change.as_ref().is_some_and(|change| change.is_newcomer);
             let announced = if is_new { format!("{}\n{TURN_OFF}", announcement()) } else { String::new() };
-            let effect = forming.change.iter().flat_map(|change| &change.effect);
-            let effect = effect.map(|sentence| format!("\n{sentence}")).collect();
+            let effect = forming.change.as_ref().map_or(&[][..], |change| &change.effect);
+            let kind = if forming.change.is_some() { "Change of a cluster" } else { "New cluster" };
+            let effect = format!("\n{kind}\n\n{}", plan_text(&forming.plan, effect));
             vec![announced, effect, compare, waiting(forming, |seat| seat.agreed)]
         }
         FormingStage::Lobby => vec![waiting(forming, |seat| seat.ready)],
@@ -234,7 +234,7 @@ fn text(forming: &Forming) -> String {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::forming::{ClusterChangeView, ClusterPlan};
+    use hearth_api::forming::{AddressShare, ClusterChangeView, ClusterPlan};
     use hearth_api::reach::{ReachWay, Reachability};
 
     use super::*;
@@ -312,6 +312,19 @@ mod tests {
         assert!(announced.contains("Operator 4 leaves.") && shown(false).contains("Operator 4 leaves."));
         assert!(announced.contains("hearth tell --stop all"), "{announced}");
         assert!(!shown(false).contains("hearth tell"), "the others have decided: {}", shown(false));
+    }
+
+    #[test]
+    fn invitation_to_a_new_cluster_shows_that_cluster_before_the_question() {
+        let withdrawals = vec![AddressShare { address: "0xAb".into(), validators: 2 }];
+        let (name, network, fee_recipient) = ("Family".into(), "mainnet".into(), "0xCd".into());
+        let usual = ClusterPlan { real_money: true, operators: 4, threshold: 3, ..ClusterPlan::default() };
+        let plan = ClusterPlan { name, network, withdrawals, fee_recipient, ..usual };
+        let shown = text(&Forming { stage: FormingStage::Agreeing, plan, ..inviting(2, ReachWay::Entered) });
+        let expected = "\nNew cluster\n\n  cluster  Family\n  network  mainnet, with real money\n  \
+            stake and rewards of 2 validators go to 0xAb\n  fees of blocks go to 0xCd\n\n\
+            Any 3 of the 4 operators can sign, and can take the full key.\n";
+        assert!(shown.starts_with(expected), "{shown}");
     }
 
     #[test]

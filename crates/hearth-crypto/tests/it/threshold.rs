@@ -244,6 +244,7 @@ fn cluster() -> impl Strategy<Value = (u8, u8, Vec<u8>)> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
+    // Shows: threshold-of-shares
     #[test]
     fn threshold_of_shares_recombines_and_fewer_do_not(
         (operators, threshold, chosen) in cluster(), seed in any::<u64>(),

@@ -11,6 +11,7 @@ use crate::{begin, broadcasts_of, confirm, exchange, operator, shares_from};
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
+    // Shows: threshold-of-shares
     #[test]
     fn any_threshold_of_shares_signs_for_the_same_key(
         (operators, threshold) in (2_u8..8).prop_flat_map(|n| (Just(n), 2..=u64::from(n))),

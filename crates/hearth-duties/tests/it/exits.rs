@@ -2,7 +2,7 @@
 
 use hearth_duties::{
     BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, ExitStage, Input, Output, Partial, PartialSet,
-    SignedDuty, ValidatorRecord,
+    Signable, SignedDuty, ValidatorRecord,
 };
 use hearth_types::{Duty, DutyKind, Epoch, NonSlashableMessage, SigningRoot, ValidatorIndex, VoluntaryExit};
 
@@ -201,4 +201,38 @@ fn exits_with_many_epochs_fill_no_memory_and_block_no_exit() {
     assert_eq!(reports, 1, "it is one operator, whatever epochs it uses");
     let ours = signed_epochs(&request_exit(&mut operator));
     assert!(ours.contains(&0) && ours.len() <= 17, "{ours:?}");
+}
+
+/// The three other operators send exits for any validator and epoch, before and after the owner's request.
+// Shows: dishonest-proposer
+#[test]
+fn no_messages_make_a_node_sign_the_exit_of_a_validator_that_its_owner_did_not_name() {
+    let messages: Vec<_> = (2..=4)
+        .flat_map(|from| (0..2).flat_map(move |epoch| (0..2).map(move |of| (from, epoch, of))))
+        .collect();
+    let of_second = |(from, epoch, named): (u8, u64, usize)| {
+        let (duty, message, root) = exit(epoch, index(named));
+        let (message, signature) = (DutyMessage::Exit(message), signature_of(from, 1, &root));
+        let partials = vec![Partial { validator: validator(1), share: share(from), message, signature }];
+        Input::Partials { from: operator(from), set: PartialSet { duty, partials } }
+    };
+    for (first, second) in
+        messages.iter().flat_map(|first| messages.iter().map(move |second| (*first, *second)))
+    {
+        let mut node = operator_with_validators();
+        let mut outputs = node.step(of_second(first));
+        outputs.extend(node.step(sent(second.0, second.1, index(second.2))));
+        assert_eq!(requests(&outputs), [], "{first:?} {second:?}");
+        outputs.extend(request_exit(&mut node));
+        outputs.extend(node.step(of_second(second)));
+        outputs.extend(report_validators(&mut node, None));
+        let signed: Vec<_> = requests(&outputs).into_iter().flat_map(|request| request.messages).collect();
+        let is_named = |(key, message): &(_, Signable)| {
+            let Signable::Free(NonSlashableMessage::VoluntaryExit { validator_index, .. }) = message else {
+                return false;
+            };
+            (*key, *validator_index) == (validator(0), index(0))
+        };
+        assert!(!signed.is_empty() && signed.iter().all(is_named), "{first:?} {second:?}: {signed:?}");
+    }
 }

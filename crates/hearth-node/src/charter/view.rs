@@ -8,7 +8,7 @@ use hearth_obol::charter::{Charters, ClusterSize, SignedCharter};
 use hearth_obol::cluster::matching_words;
 use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
 use hearth_obol::wire::charter_note::{Charter, CharterSignature, MOST_CHARTER_LINE_BYTES};
-use hearth_types::{OperatorIndex, Root, UnixMillis};
+use hearth_types::{Approvable, LockHash, OperatorIndex, Root, UnixMillis};
 
 /// Maximum number of charters in a reply.
 const MOST_CHARTERS: usize = 24;
@@ -41,7 +41,7 @@ pub(super) fn reply(
     let mut views: Vec<(CharterState, Reverse<u64>, CharterView)> = charters
         .iter()
         .map(|(hash, signed)| {
-            let view = charter_view(hash, signed, state(hash, signed));
+            let view = charter_view(cluster.id, signed, state(hash, signed));
             let latest = view.signatures.iter().map(|signer| signer.signed_ms).max();
             (view.state, Reverse(latest.unwrap_or_default()), view)
         })
@@ -57,16 +57,35 @@ pub(super) fn reply(
     }
 }
 
-fn charter_view(hash: &Root, signed: &SignedCharter, state: CharterState) -> CharterView {
+/// Charter of a cluster, which the owner can sign.
+pub(super) struct ClusterCharter {
+    pub(super) charter: Charter,
+    pub(super) cluster: LockHash,
+}
+
+impl Approvable for ClusterCharter {
+    type View = CharterForm;
+
+    fn view(&self) -> CharterForm {
+        form(&self.charter)
+    }
+
+    fn digest(&self) -> Root {
+        self.charter.hash(&self.cluster)
+    }
+}
+
+fn charter_view(cluster: LockHash, signed: &SignedCharter, state: CharterState) -> CharterView {
     let signer = |(operator, signature): (&OperatorIndex, &CharterSignature)| {
         let left_ms = signature.left.map(UnixMillis::get);
         CharterSigner { operator: operator.share().get(), signed_ms: signature.signed.get(), left_ms }
     };
+    let charter = ClusterCharter { charter: signed.charter.clone(), cluster };
     CharterView {
-        hash: *hash,
-        words: matching_words(hash).map(str::to_owned).to_vec(),
+        hash: charter.digest(),
+        words: matching_words(&charter.digest()).map(str::to_owned).to_vec(),
         state,
-        form: form(&signed.charter),
+        form: charter.view(),
         lines: Vec::new(),
         signatures: signed.signatures.iter().map(signer).collect(),
     }
@@ -86,5 +105,61 @@ fn form(charter: &Charter) -> CharterForm {
         successor: line(&charter.successor),
         tasks: charter.tasks.iter().map(line).collect(),
         money: charter.money.iter().map(line).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use hearth_obol::wire::charter_note::CharterNote;
+    use hearth_testkit::operator;
+    use hearth_types::Approved;
+
+    use super::*;
+
+    /// Another operator sends any charter under the name of any other, in any order.
+    // Shows: dishonest-proposer
+    #[test]
+    fn hash_that_is_shown_with_a_charter_signs_that_charter_only() {
+        let (id, now) = (LockHash::new([7; 32]), UnixMillis::new(1_800_000_000_000));
+        let cluster =
+            ClusterSize { id, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: 384_000 };
+        let charters = [
+            Charter::default(),
+            Charter { notice_days: 1, ..Charter::default() },
+            Charter { successor: "Sam".into(), ..Charter::default() },
+            Charter { money: vec!["Sam gets all fees.".into()], ..Charter::default() },
+            Charter { money: vec![format!("{}Sam gets all fees.", "a".repeat(200))], ..Charter::default() },
+        ];
+        let note = |charter: &Charter, named: &Charter| {
+            let signatures = BTreeMap::from([(operator(1), CharterSignature { signed: now, left: None })]);
+            let mut note =
+                CharterNote { charter: charter.clone(), signatures, hearths: BTreeSet::new() }.note(&id, now);
+            note.subject = named.hash(&id).as_bytes().to_vec();
+            note
+        };
+        let notes: Vec<_> =
+            charters.iter().flat_map(|one| charters.iter().map(|named| note(one, named))).collect();
+        let mut signed = 0;
+        for (before, after) in notes.iter().flat_map(|before| notes.iter().map(move |after| (before, after))) {
+            let shown = reply(&cluster, operator(0), &Charters::read(&cluster, [(operator(1), before)]), now);
+            assert_eq!(
+                shown.draft,
+                form(&Charter::default()),
+                "an own proposal begins without the text of others"
+            );
+            let known = Charters::read(&cluster, [(operator(1), after)]);
+            for (shown, (_, known)) in
+                shown.charters.iter().flat_map(|one| known.iter().map(move |known| (one, known)))
+            {
+                let charter = ClusterCharter { charter: known.charter.clone(), cluster: id };
+                if let Some(approved) = Approved::seen(charter, shown.hash) {
+                    assert_eq!(super::super::charter_of(shown.form.clone(), None), approved.charter);
+                    signed += 1;
+                }
+            }
+        }
+        assert!(signed >= 4, "{signed}");
     }
 }

@@ -3,36 +3,71 @@
 use std::sync::Arc;
 
 use futures::{StreamExt, TryStreamExt, stream};
-use hearth_api::deposit::{FetchDepositsReply, SignDepositsReply, SignDepositsRequest};
+use hearth_api::deposit::{
+    FetchDepositsReply, PlanDepositsReply, PlanDepositsRequest, SignDepositsReply, SignDepositsRequest,
+};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_beacon::WebService;
 use hearth_cluster::add_deposits;
 use hearth_obol::cluster::{Collected, Deposit, read_collected_deposits};
 use hearth_setup::run_blocking;
-use hearth_types::{DepositMessage, NonSlashableMessage, SignedObject, ValidatorPubkey};
+use hearth_text::text;
+use hearth_types::{
+    Approvable, Approved, DepositMessage, Gwei, NonSlashableMessage, SignedObject, ValidatorPubkey,
+};
 
+use super::new_deposits::NewDeposits;
 use super::{ObolApi, ObolApiError, call};
+use crate::status::network_view;
 
 /// Requests at a time.
 const AT_ONCE: usize = 8;
 
 impl ObolApi {
+    /// Deposits that the owner can sign.
+    pub(crate) fn plan_deposits(&self, request: &PlanDepositsRequest) -> Result<PlanDepositsReply, UiError> {
+        Ok(self.new_deposits(&request.validators, &request.amounts)?.view())
+    }
+
+    fn new_deposits(&self, validators: &[ValidatorPubkey], amounts: &[Gwei]) -> Result<NewDeposits, UiError> {
+        let deposits = self.plan.new_deposits(validators, amounts);
+        let messages = deposits.map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
+        Ok(NewDeposits { messages, coin: network_view(&self.spec).coin })
+    }
+
     /// Signs deposits and submits the partial signatures.
     pub(crate) async fn sign_deposits(
         &self,
         request: SignDepositsRequest,
     ) -> Result<SignDepositsReply, UiError> {
-        let SignDepositsRequest { cluster: _, validators, amounts } = request;
+        let SignDepositsRequest { cluster: _, validators, amounts, seen } = request;
         let service = self.needed_service()?;
-        let deposits = self.plan.new_deposits(&validators, &amounts);
-        let deposits = deposits.map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
+        let deposits = self.new_deposits(&validators, &amounts)?;
+        // A script approves the deposits for the addresses of the lock without a look.
+        let seen = seen.unwrap_or_else(|| deposits.digest());
+        let deposits = Approved::seen(deposits, seen);
+        self.sign_approved(
+            &service,
+            deposits.ok_or_else(|| UiError::value_refused(text!("newDeposits.changed")))?,
+        )
+        .await
+    }
+
+    async fn sign_approved(
+        &self,
+        service: &WebService,
+        approved: Approved<NewDeposits>,
+    ) -> Result<SignDepositsReply, UiError> {
+        let deposits = &approved.messages;
         let message = |deposit: &DepositMessage| (deposit.pubkey, NonSlashableMessage::Deposit(*deposit));
         let signatures = self.sign(deposits.iter().map(message).collect()).await?;
         let signed: Vec<_> = deposits
-            .into_iter()
+            .iter()
+            .copied()
             .zip(signatures)
             .map(|(message, signature)| SignedObject { message, signature: signature.to_bytes() })
             .collect();
-        self.submit(&service, "partial deposits", self.user().submit_deposits(&signed)).await?;
+        self.submit(service, "partial deposits", self.user().submit_deposits(&signed)).await?;
         Ok(SignDepositsReply { deposits: u32::try_from(signed.len()).unwrap_or(u32::MAX) })
     }
 

@@ -11,9 +11,8 @@ use hearth_duties::ClusterValidator;
 use hearth_obol::cluster::{Collected, DEFAULT_GAS_LIMIT, read_collected_registrations};
 use hearth_setup::run_blocking;
 use hearth_text::text;
-use hearth_types::typed::PayeeAddress;
 use hearth_types::{
-    ExecutionAddress, NonSlashableMessage, SignedObject, ValidatorPubkey, ValidatorRegistration,
+    Approved, ExecutionAddress, NonSlashableMessage, SignedObject, ValidatorPubkey, ValidatorRegistration,
 };
 
 use super::{ObolApi, ObolApiError, call};
@@ -88,11 +87,12 @@ impl ObolApi {
 
     /// Proposes a fee recipient to the operators of Charon, if the service is on. Those of Hearth nodes know it
     /// already.
-    pub(crate) async fn propose_fee_recipient(self: &Arc<Self>, proposed: &str) -> Result<(), UiError> {
+    pub(crate) async fn propose_fee_recipient(
+        self: &Arc<Self>,
+        address: Approved<ExecutionAddress>,
+    ) -> Result<(), UiError> {
         let Some(service) = self.service()? else { return Ok(()) };
-        let payee = proposed.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
-        let address = payee.map_err(|error| UiError::value_refused(error.to_string()))?;
-        let sent = self.sign_registrations(&service, address).await;
+        let sent = self.sign_registrations(&service, *address).await;
         sent.map_err(|error| UiError { stake: text!("obolApi.onlyHearth"), ..error })?;
         // This signature may be the last one needed. Otherwise the next check finds the rest.
         let _later = self.fetch_fee_recipients().await;

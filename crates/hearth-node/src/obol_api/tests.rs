@@ -3,7 +3,7 @@ use std::sync::Mutex;
 use axum::Router;
 use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
-use hearth_api::deposit::SignDepositsRequest;
+use hearth_api::deposit::{PlanDepositsRequest, SignDepositsRequest};
 use hearth_cluster::folder::DataFolder;
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{ClusterMember, Creation, Installation, Keys, create_cluster};
@@ -96,7 +96,10 @@ impl Service {
 
 /// Address of a new stand-in.
 async fn service() -> String {
-    let service = Arc::new(Mutex::new(Service::default()));
+    serve(Arc::default()).await
+}
+
+async fn serve(service: Arc<Mutex<Service>>) -> String {
     let router = Router::new().fallback(move |method: Method, uri: Uri, head: HeaderMap, body: Bytes| {
         let body: Value = serde_json::from_slice(&body).unwrap_or_default();
         let is_refused = uri.path().contains("/exp/exit/") && !head.contains_key("authorization");
@@ -214,7 +217,11 @@ async fn fee_recipient_changes_once_enough_operators_signed_it() {
     };
     for position in 0..3 {
         assert_eq!(paid(position), None);
-        operators.api(position).propose_fee_recipient(OTHER).await.unwrap();
+        operators
+            .api(position)
+            .propose_fee_recipient(crate::peer_protocols::typed_fee_recipient(OTHER).unwrap())
+            .await
+            .unwrap();
     }
     assert_eq!(paid(2), Some(OTHER.parse().unwrap()));
     assert_eq!(paid(0), None, "it looks from time to time");
@@ -257,6 +264,43 @@ async fn nothing_is_sent_while_the_service_is_off() {
     let refused = api.sign_deposits(SignDepositsRequest::default()).await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::NotReady);
     assert_eq!(api.fetch_deposits().await.unwrap_err(), refused);
-    api.propose_fee_recipient(OTHER).await.unwrap();
+    api.propose_fee_recipient(crate::peer_protocols::typed_fee_recipient(OTHER).unwrap()).await.unwrap();
     assert!(api.fetch_fee_recipients().await.unwrap());
+}
+
+/// The service lists deposits for any address and amount. The owner sees some deposits, and the request names others.
+// Shows: dishonest-proposer
+#[tokio::test]
+async fn node_signs_only_the_deposits_that_it_has_shown() {
+    let service = Arc::new(Mutex::new(Service { is_published: true, ..Service::default() }));
+    let operators = Operators::start(Some(serve(Arc::clone(&service)).await)).await;
+    let (api, eth) = (operators.api(0), |amount: u64| vec![Gwei::new(amount * 1_000_000_000)]);
+    let planned = api.plan.new_deposits(&[], &eth(1)).unwrap()[0].withdrawal_credentials;
+    let foreign = [&planned[..12], &[0x66; 20]].concat();
+    for (credentials, shown, named) in [&planned[..], &foreign]
+        .into_iter()
+        .flat_map(|one| [(one, 1, 1), (one, 1, 8), (one, 8, 1), (one, 8, 8)])
+    {
+        let (credentials, signature) =
+            (format!("0x{}", hex::encode(credentials)), format!("0x{}", "00".repeat(96)));
+        let listed =
+            json!({"withdrawal_credentials": credentials, "amount": "32000000000", "signature": signature});
+        service.lock().unwrap().deposits = vec![(2, listed)];
+        assert!(!api.fetch_deposits().await.is_ok_and(|fetched| !fetched.files.is_empty()));
+        let view =
+            api.plan_deposits(&PlanDepositsRequest { amounts: eth(shown), ..Default::default() }).unwrap();
+        let request = SignDepositsRequest { amounts: eth(named), seen: Some(view.hash), ..Default::default() };
+        assert_eq!(api.sign_deposits(request).await.is_ok(), shown == named);
+        let signed = service.lock().unwrap().deposits.split_off(1);
+        assert_eq!(signed.len(), usize::from(shown == named));
+        for (_, deposit) in signed {
+            let address = &deposit["withdrawal_credentials"].as_str().unwrap()[26..];
+            let sentence = format!("one deposit of {shown} eth, whose stake and rewards go to 0x{address}.");
+            assert_eq!(
+                (view.sentences.concat().to_lowercase(), address),
+                (sentence, &*hex::encode(&planned[12..]))
+            );
+            assert_eq!(deposit["amount"], json!(format!("{shown}000000000")));
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use hearth_api::error::UiError;
-use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply, SetFeeRecipientRequest};
+use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply};
 use hearth_cluster::{AGREED_FEES, EARLIER_FEES, OldGeneration, PreviousCluster};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::{Cluster, Input};
@@ -17,7 +17,7 @@ use hearth_p2p::Reply;
 use hearth_setup::{not_stored, sentence};
 use hearth_text::text;
 use hearth_types::typed::PayeeAddress;
-use hearth_types::{ExecutionAddress, OperatorIndex, UnixMillis};
+use hearth_types::{Approved, ExecutionAddress, OperatorIndex, UnixMillis};
 use tokio::sync::oneshot;
 
 use super::rounds::Rounds;
@@ -37,17 +37,19 @@ pub(crate) enum FeeRecipientEvent {
     Stored(io::Result<(Option<ExecutionAddress>, UnixMillis)>, ProposalReply),
 }
 
+/// Address that the owner has typed.
+pub(crate) fn typed_fee_recipient(text: &str) -> Result<Approved<ExecutionAddress>, UiError> {
+    let address = text.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
+    address.map(Approved::stated).map_err(|error| UiError::value_refused(sentence(&error.to_string())))
+}
+
 impl PeerProtocolsHandle {
-    /// Proposes a fee recipient to the other operators.
+    /// Proposes a fee recipient to the other operators. `None`: withdraws the open proposal.
     pub(crate) async fn set_fee_recipient(
         &self,
-        request: SetFeeRecipientRequest,
+        address: Option<Approved<ExecutionAddress>>,
     ) -> Result<SetFeeRecipientReply, UiError> {
-        let payee = || request.fee_recipient.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
-        let address = (!request.withdraw)
-            .then(payee)
-            .transpose()
-            .map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
+        let address = address.as_deref().copied();
         let proposed = |reply| ProtocolEvent::FeeRecipient(FeeRecipientEvent::Proposed(address, reply));
         self.0.request(proposed).await?
     }
@@ -103,7 +105,7 @@ impl FeeRecipientStore {
             Err(error) => Err(error.to_string()),
             Ok(bytes) => {
                 known_s = FeeRecipientVotes::stored_time(&bytes);
-                votes.receive(&bytes).map_err(|rejection| rejection.to_string())
+                votes.restore(&bytes).map_err(|rejection| rejection.to_string())
             }
         };
         if let Err(error) = known {
@@ -451,12 +453,11 @@ mod tests {
         let (driver, mut asked) = mpsc::channel(1);
         let handle = PeerProtocolsHandle::new(driver);
         let good = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
-        let request = |text: &str| SetFeeRecipientRequest { fee_recipient: text.into(), ..Default::default() };
         let zero = format!("0x{}", "0".repeat(40));
         for (wrong, reason) in
             [(good.replace("BeAed", "BeAeb"), "checksum"), (zero, "lost"), ("maya.eth".into(), "hex")]
         {
-            let refused = handle.set_fee_recipient(request(&wrong)).await.unwrap_err();
+            let refused = typed_fee_recipient(&wrong).unwrap_err();
             assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
             assert!(refused.remedy.contains(reason), "{wrong}: {}", refused.remedy);
         }
@@ -469,7 +470,8 @@ mod tests {
                     _ => None,
                 }
             };
-            let (_unanswered, taken) = tokio::join!(handle.set_fee_recipient(request(form)), taken);
+            let (_unanswered, taken) =
+                tokio::join!(handle.set_fee_recipient(Some(typed_fee_recipient(form).unwrap())), taken);
             assert_eq!(taken, Some(good.to_lowercase()), "{form:?}");
         }
     }

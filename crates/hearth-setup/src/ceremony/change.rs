@@ -22,6 +22,7 @@ use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_obol::ceremony::{Ceremony, Release};
 use hearth_p2p::HostConfig;
 use hearth_signer::folder::{FOLDER_NAME, is_sealed};
+use hearth_types::Approved;
 use tokio::sync::mpsc;
 
 use super::connections::{Connections, host_config};
@@ -31,6 +32,7 @@ use super::{
     CeremonyError, CeremonyOptions, DkgProgress, DkgResult, StopSignals, blocking, guard_key, network_of,
     saved, step_words,
 };
+use crate::Planned;
 use crate::relay_finder::RelayQuery;
 use crate::settings_handle::SettingsHandle;
 
@@ -42,7 +44,7 @@ pub struct ChangeConfig {
     /// New folder for the changed cluster, absent or empty. An operator that leaves needs none.
     pub output: PathBuf,
     /// The change, whose words all operators have compared.
-    pub plan: Arc<ChangePlan>,
+    pub plan: Approved<Planned<Arc<ChangePlan>>>,
     /// Set if a running node holds the change, which already has exclusive use of its folder.
     pub connections: Option<Arc<ConnectionKeys>>,
     /// All other options. Peers have their numbers in the old cluster ([`peers_in_change`]). New operators

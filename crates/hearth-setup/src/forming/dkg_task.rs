@@ -11,6 +11,7 @@ use hearth_cluster::folder::LOCK;
 use hearth_cluster::settings::Settings;
 use hearth_obol::cluster::Definition;
 use hearth_text::text;
+use hearth_types::Approved;
 use hearth_types::OperatorIndex;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -18,6 +19,7 @@ use tokio::time::Instant;
 
 use super::LobbyResources;
 use super::input::LocalNode;
+use crate::Planned;
 use crate::blocking::run_blocking;
 use crate::ceremony::{
     CeremonyError, CeremonyOptions, ChangeConfig, DkgConfig, DkgProgress, DkgResult, JOURNAL, Release,
@@ -42,7 +44,7 @@ const SIGNED: i64 = 6;
 pub(super) struct Part<'a> {
     pub(super) folder: &'a Path,
     pub(super) me: u8,
-    pub(super) definition: Definition,
+    pub(super) definition: Approved<Planned<Definition>>,
     /// Peer addresses by operator number.
     pub(super) peers: BTreeMap<u8, Vec<String>>,
     /// Release of the protocol. `None`: the node finds it out, because operators with Charon take part.

@@ -40,7 +40,7 @@ use super::own_cluster::OwnCluster;
 use super::reach::{Found, KeptPort};
 use super::show::name;
 use crate::blocking::run_blocking;
-use crate::ceremony::words_of;
+use crate::planned::words_of;
 use change::ChangeTask;
 use route_search::RouteSearch;
 

@@ -4,23 +4,21 @@
 use std::collections::BTreeMap;
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::forming::{AddressShare, ClusterPlan, SetDefinitionRequest};
+use hearth_api::forming::SetDefinitionRequest;
 use hearth_api::settings::PeerAddresses;
-use hearth_cluster::{VerifyOptions, fee_recipients, read_definition, withdrawals};
+use hearth_cluster::{VerifyOptions, read_definition, withdrawals};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_lobby::{Kind, ParticipantStatus, SeatState};
 use hearth_obol::cluster::{Definition, Network};
 use hearth_obol::enr::Enr;
 use hearth_text::text;
 use hearth_types::Root;
-use hearth_types::typed::{PayeeAddress, lacks_checksum};
 use minicbor::{Decode, Encode};
 
-use super::show::{count, name, obstacle, warning};
-use crate::ceremony::{Release, words_of};
+use super::show::obstacle;
+use crate::ceremony::Release;
+use crate::planned::{MOST_ADDRESSES, words_of};
 
-/// Most distinct withdrawal addresses that fit into a message to the app.
-const MOST_ADDRESSES: usize = 1_000;
 /// Number of characters that identify an account on screen.
 const ACCOUNT: usize = 10;
 
@@ -158,57 +156,4 @@ pub(super) fn examine(
         });
     }
     Ok((definition, network))
-}
-
-/// Summarizes the definition for the app.
-pub(super) fn plan(definition: &Definition, network: Option<&Network>) -> ClusterPlan {
-    let withdrawals = withdrawals(definition);
-    // With their checksum, as wallets show them.
-    let text = |text: &str| match text.parse::<PayeeAddress>() {
-        Ok(address) => address.to_string(),
-        Err(_) => hearth_api::text::plain(text, text.len()),
-    };
-    let list = |addresses: &[(&str, usize)]| {
-        let shown: Vec<String> =
-            addresses.iter().map(|(address, _)| text(address)).take(MOST_ADDRESSES).collect();
-        shown.join(", ")
-    };
-    let share = |(address, validators): &(&str, usize)| AddressShare {
-        address: text(address),
-        validators: count(*validators),
-    };
-    let operators = u8::try_from(definition.operators.len()).unwrap_or(u8::MAX);
-    ClusterPlan {
-        name: name(&definition.name),
-        network: network.map_or_else(String::new, |network| network.name.clone()),
-        network_known: network.is_some(),
-        real_money: network.is_none_or(Network::holds_real_money),
-        operators,
-        threshold: u8::try_from(definition.threshold).unwrap_or(u8::MAX),
-        validators: u32::try_from(definition.num_validators).unwrap_or(u32::MAX),
-        withdrawal_address: list(&withdrawals),
-        withdrawals: withdrawals.iter().map(share).collect(),
-        fee_recipient: list(&fee_recipients(definition)),
-        compounding: definition.compounding,
-        threshold_warning: warning(operators, definition.threshold),
-        address_warning: address_warning(&withdrawals),
-    }
-}
-
-/// Warning about withdrawal addresses that were entered without their checksum. The app shows all with one.
-fn address_warning(withdrawals: &[(&str, usize)]) -> Option<String> {
-    withdrawals.iter().any(|(address, _)| lacks_checksum(address)).then(|| text!("definition.noChecksum"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn withdrawal_address_without_its_checksum_causes_a_warning() {
-        let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
-        let lowercase = address.to_lowercase();
-        assert_eq!(address_warning(&[(address, 2)]), None);
-        assert!(address_warning(&[(address, 1), (lowercase.as_str(), 1)]).is_some());
-    }
 }

@@ -1,14 +1,17 @@
 //! Converts the state of a lobby for the app.
 
 use hearth_api::forming::{
-    AddressShare, ClusterPlan, Forming, FormingSeat, FormingStage, LinkCode, SeatCheck, SeatCheckKind,
+    AddressShare, ClusterChangeView, ClusterPlan, Forming, FormingSeat, FormingStage, LinkCode, SeatCheck,
+    SeatCheckKind,
 };
 use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState};
-use hearth_obol::cluster::{Network, Networks, threshold_warning, weak_threshold};
+use hearth_obol::cluster::{Network, Networks, weak_threshold};
 use hearth_types::Threshold;
 use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;
+use crate::planned::warning;
+pub(super) use crate::planned::{count, name};
 
 /// URL of the page that opens invitations in the app. It is set if the publisher of this build hosts
 /// `installers/join/index.html`.
@@ -20,9 +23,12 @@ const TEXT_BYTES: usize = 300;
 
 pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
     let states = lobby.states();
-    let (hash, words) = lobby.agreement().unzip();
-    let words = words.unwrap_or_default();
-    let all_agree = states.iter().filter(|seat| seat.kind != Kind::Named).all(|seat| seat.status.agrees(hash));
+    let view = lobby.view();
+    let hash = view.as_ref().map(|view| view.hash);
+    // The organizer reports the others, and can report anything.
+    let others_agree =
+        states.iter().filter(|seat| seat.kind != Kind::Named).all(|seat| seat.status.agrees(hash));
+    let all_agree = lobby.agreed() == hash && others_agree;
     let stage = if lobby.formed.is_some() {
         FormingStage::Formed
     } else if lobby.refused {
@@ -38,7 +44,10 @@ pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
     } else {
         FormingStage::Agreeing
     };
-    let plan = lobby.planned();
+    let (plan, words, effect) = match view {
+        Some(view) => (view.cluster, view.words, view.effect),
+        None => (lobby.announced(), Vec::new(), Vec::new()),
+    };
     let seats = (1..=plan.operators).map(|number| {
         let state = states.get(usize::from(number - 1));
         seat(lobby, (number, state), hash, code_of == Some(number))
@@ -50,7 +59,7 @@ pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
         record: lobby.record(),
         signed: lobby.is_signed(),
         plan,
-        change: lobby.changed(),
+        change: lobby.changed().map(|change| ClusterChangeView { effect, ..change }),
         definition_hash: hash.map(|hash| hash.to_string()),
         words: words.into_iter().map(str::to_owned).collect(),
         seats: seats.collect(),
@@ -149,11 +158,6 @@ pub(super) fn plan_on(terms: &ClusterTerms, network: Option<&Network>) -> Cluste
     }
 }
 
-/// Warning if another threshold would protect better.
-pub(super) fn warning(operators: u8, threshold: u64) -> Option<String> {
-    threshold_warning(operators, Threshold::new(threshold, operators).ok()?)
-}
-
 /// Reason why a threshold is not allowed with real money.
 pub(super) fn obstacle(network: Option<&Network>, operators: u8, threshold: u64) -> Option<String> {
     // Unknown networks are rejected elsewhere.
@@ -161,17 +165,8 @@ pub(super) fn obstacle(network: Option<&Network>, operators: u8, threshold: u64)
     weak_threshold(operators, Threshold::new(threshold, operators).ok()?)
 }
 
-/// Sanitizes a name from another operator.
-pub(super) fn name(text: &str) -> String {
-    hearth_api::text::plain(text, NAME_BYTES)
-}
-
 pub(super) fn hex(bytes: &[u8]) -> String {
     format!("0x{}", hex::encode(bytes))
-}
-
-pub(super) fn count(number: usize) -> u32 {
-    u32::try_from(number).unwrap_or(u32::MAX)
 }
 
 /// Creates the QR code of a link as an SVG path of its dark modules.

@@ -18,7 +18,8 @@ use hearth_cluster::{
     create_definition, create_identity, plan_change, read_definition, read_identity,
 };
 use hearth_obol::cluster::{Definition, DkgAlgorithm};
-use hearth_setup::{CeremonyOptions, ChangeConfig, DkgConfig, Release};
+use hearth_setup::{CeremonyOptions, ChangeConfig, DkgConfig, Planned, Release};
+use hearth_types::Approved;
 use hearth_types::{ForkVersion, OperatorIndex};
 use tokio::sync::Semaphore;
 
@@ -69,8 +70,13 @@ pub(crate) fn dkg_config(
     (me, ports): (u8, &[u16]),
     timeout: Duration,
 ) -> DkgConfig {
-    let (folder, definition) = (folder(place, me), definition.clone());
+    let (folder, definition) =
+        (folder(place, me), approved(Planned::cluster(definition.clone(), None).unwrap()));
     DkgConfig { folder, definition, accepts_weak_threshold: false, options: options((me, ports), timeout) }
+}
+
+pub(crate) fn approved<T>(planned: Planned<T>) -> Approved<Planned<T>> {
+    Approved::asked(planned, |_| Ok::<(), ()>(())).unwrap()
 }
 
 /// Options of an operator, by position. `ports` are those of all operators.
@@ -103,7 +109,7 @@ pub(crate) fn replacement(place: &Path, validators: u32, ports: &[u16]) -> Vec<C
         let options = options((me, ports), Duration::from_secs(600));
         ChangeConfig {
             output: place.join(format!("new{me}")),
-            plan: Arc::new(plan_change(&folder, &change, &verify).unwrap().0),
+            plan: approved(Planned::change(Arc::new(plan_change(&folder, &change, &verify).unwrap().0), None)),
             folder,
             connections: None,
             options: CeremonyOptions { verify: verify.clone(), ..options },

@@ -275,6 +275,7 @@ mod tests {
         serde_json::to_vec(&json!([entry])).unwrap()
     }
 
+    // Shows: first-deposit
     #[test]
     fn first_signed_deposit_fixes_the_credentials() {
         let (spec, deposits) = (spec(), Deposits::default());

@@ -210,6 +210,12 @@ export class FakeBackend implements Backend {
       this.#publish();
       return {};
     },
+    plan_deposits: ({ cluster, amounts }) => ({
+      sentences: this.#cluster({ cluster }).validators.flatMap(({ withdrawal_address }) =>
+        amounts.map((gwei) => `One deposit of ${String(Number(gwei) / 1e9)} ETH, whose stake and rewards go to ${withdrawal_address}.`),
+      ),
+      hash: amounts.join(),
+    }),
     sign_deposits: ({ cluster, amounts }) => ({ deposits: amounts.length * this.#cluster({ cluster }).validators.length }),
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
     forming: ({ code_of }) => this.#forming.show(code_of),

@@ -9,7 +9,7 @@
   import TextField from "../../components/TextField.svelte";
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { amountIn, gweiIn, unitOf } from "../../model/currency";
+  import { gweiIn, unitOf } from "../../model/currency";
   import { Query } from "../../model/query.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import { fetchedSummary } from "./more-deposits";
@@ -23,10 +23,17 @@
   const fetched = new Query(app.backend, "fetch_deposits");
   let typed = $state("");
   const amount = $derived(gweiIn(network, typed));
+  const planned = new Query(app.backend, "plan_deposits");
+  // The cluster is a new object in every view, but this value stays.
+  const id = $derived(cluster.id);
+  $effect(() => {
+    if (amount !== null) void planned.ask({ cluster: id, validators: [], amounts: [amount] });
+  });
+  const shown = $derived(amount !== null && planned.answer.kind === "done" ? planned.answer.reply : null);
   const busy = $derived(signed.busy || fetched.busy);
 
   async function sign(): Promise<void> {
-    if (amount !== null) await signed.ask({ cluster: cluster.id, validators: [], amounts: [amount] });
+    if (amount !== null && shown !== null) await signed.ask({ cluster: id, validators: [], amounts: [amount], seen: shown.hash });
   }
   async function collect(): Promise<void> {
     await fetched.ask({ cluster: cluster.id });
@@ -42,8 +49,8 @@
         <TextField label={t("moreDeposits.amount", { unit: unitOf(network) })} bind:value={typed} />
         <SubmitButton
           {busy}
-          missing={amount === null ? t("moreDeposits.needsAmount") : null}
-          next={amount === null ? "" : t("moreDeposits.next", { amount: amountIn(network, amount) })}
+          missing={shown === null ? t("moreDeposits.needsAmount") : null}
+          next={shown?.sentences.join(" ") ?? ""}
           onclick={() => void sign()}>{t("moreDeposits.sign")}</SubmitButton
         >
       </Form>
@@ -52,6 +59,7 @@
         {#if signed.answer.kind === "done"}<p>{count("moreDeposits.signed", signed.answer.reply.deposits)}</p>{/if}
         {#if fetched.answer.kind === "done"}<p>{fetchedSummary(fetched.answer.reply)}</p>{/if}
       </div>
+      <ErrorCard error={amount === null ? null : planned.error} />
       <ErrorCard error={signed.error} />
       <ErrorCard error={fetched.error} />
     </div>

@@ -36,7 +36,7 @@
     <p class="muted small">{t("confirmWords.noSecret")}</p>
     {#if forming.record !== null}<p>{forming.signed ? t("confirmWords.signed") : t("confirmWords.unsigned")}</p>{/if}
     <h3>{t("forming.plan")}</h3>
-    <PlanFacts plan={forming.plan} />
+    <PlanFacts plan={forming.plan} isChange={(forming.change ?? null) !== null} />
   </div>
 </Card>
 

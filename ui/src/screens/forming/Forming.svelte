@@ -84,7 +84,7 @@
       <Seats {forming} {model} />
     {/if}
     {#if forming.stage !== "agreeing" && forming.stage !== "formed" && forming.stage !== "defining"}
-      <Card title={t("forming.plan")}><PlanFacts plan={forming.plan} /></Card>
+      <Card title={t("forming.plan")}><PlanFacts plan={forming.plan} isChange={(forming.change ?? null) !== null} /></Card>
     {/if}
     {#if forming.stage !== "formed"}
       <div>

@@ -9,7 +9,7 @@
   import { needed, severalAddresses } from "./plan";
 
   /** Plan of a cluster, for an operator who is about to agree to it. */
-  let { plan }: { plan: ClusterPlan } = $props();
+  let { plan, isChange = false }: { plan: ClusterPlan; isChange?: boolean } = $props();
   // Consensus can need more operators than the threshold of the key.
   const online = $derived(Math.max(plan.threshold, needed(plan.operators)));
   const several = $derived(severalAddresses(plan));
@@ -19,7 +19,8 @@
     { term: t("forming.validators"), value: count("validators", plan.validators) },
     { term: t("forming.stake"), value: plan.compounding ? t("plan.compounds", stakes) : stakes.least },
     ...(several.length > 0 ? [] : [{ term: t("forming.withdrawal"), value: plan.withdrawal_address, mono: true, copy: plan.withdrawal_address }]),
-    { term: t("forming.feeRecipient"), value: plan.fee_recipient, mono: true, copy: plan.fee_recipient },
+    // A change keeps the fee recipient in force, which may not be that of its lock.
+    ...(isChange ? [] : [{ term: t("forming.feeRecipient"), value: plan.fee_recipient, mono: true, copy: plan.fee_recipient }]),
   ]);
 </script>
 
@@ -27,6 +28,7 @@
   <RealMoney test={!plan.real_money} />
   <p class="sentence">
     {t("forming.planSentence", { needed: online, operators: plan.operators, away: count("forming.mayBeOffline", plan.operators - online) })}
+    {#if plan.threshold < online}{t("forming.planKey", { threshold: plan.threshold })}{/if}
   </p>
   {#if (plan.threshold_warning ?? null) !== null}<p class="warning" role="note">{plan.threshold_warning}</p>{/if}
   {#if (plan.address_warning ?? null) !== null}<p class="warning" role="note">{plan.address_warning}</p>{/if}

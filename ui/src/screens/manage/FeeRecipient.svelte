@@ -37,7 +37,9 @@
   const charon = $derived(cluster.seats.filter(({ client }) => client === "charon").map(operatorName));
   let opened = $state<boolean | null>(null);
   let address = $state("");
-  let sure = $state(false);
+  // A confirmation is for one address.
+  let confirmed = $state<string | null>(null);
+  const sure = $derived(confirmed === address);
 
   const open = $derived(opened ?? (proposed !== null && !joined));
   $effect(() => {
@@ -57,16 +59,21 @@
   async function propose(): Promise<void> {
     await proposal.ask({ cluster: id, fee_recipient: address.trim(), withdraw: false });
     if (proposal.answer.kind !== "done") return;
-    [address, sure] = ["", false];
+    [address, confirmed] = ["", null];
     await known.ask({ cluster: id });
   }
 </script>
+
+<!-- The node shows the proposal with the most votes. The owner may have another one. -->
+{#snippet withdraw()}
+  <Button small disabled={withdrawal.busy} onclick={() => void withdrawal.ask({ cluster: id, fee_recipient: "", withdraw: true })}>{t("feeRecipient.withdraw")}</Button>
+{/snippet}
 
 <Card title={t("feeRecipient.title")}>
   <div class="stack">
     {#if known.error !== null}<ErrorCard error={known.error} />{:else if known.latest === null}<Skeleton rows={1} />{:else}<Facts {facts} />{/if}
     {#if proposed !== null && joined}
-      <div><Button small disabled={withdrawal.busy} onclick={() => void withdrawal.ask({ cluster: id, fee_recipient: "", withdraw: true })}>{t("feeRecipient.withdraw")}</Button></div>
+      <div>{@render withdraw()}</div>
     {:else if withdrawal.answer.kind === "done"}
       <p role="status">{t("feeRecipient.withdrawn")}</p>
     {/if}
@@ -82,10 +89,10 @@
     <Disclosure title={t("feeRecipient.change")} bind:open={() => open, (now) => (opened = now)}>
       <Form>
         {#if proposed !== null && !joined}
-          <div><Button small onclick={() => (address = proposed)}>{t("feeRecipient.same")}</Button></div>
+          <div><Button small onclick={() => (address = proposed)}>{t("feeRecipient.same")}</Button> {@render withdraw()}</div>
         {/if}
         <TextField mono label={t("feeRecipient.address")} hint={t("feeRecipient.hint")} bind:value={address} />
-        <Confirmation text={t("feeRecipient.statement")} bind:checked={sure} />
+        <Confirmation text={t("feeRecipient.statement")} bind:checked={() => sure, (now) => (confirmed = now ? address : null)} />
         <ErrorCard error={proposal.error} />
         <p role="status">
           {#if proposal.answer.kind === "done"}{proposal.answer.reply.agreed ? t("feeRecipient.agreed") : t("feeRecipient.noted")}{/if}

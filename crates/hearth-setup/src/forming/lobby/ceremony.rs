@@ -21,7 +21,7 @@ impl Lobby {
     /// Starts a ceremony.
     pub(super) async fn start_ceremony(&mut self, number: u32, resources: &LobbyResources) {
         let change = self.change_ceremony(resources).await;
-        let definition = self.definition().cloned();
+        let definition = self.planned_cluster().map(|planned| self.approved(planned));
         if change.is_none() && definition.is_none() {
             return;
         }
@@ -44,8 +44,8 @@ impl Lobby {
                 self.ceremony = Some(DkgTask::change(resources, change));
                 return;
             }
-            (Some(Err(error)), _) => return self.failed(error.into()),
-            (None, Some(definition)) => definition,
+            (Some(Err(error)), _) | (None, Some(Err(error))) => return self.failed(error.into()),
+            (None, Some(Ok(definition))) => definition,
             (None, None) => return,
         };
         let (release, waits) = match &self.side {

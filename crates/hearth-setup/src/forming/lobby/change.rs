@@ -1,6 +1,8 @@
 //! Change of an existing cluster in a lobby. The old cluster runs until all operators have the new one, and
 //! then switches to it.
 
+#[cfg(test)]
+mod dishonest;
 mod invited;
 mod restart;
 
@@ -146,7 +148,8 @@ impl ChangeTask {
         ClusterChangeView {
             cluster: self.cluster,
             leaving: effect.map_or_else(|| named.map(|(number, _)| number).collect(), |it| it.leaving.clone()),
-            effect: effect.map(ChangeEffect::sentences).unwrap_or_default(),
+            // They belong to the view that the owner approves.
+            effect: Vec::new(),
             needs_contact: !self.is_newcomer() && effect.is_some_and(ChangeEffect::needs_contact),
             is_newcomer: self.is_newcomer(),
             shares_to_destroy: plan.map(|plan| show::count(plan.shares_to_destroy())).unwrap_or_default(),
@@ -267,8 +270,12 @@ impl Lobby {
         resources: &LobbyResources,
     ) -> Option<Result<ChangeCeremony, String>> {
         let (states, mut addresses, me) = (self.states(), self.peers(), self.me());
+        let approved = self.approved(self.planned_change()?);
         let task = self.change.as_mut()?;
-        let plan = Arc::clone(task.plan()?);
+        let plan = match approved {
+            Ok(plan) => plan,
+            Err(changed) => return Some(Err(changed)),
+        };
         let (mut seats, mut keys, mut peers) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
         for (seat, state) in (1..).zip(&states) {
             let Some(connection) = state.status.connection else { continue };

@@ -1,21 +1,23 @@
 //! State of a lobby, for the window and for the owner's actions.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use hearth_api::forming::{ClusterChangeView, ClusterPlan, Forming};
 use hearth_api::reach::Reachability;
-use hearth_cluster::clock;
+use hearth_cluster::{ChangePlan, clock};
 use hearth_lobby::{Check, CheckKind, SeatAccess, SeatState};
 use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, MATCHING_WORDS};
 use hearth_obol::enr::Enr;
-use hearth_types::Root;
+use hearth_text::text;
+use hearth_types::{Approvable, Approved, Root};
 
 use super::super::dkg_task::DkgTask;
 use super::super::kept::Side;
-use super::super::{named, show};
+use super::super::show;
 use super::Lobby;
 use super::change::ChangeTask;
-use crate::ceremony::words_of;
+use crate::planned::{PlanView, Planned};
 
 impl Lobby {
     /// Numbers of the operators that did not respond in the last ceremony, while its failure is the latest
@@ -33,15 +35,13 @@ impl Lobby {
         }
     }
 
-    /// Plan of the cluster.
-    pub(in super::super) fn planned(&self) -> ClusterPlan {
+    /// Plan as the organizer has announced it. It is shown until there is one to approve.
+    pub(in super::super) fn announced(&self) -> ClusterPlan {
         let network = self.network.as_ref();
         match &self.side {
             Side::Organizer(organizer) => show::plan_on(organizer.terms(), network),
             Side::Participant(participant) => show::plan_on(&participant.invite().terms, network),
-            Side::Named(named) => {
-                named.definition().map(|definition| named::plan(definition, network)).unwrap_or_default()
-            }
+            Side::Named(_) => ClusterPlan::default(),
         }
     }
 
@@ -55,13 +55,37 @@ impl Lobby {
         matches!(&self.side, Side::Named(named) if named.is_signed())
     }
 
-    /// Hash that all operators agree on, and its words.
-    pub(in super::super) fn agreement(&self) -> Option<(Root, Vec<&'static str>)> {
-        if let Some(change) = &self.change {
-            return change.plan().map(|plan| (plan.hash(), plan.words().to_vec()));
-        }
-        let (hash, words) = words_of(self.definition()?)?;
-        Some((hash, words.into_iter().take(self.word_count()).collect()))
+    /// New cluster that the ceremony would make.
+    pub(super) fn planned_cluster(&self) -> Option<Planned<Definition>> {
+        Planned::cluster(self.definition().filter(|_| self.change.is_none())?.clone(), self.network.as_ref())
+    }
+
+    /// Change that the ceremony would make.
+    pub(super) fn planned_change(&self) -> Option<Planned<Arc<ChangePlan>>> {
+        Some(Planned::change(Arc::clone(self.change.as_ref()?.plan()?), self.network.as_ref()))
+    }
+
+    /// Facts that the owner approves. `None`: there is nothing to approve.
+    pub(in super::super) fn view(&self) -> Option<PlanView> {
+        let change = self.planned_change().map(|change| change.view());
+        let mut view = change.or_else(|| Some(self.planned_cluster()?.view()))?;
+        view.words.truncate(self.word_count());
+        Some(view)
+    }
+
+    /// Hash that the owner has confirmed.
+    pub(in super::super) fn agreed(&self) -> Option<Root> {
+        let agreed = match &self.side {
+            Side::Participant(participant) => participant.status().agreed,
+            _ => self.states().get(usize::from(self.me()).checked_sub(1)?)?.status.agreed,
+        };
+        agreed.map(Root::new)
+    }
+
+    /// The plan, if it is the one that the owner has confirmed.
+    pub(super) fn approved<T>(&self, planned: Planned<T>) -> Result<Approved<Planned<T>>, String> {
+        let approved = self.agreed().and_then(|seen| Approved::seen(planned, seen));
+        approved.ok_or_else(|| text!("definition.changed"))
     }
 
     /// Number of words that operators compare. A few are enough if no single author could search for a

@@ -38,7 +38,7 @@ impl Lobby {
     }
 
     /// The stored lobby of a change, without connections. `None`: this node no longer has the cluster.
-    async fn of_change(resources: &LobbyResources, folder: PathBuf, kept: Kept) -> Option<Self> {
+    pub(super) async fn of_change(resources: &LobbyResources, folder: PathBuf, kept: Kept) -> Option<Self> {
         if is_of_newcomer(&folder, &kept) {
             return Self::of_kept(resources, folder, kept);
         }
@@ -86,7 +86,7 @@ fn is_of_newcomer(folder: &Path, kept: &Kept) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::collections::BTreeMap;
 
     use hearth_api::forming::PlanChangeRequest;
@@ -111,7 +111,7 @@ mod tests {
     const CHAIN: [u8; 4] = [0, 0xde, 0x30, 1];
 
     /// Folders of the operators of a cluster, and a node without one. All are in the last folder.
-    fn node() -> (Vec<PathBuf>, LobbyResources, tempfile::TempDir) {
+    pub(in super::super) fn node() -> (Vec<PathBuf>, LobbyResources, tempfile::TempDir) {
         let place = tempfile::tempdir().unwrap();
         let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new(CHAIN));
         let folders = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders;
@@ -124,7 +124,7 @@ mod tests {
         (folders, LobbyResources { home, settings, installation, importer }, place)
     }
 
-    fn kept(side: Side) -> Kept {
+    pub(in super::super) fn kept(side: Side) -> Kept {
         Kept {
             side,
             listen: vec!["127.0.0.1:3610".into()],
@@ -151,8 +151,12 @@ mod tests {
             fee_recipient: [2; 20],
             compounding: false,
         };
+        invited(node, cluster, terms)
+    }
+
+    pub(in super::super) fn invited(node: &NodeKey, cluster: LockHash, terms: ClusterTerms) -> Side {
         let organizer = (&NodeKey::generate(&mut rand::rng()).public(), "Sam".to_owned());
-        let seat = (4, SeatSecret::generate(&mut rand::rng()));
+        let seat = (terms.operators.min(4), SeatSecret::generate(&mut rand::rng()));
         let addresses = vec!["127.0.0.1:3611".to_owned()];
         let invite = Invite::new(terms, organizer, addresses, seat, UnixMillis::new(u64::MAX));
         let record = Enr::create(node).text().to_owned();

@@ -1,0 +1,118 @@
+//! An organizer who sends any invitation, any change and any list of seats to a real lobby.
+
+use hearth_api::forming::{Forming, FormingStage};
+use hearth_cluster::folder::CLUSTERS;
+use hearth_cluster::{clock, read_identity};
+use hearth_crypto::k1::NodeKey;
+use hearth_lobby::{ClusterChange, Kind, OrganizerReply, ParticipantStatus, SeatState};
+use hearth_obol::enr::Enr;
+use hearth_types::{Root, Threshold};
+
+use super::restart::tests::{invited, kept, node};
+use crate::forming::LobbyResources;
+use crate::forming::kept::Side;
+use crate::forming::lobby::{Lobby, new_folder};
+use crate::forming::own_cluster::{OwnCluster, terms_after};
+
+/// Lists of seats: none, too few, too many, those that need no words, and those that have all agreed.
+fn lists_of_seats(hash: Option<Root>) -> Vec<Vec<SeatState>> {
+    let status =
+        ParticipantStatus { agreed: hash.map(|hash| *hash.as_bytes()), ready: true, ..Default::default() };
+    let seat = |kind| SeatState { kind, taken: true, here: true, status: status.clone() };
+    [0, 3, 4, 6]
+        .into_iter()
+        .flat_map(|seats| [Kind::Invited, Kind::Named].map(|kind| vec![seat(kind); seats]))
+        .collect()
+}
+
+/// Lets the lobby read a reply of its organizer, which also starts a ceremony. Returns what the owner sees.
+async fn tell(
+    lobby: &mut Lobby,
+    resources: &LobbyResources,
+    change: &ClusterChange,
+    seats: Vec<SeatState>,
+    hash: Option<Root>,
+) -> Forming {
+    let Side::Participant(participant) = &mut lobby.side else { panic!("no participant") };
+    let (now, change, hash) = (clock::now(), Some(Box::new(change.clone())), hash.map(|hash| *hash.as_bytes()));
+    let (definition, contributions, version) = (None, None, Some(u8::MAX));
+    let reply = OrganizerReply::Seated {
+        seats,
+        hash,
+        definition,
+        ceremony: 1,
+        now_ms: now.get(),
+        version,
+        contributions,
+        change,
+    };
+    participant.receive(reply, &lobby.key.public(), (now, now), &mut rand::rng()).unwrap();
+    lobby.follow_change(resources).await;
+    lobby.show(None)
+}
+
+/// This node is operator 4. Nodes 5 and 6 belong to the organizer.
+// Shows: hidden-change
+#[tokio::test]
+async fn lobby_runs_only_the_change_that_its_owner_has_seen_and_confirmed() {
+    let (folders, resources, _place) = node();
+    let others = [5, 6].map(|byte| Enr::create(&NodeKey::from_bytes(&[byte; 32]).unwrap()).text().to_owned());
+    let nodes: Vec<String> =
+        folders.iter().map(|folder| read_identity(folder).unwrap().enr).chain(others).collect();
+    std::fs::rename(&folders[3], resources.home.join(CLUSTERS).join("own")).unwrap();
+    let (own, key) = OwnCluster::find(&resources, None).await.unwrap().unwrap();
+    let records = |numbers: &[usize]| numbers.iter().map(|number| nodes[number - 1].clone()).collect();
+    let (leaving, joining): ([&[usize]; 4], [&[usize]; 4]) =
+        ([&[], &[2], &[4], &[2, 3]], [&[], &[5], &[5, 6], &[1]]);
+    let changes = leaving.iter().flat_map(|leaving| joining.map(|joining| (*leaving, joining)));
+    let changes: Vec<_> = changes.collect();
+
+    let mut confirmed = 0;
+    for (threshold, operators) in [(2, 3), (3, 4), (3, 5), (4, 5), (4, 6)] {
+        let terms = terms_after(&own.lock, (Threshold::new(threshold, operators).unwrap(), operators));
+        let (side, folder) = (invited(&key, own.lock.lock_hash(), terms), new_folder(&resources));
+        std::fs::create_dir_all(&folder).unwrap();
+        let mut lobby = Lobby::of_change(&resources, folder, kept(side)).await.unwrap();
+        for (leaving, joining) in &changes {
+            let (lock, case) =
+                (own.json.clone(), format!("{threshold} of {operators}, -{leaving:?} +{joining:?}"));
+            let change = ClusterChange {
+                lock,
+                leaving: records(leaving),
+                joining: records(joining),
+                ..Default::default()
+            };
+            // It follows a change that the owner may have confirmed.
+            let shown = tell(&mut lobby, &resources, &change, Vec::new(), Some(Root::new([0; 32]))).await;
+            let Some(planned) = lobby.planned_change() else {
+                assert!(shown.words.is_empty() && shown.trouble.is_some(), "{case}");
+                continue;
+            };
+            let hash = Some(planned.hash());
+            for seats in lists_of_seats(hash) {
+                assert_eq!(
+                    tell(&mut lobby, &resources, &change, seats, hash).await.stage,
+                    FormingStage::Agreeing,
+                    "{case}"
+                );
+                assert!(lobby.approved(planned.clone()).is_err(), "{case}");
+            }
+            lobby.agree(shown.definition_hash.unwrap().parse().unwrap()).await.unwrap();
+            let approved = lobby.approved(lobby.planned_change().unwrap()).unwrap();
+            let (runs, seen) = (approved.definition(), shown.change.unwrap());
+            assert_eq!((runs.threshold, runs.operators.len()), (threshold, operators.into()), "{case}");
+            assert_eq!(
+                (u64::from(shown.plan.threshold), shown.seats.len()),
+                (threshold, operators.into()),
+                "{case}"
+            );
+            let has = |number: &usize| runs.operators.iter().any(|operator| operator.enr == nodes[number - 1]);
+            let gone: Vec<usize> = (1..=4).filter(|number| !has(number)).collect();
+            assert!(has(&4) && seen.leaving.iter().map(|number| usize::from(*number)).eq(gone), "{case}");
+            let is_alone = seen.effect.iter().any(|sentence| sentence.contains("No operator joins"));
+            assert_eq!(is_alone, !has(&5) && !has(&6), "{case}: {:?}", seen.effect);
+            confirmed += 1;
+        }
+    }
+    assert!(confirmed >= 4, "{confirmed}");
+}

@@ -1,0 +1,62 @@
+//! Orders of the owner that no lobby follows.
+
+use hearth_api::forming::OwnSeat;
+use hearth_cluster::{ClusterOptions, DkgAlgorithm, VerifyOptions, create_definition};
+use hearth_crypto::k1::NodeKey;
+use hearth_lobby::SeatSecret;
+use hearth_obol::enr::Enr;
+use hearth_types::UnixMillis;
+
+use super::*;
+
+const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+
+// Shows: weak-threshold
+#[tokio::test]
+async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
+    let place = tempfile::tempdir().unwrap();
+    let (home, networks) = (place.path().to_owned(), Networks::known());
+    let (settings, installation) =
+        (SettingsHandle::new(&home, Default::default()), Arc::new(Installation::at(home.join("state"))));
+    let importer = ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation), true);
+    let resources = LobbyResources { home: home.clone(), settings, installation, importer };
+    let request = PlanClusterRequest {
+        name: "Family".into(),
+        network: "mainnet".into(),
+        operators: 4,
+        threshold: Some(2),
+        validators: 1,
+        withdrawal_address: ADDRESS.into(),
+        fee_recipient: ADDRESS.into(),
+        compounding: false,
+        seat: OwnSeat::default(),
+    };
+    let keys = [1, 2, 3, 4].map(|byte| NodeKey::from_bytes(&[byte; 32]).unwrap());
+    let (terms, seat) =
+        (input::terms(&request, &networks).unwrap(), (2, SeatSecret::generate(&mut rand::rng())));
+    let organizer = (&keys[0].public(), "Sam".to_owned());
+    let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
+    let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };
+    for order in [Order::Plan(request), Order::Take(invited)] {
+        let refused = Box::pin(execute(&resources, &mut None, order)).await.unwrap_err();
+        assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
+    }
+
+    let options = ClusterOptions {
+        name: "Family".into(),
+        network: networks.by_name("mainnet").unwrap().clone(),
+        threshold: Some(2),
+        withdrawal_addresses: vec![ADDRESS.into()],
+        fee_recipients: vec![ADDRESS.into()],
+        deposit_amounts_eth: Vec::new(),
+        compounding: false,
+        gas_limit: 60_000_000,
+        consensus_protocol: String::new(),
+        dkg_algorithm: DkgAlgorithm::Default,
+    };
+    create_definition(&home, &options, 1, &keys.each_ref().map(|key| Enr::create(key).text().to_owned()))
+        .unwrap();
+    let file = home.join("cluster-definition.json").display().to_string();
+    let refused = named::examine(&file, &VerifyOptions::default(), &keys[1].public()).unwrap_err();
+    assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
+}

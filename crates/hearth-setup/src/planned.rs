@@ -1,0 +1,150 @@
+//! A new cluster or a change, with the facts that an operator sees before the key ceremony.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use hearth_api::forming::{AddressShare, ClusterPlan};
+use hearth_cluster::{ChangePlan, fee_recipients, withdrawals};
+use hearth_lobby::NAME_BYTES;
+use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, Network, long_matching_words, threshold_warning};
+use hearth_text::text;
+use hearth_types::typed::{PayeeAddress, lacks_checksum};
+use hearth_types::{Approvable, Root, Threshold};
+
+/// Most distinct withdrawal addresses that fit into a message to the app.
+pub(crate) const MOST_ADDRESSES: usize = 1_000;
+
+/// Definition or change that a key ceremony runs, with its view.
+#[derive(Clone, Debug)]
+pub struct Planned<T> {
+    value: T,
+    view: PlanView,
+}
+
+/// Facts about the cluster that a key ceremony makes.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct PlanView {
+    /// The cluster after the ceremony.
+    pub cluster: ClusterPlan,
+    /// Sentences on who leaves, who joins and who can take the key. Empty for a new cluster.
+    pub effect: Vec<String>,
+    /// Hash that all operators agree on.
+    pub hash: Root,
+    /// Its words.
+    pub words: Vec<&'static str>,
+}
+
+impl Planned<Definition> {
+    /// New cluster. `None`: the definition cannot be hashed.
+    pub fn cluster(definition: Definition, network: Option<&Network>) -> Option<Self> {
+        let ((hash, words), cluster) = (words_of(&definition)?, summary(&definition, network));
+        Some(Self {
+            value: definition,
+            view: PlanView { cluster, effect: Vec::new(), hash, words: words.to_vec() },
+        })
+    }
+}
+
+impl Planned<Arc<ChangePlan>> {
+    /// Change of a cluster.
+    pub fn change(plan: Arc<ChangePlan>, network: Option<&Network>) -> Self {
+        // It is too late for a typing error in an address.
+        let cluster = ClusterPlan { address_warning: None, ..summary(plan.definition(), network) };
+        let (effect, hash, words) = (plan.effect().sentences(), plan.hash(), plan.words().to_vec());
+        Self { value: plan, view: PlanView { cluster, effect, hash, words } }
+    }
+}
+
+impl<T> Approvable for Planned<T> {
+    type View = PlanView;
+
+    fn view(&self) -> PlanView {
+        self.view.clone()
+    }
+
+    fn digest(&self) -> Root {
+        self.view.hash
+    }
+}
+
+impl<T> Deref for Planned<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
+
+/// Hash of a definition and twelve words for comparing it. The first six are enough if every operator's node
+/// contributed to the definition.
+pub fn words_of(definition: &Definition) -> Option<(Root, [&'static str; LONG_MATCHING_WORDS])> {
+    let hash = definition.compute_definition_hash().ok()?;
+    Some((hash, long_matching_words(&hash)))
+}
+
+/// Warning if another threshold would protect better.
+pub(crate) fn warning(operators: u8, threshold: u64) -> Option<String> {
+    threshold_warning(operators, Threshold::new(threshold, operators).ok()?)
+}
+
+/// Sanitizes a name from another operator.
+pub(crate) fn name(text: &str) -> String {
+    hearth_api::text::plain(text, NAME_BYTES)
+}
+
+pub(crate) fn count(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}
+
+/// Summarizes the definition.
+fn summary(definition: &Definition, network: Option<&Network>) -> ClusterPlan {
+    let withdrawals = withdrawals(definition);
+    // With their checksum, as wallets show them.
+    let text = |text: &str| match text.parse::<PayeeAddress>() {
+        Ok(address) => address.to_string(),
+        Err(_) => hearth_api::text::plain(text, text.len()),
+    };
+    let list = |addresses: &[(&str, usize)]| {
+        let shown: Vec<String> =
+            addresses.iter().map(|(address, _)| text(address)).take(MOST_ADDRESSES).collect();
+        shown.join(", ")
+    };
+    let share = |(address, validators): &(&str, usize)| AddressShare {
+        address: text(address),
+        validators: count(*validators),
+    };
+    let operators = u8::try_from(definition.operators.len()).unwrap_or(u8::MAX);
+    ClusterPlan {
+        name: name(&definition.name),
+        network: network.map_or_else(String::new, |network| network.name.clone()),
+        network_known: network.is_some(),
+        real_money: network.is_none_or(Network::holds_real_money),
+        operators,
+        threshold: u8::try_from(definition.threshold).unwrap_or(u8::MAX),
+        validators: u32::try_from(definition.num_validators).unwrap_or(u32::MAX),
+        withdrawal_address: list(&withdrawals),
+        withdrawals: withdrawals.iter().map(share).collect(),
+        fee_recipient: list(&fee_recipients(definition)),
+        compounding: definition.compounding,
+        threshold_warning: warning(operators, definition.threshold),
+        address_warning: address_warning(&withdrawals),
+    }
+}
+
+/// Warning about withdrawal addresses that were entered without their checksum. The app shows all with one.
+fn address_warning(withdrawals: &[(&str, usize)]) -> Option<String> {
+    withdrawals.iter().any(|(address, _)| lacks_checksum(address)).then(|| text!("definition.noChecksum"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn withdrawal_address_without_its_checksum_causes_a_warning() {
+        let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+        let lowercase = address.to_lowercase();
+        assert_eq!(address_warning(&[(address, 2)]), None);
+        assert!(address_warning(&[(address, 1), (lowercase.as_str(), 1)]).is_some());
+    }
+}
