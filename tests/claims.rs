@@ -10,7 +10,8 @@ use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_api::slashings::known_slashings;
 
 /// Pages with claims.
-const PAGES: [&str; 3] = ["SECURITY.md", "docs/fault-tolerance.md", "docs/slashing-protection.md"];
+const PAGES: [&str; 4] =
+    ["SECURITY.md", "docs/fault-tolerance.md", "docs/slashing-protection.md", "docs/who-can-do-what.md"];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the tests are in a folder of the project")
@@ -101,4 +102,23 @@ fn page_on_slashing_protection_has_exactly_the_known_slashings() {
         format!("| {} | {texts} | {} | [report]({}) |", known.date, known.prevention, known.source)
     });
     assert_eq!(listed, rows.collect::<Vec<_>>());
+}
+
+// Shows: usual-thresholds
+#[test]
+fn page_on_who_can_do_what_has_the_thresholds_of_the_program() {
+    let page = std::fs::read_to_string(root().join("docs/who-can-do-what.md")).expect("a page of the project");
+    for operators in [3_u8, 4, 7, 10] {
+        let needed = hearth_types::Threshold::default_for(operators).count();
+        let row = format!("| {operators} | {needed} | {} |", usize::from(operators) - needed);
+        assert!(page.contains(&row), "{row}");
+    }
+}
+
+#[test]
+fn page_on_who_can_do_what_states_nothing_outside_its_tables() {
+    let page = std::fs::read_to_string(root().join("docs/who-can-do-what.md")).expect("a page of the project");
+    let text: Vec<&str> = page.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
+    // Two lines explain the page. Each table has two lines of heading.
+    assert_eq!(text.len(), 2 + 2 * page.matches("| test |").count() + claims(&page).len());
 }
