@@ -75,7 +75,7 @@ pub(super) async fn run(
         };
         let text = text(&forming);
         if text != shown {
-            output::line(if json { json_line(&forming)? } else { text.clone() });
+            output::line(if json { json_line(&forming)? } else { news(&shown, &text).to_owned() });
             shown = text;
         }
         let was_in_ceremony = std::mem::replace(&mut in_ceremony, forming.stage == FormingStage::Ceremony);
@@ -198,6 +198,12 @@ fn inviting(forming: &Forming) -> Vec<String> {
         None => format!("\n{}: waiting", name(seat)),
     }));
     lines
+}
+
+/// Part of a text that is not on the screen. A plan is not repeated if only the operators change that it waits for.
+fn news<'a>(shown: &str, text: &'a str) -> &'a str {
+    let above = |text: &str| text.rsplit_once('\n').map(|(above, _)| above.to_owned());
+    text.rsplit_once('\n').filter(|_| above(shown) == above(text)).map_or(text, |(_, last)| last)
 }
 
 /// The complete state in one line, which a script can read while the command runs.
@@ -325,6 +331,12 @@ mod tests {
             stake and rewards of 2 validators go to 0xAb\n  fees of blocks go to 0xCd\n\n\
             Any 3 of the 4 operators can sign, and can take the full key.\n";
         assert!(shown.starts_with(expected), "{shown}");
+    }
+
+    #[test]
+    fn plan_is_printed_again_only_if_it_has_changed() {
+        assert_eq!(news("3 of 4\nWaiting for Sam, Maya", "3 of 4\nWaiting for Sam"), "Waiting for Sam");
+        assert_eq!(news("3 of 4\nWaiting for Sam", "2 of 4\nWaiting for Sam"), "2 of 4\nWaiting for Sam");
     }
 
     #[test]
