@@ -337,7 +337,7 @@ impl Updater {
         outputs
     }
 
-    /// Remembers a new certificate, even if its manifest is of no use here. It revokes the release that is known, and
+    /// Remembers a new certificate, even if its manifest is unusable here. It revokes the release that is known, and
     /// starts the counters again, because stolen keys may have raised them.
     fn follow_certificates(&mut self, moment: &Moment, signed: &[u8]) -> Vec<Output> {
         let newest = self.publisher.as_ref().and_then(|publisher| {

@@ -100,9 +100,9 @@ fn replaced_root_keys_certify_nothing() {
     let mut memory = Memory::default();
     let second = extended(first_certificate(), &[2, 3, 7], &permission(&[3, 7, 8], &[4, 5], 2 * NOW));
     offer(&mut memory, signed_by(&release(7), &second, &[4, 5])).unwrap();
-    let beside = certified(first_certificate(), &[1, 2], &[1, 2], 2 * NOW);
-    let longer = certified(beside.clone(), &[1, 2], &[1, 2], 2 * NOW);
-    for chain in [beside, longer, certified(second, &[1, 2], &[1, 2], 2 * NOW)] {
+    let rival = certified(first_certificate(), &[1, 2], &[1, 2], 2 * NOW);
+    let longer = certified(rival.clone(), &[1, 2], &[1, 2], 2 * NOW);
+    for chain in [rival, longer, certified(second, &[1, 2], &[1, 2], 2 * NOW)] {
         assert!(offer(&mut memory, signed_by(&release(8), &chain, &[1, 2])).is_err());
     }
 }
