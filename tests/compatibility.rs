@@ -312,7 +312,17 @@ fn each_recorded_message_between_nodes_is_read_and_written_to_the_same_bytes() {
     assert!(first.len() > 40 && later.len() > 20);
     let written = [messages::messages(&first), later_messages::messages(&first)];
     for (recorded, written) in [first, later].into_iter().zip(written) {
+        // Obol's numbers and forms for these duties of Gloas have replaced Hearth's own (ADR 36).
+        let is_replaced = |name: &str| {
+            ["payload", "payload_vote", "proposer_preferences"]
+                .map(|kind| format!("partial/{kind}"))
+                .contains(&name.to_owned())
+        };
         for (name, bytes) in recorded {
+            if is_replaced(&name) {
+                assert!(messages::is_dropped_without_blame(&bytes), "{name}");
+                continue;
+            }
             assert_eq!(written.get(&name).map(hex::encode), Some(hex::encode(bytes)), "{name}");
         }
     }

@@ -31,14 +31,20 @@ use tokio::time::{Instant, sleep_until};
 
 /// Validators of the cluster.
 const OURS: usize = 5;
-/// Shortest slot for a machine with two slow cores. A round without leader delays a block by 1.5 s, and the
-/// deadline is after five twelfths of the slot. With slots of 4 s, the next round would have only a sixth of a
-/// second.
+/// The same on a chain with Gloas, enough for own blocks and those of a builder.
+const OURS_IN_GLOAS: usize = 20;
+/// Shortest slot before Gloas for a machine with two slow cores. A round without leader delays a block by 1.5 s,
+/// and the deadline is after five twelfths of the slot. With slots of 4 s, the next round would have only a sixth
+/// of a second.
 const SLOT_MS: u64 = 6_000;
+/// Slot of a chain with Gloas, whose deadlines are earlier.
+const GLOAS_SLOT_MS: u64 = 12_000;
 /// First epoch in which all duties must be on the chain. In the one before, the nodes start.
 const FIRST_EPOCH: u64 = 1;
 /// Number of these epochs. `HEARTH_DEVNET_EPOCHS` overrides it.
 const EPOCHS: u64 = 2;
+/// Builders of `tests/devnet/bids.mjs`. The second one never responds.
+const BUILDER_URLS: [&str; 2] = ["https://Builder.test:8443/", "https://silent.test/"];
 /// Largest accepted inclusion delay.
 const INCLUSION_BLOCKS: u64 = 3;
 
@@ -78,13 +84,16 @@ fn epochs() -> u64 {
     std::env::var("HEARTH_DEVNET_EPOCHS").map_or(EPOCHS, |epochs| epochs.parse().expect("a number of epochs"))
 }
 
-/// Forks of each chain. Default: one chain from Electra to Fulu. With `HEARTH_DEVNET_FORKS=electra,fulu`, each
-/// fork has its own chain.
+/// Forks of each chain. Default: one chain from Fulu to Gloas. With `HEARTH_DEVNET_FORKS=electra,fulu,gloas`, each
+/// fork has its own chain, and the later ones begin with the fork before.
 fn forks() -> Vec<Vec<String>> {
-    match std::env::var("HEARTH_DEVNET_FORKS") {
-        Err(_) => vec![vec!["electra".into(), "fulu".into()]],
-        Ok(list) => list.split(',').filter(|fork| !fork.is_empty()).map(|fork| vec![fork.to_owned()]).collect(),
-    }
+    let list = std::env::var("HEARTH_DEVNET_FORKS").unwrap_or_else(|_| "gloas".into());
+    let chain = |fork: &str| match fork {
+        "fulu" => vec!["electra".into(), fork.into()],
+        "gloas" => vec!["fulu".into(), fork.into()],
+        _ => vec![fork.to_owned()],
+    };
+    list.split(',').filter(|fork| !fork.is_empty()).map(chain).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -145,21 +154,22 @@ struct Verdict {
 async fn on_lodestar(forks: &[String], fault: Fault) -> Verdict {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let cluster = folder.path().join("cluster");
-    form_cluster(&cluster, 4, FORK_VERSION, OURS);
+    let ours = if forks.iter().any(|fork| fork == "gloas") { OURS_IN_GLOAS } else { OURS };
+    form_cluster(&cluster, 4, FORK_VERSION, ours);
     let pubkeys = pubkeys(&cluster);
     let [fork, later @ ..] = forks else { panic!("at least one fork") };
-    let turns_fulu = later.iter().any(|fork| fork == "fulu");
     println!(
-        "Lodestar chain: {} with {OURS} distributed validators of {}",
+        "Lodestar chain: {} with {ours} distributed validators of {}",
         forks.join(", then "),
-        OURS + OTHERS
+        ours + OTHERS
     );
-    let fulu_epoch = turns_fulu.then_some(FIRST_EPOCH + epochs() / 2);
+    // The client takes no preferences for Gloas in epoch 1.
+    let epoch_of =
+        |name: &str| later.iter().any(|fork| fork == name).then_some((FIRST_EPOCH + epochs() / 2).max(2));
+    let (fulu_epoch, gloas_epoch) = (epoch_of("fulu"), epoch_of("gloas"));
+    let slot_ms = if gloas_epoch.is_some() { GLOAS_SLOT_MS } else { SLOT_MS };
     // Two epochs more than the test checks, with eight slots each.
-    let max_seconds = 120 + (epochs() + 2) * 8 * SLOT_MS / 1_000;
-    // The client creates no blocks if the chain starts with Gloas.
-    let gloas_epoch = (fork == "gloas").then_some(1);
-    let fork = if fork == "gloas" { "fulu" } else { fork };
+    let max_seconds = 120 + (epochs() + 2) * 8 * slot_ms / 1_000;
     // By then infosync has shown which contributions the operators support.
     let aggregating_epoch = (fault == Fault::Nothing).then_some(2);
     let plan = Plan {
@@ -168,7 +178,7 @@ async fn on_lodestar(forks: &[String], fault: Fault) -> Verdict {
         gloas_epoch,
         aggregating_epoch,
         genesis_delay_s: Some(5),
-        slot_ms: SLOT_MS,
+        slot_ms,
         max_seconds,
         ..Plan::default()
     };
@@ -204,6 +214,12 @@ async fn attest(
 ) -> Verdict {
     let epochs = epochs();
     let proxy = Proxy::start(url).await;
+    for number in 0..4 {
+        let settings = cluster.join(format!("node{number}/settings.toml"));
+        let before = std::fs::read_to_string(&settings).unwrap_or_default();
+        std::fs::write(settings, format!("builder-urls = {BUILDER_URLS:?}\n{before}"))
+            .expect("the folder is ours");
+    }
     let commands = node_commands(cluster, 4, |operator| if operator == 1 { &proxy.url } else { url });
     let mut nodes: Vec<Running> = commands
         .into_iter()
@@ -290,7 +306,9 @@ async fn attest(
     let of_the_chain = votes.iter().map(|vote| (*vote, included[vote].get() - vote.0.get())).collect();
     wait_for_delays(&mut window, &of_the_chain).await;
     let missed = print_duties(&mut window, first..=last).await;
-    assert!(fault != Fault::Nothing || missed.is_empty(), "{LATE} missed without a fault: {missed:?}");
+    // From Gloas on, no round waits for an operator that is offline.
+    let may_miss = fault != Fault::Nothing && (fault != Fault::Operator || !spec.is_gloas(half));
+    assert!(may_miss || missed.is_empty(), "{LATE} missed: {missed:?}");
     balances.check(&mut window, spec).await;
 
     let running = if fault == Fault::Operator { 3 } else { 4 };

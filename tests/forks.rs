@@ -1,4 +1,4 @@
-//! Forks that are scheduled while nodes run, and the draft fork Gloas.
+//! Forks that are scheduled while nodes run, and Gloas on networks with and without real money.
 
 #![allow(clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
@@ -124,15 +124,15 @@ async fn votes_around_gloas(network: &[&str], genesis: ForkVersion) -> [usize; 2
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
-async fn gloas_duties_are_signed_on_test_networks_only() {
+async fn gloas_duties_are_signed_on_every_network() {
     let version = GENESIS_FORK_VERSION.parse().expect("a version");
     let devnet = ["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION];
     let devnet = [&devnet[..], &["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]].concat();
-    let ([mainnet, drafts], [devnet, gloas]) = tokio::join!(
+    let ([mainnet, real], [devnet, gloas]) = tokio::join!(
         votes_around_gloas(&["--network", "mainnet"], ForkVersion::new([0; 4])),
         votes_around_gloas(&devnet, version)
     );
-    assert_eq!(drafts, 0, "attestations of Gloas on Mainnet");
+    assert!(real > 0, "{LATE} no attestation of Gloas on Mainnet");
     assert!(mainnet > 0 && devnet > 0, "{LATE} attestations before Gloas: {mainnet}, {devnet}");
     assert!(gloas > 0, "{LATE} no attestation of Gloas on the test network");
 }

@@ -297,6 +297,13 @@ fn partials(all: &mut All) {
     }
 }
 
+/// Whether a node drops these partial signatures as those of another version.
+pub(crate) fn is_dropped_without_blame(bytes: &[u8]) -> bool {
+    let spec = spec();
+    let gater = DutyGater::new(&spec, spec.slot_start(SLOT));
+    partial::decode(bytes, &cluster(), &gater).is_err_and(|rejection| rejection.is_innocent())
+}
+
 fn between_nodes(recorded: &All, all: &mut All) {
     let instance = InstanceId { started: UnixMillis::new(GENESIS_MS), number: [0x70; 16] };
     let presence = Presence { instance, said: UnixMillis::new(GENESIS_MS + 5_000) };
@@ -315,6 +322,7 @@ fn between_nodes(recorded: &All, all: &mut All) {
         duplicate_instance: statement,
         chain: None,
         peer_addresses: BTreeMap::new(),
+        latest_fork: 0,
     };
     assert_eq!(PeerInfo::decode(&info.encode()), Ok(info.clone()));
     all.insert("peerinfo".into(), info.encode());

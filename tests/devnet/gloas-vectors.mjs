@@ -1,6 +1,5 @@
 #!/usr/bin/env node
-// Creates Gloas objects with the roots from Lodestar's types, for the tests of crates/hearth-types. The specification is a
-// draft. When it changes, update the packages and create the objects again.
+// Creates Gloas objects with the roots from Lodestar's types, for the tests of crates/hearth-types.
 //
 //   node gloas-vectors.mjs > ../../crates/hearth-types/tests/vectors/gloas.json
 import { usePreset } from "./lib.mjs";
@@ -47,6 +46,7 @@ body.payloadAttestations = [
 Object.assign(body.signedExecutionPayloadBid.message, {
   blockHash: payload.blockHash,
   feeRecipient: payload.feeRecipient,
+  builderIndex: Infinity,
   slot: 77,
   blobKzgCommitments: [bytes(48, 30), bytes(48, 31)],
   executionRequestsRoot: ssz.gloas.ExecutionRequests.hashTreeRoot(requests),

@@ -218,6 +218,7 @@ impl Recorder {
             duplicate_instance: Vec::new(),
             chain: None,
             peer_addresses: BTreeMap::new(),
+            latest_fork: 0,
         };
         info.encode()
     }

@@ -175,6 +175,7 @@ pub fn operator(position: u8) -> OperatorIndex {
 #[cfg(feature = "view")]
 pub fn cluster_view() -> ClusterView {
     ClusterView {
+        gloas: hearth_api::view::GloasView::default(),
         id: hearth_types::LockHash::new([1; 32]),
         name: "four".into(),
         stage: ClusterStage::Active,

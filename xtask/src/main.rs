@@ -181,13 +181,13 @@ enum Task {
     ///
     /// An operator loses power half-way. The blocks must have every duty of the validators.
     Devnet {
-        /// Run six epochs of each fork in four situations, about six minutes each.
+        /// Run six epochs of each fork in four situations, six to twelve minutes each.
         ///
         /// The situations: no problem, an offline operator, a killed beacon node, and a beacon node that
         /// freezes for two slots.
         #[arg(long)]
         all_duties: bool,
-        /// Forks to run, with one chain each. Gloas begins with the second epoch.
+        /// Forks to run, with one chain each. Fulu and Gloas begin half-way, after the fork before.
         #[arg(long, value_delimiter = ',', default_value = "electra,fulu,gloas")]
         forks: Vec<String>,
         /// Use this beacon node instead of starting one. Needs --keys.

@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 6;
+export const LEVEL = 7;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -278,7 +278,25 @@ export type AlertKind = { "code": "not_signing",
   /** Number of operators needed. */
   needed: number, } | { "code": "new_rules",
   /** Whole days until the upgrade. */
-  days: number, } | { "code": "relay_only",
+  days: number,
+  /** Its start. */
+  from_ms: number,
+  /** Version of a release that supports it. */
+  release: string | null,
+  /** Whether the node knows the publisher's newest release. */
+  checked: boolean, } | { "code": "operators_not_ready",
+  /** Start of the upgrade. */
+  from_ms: number,
+  /** Operators whose programs lack it. */
+  outdated: Array<string>,
+  /** Operators whose programs have other forms for blocks. */
+  other_blocks: Array<string>,
+  /** Whether enough operators remain for attestations. */
+  attests: boolean,
+  /** Whether one program has enough operators for blocks. */
+  proposes: boolean, } | { "code": "no_builders",
+  /** Start of the upgrade. */
+  from_ms: number, } | { "code": "relay_only",
   /** Number of the operator. */
   seat: number,
   /** Name of the operator. */
@@ -485,7 +503,13 @@ export type ChangeSettingsRequest = {
   /** Whether it also uses previews of coming versions. Takes effect at once. */
   preview_releases?: boolean,
   /** Clusters in which the operators explain missed duties to each other. Takes effect at once. */
-  explain_duties?: ExplainDuties, };
+  explain_duties?: ExplainDuties,
+  /** Whether to use blocks from builders. */
+  builders?: boolean,
+  /** URLs of the builders that are asked from Gloas on. */
+  builder_urls?: Array<string>,
+  /** Gas limit that the cluster votes for from Gloas on; empty removes it. */
+  gas_limit?: string, };
 
 export type ChannelKind = "webhook" | "ntfy" | "telegram" | "email";
 
@@ -771,7 +795,9 @@ export type ClusterView = {
   /** Verdict on the programs and surroundings that its operators share. */
   diversity: DiversityView,
   /** Health of the cluster. */
-  health: Health, };
+  health: Health,
+  /** What changes with the network upgrade Gloas. */
+  gloas: GloasView, };
 
 export type Coin = {
   /** Its symbol. */
@@ -1132,7 +1158,7 @@ export type DutyCause = {
   /** The cause as a sentence. */
   sentence: string, };
 
-export type DutyKind = "proposer" | "attester" | "signature" | "exit" | "builder_registration" | "randao" | "prepare_aggregator" | "aggregator" | "sync_message" | "prepare_sync_contribution" | "sync_contribution" | "info_sync" | "payload" | "payload_vote" | "proposer_preferences";
+export type DutyKind = "proposer" | "attester" | "signature" | "exit" | "builder_registration" | "randao" | "prepare_aggregator" | "aggregator" | "sync_message" | "prepare_sync_contribution" | "sync_contribution" | "info_sync" | "payload_vote" | "proposer_preferences" | "payload" | "builder_auth";
 
 export type DutyMark = {
   /** The slot. */
@@ -1425,6 +1451,16 @@ export type FoundBeacon = {
   latency_ms: number | null,
   /** Its error message. */
   error: string | null, };
+
+export type GloasView = {
+  /** Start of the upgrade, if it is scheduled. */
+  from_ms: number | null,
+  /** Numbers of the operators whose programs lack it. */
+  outdated: Array<number>,
+  /** Numbers of the operators whose programs have other forms for blocks. */
+  other_blocks: Array<number>,
+  /** Whether the owner uses builders, but has listed none. */
+  lacks_builders: boolean, };
 
 export type Grade = "good" | "unknown" | "amber" | "red";
 
@@ -1860,7 +1896,13 @@ export type NodeSettings = {
   /** Whether it also uses previews of coming versions. */
   preview_releases: boolean,
   /** Clusters in which the operators explain missed duties to each other. */
-  explain_duties: ExplainDuties, };
+  explain_duties: ExplainDuties,
+  /** Whether to use blocks from builders. */
+  builders: boolean,
+  /** URLs of the builders that are asked from Gloas on. */
+  builder_urls: Array<string>,
+  /** Gas limit that the cluster votes for from Gloas on, if the owner has set one. */
+  gas_limit: number | null, };
 
 export type NodeState = { "kind": "starting",
   /** Reason for the wait, as the end of "Starting: …". */
@@ -2205,6 +2247,8 @@ export type ReleaseView = {
   notes: Array<string>,
   /** Whether it closes a security hole. */
   security: boolean,
+  /** Whether it supports a network upgrade that this version does not. */
+  has_next_fork: boolean,
   /** How it is installed. */
   installation: Installation, };
 

@@ -293,6 +293,33 @@ pub enum AlertKind {
     NewRules {
         /// Whole days until the upgrade.
         days: u32,
+        /// Its start.
+        #[serde(default)]
+        from_ms: u64,
+        /// Version of a release that supports it.
+        #[serde(default)]
+        release: Option<String>,
+        /// Whether the node knows the publisher's newest release.
+        #[serde(default)]
+        checked: bool,
+    },
+    /// From the network upgrade Gloas on, the programs of some operators do not work together with this one.
+    OperatorsNotReady {
+        /// Start of the upgrade.
+        from_ms: u64,
+        /// Operators whose programs lack it.
+        outdated: Vec<String>,
+        /// Operators whose programs have other forms for blocks.
+        other_blocks: Vec<String>,
+        /// Whether enough operators remain for attestations.
+        attests: bool,
+        /// Whether one program has enough operators for blocks.
+        proposes: bool,
+    },
+    /// The owner uses builders, but has listed none for the time from Gloas on.
+    NoBuilders {
+        /// Start of the upgrade.
+        from_ms: u64,
     },
     /// An operator is reachable only through a relay.
     RelayOnly {

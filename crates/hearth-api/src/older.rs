@@ -4,20 +4,24 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 6;
+pub(crate) const LEVEL: u32 = 7;
 
 /// States that were added after level 0, with the closest older one.
 const STATES: [(&str, &str); 2] = [("not_signing", "dark"), ("outdated", "syncing")];
+/// Kind of duty that was added after level 0, with the closest older one.
+const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 19] = [
+const ALERTS: [&str; 21] = [
     "alerts_not_sent",
     "budget",
     "connection_flood",
     "local_socket_failed",
+    "no_builders",
     "node_away",
     "node_exited",
     "node_keeps_exiting",
     "operator_not_signing",
+    "operators_not_ready",
     "other_withdrawal_address",
     "signer_in_node",
     "slow_start",
@@ -43,6 +47,9 @@ pub(crate) fn translate(message: &mut Value) {
                 && let Some((_, before)) = STATES.iter().find(|(name, _)| state.as_str() == Some(name))
             {
                 *state = Value::from(*before);
+            }
+            if let Some(kind) = fields.get_mut("kind").filter(|kind| **kind == DUTY.0) {
+                *kind = Value::from(DUTY.1);
             }
             fields.values_mut().for_each(translate);
         }

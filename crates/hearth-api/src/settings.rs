@@ -92,6 +92,18 @@ pub struct ChangeSettingsRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub explain_duties: Option<ExplainDuties>,
+    /// Whether to use blocks from builders.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub builders: Option<bool>,
+    /// URLs of the builders that are asked from Gloas on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub builder_urls: Option<Vec<String>>,
+    /// Gas limit that the cluster votes for from Gloas on; empty removes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub gas_limit: Option<String>,
 }
 
 /// The settings of a node.
@@ -134,6 +146,15 @@ pub struct NodeSettings {
     /// Clusters in which the operators explain missed duties to each other.
     #[serde(default)]
     pub explain_duties: ExplainDuties,
+    /// Whether to use blocks from builders.
+    #[serde(default)]
+    pub builders: bool,
+    /// URLs of the builders that are asked from Gloas on.
+    #[serde(default)]
+    pub builder_urls: Vec<String>,
+    /// Gas limit that the cluster votes for from Gloas on, if the owner has set one.
+    #[serde(default)]
+    pub gas_limit: Option<u64>,
 }
 
 /// Settings, and whether they are in effect.

@@ -79,6 +79,9 @@ pub struct ReleaseView {
     pub notes: Vec<String>,
     /// Whether it closes a security hole.
     pub security: bool,
+    /// Whether it supports a network upgrade that this version does not.
+    #[serde(default)]
+    pub has_next_fork: bool,
     /// How it is installed.
     pub installation: Installation,
 }

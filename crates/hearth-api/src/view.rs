@@ -272,6 +272,23 @@ pub struct ClusterView {
     pub diversity: DiversityView,
     /// Health of the cluster.
     pub health: Health,
+    /// Effects of the network upgrade Gloas.
+    #[serde(default)]
+    pub gloas: GloasView,
+}
+
+/// A cluster from the network upgrade Gloas on.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct GloasView {
+    /// Start of the upgrade, if it is scheduled.
+    pub from_ms: Option<u64>,
+    /// Numbers of the operators whose programs lack it.
+    pub outdated: Vec<u8>,
+    /// Numbers of the operators whose programs have other forms for blocks.
+    pub other_blocks: Vec<u8>,
+    /// Whether the owner uses builders, but has listed none.
+    pub lacks_builders: bool,
 }
 
 /// Cluster for unit tests, with an active validator and without operators. Signing takes three operators.
@@ -294,6 +311,7 @@ pub(crate) fn cluster_view() -> ClusterView {
         fee_wish: None,
         absences: Default::default(),
         asks_disclosure: false,
+        gloas: GloasView::default(),
         budget: None,
         deposit: Default::default(),
         next_duty: None,

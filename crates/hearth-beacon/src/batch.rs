@@ -76,7 +76,7 @@ impl Pending {
     /// Describes the remaining entries in one sentence.
     pub(crate) fn describe(&self) -> Option<String> {
         let words = self.0.values().find(|words| !words.is_empty())?;
-        Some(format!("{} of the attestations not accepted: {}", self.0.len(), short(words)))
+        Some(format!("{} of the signed messages not accepted: {}", self.0.len(), short(words)))
     }
 }
 
@@ -123,7 +123,7 @@ mod tests {
         pending.apply(&[rejection(1), rejection(2)]);
         assert_eq!(
             pending.describe().as_deref(),
-            Some("1 of the attestations not accepted: slot in the future")
+            Some("1 of the signed messages not accepted: slot in the future")
         );
         pending.apply(&[]);
         assert!(pending.is_empty() && pending.describe().is_none());

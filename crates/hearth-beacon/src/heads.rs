@@ -36,10 +36,12 @@ fn depth<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<u64
 }
 
 impl HeadEvent {
-    /// Parses a line of the stream `events?topics=head,chain_reorg`.
+    /// Parses a line of the stream with the topics `head_v2`, `head` and `chain_reorg`.
     pub(crate) fn of(line: &str) -> Option<Self> {
         let data = line.strip_prefix("data:")?;
-        let Event { slot, depth } = serde_json::from_str(data.trim()).ok()?;
+        let event: serde_json::Value = serde_json::from_str(data.trim()).ok()?;
+        // `head_v2` has its fields next to the name of the fork.
+        let Event { slot, depth } = Event::deserialize(event.get("data").unwrap_or(&event)).ok()?;
         Some(depth.map_or(Self::Head(slot), |depth| Self::Reorganised { slot, depth }))
     }
 
@@ -85,6 +87,7 @@ mod tests {
         for (line, slot) in [
             (event, Some(10)),
             (&event.replace("data: ", "data:"), Some(10)),
+            (r#"data: {"version":"gloas","data":{"slot":"10","payload_status":"full"}}"#, Some(10)),
             ("event: head", None),
             ("", None),
             (": keep-alive", None),

@@ -70,7 +70,7 @@ pub use proxy::ProxyResponse;
 pub use rewards::{AttestationRewards, REWARDS_FINAL_AFTER};
 pub use stake::{PendingDeposit, PendingDeposits, ValidatorStake};
 pub use status::NodeStatus;
-pub use url::{InvalidNodeUrl, NodeUrl, RedactedUrl};
+pub use url::{InvalidBuilderUrl, InvalidNodeUrl, NodeUrl, RedactedUrl, builder_at};
 pub use web_service::WebService;
 pub use wire::{
     Block, BlockAttestation, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing, Withdrawal,

@@ -143,6 +143,22 @@ fn gloas_deadlines(config: &Config) -> Result<GloasDeadlines, SpecProblem> {
     })
 }
 
+/// Gas limit of the last entry of `GAS_LIMIT_SCHEDULE` that has begun. The schedule may be absent or empty.
+///
+/// Source: EIP-8261.
+pub(crate) fn gas_limit(config: &Config, epoch: Epoch) -> Result<Option<u64>, SpecProblem> {
+    const KEY: &str = "GAS_LIMIT_SCHEDULE";
+    let Some(schedule) = config.get(KEY).filter(|schedule| !schedule.is_null()) else { return Ok(None) };
+    let entries: Vec<Config> =
+        serde_json::from_value(schedule.clone()).map_err(|_| SpecProblem::Unreadable(KEY.into()))?;
+    let mut latest = None;
+    for entry in &entries {
+        let (from, limit): (Epoch, u64) = (required(entry, "EPOCH")?, required(entry, "GAS_LIMIT")?);
+        latest = latest.max((from <= epoch).then_some((from, limit)));
+    }
+    Ok(latest.map(|(_, limit)| limit))
+}
+
 fn slot_ms(config: &Config) -> Result<u64, SpecProblem> {
     if let Some(slot_ms) = optional(config, "SLOT_DURATION_MS")? {
         return Ok(slot_ms);
@@ -334,6 +350,22 @@ mod tests {
         {
             let chain = chain(&[(KEY, told.map(|told| json!(told)))]);
             assert_eq!(chain.map(|chain| chain.gloas_deadlines.payload_vote), expected, "{told:?}");
+        }
+    }
+
+    #[test]
+    fn gas_limit_is_that_of_the_last_entry_that_has_begun() {
+        let entry = |epoch: &str, limit: &str| json!({ "EPOCH": epoch, "GAS_LIMIT": limit });
+        for (schedule, expected) in [
+            (None, Ok(None)),
+            (Some(json!([])), Ok(None)),
+            (Some(json!([entry("10", "200")])), Ok(None)),
+            (Some(json!([entry("9", "200"), entry("2", "300"), entry("10", "400")])), Ok(Some(200))),
+            (Some(json!([entry("9", "much")])), Err(SpecProblem::Unreadable("GAS_LIMIT".into()))),
+            (Some(json!("200")), Err(SpecProblem::Unreadable("GAS_LIMIT_SCHEDULE".into()))),
+        ] {
+            let config = with(&[("GAS_LIMIT_SCHEDULE", schedule.clone())]);
+            assert_eq!(gas_limit(&config, Epoch::new(9)), expected, "{schedule:?}");
         }
     }
 

@@ -290,10 +290,19 @@ impl BeaconNode {
     /// `GET events`: calls `on_event` with each head event, until the node ends the stream or is silent for
     /// minutes.
     pub(crate) async fn news(&self, mut on_event: impl FnMut(HeadEvent)) -> Result<(), BeaconError> {
-        let on_line = |line: &str| HeadEvent::of(line).into_iter().for_each(&mut on_event);
-        // `head_v2` will replace `head`, but older nodes reject unknown topics. `head` has all fields that are
-        // read here.
-        self.http.lines(EVENTS, EVENTS.name, "topics=head,chain_reorg", on_line).await
+        let mut on_line = |line: &str| HeadEvent::of(line).into_iter().for_each(&mut on_event);
+        let mut ended = Ok(());
+        // Nodes reject topics that they do not know. Some accept the newer one and never send it.
+        for topics in ["head_v2,head", "head", "head_v2"] {
+            ended = self
+                .http
+                .lines(EVENTS, EVENTS.name, &format!("topics={topics},chain_reorg"), &mut on_line)
+                .await;
+            if !matches!(ended, Err(BeaconError { problem: Problem::Status { .. }, .. })) {
+                break;
+            }
+        }
+        ended
     }
 
     /// Reads the chain of the node, with four requests at once.

@@ -137,10 +137,14 @@ impl BeaconNodes {
             async move {
                 let mut delays = HeadDelays::default();
                 loop {
-                    let mut has_news = false;
+                    let (mut has_news, mut latest) = (false, None);
                     let on_event = |news: HeadEvent| {
                         has_news = true;
                         if let HeadEvent::Head(slot) = news {
+                            // A head is reported for each topic, and again when its payload arrives.
+                            if latest.replace(slot) == Some(slot) {
+                                return;
+                            }
                             let p95 = delays.take(spec, slot, now());
                             self.record(index, |status| {
                                 (status.head_delay_ms, status.head_slot) = (p95, Some(slot));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::future::{Either, join_all, select, try_join_all};
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, Deadlined};
-use hearth_types::{Proposal, SignatureBytes, Slot, UnixMillis};
+use hearth_types::{BuilderPreferences, Proposal, SignatureBytes, Slot, UnixMillis};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -67,9 +67,11 @@ impl BeaconNodes {
                     duties: self.ask_until(deadline, Some(epoch), ask).await,
                 }
             }
-            BeaconRequest::Block { slot, randao_reveal, builders_until } => {
-                let builders = builders_until.map(|until| Duration::from_millis(until.millis_since(now)));
-                let proposal = self.block_to_propose(deadline, slot, (randao_reveal, builders)).await;
+            BeaconRequest::Block { slot, randao_reveal, builders_until, builders } => {
+                let time = builders_until.map(|until| Duration::from_millis(until.millis_since(now)));
+                let proposal = self
+                    .block_to_propose(deadline, slot, randao_reveal, time.map(|time| (time, builders)))
+                    .await;
                 BeaconResponse::Block { slot, proposal }
             }
             BeaconRequest::Aggregates { data, committees } => {
@@ -117,10 +119,10 @@ impl BeaconNodes {
                 let epoch = Some(spec.epoch_of(slot));
                 BeaconResponse::PayloadStatus { slot, status: self.ask_until(deadline, epoch, ask).await }
             }
-            BeaconRequest::DependentRoot { slot } => {
+            BeaconRequest::ProposalBasis { slot } => {
                 let epoch = spec.epoch_of(slot);
-                let ask = |node: Arc<BeaconNode>| async move { node.dependent_root(epoch).await };
-                BeaconResponse::DependentRoot { slot, root: self.ask_until(deadline, Some(epoch), ask).await }
+                let ask = |node: Arc<BeaconNode>| async move { node.proposal_basis(epoch).await };
+                BeaconResponse::ProposalBasis { slot, basis: self.ask_until(deadline, Some(epoch), ask).await }
             }
             BeaconRequest::HeadRoot { slot } => {
                 let ask = |node: Arc<BeaconNode>| async move { node.head_root().await };
@@ -135,18 +137,22 @@ impl BeaconNodes {
         &self,
         deadline: Instant,
         slot: Slot,
-        (randao_reveal, builders): (SignatureBytes, Option<Duration>),
+        randao_reveal: SignatureBytes,
+        builders: Option<(Duration, Vec<BuilderPreferences>)>,
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let Proposals { graffiti, builder } = self.proposals;
-        let wanted = |builder_boost, alone| {
-            self.make_until((deadline, alone), Order { slot, randao_reveal, graffiti, builder_boost })
+        let wanted = |builder_boost, builders, alone| {
+            self.make_until((deadline, alone), Order { slot, randao_reveal, graffiti, builder_boost, builders })
         };
         match builders.filter(|_| builder) {
             // A node that waits for its MEV relays is not silent: another node without relays would answer
             // first, and its own block would be used. Most nodes wait for relays in any case, so our own block
             // comes from the first node that has one.
-            Some(time) => of_builders_or_own(wanted(100, time), wanted(0, Duration::ZERO), time).await,
-            None => wanted(0, ASK_ANOTHER).await,
+            Some((time, builders)) => {
+                of_builders_or_own(wanted(100, builders, time), wanted(0, Vec::new(), Duration::ZERO), time)
+                    .await
+            }
+            None => wanted(0, Vec::new(), ASK_ANOTHER).await,
         }
     }
 
@@ -162,7 +168,8 @@ impl BeaconNodes {
         let (made, mut blocks) = mpsc::channel(1);
         let ask = |node: Arc<BeaconNode>| {
             let within = node.timeouts().submit;
-            let (maker, spec, made) = (Arc::clone(&node), self.spec.clone(), made.clone());
+            let (maker, spec, made, order) =
+                (Arc::clone(&node), self.spec.clone(), made.clone(), order.clone());
             let request = tokio::spawn(ended.clone().run_until_cancelled_owned(async move {
                 let answer = maker.produce_block(&spec, order).await;
                 if let Ok(block) = &answer {
@@ -198,6 +205,14 @@ impl BeaconNodes {
                 Announcement::Attesters(attesters) => node.subscribe_committees(attesters).await,
                 Announcement::SyncMembers { until, members } => node.subscribe_members(*until, members).await,
                 Announcement::FeeRecipients(paid) => node.prepare_proposers(paid).await,
+                // A node that still has them refuses them.
+                Announcement::Preferences(signed) => {
+                    match node.submit_preferences(std::slice::from_ref(signed)).await {
+                        Ok(_) | Err(BeaconError { problem: Problem::Status { .. }, .. }) => Ok(()),
+                        Err(error) => Err(error),
+                    }
+                }
+                Announcement::Builders(builders) => node.submit_builder_preferences(builders).await,
                 Announcement::Registrations(registrations) => node.register_proposers(registrations).await,
             }
         };

@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use hearth_types::Builder;
 use hearth_types::typed::bare;
 use reqwest::Url;
 use thiserror::Error;
@@ -38,6 +39,33 @@ impl FromStr for NodeUrl {
         }
         Ok(Self(url))
     }
+}
+
+/// Longest URL of a builder that beacon nodes accept, in bytes.
+const BUILDER_URL_BYTES: usize = 2_048;
+
+/// Invalid URL of a builder. The text is left out, since it may contain a password.
+#[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
+pub enum InvalidBuilderUrl {
+    /// Not a URL of HTTP.
+    #[error("the address of a builder is a URL such as https://builder.example, without a part after ? or #")]
+    NotAUrl,
+    /// It has a user or a password.
+    #[error(
+        "the address of a builder has no part before @. Such an address belongs to an MEV relay, which is not asked from Gloas on"
+    )]
+    Login,
+}
+
+/// Reads the URL of a builder. Other operators learn its host, and the window shows all of it.
+pub fn builder_at(text: &str) -> Result<Builder, InvalidBuilderUrl> {
+    let NodeUrl(url) = text.parse().map_err(|_| InvalidBuilderUrl::NotAUrl)?;
+    if !url.username().is_empty() || url.password().is_some() {
+        return Err(InvalidBuilderUrl::Login);
+    }
+    let host =
+        url.host_str().filter(|_| url.as_str().len() <= BUILDER_URL_BYTES).ok_or(InvalidBuilderUrl::NotAUrl)?;
+    Ok(Builder { host: host.to_owned(), url: url.into() })
 }
 
 /// Returns the part of a path before a route of the beacon API. Manuals show URLs that end with `/eth/v1` or a
@@ -107,6 +135,20 @@ impl std::fmt::Display for RedactedUrl {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn proposer_signs_the_host_of_a_builder_in_one_spelling() {
+        for (url, expected) in [
+            (" HTTPS://Builder.Example.com:8443/v1 ", Ok("builder.example.com")),
+            ("https://bücher.example", Ok("xn--bcher-kva.example")),
+            ("http://[2001:DB8:0:0:0:0:0:1]:18550", Ok("[2001:db8::1]")),
+            ("https://0xa1b2@relay.example", Err(InvalidBuilderUrl::Login)),
+            ("builder.example", Err(InvalidBuilderUrl::NotAUrl)),
+            (&format!("https://builder.example/{}", "a".repeat(2_048)), Err(InvalidBuilderUrl::NotAUrl)),
+        ] {
+            assert_eq!(builder_at(url).map(|builder| builder.host), expected.map(str::to_owned), "{url}");
+        }
+    }
 
     #[test]
     fn url_never_shows_a_credential() {

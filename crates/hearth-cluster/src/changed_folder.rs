@@ -109,6 +109,7 @@ impl ChangedFolder {
             let path = old.join(settings::FILE_NAME);
             SaveError::Unreadable { path, source }
         })?;
+        let text = settings::with_gas_limit_of(old, text);
         if !text.is_empty() {
             put(&node.join(settings::FILE_NAME), text.as_bytes(), 0o600)?;
         }

@@ -160,7 +160,8 @@ pub fn import_charon(
     }
     store_identity(&folder, &cluster.identity)?;
     copy_open_files(from, &folder)?;
-    let settings = settings_text(options, network.as_ref());
+    let settings = settings::with_gas_limit_of(from, settings_text(options, network.as_ref()));
+    warnings.extend(from.join(settings::PROPOSER_CONFIG).exists().then(|| text!("import.proposerConfig")));
     if !settings.is_empty() {
         put(&folder.join(settings::FILE_NAME), settings.as_bytes(), 0o600)?;
     }

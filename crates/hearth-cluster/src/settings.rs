@@ -1,5 +1,6 @@
 //! Settings of a node: `settings.toml` in the data directory, overridden by the command line.
 
+mod proposals;
 mod size;
 mod values;
 
@@ -16,14 +17,16 @@ use hearth_files::{ReadError, decode, names};
 use hearth_obol::cluster::Networks;
 use hearth_ssv::OwnerAddress;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
 use hearth_types::typed::bare;
+use hearth_types::{Builder, ValidatorPubkey};
 use serde::Deserialize;
 use thiserror::Error;
 
 use crate::folder::{FolderError, refuse_newer};
 use crate::testnet::Testnet;
 use crate::verify::VerifyOptions;
+pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
+pub use proposals::{builders_at, check_gas_limit};
 pub(crate) use size::check_size;
 pub use size::first_faults;
 pub use values::line_of;
@@ -86,8 +89,16 @@ pub struct Settings {
     pub ssv_owners: BTreeSet<OwnerAddress>,
     /// Graffiti of proposed blocks, at most 32 bytes.
     pub graffiti: String,
-    /// Whether to use blocks from builders if they pay more. The beacon nodes must be connected to builders.
+    /// Whether to use blocks from builders if they pay more. Before Gloas, the beacon nodes need MEV relays.
     pub builders: bool,
+    /// Builders that the beacon nodes ask from Gloas on.
+    #[serde(deserialize_with = "proposals::builders")]
+    pub builder_urls: Vec<Builder>,
+    /// Largest part of a builder's bid that may be a promise, which the chain does not enforce.
+    pub trusted_payment_gwei: u64,
+    /// Gas limit that the cluster votes for from Gloas on. All operators must set the same.
+    #[serde(deserialize_with = "proposals::gas_limit")]
+    pub gas_limit: Option<u64>,
     /// Whether to attest as soon as the slot's block arrives, instead of at the deadline.
     pub early_votes: bool,
     /// Whether to keep the computer awake while validators are active. `None`: the owner has not decided, and
@@ -153,6 +164,9 @@ impl Default for Settings {
             ssv_owners: BTreeSet::new(),
             graffiti: "Hearth".into(),
             builders: false,
+            builder_urls: Vec::new(),
+            trusted_payment_gwei: 0,
+            gas_limit: None,
             early_votes: false,
             keep_awake: None,
             battery_limit: BATTERY_LIMIT,
@@ -249,8 +263,8 @@ impl Settings {
         }
     }
 
-    /// Settings of one of several clusters. Its own file sets listening addresses, addresses of operators and
-    /// checks, and optionally relays. All other values come from the node.
+    /// Settings of one of several clusters. Its own file sets listening addresses, addresses of operators, checks
+    /// and the gas limit, and optionally relays and builders. All other values come from the node.
     pub fn of_cluster(&self, folder: &Path) -> Result<Self, SettingsError> {
         let own = Self::load(folder)?;
         if !own.beacon_nodes.is_empty() && own.beacon_nodes != self.beacon_nodes {
@@ -263,6 +277,12 @@ impl Settings {
             map_ports: own.map_ports && self.map_ports,
             peers: own.peers,
             relays: if own.relays.is_empty() { self.relays.clone() } else { own.relays },
+            builder_urls: if own.builder_urls.is_empty() {
+                self.builder_urls.clone()
+            } else {
+                own.builder_urls
+            },
+            gas_limit: own.gas_limit,
             validator_api: own.validator_api,
             validator_api_token: own.validator_api_token,
             nickname,

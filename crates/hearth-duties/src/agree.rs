@@ -14,7 +14,14 @@ const EARLY_PER_PEER: usize = 24;
 
 /// Whether the operators reach consensus on the signed message.
 pub(crate) const fn is_agreed(kind: DutyKind) -> bool {
-    matches!(kind, DutyKind::Proposer | DutyKind::Attester | DutyKind::Aggregator | DutyKind::SyncContribution)
+    matches!(
+        kind,
+        DutyKind::Proposer
+            | DutyKind::Attester
+            | DutyKind::Aggregator
+            | DutyKind::SyncContribution
+            | DutyKind::PayloadAttestation
+    )
 }
 
 /// A task of a consensus instance.

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_types::{
-    AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, CommitteeIndex,
-    ContributionAndProof, Duty, Epoch, ExecutionAddress, PayloadAttestationMessage, PayloadStatus, Proposal,
-    ProposerDuty, ProposerPreferences, PtcDuty, Root, SignatureBytes, SignedObject, SingleAttestation, Slot,
-    SyncCommitteeMessage, SyncContribution, SyncDuty, UnixMillis, ValidatorIndex, ValidatorPubkey,
-    ValidatorRegistration, VoluntaryExit,
+    AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, BuilderPreferences,
+    CommitteeIndex, ContributionAndProof, Duty, Epoch, ExecutionAddress, PayloadAttestationMessage,
+    PayloadStatus, Proposal, ProposerDuty, ProposerPreferences, PtcDuty, Root, SignatureBytes, SignedObject,
+    SingleAttestation, Slot, SyncCommitteeMessage, SyncContribution, SyncDuty, UnixMillis, ValidatorIndex,
+    ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
 };
 use thiserror::Error;
 
@@ -32,8 +32,8 @@ pub enum BeaconRequest {
         /// The epoch, at most one ahead of now.
         epoch: Epoch,
     },
-    /// The last block that influenced the choice of a slot's proposer. From Gloas on.
-    DependentRoot {
+    /// Facts on which the preferences of a slot's proposer depend. From Gloas on.
+    ProposalBasis {
         /// The slot, at most an epoch ahead of now.
         slot: Slot,
     },
@@ -74,6 +74,8 @@ pub enum BeaconRequest {
         randao_reveal: SignatureBytes,
         /// Deadline for a builder's block. `None`: do not ask builders.
         builders_until: Option<UnixMillis>,
+        /// Builders that the beacon node asks directly, from Gloas on.
+        builders: Vec<BuilderPreferences>,
     },
     /// Aggregates of these committees for the same attestation data.
     Aggregates {
@@ -156,6 +158,19 @@ pub enum Announcement {
     FeeRecipients(Vec<(ValidatorIndex, ExecutionAddress)>),
     /// Validator registrations for builders, as the cluster signed them last.
     Registrations(Vec<SignedObject<ValidatorRegistration>>),
+    /// Published preferences again, for a beacon node that has lost them.
+    Preferences(SignedObject<ProposerPreferences>),
+    /// Terms for the builders of a later proposal, from Gloas on.
+    Builders(Vec<BuilderPreferences>),
+}
+
+/// Facts of the chain about a later proposal.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct ProposalBasis {
+    /// The last block that influenced the choice of the proposer.
+    pub dependent_root: Root,
+    /// Gas limit that the network's schedule has for the epoch, if any.
+    pub scheduled_gas_limit: Option<u64>,
 }
 
 /// A request with its deadline.
@@ -229,12 +244,12 @@ pub enum BeaconResponse {
         /// At most one for each slot, of any validator on the chain.
         duties: Result<Vec<ProposerDuty>, BeaconFailure>,
     },
-    /// To [`BeaconRequest::DependentRoot`].
-    DependentRoot {
+    /// To [`BeaconRequest::ProposalBasis`].
+    ProposalBasis {
         /// The requested slot.
         slot: Slot,
-        /// Root of that block.
-        root: Result<Root, BeaconFailure>,
+        /// The facts.
+        basis: Result<ProposalBasis, BeaconFailure>,
     },
     /// To [`BeaconRequest::SyncDuties`].
     SyncDuties {

@@ -1,7 +1,7 @@
 //! Messages for a validator client that holds the owner's key shares, and the signatures that it returns.
 //!
 //! Every signature is checked: it must belong to the owner's share and cover a requested message. Only messages
-//! that slashing protection allows are requested. A signature that depends on the slot alone may arrive before
+//! that slashing protection allows are requested. A signature that needs no consensus may arrive before
 //! its request, and waits.
 
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ pub struct Part {
     pub duty: Duty,
     /// The validator. Zero where a slot has at most one.
     pub validator: ValidatorIndex,
-    /// The sync subcommittee. Zero for duties without one.
+    /// The sync subcommittee, or the number of a builder. Zero for duties without one.
     pub subcommittee: u64,
 }
 
@@ -50,6 +50,7 @@ impl Part {
             }
             DutyMessage::Aggregate(whole) => (whole.aggregator_index, 0),
             DutyMessage::Contribution(whole) => (whole.aggregator_index, whole.contribution.subcommittee_index),
+            DutyMessage::BuilderAuth(auth) => (ValidatorIndex::new(0), auth.builder()),
             DutyMessage::Block(_)
             | DutyMessage::Payload { .. }
             | DutyMessage::Preferences(_)
@@ -77,7 +78,8 @@ pub struct SignatureRequest {
 pub struct ClientSignature {
     /// The signature, unchecked.
     pub signature: SignatureBytes,
-    /// The message, where the client chooses it: a sync committee member chooses the head.
+    /// The message, where the client chooses it. Only the head of a sync committee member may differ from the
+    /// request.
     pub chosen: Option<DutyMessage>,
 }
 
@@ -97,7 +99,7 @@ impl SignatureRequest {
 }
 
 /// Whether a signature may wait for its request. It must belong to the owner's share, cover a message that
-/// depends on the slot alone, and be due soon.
+/// needs no consensus, and be due soon.
 ///
 /// While the validator indexes are unknown, `shares` is empty and signatures wait unchecked.
 pub fn may_wait(
@@ -119,6 +121,7 @@ pub fn may_wait(
             let subcommittee_index = part.subcommittee;
             (Some(DutyMessage::SyncSelection { slot, subcommittee_index, validator_index }), end_of_next_epoch)
         }
+        DutyKind::ProposerPreferences | DutyKind::BuilderAuth => (offered.chosen.clone(), end_of_next_epoch),
         _ => (None, now),
     };
     let Some(message) = message.filter(|_| slot < first_too_late) else { return false };
@@ -127,7 +130,9 @@ pub fn may_wait(
     match shares.get(&part.validator) {
         _ if shares.is_empty() => true,
         // A proposal's part does not name the validator.
-        _ if kind == DutyKind::Randao => shares.values().any(|share| signature.verify(share, &root)),
+        _ if matches!(kind, DutyKind::Randao | DutyKind::ProposerPreferences | DutyKind::BuilderAuth) => {
+            shares.values().any(|share| signature.verify(share, &root))
+        }
         share => share.is_some_and(|share| signature.verify(share, &root)),
     }
 }

@@ -4,12 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
 use hearth_crypto::{PartialOrigin, SlotJob, SlotOutcome, ValidatorPartials};
-use hearth_types::{ChainSpec, Duty, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey};
+use hearth_types::{
+    ChainSpec, Duty, DutyKind, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey,
+};
 use thiserror::Error;
 
 use crate::equivocation::{Equivocation, SignedData};
 use crate::message::DutyMember;
 use crate::{Cluster, DutyEvent, DutyMessage, Partial, PeerSignature, sign};
+
+/// Most times that one share may replace its proposer preferences. It does so after a reorg or a change of
+/// settings.
+const MOST_REPLACEMENTS: u8 = 16;
 
 /// Why a partial signature was not stored.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
@@ -62,7 +68,7 @@ enum Check {
     Invalid,
 }
 
-/// A partial signature. Each share signs at most one message.
+/// A partial signature.
 #[derive(Clone, Copy, Debug)]
 struct Stored {
     share: ShareIndex,
@@ -78,7 +84,8 @@ struct Combining {
     members: Vec<DutyMember>,
 }
 
-/// Partial signatures of one duty: at most one for each share and member.
+/// Partial signatures of one duty: at most one for each share and member. For proposer preferences it is the
+/// latest, otherwise the first.
 #[derive(Debug)]
 pub(crate) struct Collection {
     duty: Duty,
@@ -90,7 +97,10 @@ pub(crate) struct Collection {
     /// Members with enough partial signatures of one message, whose combination has not started.
     ready: BTreeMap<DutyMember, SigningRoot>,
     combining: Option<Combining>,
-    complete: BTreeSet<DutyMember>,
+    /// Members with a group signature, and its message.
+    complete: BTreeMap<DutyMember, SigningRoot>,
+    /// Number of replaced partial signatures, by share.
+    replaced: BTreeMap<ShareIndex, u8>,
     uncombinable: BTreeSet<DutyMember>,
 }
 
@@ -131,7 +141,8 @@ impl Collection {
             messages: BTreeMap::new(),
             ready: BTreeMap::new(),
             combining: None,
-            complete: BTreeSet::new(),
+            complete: BTreeMap::new(),
+            replaced: BTreeMap::new(),
             uncombinable: BTreeSet::new(),
         }
     }
@@ -188,6 +199,14 @@ impl Collection {
         }
         let root = sign::root(spec, self.duty, &message).map_err(PartialNotStored::OffDuty)?;
         let member = message.member(validator);
+        if self.has_variants() && self.stored(&member, share).is_some_and(|earlier| earlier.root != root) {
+            let replaced = self.replaced.entry(share).or_default();
+            if *replaced >= MOST_REPLACEMENTS {
+                return Err(PartialNotStored::Repeated);
+            }
+            *replaced += 1;
+            self.partials.entry(member).or_default().retain(|stored| stored.share != share);
+        }
         if let Some(earlier) = self.stored(&member, share) {
             return Err(if earlier.root != root {
                 self.conflict(validator, earlier, (&message, root, signature))
@@ -201,6 +220,18 @@ impl Collection {
         self.partials.entry(member).or_default().push(Stored { share, root, signature, check });
         self.update_ready(cluster, member);
         Ok(())
+    }
+
+    /// Whether an honest share may sign several messages.
+    fn has_variants(&self) -> bool {
+        self.duty.kind == DutyKind::ProposerPreferences
+    }
+
+    /// Whether a member needs no further group signature of this message.
+    fn is_complete(&self, member: &DutyMember, root: Option<SigningRoot>) -> bool {
+        self.complete
+            .get(member)
+            .is_some_and(|done| !self.has_variants() || root.is_none_or(|root| root == *done))
     }
 
     /// Error for a share that signed two different messages for one duty.
@@ -257,17 +288,21 @@ impl Collection {
         let mut with_invalid = BTreeSet::new();
         for (position, share) in &outcome.invalid {
             let of = members.get(*position).and_then(|member| self.partials.get_mut(member));
-            if let Some(stored) = of.and_then(|of| of.iter_mut().find(|stored| stored.share == *share)) {
+            let Some(stored) = of.and_then(|of| of.iter_mut().find(|stored| stored.share == *share)) else {
+                continue;
+            };
+            // The share may have replaced it meanwhile.
+            if stored.root == root {
                 stored.check = Check::Invalid;
-                with_invalid.insert(*position);
-                combined.invalid_shares.insert(*share);
             }
+            with_invalid.insert(*position);
+            combined.invalid_shares.insert(*share);
         }
         let message = self.messages.get(&root).cloned();
         for (position, member) in members.into_iter().enumerate() {
             match outcome.signatures.get(position).copied().flatten().zip(message.as_ref()) {
                 Some((signature, message)) => {
-                    self.complete.insert(member);
+                    self.complete.insert(member, root);
                     combined.group_signatures.push(GroupSignature {
                         member,
                         message: message.clone(),
@@ -342,13 +377,14 @@ impl Collection {
                 of_any: usable(shares).count(),
             }
         };
-        members.filter(|member| !self.complete.contains(*member)).map(count_of).min()
+        let own_root = |member| self.stored(member, own).map(|stored| stored.root);
+        members.filter(|member| !self.is_complete(member, own_root(member))).map(count_of).min()
     }
 
     fn update_ready(&mut self, cluster: &Cluster, member: DutyMember) {
-        let closed = self.complete.contains(&member) || self.uncombinable.contains(&member);
+        let is_closed = |root| self.is_complete(&member, Some(root)) || self.uncombinable.contains(&member);
         match self.partials.get(&member).and_then(most_signed) {
-            Some((root, count)) if count >= cluster.threshold.count() && !closed => {
+            Some((root, count)) if count >= cluster.threshold.count() && !is_closed(root) => {
                 self.ready.insert(member, root);
             }
             _ => drop(self.ready.remove(&member)),

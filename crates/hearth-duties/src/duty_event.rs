@@ -120,6 +120,15 @@ pub enum DutyEvent {
         /// Number of affected validators.
         validators: usize,
     },
+    /// An operator signed proposer preferences with another fee recipient or gas limit than this one.
+    OtherPreferences {
+        /// The duty.
+        duty: Duty,
+        /// The operator.
+        operator: OperatorIndex,
+        /// Both values.
+        reason: String,
+    },
     /// This operator sent no PREPARE for a proposal. Others may.
     #[serde(rename = "withheld")]
     PrepareWithheld {

@@ -28,7 +28,7 @@ impl Codes {
 /// Progress of one duty.
 #[derive(Debug, Default)]
 pub(crate) struct DutyProgress {
-    /// Whether the data to agree on was requested.
+    /// Whether the data to agree on was requested. For payload attestations: whether a beacon node has responded.
     pub(crate) fetching: bool,
     /// When the beacon node answered with this data.
     pub(crate) fetched_after_ms: Option<u64>,

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{ChainSpec, Duty, DutyKind, OperatorIndex, Slot};
+use hearth_types::{ChainSpec, Duty, DutyKind, MOST_BUILDERS, OperatorIndex, Slot};
 
 use crate::agree::{Early, is_agreed};
 use crate::message::DutyMember;
@@ -20,7 +20,7 @@ const EPOCHS_AHEAD: u64 = 2;
 const FAR_PER_VALIDATOR: usize = 8;
 const FAR_AT_LEAST: usize = 2_048;
 
-/// Bounded. Consensus messages: three types of duty in four slots, with the limits of [`Early`] for each peer.
+/// Bounded. Consensus messages: each type of duty in four slots, with the limits of [`Early`] for each peer.
 /// Partial signatures: one for each member in the same slots, and the constants above for later slots.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
@@ -56,7 +56,7 @@ impl Inbox {
         }
     }
 
-    /// Stores partial signatures that `from` delivered: the first for each member of the cluster's validators.
+    /// Stores partial signatures that `from` delivered: one for each member of the cluster's validators.
     pub(crate) fn keep_partials(
         &mut self,
         spec: &ChainSpec,
@@ -71,7 +71,10 @@ impl Inbox {
         let kept = match duty.kind {
             // Blocks are large, and a late operator is not needed for one.
             DutyKind::Proposer => false,
-            DutyKind::PrepareAggregator | DutyKind::PrepareSyncContribution | DutyKind::ProposerPreferences => {
+            DutyKind::PrepareAggregator
+            | DutyKind::PrepareSyncContribution
+            | DutyKind::ProposerPreferences
+            | DutyKind::BuilderAuth => {
                 let epochs = spec.epoch_of(now)..=spec.epoch_of(now).saturating_add(EPOCHS_AHEAD);
                 epochs.contains(&spec.epoch_of(duty.slot))
             }
@@ -86,7 +89,14 @@ impl Inbox {
         let of_peer = self.partials.entry(duty).or_default().entry(from).or_default();
         for partial in set.partials {
             let member = partial.message.member(partial.validator);
-            let room = !far || *count < most_far;
+            let room = (!far || *count < most_far)
+                && (duty.kind != DutyKind::BuilderAuth || of_peer.len() < MOST_BUILDERS);
+            if let Some(earlier) =
+                of_peer.get_mut(&member).filter(|_| duty.kind == DutyKind::ProposerPreferences)
+            {
+                *earlier = partial;
+                continue;
+            }
             if cluster.validators.contains_key(&partial.validator) && room && !of_peer.contains_key(&member) {
                 *count += usize::from(far);
                 of_peer.insert(member, partial);

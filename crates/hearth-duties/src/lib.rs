@@ -28,7 +28,8 @@ mod workflow;
 
 pub use agree::{Agreement, Early, Step};
 pub use beacon_port::{
-    Announcement, BeaconFailure, BeaconRequest, BeaconResponse, Deadlined, SignedDuty, ValidatorRecord, Waiting,
+    Announcement, BeaconFailure, BeaconRequest, BeaconResponse, Deadlined, ProposalBasis, SignedDuty,
+    ValidatorRecord, Waiting,
 };
 pub use client::{
     ClientSignature, ClientSigned, ClientWork, OfferOutcome, OwnShares, Part, SignatureRequest, may_wait,
@@ -47,6 +48,6 @@ pub use protocol::{AgreedAttestation, AgreedValue, DutyProtocol, MalformedValue}
 pub use sign::Signable;
 pub use values::Values;
 pub use workflow::{
-    Alarm, CheckReply, CheckRequest, Combination, Input, LeaderMismatchPolicy, Objection, Output, SignReply,
-    SignRequest, Workflow,
+    Alarm, CheckReply, CheckRequest, Combination, Input, LeaderMismatchPolicy, Objection, Output,
+    ProposalTerms, SignReply, SignRequest, Workflow,
 };

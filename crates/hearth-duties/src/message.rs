@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use hearth_qbft::{Message, UnsignedMessage};
 use hearth_types::{
-    AggregateAndProof, AttestationData, CommitteeIndex, ContributionAndProof, Duty, Epoch, PayloadStatus,
-    Proposal, ProposerPreferences, Root, ShareIndex, SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey,
-    ValidatorRegistration, VoluntaryExit,
+    AggregateAndProof, AttestationData, BuilderAuth, CommitteeIndex, ContributionAndProof, Duty, Epoch,
+    PayloadStatus, Proposal, ProposerPreferences, Root, ShareIndex, SignatureBytes, Slot, ValidatorIndex,
+    ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
 };
 
 /// Hash that identifies a value in consensus.
@@ -107,6 +107,8 @@ pub enum DutyMessage {
     },
     /// Preferences of a slot's proposer for builders.
     Preferences(ProposerPreferences),
+    /// The request of a slot's proposer to one builder.
+    BuilderAuth(BuilderAuth),
     /// A validator registration for builders.
     Registration(ValidatorRegistration),
     /// A RANDAO reveal.
@@ -169,7 +171,7 @@ pub struct PartialSet {
     pub partials: Vec<Partial>,
 }
 
-/// One validator with a duty, and its sync subcommittee where the duty has one.
+/// One validator with a duty, and its sync subcommittee or builder where the duty has several.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) struct DutyMember {
     pub(crate) validator: ValidatorPubkey,
@@ -189,6 +191,7 @@ impl DutyMessage {
         let subcommittee = match self {
             Self::SyncSelection { subcommittee_index, .. } => *subcommittee_index,
             Self::Contribution(whole) => whole.contribution.subcommittee_index,
+            Self::BuilderAuth(auth) => auth.builder(),
             _ => 0,
         };
         DutyMember { validator, subcommittee }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use hearth_qbft::Timer;
 use hearth_types::{
-    AggregatedAttestation, AttestationData, AttesterDuty, ChainSpec, Duty, OperatorIndex, Proposal,
-    SyncContribution, UnixMillis, ValidatorPubkey,
+    AggregatedAttestation, AttestationData, AttesterDuty, ChainSpec, Duty, OperatorIndex, PayloadStatus,
+    Proposal, SyncContribution, UnixMillis, ValidatorPubkey,
 };
 use thiserror::Error;
 
@@ -32,6 +32,8 @@ pub enum AgreedValue {
     Aggregates(BTreeMap<ValidatorPubkey, AggregatedAttestation>),
     /// The contributions of each sync committee aggregator, one for each of its subcommittees.
     Contributions(BTreeMap<ValidatorPubkey, Vec<SyncContribution>>),
+    /// The status of a slot's payload, for each member of the payload timeliness committee.
+    PayloadAttestations(BTreeMap<ValidatorPubkey, PayloadStatus>),
 }
 
 /// A decided value that is not valid for its duty.

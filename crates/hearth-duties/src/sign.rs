@@ -52,6 +52,9 @@ pub(crate) fn signable(spec: &ChainSpec, duty: Duty, message: &DutyMessage) -> R
         {
             free(NonSlashableMessage::ProposerPreferences(*preferences))
         }
+        (DutyKind::BuilderAuth, DutyMessage::BuilderAuth(auth)) if fits(auth.slot) => {
+            free(NonSlashableMessage::BuilderAuth(*auth))
+        }
         (DutyKind::BuilderRegistration, DutyMessage::Registration(registration))
             if registration.timestamp_s == spec.due(duty).get() / 1_000 =>
         {
@@ -125,6 +128,7 @@ pub(crate) fn objection(
         AgreedValue::Block(validator, _) => vec![validator],
         AgreedValue::Aggregates(aggregates) => aggregates.keys().collect(),
         AgreedValue::Contributions(contributions) => contributions.keys().collect(),
+        AgreedValue::PayloadAttestations(votes) => votes.keys().collect(),
     };
     if validators.is_empty() {
         return Some("the value is empty".into());
@@ -149,6 +153,7 @@ pub(crate) fn objection(
         AgreedValue::Contributions(contributions) => {
             contributions.values().flatten().find_map(|c| other(c.slot))
         }
+        AgreedValue::PayloadAttestations(votes) => votes.values().find_map(|status| other(status.slot)),
     }
 }
 
@@ -159,6 +164,8 @@ pub(crate) struct PaymentRules {
     pub(crate) builders: bool,
     /// Whether a block may pay the previous fee recipient for some days after a change.
     pub(crate) previous_recipient: bool,
+    /// Fee recipient in the preferences for the slot. It holds after a change, because they cannot be replaced.
+    pub(crate) preferred: Option<ExecutionAddress>,
 }
 
 /// Reason why a block violates the cluster's rules for proposals; `None` if it does not.
@@ -172,6 +179,9 @@ pub(crate) fn violation(
     proposed: &AgreedValue,
 ) -> Option<String> {
     let AgreedValue::Block(validator, proposal) = proposed else { return None };
+    if proposal.lacks_payload {
+        return None; // It pays no fees.
+    }
     if proposal.blinded && !rules.builders {
         return Some("the block is from a builder, and this operator accepts none".into());
     }
@@ -186,7 +196,7 @@ pub(crate) fn violation(
     }
     let wanted = keys.fee_recipient?;
     let pays: ExecutionAddress = proposal.fee_recipient;
-    (pays != wanted && Some(pays) != previous)
+    (![Some(wanted), previous, rules.preferred].contains(&Some(pays)))
         .then(|| format!("the fee recipient of the block is {pays}, but the cluster set {wanted}"))
 }
 
@@ -261,6 +271,7 @@ mod tests {
         let block = Proposal {
             fork: ForkName::Fulu,
             blinded: false,
+            lacks_payload: false,
             header,
             fee_recipient: ExecutionAddress::new([0; 20]),
             payload: None,
@@ -299,6 +310,10 @@ mod tests {
             (DutyKind::Payload, DutyMessage::Payload { slot, root: ROOT }),
             (DutyKind::PayloadAttestation, DutyMessage::PayloadAttestation { status, validator_index }),
             (DutyKind::ProposerPreferences, DutyMessage::Preferences(preferences)),
+            (
+                DutyKind::BuilderAuth,
+                DutyMessage::BuilderAuth(hearth_types::BuilderAuth { data_root: ROOT, slot }),
+            ),
             (DutyKind::PrepareAggregator, DutyMessage::Selection { slot, validator_index }),
             (DutyKind::Aggregator, DutyMessage::Aggregate(aggregate.into())),
             (DutyKind::SyncMessage, DutyMessage::SyncVote { slot, beacon_block_root: ROOT, validator_index }),

@@ -8,6 +8,8 @@ mod agree;
 mod ask;
 mod exits;
 mod gather;
+mod payload_vote;
+mod preferences;
 mod proposal_check;
 mod silence;
 mod submit;
@@ -24,6 +26,8 @@ use serde::Deserialize;
 
 use active_duty::ActiveDuty;
 use exits::Exits;
+use preferences::Preferred;
+pub use preferences::ProposalTerms;
 
 use crate::inbox::Inbox;
 use crate::message::DutyMember;
@@ -79,6 +83,8 @@ pub enum Input {
     Registered(Vec<SignedObject<ValidatorRegistration>>),
     /// A peer is connected again, or over another route. Earlier messages to it may be lost.
     Connected(OperatorIndex),
+    /// This node has no connection to a peer.
+    Disconnected(OperatorIndex),
     /// The beacon nodes received the block of this slot, so attesters need not wait.
     HeadReceived(Slot),
     /// Stored exit signatures from before the restart.
@@ -141,7 +147,7 @@ pub enum Alarm {
     SlotStart(Slot),
     /// A duty is due.
     Due(Duty),
-    /// Time to ask the beacon node again, after it disagreed with the leader.
+    /// Time to ask the beacon node again, after it disagreed with the leader or lacked a payload.
     Recheck(Duty),
     /// A round of consensus ends.
     RoundEnd(Duty, Timer),
@@ -248,6 +254,9 @@ pub struct Workflow<D> {
     pace: Pace,
     mismatch_policy: LeaderMismatchPolicy,
     builders: bool,
+    terms: ProposalTerms,
+    /// Peers to which this node has no connection. No peer's word changes it.
+    away: BTreeSet<OperatorIndex>,
     /// Whether enough operators accept builders' blocks to agree on one. Assumed until the first infosync.
     builders_have_support: bool,
     /// Whether some operators run programs that learn of a fee recipient change late.
@@ -272,8 +281,8 @@ struct Settled {
     contributors: BTreeMap<Slot, BTreeMap<DutyMember, SignatureBytes>>,
     /// Head that the sync committee members signed.
     heads: BTreeMap<Slot, Root>,
-    /// Fee recipients that were published for builders, from Gloas on.
-    preferred: BTreeMap<Slot, ExecutionAddress>,
+    /// Preferences and requests to builders, from Gloas on.
+    preferred: BTreeMap<Slot, Preferred>,
 }
 
 impl Settled {
@@ -303,6 +312,8 @@ impl<D: DutyProtocol> Workflow<D> {
             pace: Pace::default(),
             mismatch_policy: LeaderMismatchPolicy::default(),
             builders: false,
+            terms: ProposalTerms::default(),
+            away: BTreeSet::new(),
             builders_have_support: true,
             has_late_operators: false,
             since: None,
@@ -326,6 +337,13 @@ impl<D: DutyProtocol> Workflow<D> {
         self
     }
 
+    /// Sets the gas limit and the builders of proposals from Gloas on.
+    #[must_use]
+    pub fn with_terms(mut self, terms: ProposalTerms) -> Self {
+        self.terms = terms;
+        self
+    }
+
     /// Changes the protocol version, after the operators agreed on one that all support.
     pub fn set_protocol(&mut self, protocol: D) {
         self.protocol = protocol;
@@ -343,8 +361,9 @@ impl<D: DutyProtocol> Workflow<D> {
         self.has_late_operators = some;
     }
 
-    const fn payment_rules(&self) -> PaymentRules {
-        PaymentRules { builders: self.builders, previous_recipient: self.has_late_operators }
+    fn payment_rules(&self, slot: Slot) -> PaymentRules {
+        let preferred = self.settled.preferred.get(&slot).and_then(Preferred::fee_recipient);
+        PaymentRules { builders: self.builders, previous_recipient: self.has_late_operators, preferred }
     }
 
     /// The validator with this index that attests in `slot`, as far as the duties are known.
@@ -413,6 +432,12 @@ impl<D: DutyProtocol> Workflow<D> {
     #[must_use]
     pub fn step(&mut self, now: UnixMillis, input: Input) -> Vec<Output> {
         let mut out = Vec::new();
+        if let Input::Connected(peer)
+        | Input::Consensus { via: peer, .. }
+        | Input::Partials { from: peer, .. } = &input
+        {
+            self.away.remove(peer);
+        }
         match input {
             ignored if self.ignores(&ignored) => {}
             Input::Alarm(Alarm::SlotStart(_)) => self.start_slot(now, &mut out),
@@ -433,6 +458,7 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             Input::HeadReceived(_) => {}
             Input::Connected(peer) => self.repeat_selections(now, peer, &mut out),
+            Input::Disconnected(peer) => self.lose(now, peer, &mut out),
             Input::ExitRequested(validators) => self.request_exits(validators, &mut out),
             Input::FeeRecipientAgreed { fee_recipient, agreed_s } => {
                 if self.cluster.pay(fee_recipient, agreed_s) {
@@ -483,6 +509,7 @@ impl<D: DutyProtocol> Workflow<D> {
         for query in self.schedule.at_slot(&self.spec, &self.cluster, slot) {
             self.ask_within_slot(slot, query, out);
         }
+        self.review_preferences(out);
         self.plan(now, out);
         // In case the signer never responded to the last request.
         self.select_next(now, out);
@@ -510,7 +537,7 @@ impl<D: DutyProtocol> Workflow<D> {
         ];
         let duties = planned.into_iter().filter(|(_, expected)| *expected).map(|(kind, _)| Duty { slot, kind });
         for duty in duties.filter(|duty| !self.begun.contains(duty)) {
-            out.push(Output::SetAlarm { at: self.spec.due(duty), alarm: Alarm::Due(duty) });
+            out.push(Output::SetAlarm { at: self.spec.start(duty), alarm: Alarm::Due(duty) });
         }
         // A proposal cannot wait for its RANDAO reveal.
         if self.schedule.proposer(next).is_some() {
@@ -560,8 +587,10 @@ impl<D: DutyProtocol> Workflow<D> {
                 self.schedule.update_payload_duties(&self.spec, epoch, &duties);
                 self.plan(now, out);
             }
-            BeaconResponse::PayloadStatus { slot, status } => self.vote_on_payload(slot, status, out),
-            BeaconResponse::DependentRoot { slot, root } => self.sign_preferences(slot, root, out),
+            BeaconResponse::PayloadStatus { slot, status } => {
+                self.propose_payload_votes(now, slot, status, out)
+            }
+            BeaconResponse::ProposalBasis { slot, basis } => self.sign_preferences(slot, basis, out),
             BeaconResponse::AttestationData { slot, data } => self.propose_votes(now, slot, data, out),
             BeaconResponse::HeadRoot { slot, root } => self.vote_for_head(slot, root, out),
             BeaconResponse::Block { slot, proposal } => self.propose_block(now, slot, proposal, out),

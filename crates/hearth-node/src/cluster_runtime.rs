@@ -290,6 +290,7 @@ impl OpenCluster {
             public_key: key.to_bytes(),
             addresses: Vec::new(),
         }));
+        let terms = settings.proposal_terms(folder.path());
         let config = HostConfig {
             secret_key: identity.to_bytes(),
             listen: settings.listen,
@@ -433,6 +434,10 @@ impl OpenCluster {
             events.send(ClusterEvent::FeeRecipients(cluster.fee_recipients()));
         }
 
+        if settings.builders && settings.builder_urls.is_empty() {
+            events.send(ClusterEvent::LacksBuilders);
+        }
+
         let infosync = InfosyncHandle::new(&cluster, &operators, &spec, settings.builders);
         let evidence = EvidenceFolder::in_folder(folder.path(), lock_hash, Arc::new(cluster.clone()));
         let (me, size, validators) = (cluster.me, cluster.operators, cluster.validators.len());
@@ -441,7 +446,8 @@ impl OpenCluster {
         let driver = Driver {
             workflow: Workflow::new(cluster.clone(), ChainSpec::clone(&spec), ObolProtocol::default())
                 .on_leader_mismatch(settings.if_leader_differs)
-                .on_builders(settings.builders),
+                .on_builders(settings.builders)
+                .with_terms(terms),
             consensus: Consensus::new(ConsensusCodec::new(operators), consensus_guard, settings.early_votes),
             infosync,
             local: LocalOperator::new(lock_hash, identity, cluster),

@@ -135,7 +135,7 @@ impl Driver {
         monitor: &LoopMonitor,
     ) -> Result<(), DriverError> {
         let mut alarms = Alarms::default();
-        let mut inputs = VecDeque::new();
+        let mut inputs: VecDeque<_> = self.local.peers().iter().copied().map(Input::Disconnected).collect();
         let mut stop_by = None;
         let mut next_reported = (None, None);
         let mut before = clock::now();
@@ -235,6 +235,9 @@ impl Driver {
                 }
                 Output::SendPartials(set) => {
                     self.send_partials(&set, self.local.peers());
+                    if set.duty.kind == DutyKind::Payload {
+                        self.send_whole_envelope(&set);
+                    }
                     if set.duty.kind == DutyKind::Exit {
                         self.message_store.export_exits(set);
                     }
@@ -418,6 +421,16 @@ impl Driver {
         }
     }
 
+    /// Sends our partial signature of an envelope to the operators whose programs need all of it.
+    fn send_whole_envelope(&self, set: &PartialSet) {
+        let to = self.peer_protocols.peer_info.with_obols_gloas();
+        let Some(block) = self.workflow.agreed_block(set.duty.slot).filter(|_| !to.is_empty()) else { return };
+        match partial::encode_whole_envelope(set, &block) {
+            Ok(bytes) => self.network.send(&to, PARTIALS_PROTOCOL, bytes),
+            Err(error) => tracing::warn!(%error, duty = %set.duty, "envelope not sent to Charon"),
+        }
+    }
+
     fn receive(&mut self, event: Event, tasks: &TaskTracker) -> Option<Input> {
         match event {
             // Dropping a request closes its stream, which tells the peer.
@@ -440,6 +453,11 @@ impl Driver {
                 let gate = DutyGater::new(&self.spec, clock::now());
                 match partial::decode(&bytes, self.local.cluster(), &gate) {
                     Ok(set) => return Some(Input::Partials { from, set }),
+                    Err(rejection @ partial::PartialRejection::OtherForm(_))
+                        if self.network.may_log(from, self.spec.slot_at(clock::now())) =>
+                    {
+                        tracing::warn!(peer = %from, reason = %rejection, "ignored partial signatures");
+                    }
                     Err(rejection) if rejection.is_innocent() => {
                         tracing::debug!(peer = %from, reason = %rejection, "ignored partial signatures");
                     }
@@ -480,6 +498,7 @@ impl Driver {
                 self.each_protocol(tasks, |protocol, _| protocol.on_disconnected(operator));
                 self.observe(&NodeEvent::PeerDisconnected { operator });
                 self.events.send(ClusterEvent::Away(operator));
+                return Some(Input::Disconnected(operator));
             }
             Event::Ping { operator, rtt, dialed_in } => {
                 self.metrics.ping(operator, rtt);
@@ -595,6 +614,9 @@ fn log(report: &DutyEvent) {
         }
         DutyEvent::Finished { duty, signers, .. } => {
             tracing::debug!(%duty, signers = signers.len(), "duty done")
+        }
+        DutyEvent::OtherPreferences { duty, operator, reason } => {
+            tracing::warn!(%duty, peer = %operator, reason, "peer signed other proposer preferences");
         }
         DutyEvent::BuildersNotNotified { validators } => {
             tracing::warn!(validators, "too few signed validator registrations, not using builders")

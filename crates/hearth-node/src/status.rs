@@ -37,7 +37,7 @@ use hearth_obol::cluster::Networks;
 use hearth_setup::Mailbox;
 use hearth_status::{Machine, Publisher, checks, judge, restart_time};
 use hearth_text::text;
-use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, UnixMillis};
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, LockHash, UnixMillis};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, MissedTickBehavior};
@@ -384,6 +384,7 @@ impl StatusTask {
         for cluster in &mut self.view.clusters {
             peers::mark_silent_peers(cluster, started_ms, now);
             let Some(state) = self.states.get_mut(&cluster.id) else { continue };
+            cluster.gloas.from_ms = spec.and_then(gloas_from);
             cluster.asks_disclosure = state.asks_disclosure(cluster);
             let unread_validators = state.unread_validators(cluster, own_chain);
             cluster.refuses = state.refuses(cluster.stage, spec, now).or(unread_validators);
@@ -420,6 +421,12 @@ fn unknown_from(spec: &ChainSpec, statuses: &[NodeStatus]) -> Option<u64> {
     let announced = statuses.iter().filter(|status| status.usable()).map(|status| status.unknown_from);
     let first = announced.chain([spec.forks.horizon()]).min()?;
     (first != Epoch::FAR_FUTURE).then(|| spec.slot_start(spec.first_slot(first)).get())
+}
+
+/// Start of Gloas, if it is scheduled.
+fn gloas_from(spec: &ChainSpec) -> Option<u64> {
+    let gloas = spec.forks.forks().iter().find(|fork| fork.name == ForkName::Gloas)?;
+    Some(spec.slot_start(spec.first_slot(gloas.epoch)).get())
 }
 
 pub(crate) fn network_view(spec: &ChainSpec) -> NetworkView {

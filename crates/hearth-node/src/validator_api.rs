@@ -7,6 +7,7 @@
 //! Source: obol-duties.md 7, 9; ethereum/beacon-APIs, tag `Validator`.
 
 mod duties;
+mod gloas;
 mod pass_on;
 mod token;
 
@@ -115,6 +116,7 @@ impl ClientHandle {
     /// Router of all requests.
     pub(crate) fn router(&self) -> Router {
         duties::router()
+            .merge(gloas::router())
             .fallback(pass_on::forward)
             .layer(DefaultBodyLimit::max(LARGEST_BODY))
             .layer(map_request_with_state(

@@ -66,6 +66,7 @@ pub(crate) fn changed_text(
     change_services(&mut file, before, request)?;
     change_addresses(&mut file, request)?;
     change_node(&mut file, request)?;
+    change_blocks(&mut file, request)?;
     Ok(file.to_string())
 }
 
@@ -144,6 +145,28 @@ fn change_node(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Resul
         None => {}
         Some(percent @ ..=MOST_BATTERY_LIMIT) => put(file, "battery-limit", value(i64::from(percent))),
         Some(_) => return Err(UiError::value_refused(text!("settings.batteryLimit"))),
+    }
+    Ok(())
+}
+
+/// Changes the builders and the gas limit.
+fn change_blocks(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Result<(), UiError> {
+    let refused = |reason: String| UiError::value_refused(format!("{}.", hearth_text::capitalized(&reason)));
+    if let Some(builders) = request.builders {
+        put(file, "builders", value(builders));
+    }
+    if let Some(urls) = &request.builder_urls {
+        let builders = hearth_cluster::settings::builders_at(&items(urls)).map_err(refused)?;
+        put(file, "builder-urls", value(Array::from_iter(builders.into_iter().map(|builder| builder.url))));
+    }
+    match request.gas_limit.as_deref().map(|typed| bare(typed).replace([',', '_', ' '], "")).as_deref() {
+        None => {}
+        Some("") => drop(file.remove("gas-limit")),
+        Some(digits) => {
+            let limit =
+                hearth_cluster::settings::check_gas_limit(digits.parse().unwrap_or(0)).map_err(refused)?;
+            put(file, "gas-limit", value(limit.cast_signed()));
+        }
     }
     Ok(())
 }

@@ -163,6 +163,9 @@ fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) 
         check_updates: _,
         preview_releases: _,
         explain_duties: _,
+        builders,
+        builder_urls,
+        gas_limit,
     } = request;
     set(beacon_nodes, &mut taken.beacon_nodes, &new.beacon_nodes);
     set(nickname, &mut taken.nickname, &new.nickname);
@@ -172,6 +175,9 @@ fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) 
     set(relays, &mut taken.relays, &new.relays);
     set(metrics, &mut taken.metrics, &new.metrics);
     set(execution_client, &mut taken.execution_client, &new.execution_client);
+    set(builders, &mut taken.builders, &new.builders);
+    set(builder_urls, &mut taken.builder_urls, &new.builder_urls);
+    set(gas_limit, &mut taken.gas_limit, &new.gas_limit);
 }
 
 /// Merges two requests. The later one has priority.
@@ -192,6 +198,9 @@ fn both(earlier: ChangeSettingsRequest, later: ChangeSettingsRequest) -> ChangeS
         check_updates: later.check_updates.or(earlier.check_updates),
         preview_releases: later.preview_releases.or(earlier.preview_releases),
         explain_duties: later.explain_duties.or(earlier.explain_duties),
+        builders: later.builders.or(earlier.builders),
+        builder_urls: later.builder_urls.or(earlier.builder_urls),
+        gas_limit: later.gas_limit.or(earlier.gas_limit),
     }
 }
 
@@ -233,7 +242,7 @@ impl Inner {
         } = request;
         let clients = beacon_nodes.is_some() || execution_client.is_some();
         let services = time_servers.is_some() || obol_api.is_some();
-        let nodes = clients || services || metrics.is_some();
+        let nodes = clients || services || metrics.is_some() || request.builders.is_some();
         let computers = keep_awake.is_some() || battery_limit.is_some();
         let updates = check_updates.is_some() || preview_releases.is_some();
         if self.of_node.is_some() && (nodes || computers || updates) {
@@ -281,6 +290,9 @@ fn shown(settings: &Settings) -> NodeSettings {
         check_updates: *check_updates,
         preview_releases: *preview_releases,
         explain_duties: *explain_duties,
+        builders: settings.builders,
+        builder_urls: settings.builder_urls.iter().map(|builder| builder.url.clone()).collect(),
+        gas_limit: settings.gas_limit,
     }
 }
 
@@ -292,6 +304,30 @@ mod tests {
 
     const SECRET: &str = "http://user:hunter2@beacon.example:9000";
     const SHOWN: &str = "http://…@beacon.example:9000";
+
+    #[test]
+    fn builders_and_gas_limit_are_stored_as_typed_or_refused_with_the_reason() {
+        let folder = tempfile::tempdir().unwrap();
+        let change = |urls: &str, limit: &str| {
+            let (builder_urls, gas_limit) = (Some(vec![urls.to_owned()]), Some(limit.to_owned()));
+            change(
+                folder.path(),
+                &ChangeSettingsRequest { builder_urls, gas_limit, ..ChangeSettingsRequest::default() },
+            )
+        };
+        change("https://One.example, https://two.example", "200,000,000").unwrap();
+        for (urls, limit, reason) in [
+            ("https://0xa1@relay.example", "", "MEV relay"),
+            ("", "200", "gas limit"),
+            ("", "many", "gas limit"),
+        ] {
+            let refusal = format!("{:?}", change(urls, limit).unwrap_err());
+            assert!(refusal.contains(reason), "{refusal}");
+        }
+        let stored = shown(&read(folder.path()).unwrap());
+        assert_eq!(stored.builder_urls, ["https://one.example/", "https://two.example/"]);
+        assert_eq!(stored.gas_limit, Some(200_000_000));
+    }
 
     fn request(beacon_nodes: &[&str]) -> ChangeSettingsRequest {
         let beacon_nodes = Some(beacon_nodes.iter().map(|url| (*url).to_owned()).collect());

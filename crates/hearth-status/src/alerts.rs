@@ -17,6 +17,7 @@ mod rejections;
 mod signatures;
 mod ssv;
 mod track;
+mod upgrades;
 mod why;
 mod words;
 

@@ -67,9 +67,11 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::Leaving { .. }
         | AlertKind::FeesWanted { .. }
         | AlertKind::NewRules { .. }
+        | AlertKind::OperatorsNotReady { .. }
         | AlertKind::RelayOnly { .. }
         | AlertKind::NodeExited { .. }
         | AlertKind::NodeKeepsExiting { .. }
+        | AlertKind::NoBuilders { .. }
         | AlertKind::AlertsNotSent { .. }
         | AlertKind::LocalSocketFailed { .. }
         | AlertKind::SignerInNode { .. }
@@ -115,11 +117,13 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::DiskLow { .. }
         | AlertKind::OnBattery { .. }
         | AlertKind::NewRules { .. }
+        | AlertKind::OperatorsNotReady { .. }
         | AlertKind::RelayOnly { .. }
         | AlertKind::PeerSlow { .. }
         | AlertKind::SsvBalanceLow { .. }
         | AlertKind::SsvOperatorLeft { .. } => text!("runbook.wait.spare"),
         AlertKind::NodeAway { .. }
+        | AlertKind::NoBuilders { .. }
         | AlertKind::ChannelFails { .. }
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }

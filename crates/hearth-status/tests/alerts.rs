@@ -11,6 +11,8 @@
 mod restarts;
 #[path = "alerts/runbooks.rs"]
 mod runbooks;
+#[path = "alerts/upgrades.rs"]
+mod upgrades;
 
 use hearth_api::absence::{AbsenceReason, OperatorAbsence};
 use hearth_api::alerts::Severity;
@@ -772,7 +774,7 @@ fn slashings_and_unsupported_upgrades_have_alerts() {
     let (day_ms, now_ms) = (DAY * SLOT_MS, 100 * DAY * SLOT_MS);
     for (days, told) in [
         (None, None),
-        (Some(28), None),
+        (Some(28), Some(Severity::Info)),
         (Some(27), Some(Severity::Warning)),
         (Some(6), Some(Severity::Critical)),
         (Some(0), Some(Severity::Critical)),

@@ -64,9 +64,10 @@ pub(crate) use gloas::ATTESTATION as GLOAS_ATTESTATION;
 pub struct Proposal {
     /// Fork whose rules it follows.
     pub fork: ForkName,
-    /// Whether a builder withholds the transactions until the block is signed, or from Gloas on until it is
-    /// proposed.
+    /// Whether the block comes without its transactions.
     pub blinded: bool,
+    /// Whether the proposer built the payload itself, but the envelope is missing. From Gloas on.
+    pub lacks_payload: bool,
     /// Header that the proposer signs.
     pub header: BlockHeader,
     /// Receives the fees. In a blinded block this is the builder, which pays the proposer in a transaction.
@@ -96,12 +97,33 @@ pub struct SignedExecutionPayloadEnvelope {
     pub with_blobs: bool,
 }
 
+impl SignedExecutionPayloadEnvelope {
+    /// Slot of the payload, hash-tree-root of the envelope, and its signature.
+    ///
+    /// Errors: [`ShapeError`].
+    pub fn read(
+        preset: &Preset,
+        bytes: &[u8],
+        with_blobs: bool,
+    ) -> Result<(Slot, Root, SignatureBytes), ShapeError> {
+        let inner = || gloas::SIGNED_ENVELOPE_CONTENTS.part(preset, bytes, "signed_execution_payload_envelope");
+        let signed = if with_blobs { inner()?.bytes() } else { bytes };
+        let part = |name| gloas::SIGNED_ENVELOPE.part(preset, signed, name);
+        let payload = part("message")?.part(preset, "payload")?;
+        check_count(ForkName::Gloas, payload.part(preset, "transactions")?.bytes())?;
+        let slot = Slot::new(payload.part(preset, "slot_number")?.number()?);
+        Ok((slot, part("message")?.root(preset)?, SignatureBytes::new(part("signature")?.array()?)))
+    }
+}
+
 const OFFSET_BYTES: usize = 4;
 const BLOB_BYTES: usize = 131_072;
 const COMMITMENT_BYTES: usize = 48;
-/// Maximum transactions of a block. Each costs at least 21,000 gas, so no chain has room for half of them.
-/// Without the limit, a peer could send a million empty ones, which take seconds to hash.
+/// Maximum transactions of a block, several times what a chain has room for. Without the limit, a peer could
+/// send a million empty ones, which take seconds to hash.
 const MOST_TRANSACTIONS: u32 = 1 << 14;
+/// The same from Gloas on, where a transaction may cost as little as 12,000 gas.
+const MOST_GLOAS_TRANSACTIONS: u32 = 1 << 16;
 /// Bytes that a signature adds before a block: an offset and the signature.
 const SIGNED_OFFSET: usize = 4 + 96;
 
@@ -122,27 +144,18 @@ impl Proposal {
         let block = block.map_or(&*bytes, Part::bytes);
         let part = |name| shape.part(preset, block, name);
         let body = part("body")?;
-        let (paid, payload) = match (fork >= ForkName::Gloas, contents) {
-            (false, Some(_)) => (body.part(preset, "execution_payload")?, None),
-            (false, None) => (body.part(preset, "execution_payload_header")?, None),
-            (true, contents) => {
-                let bid = body.part(preset, "signed_execution_payload_bid")?.part(preset, "message")?;
-                let envelope = contents.map(|it| it.part(preset, &bytes, "execution_payload_envelope"));
-                match envelope.transpose()? {
-                    None => (bid, None),
-                    Some(envelope) => {
-                        let own = envelope.part(preset, "payload")?;
-                        let hash = |of: Part<'_>| of.part(preset, "block_hash")?.array::<32>();
-                        if hash(bid)? != hash(own)? {
-                            return Err(ShapeError { what: "payload" });
-                        }
-                        (own, Some(envelope))
-                    }
-                }
+        let bid = || body.part(preset, "signed_execution_payload_bid")?.part(preset, "message");
+        let (paid, envelope) = match (fork >= ForkName::Gloas, blinded) {
+            (false, false) => (body.part(preset, "execution_payload")?, None),
+            (false, true) => (body.part(preset, "execution_payload_header")?, None),
+            (true, true) => (bid()?, None),
+            (true, false) => {
+                let envelope = gloas::CONTENTS.part(preset, &bytes, "execution_payload_envelope")?;
+                (envelope.part(preset, "payload")?, Some(envelope))
             }
         };
         if !blinded {
-            check_count(paid.part(preset, "transactions")?.bytes())?;
+            check_count(fork, paid.part(preset, "transactions")?.bytes())?;
         }
         let header = BlockHeader {
             slot: Slot::new(part("slot")?.number()?),
@@ -152,17 +165,25 @@ impl Proposal {
             body_root: body.root(preset)?,
         };
         let fee_recipient = ExecutionAddress::new(paid.part(preset, "fee_recipient")?.array()?);
-        let payload = payload.map(|envelope| {
-            if envelope.part(preset, "beacon_block_root")?.array()? != *header.root().as_bytes() {
-                return Err(ShapeError { what: "payload" });
-            }
-            let bid = body.part(preset, "signed_execution_payload_bid")?.part(preset, "message")?;
-            let commitments = bid.part(preset, "blob_kzg_commitments")?.bytes().len() / COMMITMENT_BYTES;
+        let payload = envelope.map(|envelope| {
+            gloas::check_envelope(preset, (&header, bid()?), envelope)?;
+            let commitments = bid()?.part(preset, "blob_kzg_commitments")?.bytes().len() / COMMITMENT_BYTES;
             let blobs = gloas::CONTENTS.part(preset, &bytes, "blobs")?.bytes().len() / BLOB_BYTES;
             Ok(ExecutionPayloadEnvelope { root: envelope.root(preset)?, has_blobs: blobs == commitments })
         });
         let payload = payload.transpose()?;
-        Ok(Self { fork, blinded, header, fee_recipient, payload, bytes })
+        let lacks_payload = fork >= ForkName::Gloas && blinded && gloas::is_own(preset, bid()?)?;
+        Ok(Self { fork, blinded, lacks_payload, header, fee_recipient, payload, bytes })
+    }
+
+    /// Whether a builder has the payload.
+    pub const fn is_of_builder(&self) -> bool {
+        self.blinded && !self.lacks_payload
+    }
+
+    /// SSZ of the block alone, and of its envelope if the proposer publishes one. From Gloas on.
+    pub fn block_and_envelope(&self) -> (&[u8], Option<&[u8]>) {
+        self.gloas_parts().map_or((&self.bytes, None), |[block, envelope, ..]| (block, Some(envelope)))
     }
 
     /// Joins a block and its envelope, for beacon nodes that return them separately and keep the blobs.
@@ -296,9 +317,10 @@ fn join(objects: &[&[u8]]) -> Vec<u8> {
 }
 
 /// Checks the number of transactions. Their offsets come first, so the first offset shows it.
-fn check_count(transactions: &[u8]) -> Result<(), ShapeError> {
+fn check_count(fork: ForkName, transactions: &[u8]) -> Result<(), ShapeError> {
+    let most = if fork >= ForkName::Gloas { MOST_GLOAS_TRANSACTIONS } else { MOST_TRANSACTIONS };
     let offsets = transactions.first_chunk().map_or(0, |offset| u32::from_le_bytes(*offset));
-    if offsets / 4 > MOST_TRANSACTIONS { Err(ShapeError { what: "transactions" }) } else { Ok(()) }
+    if offsets / 4 > most { Err(ShapeError { what: "transactions" }) } else { Ok(()) }
 }
 
 fn put(into: &mut [u8], at: usize, bytes: &[u8]) {
@@ -542,33 +564,41 @@ mod tests {
         // Some beacon nodes return the block without its envelope.
         let [block, envelope, ..] = proposal.gloas_parts().unwrap();
         assert_eq!(Proposal::with_payload(block, envelope), contents);
-        let of_builder = Proposal::read(&spec, ForkName::Gloas, true, block.into()).unwrap();
-        assert_eq!((of_builder.header, of_builder.payload), (proposal.header, None));
-        assert_eq!(of_builder.published(&signature), of_gloas("signed_block"));
+        let alone = Proposal::read(&spec, ForkName::Gloas, true, block.into()).unwrap();
+        assert_eq!((alone.header, alone.payload), (proposal.header, None));
+        assert!(alone.lacks_payload && !alone.is_of_builder());
+        assert_eq!(alone.published(&signature), of_gloas("signed_block"));
     }
 
     #[test]
-    fn payload_of_another_block_is_rejected() {
+    fn envelope_that_the_chain_would_refuse_is_rejected() {
         let (spec, contents) = (spec(ForkName::Gloas, Preset::MINIMAL), of_gloas("contents"));
-        let read = |bytes: Vec<u8>| Proposal::read(&spec, ForkName::Gloas, false, bytes.into());
-        // The payload's hash, and the block root in the envelope.
-        let payload_hash = contents.windows(32).rposition(|bytes| bytes == [10; 32]).unwrap();
-        let root = of_gloas("block_root");
-        let named = contents.windows(32).rposition(|bytes| bytes == root).unwrap();
-        for at in [payload_hash, named] {
+        let envelope = gloas::CONTENTS.part(&spec.preset, &contents, "execution_payload_envelope").unwrap();
+        for path in [
+            &["beacon_block_root"][..],
+            &["parent_beacon_block_root"],
+            &["builder_index"],
+            &["execution_requests", "withdrawals"],
+            &["payload", "block_hash"],
+            &["payload", "gas_limit"],
+            &["payload", "prev_randao"],
+            &["payload", "slot_number"],
+        ] {
+            let field = path.iter().fold(envelope, |part, name| part.part(&spec.preset, name).unwrap());
             let mut changed = contents.clone();
-            changed[at] ^= 1;
-            assert_eq!(read(changed), Err(ShapeError { what: "payload" }), "byte {at}");
+            changed[field.bytes().as_ptr().addr() - contents.as_ptr().addr()] ^= 1;
+            let read = Proposal::read(&spec, ForkName::Gloas, false, changed.into());
+            assert_eq!(read, Err(ShapeError { what: "payload" }), "{path:?}");
         }
     }
 
     #[test]
     fn block_with_too_many_transactions_is_rejected() {
         let empty = |count: u32| (4 * count).to_le_bytes().repeat(usize::try_from(count).unwrap());
-        for (count, allowed) in
-            [(0, true), (1, true), (1 << 14, true), ((1 << 14) + 1, false), (1 << 20, false)]
-        {
-            assert_eq!(check_count(&empty(count)).is_ok(), allowed, "{count}");
+        for (fork, most) in [(ForkName::Fulu, 16_384), (ForkName::Gloas, 65_536)] {
+            for (count, allowed) in [(0, true), (1, true), (most, true), (most + 1, false), (1 << 20, false)] {
+                assert_eq!(check_count(fork, &empty(count)).is_ok(), allowed, "{fork:?} {count}");
+            }
         }
     }
 

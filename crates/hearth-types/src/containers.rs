@@ -141,7 +141,9 @@ pub type PtcDuty = ProposerDuty;
 /// Payload of a slot, as a member of the payload timeliness committee (PTC) saw it.
 ///
 /// Source: consensus-specs, gloas/beacon-chain.md, `PayloadAttestationData`.
-#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, TreeHash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Decode, Encode, Eq, Hash, Ord, PartialEq, PartialOrd, TreeHash, Serialize, Deserialize,
+)]
 pub struct PayloadStatus {
     /// The block of the slot.
     pub beacon_block_root: Root,
@@ -154,7 +156,7 @@ pub struct PayloadStatus {
 }
 
 /// Payload attestation of one committee member.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Decode, Encode, Eq, PartialEq, Serialize, Deserialize)]
 pub struct PayloadAttestationMessage {
     /// The validator.
     pub validator_index: ValidatorIndex,

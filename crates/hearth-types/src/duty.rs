@@ -7,7 +7,7 @@ use crate::Slot;
 
 /// Kinds of duty, with their numbers on the wire.
 ///
-/// Source: obol-duties.md 2.1. The numbers never change; 5 is deprecated and always an error.
+/// Source: obol-duties.md 2.1; obol-gloas.md 2.1. The numbers never change; 5 is deprecated and always an error.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[repr(u8)]
@@ -36,14 +36,15 @@ pub enum DutyKind {
     SyncContribution = 12,
     /// Agree on common versions and features (infosync).
     InfoSync = 13,
-    /// Publish the payload of an own block. Only Hearth has this kind and those below, until Obol's protocol
-    /// has numbers for them.
-    Payload = 101,
     /// Attest whether the payload of a block arrived in time.
     #[serde(rename = "payload_vote")]
-    PayloadAttestation = 102,
+    PayloadAttestation = 14,
     /// Send the preferences of a slot's proposer to builders.
-    ProposerPreferences = 103,
+    ProposerPreferences = 15,
+    /// Publish the payload of an own block.
+    Payload = 16,
+    /// Sign the request of a slot's proposer to each of its builders. Only Hearth has this number.
+    BuilderAuth = 104,
 }
 
 /// Duty number that no version of the protocol uses.
@@ -53,7 +54,7 @@ pub struct UnknownDutyKind(pub i64);
 
 impl DutyKind {
     /// All kinds.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 16] = [
         Self::Proposer,
         Self::Attester,
         Self::Signature,
@@ -66,19 +67,15 @@ impl DutyKind {
         Self::PrepareSyncContribution,
         Self::SyncContribution,
         Self::InfoSync,
-        Self::Payload,
         Self::PayloadAttestation,
         Self::ProposerPreferences,
+        Self::Payload,
+        Self::BuilderAuth,
     ];
 
     /// The number on the wire.
     pub const fn number(self) -> u8 {
         self as u8
-    }
-
-    /// Whether Obol's protocol has no number for it.
-    pub const fn is_hearth_only(self) -> bool {
-        matches!(self, Self::Payload | Self::PayloadAttestation | Self::ProposerPreferences)
     }
 
     /// Whether two signatures of such a duty can get a validator slashed.
@@ -109,6 +106,7 @@ impl DutyKind {
             Self::Payload => "payload",
             Self::PayloadAttestation => "payload_vote",
             Self::ProposerPreferences => "proposer_preferences",
+            Self::BuilderAuth => "builder_auth",
         }
     }
 }
@@ -146,8 +144,8 @@ mod tests {
 
     #[test]
     fn duty_numbers_are_those_of_the_wire_and_five_does_not_exist() {
-        let existing: Vec<i64> = (-1..=14).filter(|n| DutyKind::from_number(*n).is_ok()).collect();
-        assert_eq!(existing, [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13]);
+        let existing: Vec<i64> = (-1..=103).filter(|n| DutyKind::from_number(*n).is_ok()).collect();
+        assert_eq!(existing, [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]);
         for kind in DutyKind::ALL {
             assert_eq!(DutyKind::from_number(i64::from(kind.number())), Ok(kind));
         }

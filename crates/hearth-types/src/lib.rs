@@ -12,6 +12,7 @@ mod aggregate;
 mod approval;
 mod backoff;
 mod block;
+mod builder;
 mod bytes;
 mod clients;
 mod clock;
@@ -37,6 +38,9 @@ pub use aggregate::{
 pub use approval::{Approvable, Approved};
 pub use backoff::{Backoff, Jitter};
 pub use block::{BlockHeader, ExecutionPayloadEnvelope, Proposal, SignedExecutionPayloadEnvelope};
+pub use builder::{
+    Builder, BuilderAuth, BuilderPreferences, BuilderRequestAuth, MOST_BUILDERS, SignedBuilderRequestAuth,
+};
 pub use bytes::{
     BlockHash, Domain, ExecutionAddress, ForkVersion, HexError, LockHash, LogTopic, Root, SignatureBytes,
     SigningRoot, ValidatorPubkey,
@@ -56,7 +60,8 @@ pub use containers::{
 pub use duty::{Duty, DutyKind, UnknownDutyKind};
 pub use execution::{BlockRef, ContractCall, ContractLog, ExecutionBlock, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 pub use non_slashable::{
-    DepositMessage, DomainError, KeyShareProof, NonSlashableMessage, ProposerPreferences, ValidatorRegistration,
+    DepositMessage, DomainError, KeyShareProof, NonSlashableMessage, ProposerPreferences,
+    SignedProposerPreferences, ValidatorRegistration,
 };
 pub use number::{CommitteeIndex, Epoch, Gwei, Slot, UnixMillis, ValidatorIndex};
 pub use reward::AttestationReward;

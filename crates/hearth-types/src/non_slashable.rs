@@ -4,14 +4,15 @@
 //! is therefore never valid for an attestation or a block.
 
 use serde::{Deserialize, Serialize};
+use ssz_derive::{Decode, Encode};
 use thiserror::Error;
 use tree_hash::TreeHash;
 use tree_hash_derive::TreeHash;
 
 use crate::{
-    ChainSpec, Domain, DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, LockHash,
-    PayloadStatus, Root, SigningRoot, Slot, UnknownFork, ValidatorIndex, ValidatorPubkey, VoluntaryExit,
-    compute_domain, compute_signing_root,
+    BuilderAuth, ChainSpec, Domain, DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, LockHash,
+    PayloadStatus, Root, SignatureBytes, SigningRoot, Slot, UnknownFork, ValidatorIndex, ValidatorPubkey,
+    VoluntaryExit, compute_domain, compute_signing_root,
 };
 
 /// Message that is signed without an entry in the signing history.
@@ -66,6 +67,8 @@ pub enum NonSlashableMessage {
     PayloadAttestation(PayloadStatus),
     /// Preferences of a slot's proposer. They replace registrations from Gloas on.
     ProposerPreferences(ProposerPreferences),
+    /// Request of a slot's proposer to a builder.
+    BuilderAuth(BuilderAuth),
     /// Aggregate of a committee's attestations.
     AggregateAndProof {
         /// Slot of the attestations.
@@ -104,7 +107,9 @@ pub struct ValidatorRegistration {
 /// Preferences of a slot's proposer. Builders bid only to proposers that have sent theirs.
 ///
 /// Source: consensus-specs, gloas/p2p-interface.md, `ProposerPreferences`.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, TreeHash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Decode, Encode, Eq, Ord, PartialEq, PartialOrd, TreeHash, Serialize, Deserialize,
+)]
 pub struct ProposerPreferences {
     /// Last block that influenced the choice of the slot's proposer.
     pub dependent_root: Root,
@@ -117,6 +122,15 @@ pub struct ProposerPreferences {
     /// Gas limit that the proposer votes for.
     #[serde(with = "crate::containers::quoted")]
     pub target_gas_limit: u64,
+}
+
+/// Preferences with their signature.
+#[derive(Clone, Copy, Debug, Decode, Encode, Eq, PartialEq, Serialize, Deserialize)]
+pub struct SignedProposerPreferences {
+    /// The preferences.
+    pub message: ProposerPreferences,
+    /// Signature of the proposer.
+    pub signature: SignatureBytes,
 }
 
 /// Deposit before it is signed.
@@ -168,6 +182,7 @@ impl NonSlashableMessage {
             Self::Payload { .. } => DomainType::BeaconBuilder,
             Self::PayloadAttestation(_) => DomainType::PayloadAttestation,
             Self::ProposerPreferences(_) => DomainType::ProposerPreferences,
+            Self::BuilderAuth(_) => DomainType::BuilderRequestAuth,
             Self::AggregateAndProof { .. } => DomainType::AggregateAndProof,
             Self::ContributionAndProof { .. } => DomainType::ContributionAndProof,
             Self::KeyShareProof(_) => DomainType::KeyShareProof,
@@ -181,6 +196,10 @@ impl NonSlashableMessage {
         let in_epoch = |object_root: Root, epoch: Epoch| -> Result<SigningRoot, DomainError> {
             Ok(compute_signing_root(object_root, spec.domain(self.domain_type(), epoch)?))
         };
+        let timeless = |object_root: Root| -> Result<SigningRoot, DomainError> {
+            let domain = timeless_domain(self.domain_type(), version_of(spec, ForkName::Phase0)?);
+            Ok(compute_signing_root(object_root, domain))
+        };
         match *self {
             Self::Randao { epoch } => in_epoch(root_of(&epoch), epoch),
             Self::VoluntaryExit { epoch, validator_index } => {
@@ -193,10 +212,8 @@ impl NonSlashableMessage {
                 Ok(message.signing_root(version_of(spec, ForkName::Phase0)?))
             }
             Self::Deposit(message) => Ok(message.signing_root(version_of(spec, ForkName::Phase0)?)),
-            Self::KeyShareProof(proof) => {
-                let domain = timeless_domain(self.domain_type(), version_of(spec, ForkName::Phase0)?);
-                Ok(compute_signing_root(root_of(&proof), domain))
-            }
+            Self::KeyShareProof(proof) => timeless(root_of(&proof)),
+            Self::BuilderAuth(auth) => timeless(root_of(&auth)),
             Self::SelectionProof { slot } => in_epoch(root_of(&slot), spec.epoch_of(slot)),
             Self::PayloadAttestation(status) => in_epoch(root_of(&status), spec.epoch_of(status.slot)),
             Self::ProposerPreferences(preferences) => {

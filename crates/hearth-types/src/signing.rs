@@ -42,6 +42,8 @@ pub enum DomainType {
     ProposerPreferences = 0x0d00_0000,
     /// Builder registrations.
     ApplicationBuilder = 0x0000_0001,
+    /// Requests of a proposer to a builder. Source: builder-specs, gloas/validator.md.
+    BuilderRequestAuth = 0x0b00_0001,
     /// Proofs of key shares between operators of Hearth. No chain uses it: the last bit marks domains of
     /// applications.
     ///

@@ -25,7 +25,7 @@ pub enum ForkName {
     Electra,
     /// Data availability sampling.
     Fulu,
-    /// Payloads separate from blocks. Its specification is not final.
+    /// Payloads separate from blocks.
     Gloas,
 }
 
@@ -41,6 +41,9 @@ impl ForkName {
         Self::Fulu,
         Self::Gloas,
     ];
+
+    /// The newest of them.
+    pub const LATEST: Self = Self::Gloas;
 
     /// Name in the beacon API (`Eth-Consensus-Version`).
     pub const fn as_str(self) -> &'static str {
@@ -119,16 +122,6 @@ impl ForkSchedule {
             }
         }
         Ok(Self { forks, horizon })
-    }
-
-    /// Removes draft forks, for chains with real money. Nothing is signed from the first epoch of a draft on.
-    #[must_use]
-    pub fn without_drafts(mut self) -> Self {
-        if let Some(draft) = self.forks.iter().position(|fork| fork.name >= ForkName::Gloas) {
-            let cut = self.forks.split_off(draft);
-            self.horizon = cut.first().map_or(self.horizon, |fork| self.horizon.min(fork.epoch));
-        }
-        self
     }
 
     /// The fork in effect at `epoch`.
@@ -237,8 +230,7 @@ impl Deadlines {
 
 /// Due times within a slot from Gloas on, in ten-thousandths of the slot.
 ///
-/// Source: consensus-specs, `configs/`; a beacon node returns them in `config/spec`. The rules are a draft, and
-/// so are these.
+/// Source: consensus-specs, `configs/`; a beacon node returns them in `config/spec`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct GloasDeadlines {
     /// `ATTESTATION_DUE_BPS_GLOAS`.
@@ -417,6 +409,17 @@ impl ChainSpec {
         self.slot_start(duty.slot).saturating_add(offset)
     }
 
+    /// Time at which work on a duty begins. A payload attestation may be made once the payload is due.
+    ///
+    /// Source: obol-gloas.md 2.2.
+    pub fn start(&self, duty: Duty) -> UnixMillis {
+        if duty.kind != DutyKind::PayloadAttestation {
+            return self.due(duty);
+        }
+        let offset = self.slot_ms.get() * self.gloas_deadlines.payload / 10_000;
+        self.slot_start(duty.slot).saturating_add(offset).min(self.due(duty))
+    }
+
     /// First epoch in which a validator that exited in `epoch` is in no sync committee. Each committee is
     /// chosen a period ahead.
     ///
@@ -452,18 +455,6 @@ mod tests {
         ] {
             assert_eq!(schedule.at(Epoch::new(epoch)).ok().map(|f| f.name), expected, "epoch {epoch}");
         }
-    }
-
-    #[test]
-    fn without_drafts_the_schedule_ends_before_gloas() {
-        let forks = vec![fork(ForkName::Fulu, 0), fork(ForkName::Gloas, 7)];
-        let schedule = ForkSchedule::new(forks, Epoch::new(9)).unwrap();
-        let name = |schedule: &ForkSchedule, epoch| schedule.at(Epoch::new(epoch)).ok().map(|f| f.name);
-        assert_eq!(name(&schedule, 8), Some(ForkName::Gloas));
-        let cautious = schedule.without_drafts();
-        assert_eq!((name(&cautious, 6), name(&cautious, 7)), (Some(ForkName::Fulu), None));
-        assert_eq!(cautious.horizon(), Epoch::new(7));
-        assert_eq!(cautious.clone().without_drafts(), cautious);
     }
 
     #[test]

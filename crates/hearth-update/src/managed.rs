@@ -130,6 +130,7 @@ mod tests {
             notes: Vec::new(),
             security: false,
             works_with: BTreeMap::new(),
+            latest_fork: 0,
             writes: 1,
             systems,
         };

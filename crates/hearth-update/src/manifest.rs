@@ -40,6 +40,9 @@ pub struct Manifest {
     /// Oldest versions of the other operators' programs that work together with it, by name of the program.
     #[serde(default)]
     pub works_with: BTreeMap<String, String>,
+    /// Number of the newest fork that it signs for: `hearth_types::ForkName::LATEST`.
+    #[serde(default)]
+    pub latest_fork: u64,
     /// Format of the data folder that it writes: `hearth_files::data_format::WRITES`.
     pub writes: u32,
     /// Its programs, by system, such as `linux-x86_64`.

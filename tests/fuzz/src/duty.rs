@@ -11,7 +11,7 @@ use hearth_types::{ChainSpec, Duty, DutyKind, OperatorIndex, Preset, Slot, Thres
 use crate::{assert_is_a_line, fulu_chain};
 
 /// Duties with messages between operators.
-const KINDS: [DutyKind; 13] = [
+const KINDS: [DutyKind; 14] = [
     DutyKind::Proposer,
     DutyKind::Attester,
     DutyKind::Randao,
@@ -25,6 +25,7 @@ const KINDS: [DutyKind; 13] = [
     DutyKind::Payload,
     DutyKind::PayloadAttestation,
     DutyKind::ProposerPreferences,
+    DutyKind::BuilderAuth,
 ];
 const SLOT: Slot = Slot::new(123);
 

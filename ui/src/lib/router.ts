@@ -99,6 +99,7 @@ const DUTY_KINDS: Record<DutyKind, true> = {
   payload: true,
   payload_vote: true,
   proposer_preferences: true,
+  builder_auth: true,
 };
 
 /** Parses the part of an address after `#`. Unknown addresses become `not-found`. */

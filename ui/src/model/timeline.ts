@@ -41,6 +41,7 @@ export function familyOf(kind: DutyKind): Family {
     case "randao":
     case "payload":
     case "proposer_preferences":
+    case "builder_auth":
       return "propose";
     case "sync_message":
     case "prepare_sync_contribution":

@@ -120,6 +120,8 @@ export function fixOf(kind: AlertKind): Fix {
     case "on_battery":
     case "left_out":
     case "new_rules":
+    case "no_builders":
+    case "operators_not_ready":
     case "node_exited":
     case "node_keeps_exiting":
     case "node_away":

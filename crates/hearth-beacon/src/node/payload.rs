@@ -1,24 +1,27 @@
 //! Requests from Gloas on: blocks without payloads, payloads, payload attestations and proposer preferences.
 //!
 //! Source: beacon API, `produceBlockV4`, `getExecutionPayloadEnvelope`, `publishExecutionPayloadEnvelope`, `getPtcDuties`,
-//! `producePayloadAttestationData`, `submitPayloadAttestationMessages`, `getProposerDutiesV2`, `submitProposerPreferences`.
+//! `producePayloadAttestationData`, `submitPayloadAttestationMessages`, `getProposerDutiesV2`, `submitProposerPreferences`,
+//! `submitBuilderPreferences`.
 
 use std::time::Duration;
 
+use hearth_duties::ProposalBasis;
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, PayloadAttestationMessage, PayloadStatus, Proposal, ProposerPreferences,
-    PtcDuty, Root, SignatureBytes, SignedObject, Slot, ValidatorIndex,
+    BuilderPreferences, ChainSpec, Epoch, ForkName, Gwei, PayloadAttestationMessage, PayloadStatus, Proposal,
+    ProposerPreferences, PtcDuty, Root, SignatureBytes, SignedBuilderRequestAuth, SignedObject, Slot,
+    ValidatorIndex,
 };
 use serde::Serialize;
 use tokio::time::sleep;
 
 use super::service::Order;
-use super::{BeaconNode, KIB, json, per_validator};
+use super::{BeaconNode, CONFIG, KIB, json, per_validator};
 use crate::batch::Rejection;
-use crate::check;
 use crate::error::{BeaconError, Problem, WrongAnswer};
 use crate::http::{CONSENSUS_VERSION, Route, Ssz};
 use crate::wire;
+use crate::{check, network};
 
 const PRODUCE: Route = Route { name: "/eth/v4/validator/blocks/{slot}", limit_bytes: 32 * KIB * KIB };
 const ENVELOPE: Route =
@@ -26,19 +29,56 @@ const ENVELOPE: Route =
 const PUBLISH: Route = Route { name: "/eth/v1/beacon/execution_payload_envelopes", limit_bytes: 64 * KIB };
 const STATUS: Route = Route { name: "/eth/v1/validator/payload_attestation_data", limit_bytes: 16 * KIB };
 const VOTES: Route = Route { name: "/eth/v1/beacon/pool/payload_attestations", limit_bytes: 64 * KIB };
-const PROPOSERS: Route = Route { name: "/eth/v2/validator/duties/proposer/{epoch}", limit_bytes: 256 * KIB };
+pub(super) const PROPOSERS: Route =
+    Route { name: "/eth/v2/validator/duties/proposer/{epoch}", limit_bytes: 256 * KIB };
 const PREFERENCES: Route = Route { name: "/eth/v1/validator/proposer_preferences", limit_bytes: 64 * KIB };
+const BUILDERS: Route = Route { name: "/eth/v1/validator/builder_preferences", limit_bytes: 64 * KIB };
 const DUTIES: &str = "/eth/v1/validator/duties/ptc/{epoch}";
 
 /// Pauses after an error other than "not found" when a payload is requested. A proposal has little more time.
 const ENVELOPE_PAUSES: [Duration; 3] = [Duration::from_millis(100), Duration::from_millis(200), Duration::ZERO];
+
+/// Selection of builders' bids. Numbers are text, as everywhere in this API.
+#[derive(Serialize)]
+struct BuilderConfig<'a> {
+    min_bid: Gwei,
+    builder_boost_factor: String,
+    /// Builders that the node must ask directly.
+    builders: Vec<BuilderEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct BuilderEntry<'a> {
+    url: String,
+    auth: &'a SignedBuilderRequestAuth,
+    /// Empty: any key of the builder.
+    builder_pubkeys: [(); 0],
+    max_execution_payment: Gwei,
+    min_bid: Gwei,
+    builder_boost_factor: String,
+}
+
+impl<'a> BuilderConfig<'a> {
+    fn of(order: &'a Order) -> Self {
+        let (min_bid, boost) = (Gwei::new(0), order.builder_boost.to_string());
+        let entry = |builder: &'a BuilderPreferences| BuilderEntry {
+            url: String::from_utf8_lossy(&builder.url).into_owned(),
+            auth: &builder.auth,
+            builder_pubkeys: [],
+            max_execution_payment: builder.max_execution_payment,
+            min_bid,
+            builder_boost_factor: boost.clone(),
+        };
+        Self { min_bid, builders: order.builders.iter().map(entry).collect(), builder_boost_factor: boost }
+    }
+}
 
 impl BeaconNode {
     /// Requests a block with its payload, or one whose payload a builder has.
     pub(super) async fn produce_with_payload(
         &self,
         spec: &ChainSpec,
-        order: Order,
+        order: &Order,
     ) -> Result<Proposal, BeaconError> {
         let slot = order.slot;
         let answer = self.ask_for_block(order).await?;
@@ -49,10 +89,12 @@ impl BeaconNode {
         if answer.has_payload {
             return read(false, answer.body);
         }
-        // Either a builder has the payload, or the node keeps it until it is requested.
         let alone = read(true, answer.body)?;
-        if let Some(url) = answer.builder_url {
-            self.remember_builder(alone.header.root(), url);
+        if alone.is_of_builder() {
+            if let Some(url) = answer.builder_url {
+                self.remember_builder(alone.header.root(), url);
+            }
+            return Ok(alone);
         }
         match self.kept_envelope(slot, alone.header.root()).await? {
             Some(envelope) => read(false, Proposal::with_payload(&alone.bytes, &envelope)),
@@ -61,21 +103,11 @@ impl BeaconNode {
     }
 
     /// `POST validator/blocks/{slot}`. Uses `GET` if the node does not support `POST`.
-    async fn ask_for_block(&self, order: Order) -> Result<Ssz, BeaconError> {
-        /// Selection of builder bids. Numbers are text, as everywhere in this API.
-        #[derive(Serialize)]
-        struct BuilderConfig {
-            min_bid: &'static str,
-            builder_boost_factor: String,
-            /// Builders that the node must ask directly.
-            builders: [(); 0],
-        }
-        let Order { slot, randao_reveal, graffiti, builder_boost } = order;
+    async fn ask_for_block(&self, order: &Order) -> Result<Ssz, BeaconError> {
+        let Order { slot, randao_reveal, graffiti, builder_boost, .. } = order;
         let path = format!("/eth/v4/validator/blocks/{slot}");
         let query = format!("randao_reveal={randao_reveal}&graffiti={graffiti}&include_payload=true");
-        let config =
-            BuilderConfig { min_bid: "0", builder_boost_factor: builder_boost.to_string(), builders: [] };
-        let body = (json(&config), ForkName::Gloas);
+        let body = (json(&BuilderConfig::of(order)), ForkName::Gloas);
         match self.http.post_for_ssz(PRODUCE, (&path, &query), body, self.open_time()).await {
             Err(BeaconError { problem: Problem::Status { status: 404 | 405, .. }, .. }) => {
                 let query = format!("{query}&builder_boost_factor={builder_boost}");
@@ -139,6 +171,27 @@ impl BeaconNode {
         self.get(PROPOSERS, &path, None, wire::dependent_root).await
     }
 
+    /// The dependent root of an epoch's proposers, and its gas limit from `config/spec`. Both may change while
+    /// this program runs.
+    pub(crate) async fn proposal_basis(&self, epoch: Epoch) -> Result<ProposalBasis, BeaconError> {
+        let (dependent_root, config) = tokio::try_join!(self.dependent_root(epoch), self.config())?;
+        let scheduled_gas_limit =
+            network::gas_limit(&config, epoch).map_err(|problem| self.http.error(CONFIG, problem))?;
+        Ok(ProposalBasis { dependent_root, scheduled_gas_limit })
+    }
+
+    /// `POST validator/builder_preferences`. They are optional, so a node may lack the route.
+    pub(crate) async fn submit_builder_preferences(
+        &self,
+        builders: &[BuilderPreferences],
+    ) -> Result<(), BeaconError> {
+        let (body, fork) = (json(&builders), Some(ForkName::Gloas));
+        match self.http.post(BUILDERS, BUILDERS.name, body, fork, self.timeouts.submit).await {
+            Ok(_) | Err(BeaconError { problem: Problem::Status { status: 404 | 405, .. }, .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
     /// `POST validator/proposer_preferences`. Returns the rejected entries.
     ///
     /// Errors: no entry is known to be accepted.
@@ -157,6 +210,12 @@ impl BeaconNode {
         let status = async {
             let query = format!("slot={slot}");
             match self.http.get(STATUS, STATUS.name, Some(&query), self.timeouts.query).await {
+                // Lodestar answers so without a block. A missing route has another message.
+                Err(BeaconError { problem: Problem::Status { status: 404, message, .. }, .. })
+                    if message.contains("block") =>
+                {
+                    Ok(Vec::new())
+                }
                 Err(BeaconError { problem: Problem::Status { status: 404 | 405, .. }, .. }) => {
                     let path = format!("{}/{slot}", STATUS.name);
                     self.http.get(STATUS, &path, None, self.timeouts.query).await

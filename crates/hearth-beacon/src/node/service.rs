@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_types::{
-    AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, ChainSpec, CommitteeIndex,
-    ContributionAndProof, Epoch, ExecutionAddress, ForkName, Proposal, ProposerDuty, Root, SignatureBytes,
-    SignedObject, Slot, SyncCommitteeMessage, SyncContribution, SyncDuty, ValidatorIndex,
+    AggregateAndProof, AggregatedAttestation, AttestationData, AttesterDuty, BuilderPreferences, ChainSpec,
+    CommitteeIndex, ContributionAndProof, Epoch, ExecutionAddress, ForkName, Proposal, ProposerDuty, Root,
+    SignatureBytes, SignedObject, Slot, SyncCommitteeMessage, SyncContribution, SyncDuty, ValidatorIndex,
     ValidatorRegistration, VoluntaryExit,
 };
 use serde::Serialize;
@@ -49,13 +49,15 @@ const OPEN: Duration = Duration::from_secs(6);
 const SYNC_DUTIES: &str = "/eth/v1/validator/duties/sync/{epoch}";
 
 /// Parameters of a requested block.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Order {
     pub(crate) slot: Slot,
     pub(crate) randao_reveal: SignatureBytes,
     pub(crate) graffiti: Root,
     /// Weight of a builder's payload in percent of its value; 0 excludes builders.
     pub(crate) builder_boost: u64,
+    /// Builders that the node asks directly, from Gloas on.
+    pub(crate) builders: Vec<BuilderPreferences>,
 }
 
 impl BeaconNode {
@@ -73,7 +75,7 @@ impl BeaconNode {
         check::sync_duties(validators, duties).map_err(|wrong| self.wrong(SYNC_DUTIES, wrong))
     }
 
-    /// `GET validator/duties/proposer/{epoch}`.
+    /// `GET validator/duties/proposer/{epoch}`, in version 1 if the node refuses version 2.
     ///
     /// Errors: also [`Problem::Optimistic`] when the node has not verified the block that decides the proposers.
     pub async fn proposer_duties(
@@ -81,8 +83,13 @@ impl BeaconNode {
         spec: &ChainSpec,
         epoch: Epoch,
     ) -> Result<Vec<ProposerDuty>, BeaconError> {
-        let path = format!("/eth/v1/validator/duties/proposer/{epoch}");
-        let duties = self.get(PROPOSERS, &path, None, wire::verified_data).await?;
+        let [newer, older] = [2, 1].map(|version| format!("/eth/v{version}/validator/duties/proposer/{epoch}"));
+        let duties = match self.get(super::payload::PROPOSERS, &newer, None, wire::verified_data).await {
+            Err(BeaconError { problem: Problem::Status { .. }, .. }) => {
+                self.get(PROPOSERS, &older, None, wire::verified_data).await
+            }
+            answer => answer,
+        }?;
         check::proposer_duties(spec, epoch, duties).map_err(|wrong| self.wrong(PROPOSERS.name, wrong))
     }
 
@@ -114,9 +121,9 @@ impl BeaconNode {
         spec: &ChainSpec,
         order: Order,
     ) -> Result<Arc<Proposal>, BeaconError> {
-        let Order { slot, randao_reveal, graffiti, builder_boost } = order;
+        let Order { slot, randao_reveal, graffiti, builder_boost, .. } = order;
         if spec.is_gloas(slot) {
-            let proposal = self.produce_with_payload(spec, order).await?;
+            let proposal = self.produce_with_payload(spec, &order).await?;
             return self.of_slot(slot, proposal);
         }
         let path = format!("/eth/v3/validator/blocks/{slot}");

@@ -62,10 +62,18 @@ fn block_of_gloas() -> Vec<u8> {
     contents[part(0)..part(4)].to_vec()
 }
 
+/// The same with a bid of builder 0.
+fn block_of_builder() -> Vec<u8> {
+    let mut block = block_of_gloas();
+    let own = block.windows(16).position(|bytes| bytes == [[0xff; 8], 77_u64.to_le_bytes()].concat()).unwrap();
+    block[own..own + 8].fill(0);
+    block
+}
+
 /// Requests the block of slot 77.
 async fn block(nodes: &BeaconNodes, budget_ms: u64) -> Result<Arc<Proposal>, BeaconFailure> {
     let (slot, randao_reveal) = (Slot::new(77), SignatureBytes::new([5; 96]));
-    let query = BeaconRequest::Block { slot, randao_reveal, builders_until: None };
+    let query = BeaconRequest::Block { slot, randao_reveal, builders_until: None, builders: Vec::new() };
     match ask(nodes, budget_ms, query).await {
         BeaconResponse::Block { proposal, .. } => proposal,
         other => panic!("{other:?}"),
@@ -100,10 +108,52 @@ async fn block_request_supports_earlier_drafts() {
 }
 
 #[tokio::test]
+async fn builders_are_named_only_in_the_request_that_the_own_block_does_not_wait_for() {
+    let Some(all) = hearth_testkit::vector("gloas/objects.json") else { return };
+    let requests = serde_json::from_slice::<Value>(&all).unwrap()["requests"].take();
+    let builders: Vec<hearth_types::BuilderPreferences> = read(&requests["builder_preferences"]["json"]);
+    let (node, blocks) = (node_of_gloas().await, "/eth/v4/validator/blocks/77");
+    node.script(blocks, [Act::Hang, Act::WithPayload(of_gloas("contents"))]);
+    let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+    let nodes = nodes.with_proposals(hearth_beacon::Proposals { graffiti: Root::new([0; 32]), builder: true });
+    let (slot, randao_reveal) = (Slot::new(77), SignatureBytes::new([5; 96]));
+    let now = spec.slot_start(slot);
+    let answer = |query| nodes.answer(Deadlined { query, until: now.saturating_add(PLENTY_MS) }, now);
+
+    let announced = answer(BeaconRequest::Announce(Announcement::Builders(builders.clone()))).await;
+    assert_eq!(announced, BeaconResponse::Announced(Ok(())), "the node may lack the route");
+    assert_eq!(
+        node.seen("/eth/v1/validator/builder_preferences")[0].body,
+        requests["builder_preferences"]["json"]
+    );
+
+    let builders_until = Some(now.saturating_add(2 * SOON_MS));
+    let made = answer(BeaconRequest::Block { slot, randao_reveal, builders_until, builders }).await;
+    assert!(
+        matches!(&made, BeaconResponse::Block { proposal: Ok(own), .. } if own.payload.is_some()),
+        "{made:?}"
+    );
+    let mut expected = requests["builder_config"]["json"].clone();
+    expected["builders"][0]["min_bid"] = json!("0");
+    let bodies: Vec<Value> = node.seen(blocks).into_iter().map(|seen| seen.body).collect();
+    assert_eq!(bodies, [expected, json!({ "min_bid": "0", "builder_boost_factor": "0", "builders": [] })]);
+}
+
+#[tokio::test]
+async fn slot_without_a_block_is_told_from_a_missing_route() {
+    let node = node_of_gloas().await;
+    let asked = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
+    assert!(asked.payload_status(Slot::new(77)).await.is_err());
+    let no_block = respond(404, &json!({ "code": 404, "message": "No canonical block found at slot=77" }));
+    node.script("/eth/v1/validator/payload_attestation_data", [no_block]);
+    assert_eq!(asked.payload_status(Slot::new(77)).await, Ok(None));
+}
+
+#[tokio::test]
 async fn builder_url_returns_only_to_its_node_with_its_block() {
     const BUILDER: &str = "https://builder.example";
     let (node, other) = (node_of_gloas().await, node_of_gloas().await);
-    node.script("/eth/v4/validator/blocks/77", [Act::WithBid(BUILDER, block_of_gloas())]);
+    node.script("/eth/v4/validator/blocks/77", [Act::WithBid(BUILDER, block_of_builder())]);
     let (nodes, _) = connected(&[node.url(), other.url()], Timeouts::default()).await;
     let bid = block(&nodes, PLENTY_MS).await.unwrap();
     let mut another = Proposal::clone(&bid);
@@ -155,7 +205,8 @@ async fn block_is_proposed_only_with_its_own_payload() {
     for (name, made, kept, expected) in [
         ("both at once", Act::WithPayload(contents.clone()), missing(), Some(true)),
         ("one after the other", ssz(block_alone), ssz(envelope), Some(true)),
-        ("a builder has the payload", ssz(block_alone), missing(), Some(false)),
+        ("the node has lost the payload", ssz(block_alone), missing(), Some(false)),
+        ("a builder has the payload", ssz(&block_of_builder()), Act::Hang, Some(false)),
         ("of another slot", ssz(&other_slot), missing(), None),
         ("the payload of another block", ssz(block_alone), ssz(&other_envelope), None),
         ("half an envelope", ssz(block_alone), cut(envelope), None),
@@ -325,8 +376,12 @@ async fn gloas_signatures_match_those_that_a_real_node_accepted() {
         &format!("/eth/v4/validator/blocks/{}", block.header.slot),
         [Act::Ssz("gloas", block.bytes.to_vec())],
     );
-    let query =
-        BeaconRequest::Block { slot: block.header.slot, randao_reveal: signature, builders_until: None };
+    let query = BeaconRequest::Block {
+        slot: block.header.slot,
+        randao_reveal: signature,
+        builders_until: None,
+        builders: Vec::new(),
+    };
     let BeaconResponse::Block { proposal, .. } = ask(&nodes, PLENTY_MS, query).await else { panic!() };
     assert!(proposal.unwrap().published(&signature) == signed, "other bytes");
 }

@@ -200,7 +200,7 @@ pub(crate) async fn expect_every_block_event(node: &FakeNode, nodes: &BeaconNode
     let blocks: Vec<_> = topic("block").iter().map(came).collect();
     assert_eq!(blocks.len(), 5);
     assert_eq!(first_events(nodes, 5).await, blocks, "{}", folder.display());
-    assert_eq!(node.seen("/eth/v1/events")[0].query, "topics=head,chain_reorg");
+    assert_eq!(node.seen("/eth/v1/events")[0].query, "topics=head_v2,head,chain_reorg");
 }
 
 #[tokio::test]

@@ -28,7 +28,8 @@ pub(crate) fn answered(reply: BeaconResponse) -> Result<(), BeaconFailure> {
             duties.map(drop)
         }
         BeaconResponse::SyncDuties { duties, .. } => duties.map(drop),
-        BeaconResponse::HeadRoot { root, .. } | BeaconResponse::DependentRoot { root, .. } => root.map(drop),
+        BeaconResponse::HeadRoot { root, .. } => root.map(drop),
+        BeaconResponse::ProposalBasis { basis, .. } => basis.map(drop),
         BeaconResponse::AttesterDuties { duties, .. } => duties.map(drop),
         BeaconResponse::AttestationData { data, .. } => data.map(drop),
         BeaconResponse::PayloadStatus { status, .. } => status.map(drop),
@@ -199,7 +200,12 @@ async fn block_of_another_slot_or_fork_is_not_proposed() {
     ] {
         node.script("/eth/v3/validator/blocks/34", [act]);
         let randao_reveal = SignatureBytes::new([5; 96]);
-        let query = BeaconRequest::Block { slot: Slot::new(34), randao_reveal, builders_until: None };
+        let query = BeaconRequest::Block {
+            slot: Slot::new(34),
+            randao_reveal,
+            builders_until: None,
+            builders: Vec::new(),
+        };
         let budget_ms = if usable { PLENTY_MS } else { SOON_MS };
         assert_eq!(answered(ask(&nodes, budget_ms, query).await).is_ok(), usable, "{name}");
     }
@@ -224,6 +230,7 @@ async fn builders_are_asked_only_in_addition_to_an_own_block() {
             slot: Slot::new(5),
             randao_reveal: SignatureBytes::new([5; 96]),
             builders_until,
+            builders: Vec::new(),
         };
         let _no_block = ask(&nodes, SOON_MS, query).await;
         let factor = |seen: &Seen| seen.query.split("builder_boost_factor=").nth(1).unwrap().to_owned();
@@ -321,6 +328,7 @@ async fn all_nodes_are_asked_for_an_own_block_while_builders_are() {
         slot: Slot::new(5),
         randao_reveal: SignatureBytes::new([5; 96]),
         builders_until: Some(UnixMillis::new(1_700_000_204_002)),
+        builders: Vec::new(),
     };
     let _no_block = ask(&nodes, SOON_MS, query).await;
     for node in &all {
@@ -338,7 +346,8 @@ async fn block_is_used_if_its_node_needs_longer_than_usual() {
     let block = least_block(&spec).bytes.to_vec();
     node.script("/eth/v3/validator/blocks/34", [Act::Late(Duration::from_millis(400), "fulu", block)]);
     let randao_reveal = SignatureBytes::new([5; 96]);
-    let query = BeaconRequest::Block { slot: Slot::new(34), randao_reveal, builders_until: None };
+    let query =
+        BeaconRequest::Block { slot: Slot::new(34), randao_reveal, builders_until: None, builders: Vec::new() };
     assert_eq!(answered(ask(&nodes, 5_000, query).await), Ok(()));
 }
 
@@ -351,7 +360,8 @@ async fn hanging_node_does_not_keep_another_one_from_a_second_attempt() {
     first.script("/eth/v3/validator/blocks/34", [Act::Hang]);
     second.script("/eth/v3/validator/blocks/34", [Act::Say(503, String::new()), block]);
     let randao_reveal = SignatureBytes::new([5; 96]);
-    let query = BeaconRequest::Block { slot: Slot::new(34), randao_reveal, builders_until: None };
+    let query =
+        BeaconRequest::Block { slot: Slot::new(34), randao_reveal, builders_until: None, builders: Vec::new() };
     assert_eq!(answered(ask(&nodes, 5_000, query).await), Ok(()));
 }
 
@@ -507,9 +517,12 @@ async fn requests_fit_a_real_node_and_its_responses_are_read() {
         let recorded = exchange("duties_sync");
         assert_eq!(node.seen(&asked(&recorded).0)[0].body, recorded["request_body"]);
 
-        let reply = ask(&nodes, PLENTY_MS, BeaconRequest::DependentRoot { slot }).await;
-        let BeaconResponse::DependentRoot { root: Ok(root), .. } = reply else { panic!("{reply:?}") };
-        assert_eq!(json!(root), json_file(&folder.join("duties_proposer_v2.json"))["dependent_root"]);
+        let reply = ask(&nodes, PLENTY_MS, BeaconRequest::ProposalBasis { slot }).await;
+        let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = reply else { panic!("{reply:?}") };
+        assert_eq!(
+            json!(basis.dependent_root),
+            json_file(&folder.join("duties_proposer_v2.json"))["dependent_root"]
+        );
 
         let reply = ask(&nodes, PLENTY_MS, BeaconRequest::HeadRoot { slot }).await;
         let BeaconResponse::HeadRoot { root: Ok(head), .. } = reply else { panic!("{reply:?}") };
@@ -590,7 +603,7 @@ async fn block_of_a_real_node_returns_unchanged_with_its_signature() {
         assert_eq!(path, BLOCK_5);
         let reveal = recorded.strip_prefix("randao_reveal=").unwrap().split('&').next().unwrap();
         let (slot, randao_reveal) = (Slot::new(5), read(&json!(reveal)));
-        let query = BeaconRequest::Block { slot, randao_reveal, builders_until: None };
+        let query = BeaconRequest::Block { slot, randao_reveal, builders_until: None, builders: Vec::new() };
         let BeaconResponse::Block { proposal: Ok(proposal), .. } = ask(&nodes, PLENTY_MS, query).await else {
             panic!("{name}")
         };

@@ -407,7 +407,9 @@ async fn nodes_may_each_accept_a_part_of_a_submission() {
 
     second.script(POOL, [refusal(&[(0, "bad signature"), (1, "bad signature")])]);
     let refused = submit(&nodes, PLENTY_MS, 34, &[7, 12]).await;
-    assert!(matches!(&refused, Err(BeaconFailure::Refused(words)) if words.contains("1 of the attestations")));
+    assert!(
+        matches!(&refused, Err(BeaconFailure::Refused(words)) if words.contains("1 of the signed messages"))
+    );
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::{Args, Subcommand};
+use hearth_api::alerts::AlertKind;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::{
@@ -102,6 +103,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
         let known = ask(&mut node, &arguments.which).await?;
+        warn_of_upgrade(&mut node).await?;
         let Some((answer, text)) = perform(arguments.command.as_ref(), &known, &mut node).await? else {
             output::stderr_line("Nothing was announced. If the address is wrong, call the other operators.");
             return Ok(ExitCode::FAILURE);
@@ -113,6 +115,15 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Tells of a network upgrade that this version does not support. A new validator may be activated after it.
+async fn warn_of_upgrade(node: &mut Client) -> anyhow::Result<()> {
+    let view = node.status(StatusRequest {}).await?;
+    for alert in view.alerts.iter().filter(|alert| matches!(alert.kind, AlertKind::NewRules { .. })) {
+        output::stderr_line(super::status::alert_lines(&view, alert, now_ms()));
+    }
+    Ok(())
 }
 
 /// Performs a subcommand. Returns the result as JSON and as text, or `None` if the owner does not confirm the

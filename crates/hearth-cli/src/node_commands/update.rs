@@ -289,6 +289,7 @@ mod tests {
         let updates = UpdatesView {
             state: UpdateState::Available,
             release: Some(ReleaseView {
+                has_next_fork: false,
                 version: "0.2.0".into(),
                 notes: vec!["Blocks arrive earlier.".into()],
                 security: true,

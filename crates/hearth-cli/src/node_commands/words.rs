@@ -79,6 +79,7 @@ pub(super) const fn duty(kind: DutyKind) -> &'static str {
         DutyKind::Payload => "execution payload",
         DutyKind::PayloadAttestation => "payload attestation",
         DutyKind::ProposerPreferences => "proposer preferences",
+        DutyKind::BuilderAuth => "request to builders",
         DutyKind::PrepareSyncContribution => "sync committee selection proof",
         DutyKind::SyncContribution => "sync committee contribution",
         DutyKind::InfoSync => "infosync",

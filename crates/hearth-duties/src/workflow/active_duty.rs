@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use hearth_qbft::Config;
 use hearth_types::{
-    AttestationData, Duty, DutyKind, Epoch, OperatorIndex, Proposal, SignatureBytes, Slot, UnixMillis,
-    ValidatorIndex, ValidatorPubkey,
+    AttestationData, Duty, DutyKind, Epoch, OperatorIndex, PayloadStatus, Proposal, SignatureBytes, Slot,
+    UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 
 use super::proposal_check::{ChainView, PendingPrepare};
@@ -34,6 +34,8 @@ pub(super) struct ActiveDuty {
     /// `None` for duties without consensus: their messages follow from the chain and cannot be slashed.
     pub(super) agreement: Option<Agreement>,
     pub(super) view: ChainView,
+    /// Status of the payload that our own beacon node has settled on.
+    pub(super) payload_status: Option<PayloadStatus>,
     /// Attestation data that the operators agreed on.
     pub(super) voted: Option<AttestationData>,
     /// Block that the operators agreed on. Its signature covers neither the blobs nor other parts that a peer
@@ -52,7 +54,7 @@ pub(super) struct ActiveDuty {
     pub(super) collection: Collection,
     /// When the latest group signatures were complete.
     pub(super) completed: Option<UnixMillis>,
-    /// Our partial signatures of a selection, for peers that restart or connect before its slot.
+    /// Our partial signatures of a duty that is signed ahead, for peers that restart or connect before its slot.
     pub(super) sent: Vec<PartialSet>,
     /// Peers that received them again, with the number of repetitions and the time of the latest.
     pub(super) repeated_to: BTreeMap<OperatorIndex, (u8, UnixMillis)>,
@@ -61,14 +63,19 @@ pub(super) struct ActiveDuty {
 
 /// Whether the group signature is submitted to a beacon node. Other signatures only prepare later duties.
 pub(super) const fn is_submitted(kind: DutyKind) -> bool {
-    is_agreed(kind)
-        || matches!(
-            kind,
-            DutyKind::SyncMessage
-                | DutyKind::Payload
-                | DutyKind::PayloadAttestation
-                | DutyKind::ProposerPreferences
-        )
+    is_agreed(kind) || matches!(kind, DutyKind::SyncMessage | DutyKind::Payload | DutyKind::ProposerPreferences)
+}
+
+/// Whether a duty is signed up to two epochs before its slot.
+pub(super) const fn is_signed_ahead(kind: DutyKind) -> bool {
+    selected_by(kind).is_some() || matches!(kind, DutyKind::ProposerPreferences | DutyKind::BuilderAuth)
+}
+
+impl ActiveDuty {
+    /// The member of a duty that has one validator.
+    pub(super) fn first_member(&self) -> Option<(DutyMember, ValidatorIndex)> {
+        self.members.first_key_value().map(|(member, index)| (*member, *index))
+    }
 }
 
 /// The duty whose validators the group signatures of this one select.
@@ -107,8 +114,15 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             DutyKind::ProposerPreferences => {
                 let proposer = self.schedule.proposer(duty.slot).into_iter();
-                let registered = proposer.filter(|duty| self.builder_registration(&duty.pubkey).is_some());
-                registered.map(|duty| (DutyMember::of(duty.pubkey), duty.validator_index)).collect()
+                let paid = proposer.filter(|duty| {
+                    self.cluster.validators.get(&duty.pubkey).is_some_and(|keys| keys.fee_recipient.is_some())
+                });
+                paid.map(|duty| (DutyMember::of(duty.pubkey), duty.validator_index)).collect()
+            }
+            DutyKind::BuilderAuth => {
+                let Some(proposer) = self.schedule.proposer(duty.slot) else { return BTreeMap::new() };
+                let requests = self.builder_requests(duty.slot);
+                requests.map(|request| (request.member(proposer.pubkey), proposer.validator_index)).collect()
             }
             // In every epoch, because a restarted operator has none and its peers cannot know.
             DutyKind::BuilderRegistration => {
@@ -139,7 +153,7 @@ impl<D: DutyProtocol> Workflow<D> {
     }
 
     /// The block that the operators agreed on for a slot.
-    pub(super) fn agreed_block(&self, slot: Slot) -> Option<Arc<Proposal>> {
+    pub fn agreed_block(&self, slot: Slot) -> Option<Arc<Proposal>> {
         self.active_duties.get(&Duty { slot, kind: DutyKind::Proposer })?.block.clone()
     }
 
@@ -176,6 +190,7 @@ impl<D: DutyProtocol> Workflow<D> {
             due: due.min(now),
             agreement,
             view: ChainView::default(),
+            payload_status: None,
             voted: None,
             block: self.agreed_block(duty.slot).filter(|_| duty.kind == DutyKind::Payload),
             submitted: None,
@@ -197,6 +212,10 @@ impl<D: DutyProtocol> Workflow<D> {
             DutyKind::Attester | DutyKind::Aggregator => Some(due),
             kind => selected_by(kind).map(|kind| self.spec.due(Duty { kind, ..duty })),
         };
+        if duty.kind == DutyKind::ProposerPreferences {
+            // No bid counts after the slot has begun.
+            out.push(Output::SetAlarm { at: due, alarm: Alarm::Verdict(duty) });
+        }
         if let Some(due) = judged {
             let verdict = due.saturating_add(self.spec.slot_ms());
             out.push(Output::SetAlarm { at: verdict, alarm: Alarm::Verdict(duty) });
@@ -229,24 +248,6 @@ impl<D: DutyProtocol> Workflow<D> {
         let until = until.filter(|until| !is_complete && now < *until);
         out.extend(until.map(|at| Output::SetAlarm { at, alarm: Alarm::Due(duty) }));
         until.is_some()
-    }
-
-    /// Publishes the preferences for all known later proposals. Builders need time to bid, and beacon nodes
-    /// take the fee recipient from them.
-    ///
-    /// Source: beacon API, `submitProposerPreferences`; consensus-specs, gloas/validator.md, "Broadcasting `SignedProposerPreferences`".
-    pub(super) fn begin_preferences(&mut self, now: UnixMillis, out: &mut Vec<Output>) {
-        let coming = self.schedule.proposals_from(self.now.next()).filter(|slot| self.spec.is_gloas(*slot));
-        for slot in coming.collect::<Vec<_>>() {
-            let duty = Duty { slot, kind: DutyKind::ProposerPreferences };
-            // After a reorg another validator may propose.
-            let is_outdated = |active: &ActiveDuty| active.members != self.members(duty);
-            if self.active_duties.get(&duty).is_some_and(is_outdated) {
-                self.active_duties.remove(&duty);
-                self.begun.remove(&duty);
-            }
-            self.begin(now, duty, out);
-        }
     }
 
     /// Queues the selection proofs of an epoch, slot by slot.

@@ -4,13 +4,15 @@ use std::sync::Arc;
 
 use hearth_qbft::MessageKind;
 use hearth_types::{
-    AggregateAndProof, ContributionAndProof, Duty, DutyKind, OperatorIndex, UnixMillis, ValidatorPubkey,
+    AggregateAndProof, ContributionAndProof, Duty, DutyKind, OperatorIndex, Quorum, UnixMillis, ValidatorPubkey,
 };
 
 use super::{Alarm, Output, SignRequest, Workflow};
 use crate::agree::Step;
 use crate::message::DutyMember;
-use crate::{AgreedValue, ConsensusMessage, DecisionProof, DutyEvent, DutyMessage, DutyProtocol, Timer, sign};
+use crate::{
+    AgreedValue, Arming, ConsensusMessage, DecisionProof, DutyEvent, DutyMessage, DutyProtocol, Timer, sign,
+};
 
 impl<D: DutyProtocol> Workflow<D> {
     pub(super) fn receive_consensus(
@@ -46,6 +48,27 @@ impl<D: DutyProtocol> Workflow<D> {
         self.carry_out(now, duty, steps, out);
     }
 
+    /// Whether this node has no connection to the leader of a duty's round. From Gloas on, such a round ends at
+    /// once, if the connected operators are enough for the next one.
+    /// Consensus is safe whenever a round ends (ADR 36).
+    fn lacks_leader(&self, duty: Duty) -> bool {
+        let agreement = self.active_duties.get(&duty).and_then(|active| active.agreement.as_ref());
+        let connected = usize::from(self.cluster.operators).saturating_sub(self.away.len());
+        let has_quorum = connected >= Quorum::of(self.cluster.operators).count();
+        self.spec.is_gloas(duty.slot)
+            && has_quorum
+            && agreement.is_some_and(|it| self.away.contains(&it.leader(it.round())))
+    }
+
+    /// Ends the rounds that wait for a proposal of a peer whose connection is lost.
+    pub(super) fn lose(&mut self, now: UnixMillis, peer: OperatorIndex, out: &mut Vec<Output>) {
+        self.away.insert(peer);
+        for (duty, active) in self.active_duties.iter().filter(|(duty, _)| self.lacks_leader(**duty)) {
+            let timer = active.agreement.as_ref().map(|it| Timer { round: it.round(), arming: Arming::First });
+            out.extend(timer.map(|timer| Output::SetAlarm { at: now, alarm: Alarm::RoundEnd(*duty, timer) }));
+        }
+    }
+
     pub(super) fn carry_out(&mut self, now: UnixMillis, duty: Duty, steps: Vec<Step>, out: &mut Vec<Output>) {
         for step in steps {
             match step {
@@ -55,7 +78,9 @@ impl<D: DutyProtocol> Workflow<D> {
                 }
                 Step::Send(draft) => out.push(Output::SendConsensus(draft)),
                 Step::Arm(timer) => {
-                    let at = self.protocol.round_deadline(&self.spec, duty, timer);
+                    let is_hopeless = timer.arming == Arming::First && self.lacks_leader(duty);
+                    let at =
+                        if is_hopeless { now } else { self.protocol.round_deadline(&self.spec, duty, timer) };
                     out.push(Output::SetAlarm { at, alarm: Alarm::RoundEnd(duty, timer) });
                 }
                 Step::Accuse(operator, proof) => {
@@ -67,7 +92,9 @@ impl<D: DutyProtocol> Workflow<D> {
                         active.and_then(|active| Some((active, active.agreement.as_ref()?)))
                     {
                         let (leader, after_ms) = (agreement.leader(round), now.millis_since(active.due));
-                        active.proposed.into_iter().for_each(|since| self.pace.take(now.millis_since(since)));
+                        // Payload attestations also wait for the payload.
+                        let proposed = active.proposed.filter(|_| duty.kind != DutyKind::PayloadAttestation);
+                        proposed.into_iter().for_each(|since| self.pace.take(now.millis_since(since)));
                         out.push(Output::Report(DutyEvent::Decided { duty, round, leader, after_ms }));
                     }
                     self.sign_decided(now, DecisionProof { duty, commits, value }, out);
@@ -106,7 +133,7 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         let members: Vec<DutyMember> = active.members.keys().copied().collect();
         // The operators that decided it can sign it without us.
-        let violation = sign::violation(&self.spec, &self.cluster, self.payment_rules(), &agreed);
+        let violation = sign::violation(&self.spec, &self.cluster, self.payment_rules(duty.slot), &agreed);
         let mut messages = Vec::new();
         for member in members {
             let left_out = || "the decided value omits this validator".to_owned();
@@ -128,7 +155,7 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// The message of a member in the decided value; `None` if there is none.
     fn decided_message(&self, duty: Duty, member: DutyMember, agreed: &AgreedValue) -> Option<DutyMessage> {
-        let aggregator_index = *self.active_duties.get(&duty)?.members.get(&member)?;
+        let index = *self.active_duties.get(&duty)?.members.get(&member)?;
         match agreed {
             AgreedValue::Attestations(attestations) => {
                 let agreed = attestations.get(&member.validator)?;
@@ -141,17 +168,21 @@ impl<D: DutyProtocol> Workflow<D> {
             AgreedValue::Block(validator, proposal) => {
                 (*validator == member.validator).then(|| DutyMessage::Block(Arc::clone(proposal)))
             }
+            AgreedValue::PayloadAttestations(votes) => Some(DutyMessage::PayloadAttestation {
+                status: *votes.get(&member.validator)?,
+                validator_index: index,
+            }),
             AgreedValue::Aggregates(aggregates) => {
                 let aggregate = aggregates.get(&member.validator)?.clone();
                 let selection_proof = *self.settled.aggregators.get(&duty.slot)?.get(&member)?;
-                let whole = AggregateAndProof { aggregator_index, aggregate, selection_proof };
+                let whole = AggregateAndProof { aggregator_index: index, aggregate, selection_proof };
                 Some(DutyMessage::Aggregate(Arc::new(whole)))
             }
             AgreedValue::Contributions(contributions) => {
                 let mut of_validator = contributions.get(&member.validator)?.iter();
                 let contribution = of_validator.find(|c| c.subcommittee_index == member.subcommittee)?.clone();
                 let selection_proof = *self.settled.contributors.get(&duty.slot)?.get(&member)?;
-                let whole = ContributionAndProof { aggregator_index, contribution, selection_proof };
+                let whole = ContributionAndProof { aggregator_index: index, contribution, selection_proof };
                 Some(DutyMessage::Contribution(Arc::new(whole)))
             }
         }

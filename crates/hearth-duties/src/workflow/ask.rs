@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_types::{
-    AggregatedAttestation, AttestationData, CommitteeIndex, Duty, DutyKind, Epoch, PayloadStatus, Proposal,
-    ProposerPreferences, Root, SignedObject, Slot, SyncContribution, SyncDuty, UnixMillis, ValidatorIndex,
-    ValidatorPubkey, ValidatorRegistration,
+    AggregatedAttestation, AttestationData, CommitteeIndex, Duty, DutyKind, Epoch, Proposal, Root,
+    SignedObject, Slot, SyncContribution, SyncDuty, UnixMillis, ValidatorRegistration,
 };
 
 use super::active_duty::ActiveDuty;
+use super::preferences::Preferred;
 use super::proposal_check::ChainView;
 use super::{Output, Workflow};
 use crate::message::DutyMember;
@@ -27,13 +27,17 @@ impl<D: DutyProtocol> Workflow<D> {
             DutyKind::Attester => BeaconRequest::AttestationData { slot },
             DutyKind::SyncMessage => BeaconRequest::HeadRoot { slot },
             DutyKind::PayloadAttestation => BeaconRequest::PayloadStatus { slot },
-            DutyKind::ProposerPreferences => BeaconRequest::DependentRoot { slot },
+            DutyKind::ProposerPreferences => {
+                return self.ask_within_slot(self.now, BeaconRequest::ProposalBasis { slot }, out);
+            }
+            DutyKind::BuilderAuth => return self.sign_builder_requests(duty, out),
             DutyKind::Proposer => return self.ask_for_block(slot, out),
             DutyKind::Aggregator => return self.ask_for_aggregates(duty, until, out),
             DutyKind::SyncContribution => return self.ask_for_contributions(duty, until, out),
             // A beacon node that was restarted in this epoch has lost the fee recipient.
             DutyKind::Randao => {
                 self.announce_fee_recipients(out);
+                self.repeat_preferences(slot, out);
                 return self.sign_at_once(duty, out);
             }
             DutyKind::BuilderRegistration => return self.sign_registrations(duty, out),
@@ -134,37 +138,6 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// Signs the status of the payload for our members of the committee. Without a block there is nothing to
-    /// sign.
-    pub(super) fn vote_on_payload(
-        &mut self,
-        slot: Slot,
-        status: Result<Option<PayloadStatus>, BeaconFailure>,
-        out: &mut Vec<Output>,
-    ) {
-        let duty = Duty { slot, kind: DutyKind::PayloadAttestation };
-        let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        match status {
-            Ok(None) => active.progress.closed = true,
-            Ok(Some(status)) => {
-                if std::mem::replace(&mut active.progress.decided, true) {
-                    return;
-                }
-                let vote = |(member, index): (&DutyMember, _)| {
-                    (member.validator, DutyMessage::PayloadAttestation { status, validator_index: index })
-                };
-                let votes = active.members.iter().map(|(member, index)| vote((member, *index))).collect();
-                self.ask_signer(duty, votes, None, out);
-            }
-            Err(failure) => self.record_fetch_error(duty, "payload", failure, out),
-        }
-    }
-
-    /// The registration of a validator, without its timestamp.
-    pub(super) fn builder_registration(&self, validator: &ValidatorPubkey) -> Option<ValidatorRegistration> {
-        self.cluster.validators.get(validator)?.builder_registration()
-    }
-
     /// Registrations to sign in this epoch, if the operators changed the fee recipient. An operator that
     /// accepts builders' blocks renews them in every epoch. Any other signs the first one, from which other
     /// programs learn of the change.
@@ -186,43 +159,6 @@ impl<D: DutyProtocol> Workflow<D> {
         self.ask_signer(duty, messages, None, out);
     }
 
-    /// Signs the preferences of a slot's proposer. They replace its registration for this slot.
-    pub(super) fn sign_preferences(
-        &mut self,
-        slot: Slot,
-        root: Result<Root, BeaconFailure>,
-        out: &mut Vec<Output>,
-    ) {
-        let duty = Duty { slot, kind: DutyKind::ProposerPreferences };
-        let Some(active) = self.active_duties.get(&duty) else { return };
-        match root {
-            Ok(dependent_root) => {
-                let preferences = |(member, index): (&DutyMember, &ValidatorIndex)| {
-                    let wanted = self.builder_registration(&member.validator)?;
-                    let preferences = ProposerPreferences {
-                        dependent_root,
-                        proposal_slot: slot,
-                        validator_index: *index,
-                        fee_recipient: wanted.fee_recipient,
-                        target_gas_limit: wanted.gas_limit,
-                    };
-                    Some((member.validator, DutyMessage::Preferences(preferences)))
-                };
-                let messages: Vec<_> = active.members.iter().filter_map(preferences).collect();
-                let Some(active) = self.active_duties.get_mut(&duty) else { return };
-                if !std::mem::replace(&mut active.progress.decided, true) {
-                    let paid = messages.iter().find_map(|(_, message)| match message {
-                        DutyMessage::Preferences(preferences) => Some(preferences.fee_recipient),
-                        _ => None,
-                    });
-                    self.settled.preferred.extend(paid.map(|paid| (slot, paid)));
-                    self.ask_signer(duty, messages, None, out);
-                }
-            }
-            Err(failure) => self.record_fetch_error(duty, "dependent root", failure, out),
-        }
-    }
-
     /// Requests a block, once its slot has begun and its RANDAO reveal exists.
     pub(super) fn ask_for_block(&mut self, slot: Slot, out: &mut Vec<Output>) {
         let duty = Duty { slot, kind: DutyKind::Proposer };
@@ -237,14 +173,17 @@ impl<D: DutyProtocol> Workflow<D> {
         let proposer = self.schedule.proposer(slot).and_then(|duty| self.cluster.validators.get(&duty.pubkey));
         let notified = if self.spec.is_gloas(slot) {
             // The operators may have changed the fee recipient since.
-            let preferred = self.settled.preferred.get(&slot);
-            preferred.is_none() || proposer.is_some_and(|keys| keys.fee_recipient.as_ref() == preferred)
+            let preferred = self.settled.preferred.get(&slot).and_then(Preferred::fee_recipient);
+            preferred.is_none() || proposer.is_some_and(|keys| keys.fee_recipient == preferred)
         } else {
             proposer.is_some_and(|keys| keys.builders_notified(self.spec.epoch_of(slot)))
         };
-        let wanted = self.builders && self.builders_have_support && notified;
+        // After an error, only the own block is left.
+        let wanted =
+            active.progress.fetch_error.is_none() && self.builders && self.builders_have_support && notified;
         let builders_until = wanted.then(|| round_end.saturating_sub(self.pace.needs_ms()));
-        let query = BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until };
+        let builders = if wanted { self.builders_to_ask(slot) } else { Vec::new() };
+        let query = BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until, builders };
         out.push(Output::SendBeaconRequest(Deadlined { query, until }));
     }
 
@@ -258,12 +197,13 @@ impl<D: DutyProtocol> Workflow<D> {
         let duty = Duty { slot, kind: DutyKind::Proposer };
         let proposer = self.schedule.proposer(slot).copied();
         let Some((_, proposer)) = self.active_duties.get(&duty).zip(proposer) else { return };
+        let is_of_builder = proposal.as_ref().is_ok_and(|proposal| proposal.is_of_builder());
         let proposal = proposal.and_then(|proposal| {
             let header = proposal.header;
             let fits = (header.slot, header.proposer_index) == (slot, proposer.validator_index);
             let other = || BeaconFailure::Unusable("the block has another slot or proposer".into());
             let value = AgreedValue::Block(proposer.pubkey, proposal);
-            let rules = PaymentRules { previous_recipient: false, ..self.payment_rules() };
+            let rules = PaymentRules { previous_recipient: false, ..self.payment_rules(slot) };
             match sign::violation(&self.spec, &self.cluster, rules, &value) {
                 _ if !fits => Err(other()),
                 Some(violation) => Err(BeaconFailure::Unusable(violation)),
@@ -272,7 +212,14 @@ impl<D: DutyProtocol> Workflow<D> {
         });
         match proposal {
             Ok(value) => self.propose(now, duty, &value, out),
-            Err(failure) => self.record_fetch_error(duty, "block", failure, out),
+            Err(failure) => {
+                // A refused bid does not cost the block.
+                if let Some(active) = self.active_duties.get_mut(&duty) {
+                    active.progress.fetching &= !is_of_builder || active.progress.fetch_error.is_some();
+                }
+                self.record_fetch_error(duty, "block", failure, out);
+                self.ask_for_block(slot, out);
+            }
         }
     }
 
@@ -370,7 +317,7 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    fn record_fetch_error(
+    pub(super) fn record_fetch_error(
         &mut self,
         duty: Duty,
         about: &'static str,

@@ -8,7 +8,7 @@ use hearth_types::{
     is_sync_aggregator,
 };
 
-use super::active_duty::{ActiveDuty, is_submitted, selected_by};
+use super::active_duty::{ActiveDuty, is_signed_ahead, is_submitted, selected_by};
 use super::{Alarm, Combination, Output, SignReply, Workflow};
 use crate::collect::{Combined, GroupSignature};
 use crate::message::DutyMember;
@@ -41,6 +41,7 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
+        active.asked.clear();
         let share = self.cluster.me.share();
         let mut partials = BTreeMap::<u64, Vec<Partial>>::new();
         let mut refused = Vec::new();
@@ -59,7 +60,10 @@ impl<D: DutyProtocol> Workflow<D> {
         let (validators, after_ms) = (partials.values().map(Vec::len).sum(), now.millis_since(active.due));
         // On the wire a set has one entry for each validator, so each subcommittee needs its own set.
         let sets: Vec<_> = partials.into_values().map(|partials| PartialSet { duty, partials }).collect();
-        if selected_by(duty.kind).is_some() {
+        if duty.kind == DutyKind::ProposerPreferences && !sets.is_empty() {
+            active.sent.clear(); // These replace earlier ones.
+        }
+        if is_signed_ahead(duty.kind) {
             active.sent.extend(sets.iter().cloned());
         }
         for (validator, reason) in refused {
@@ -183,6 +187,9 @@ impl<D: DutyProtocol> Workflow<D> {
                 if !chosen.is_empty() {
                     self.settled.contributors.entry(slot).or_default().extend(chosen);
                 }
+            }
+            DutyKind::ProposerPreferences | DutyKind::BuilderAuth => {
+                self.settle_preferences(slot, group_signatures, out)
             }
             DutyKind::BuilderRegistration => self.settle_registrations(slot, group_signatures, out),
             DutyKind::SyncMessage => {

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use hearth_qbft::Round;
-use hearth_types::{AttestationData, Duty, Slot, UnixMillis};
+use hearth_types::{AttestationData, Duty, DutyKind, PayloadStatus, Slot, UnixMillis};
 
 use super::active_duty::ActiveDuty;
 use super::{Alarm, CheckReply, CheckRequest, LeaderMismatchPolicy, Objection, Output, Workflow};
@@ -39,6 +39,8 @@ pub(super) enum ChainView {
 pub(super) struct PendingPrepare {
     draft: ConsensusDraft,
     proposed: BTreeSet<AttestationData>,
+    /// Proposed payload attestations. Only those that our own beacon node reports are supported.
+    statuses: BTreeSet<PayloadStatus>,
     /// The signer would sign it.
     checked: bool,
     /// The conflict with our beacon node was reported.
@@ -83,8 +85,17 @@ impl<D: DutyProtocol> Workflow<D> {
         };
         let round = draft.draft.vote.round;
         let leader = agreement.leader(round);
-        let proposed =
-            self.protocol.decode_value(&self.spec, duty, value).map_err(|malformed| malformed.to_string());
+        let proposed = match self.protocol.decode_value(&self.spec, duty, value) {
+            // Another program may have another form for it.
+            Err(malformed) if duty.kind == DutyKind::Proposer && self.spec.is_gloas(duty.slot) => {
+                return out.push(Output::Report(DutyEvent::PrepareWithheld {
+                    duty,
+                    leader,
+                    reason: malformed.to_string(),
+                }));
+            }
+            decoded => decoded.map_err(|malformed| malformed.to_string()),
+        };
         let objection =
             |proposed: &AgreedValue| sign::objection(&self.spec, duty.slot, &self.cluster, proposed);
         let proposed = proposed.and_then(|proposed| objection(&proposed).map_or(Ok(proposed), Err));
@@ -99,16 +110,18 @@ impl<D: DutyProtocol> Workflow<D> {
                 return;
             }
         };
-        if let Some(reason) = sign::violation(&self.spec, &self.cluster, self.payment_rules(), &proposed) {
-            out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
-            return;
-        }
-        if let Some(reason) = self.wrong_slot_validator(duty.slot, &proposed) {
+        // A later leader may have the payload. If none has it, the block alone still earns its reward.
+        let is_bare =
+            round == Round::FIRST && matches!(&proposed, AgreedValue::Block(_, block) if block.lacks_payload);
+        let reason = sign::violation(&self.spec, &self.cluster, self.payment_rules(duty.slot), &proposed)
+            .or_else(|| self.wrong_slot_validator(duty.slot, &proposed))
+            .or_else(|| is_bare.then(|| "the payload of the block is missing".to_owned()));
+        if let Some(reason) = reason {
             out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
             return;
         }
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        let (mut voted, mut messages) = (BTreeSet::new(), Vec::new());
+        let (mut voted, mut statuses, mut messages) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
         match &proposed {
             AgreedValue::Attestations(attestations) => {
                 voted = attestations.values().map(|attestation| attestation.data).collect();
@@ -117,11 +130,12 @@ impl<D: DutyProtocol> Workflow<D> {
             AgreedValue::Block(validator, proposal) => {
                 messages.push((*validator, Signable::Block(proposal.header)));
             }
-            // They cannot be slashed, so the signer accepts them.
+            AgreedValue::PayloadAttestations(votes) => statuses = votes.values().copied().collect(),
             AgreedValue::Aggregates(_) | AgreedValue::Contributions(_) => {}
         }
-        let checked = matches!(proposed, AgreedValue::Aggregates(_) | AgreedValue::Contributions(_));
-        active.pending = Some(PendingPrepare { draft, proposed: voted, checked, disputed: false });
+        // The signer accepts whatever cannot be slashed.
+        let checked = !duty.kind.can_be_slashed();
+        active.pending = Some(PendingPrepare { draft, proposed: voted, statuses, checked, disputed: false });
         if checked {
             self.send_pending_prepare(now, duty, out);
         } else {
@@ -173,7 +187,18 @@ impl<D: DutyProtocol> Workflow<D> {
         let other =
             |own: &AttestationData| pending.proposed.iter().find(|data| !are_of_one_chain(own, data)).copied();
         let is_compared = self.mismatch_policy == LeaderMismatchPolicy::Refuse && !pending.proposed.is_empty();
+        let is_own_status = pending.statuses.iter().all(|status| Some(*status) == active.payload_status);
         let dispute = match active.view {
+            // Our beacon nodes have not responded.
+            _ if !is_own_status && !active.progress.fetching => {
+                let due = self.spec.due(duty);
+                if now < due {
+                    return out.push(Output::SetAlarm { at: due, alarm: Alarm::Recheck(duty) });
+                }
+                None
+            }
+            _ if !is_own_status && active.payload_status.is_none() => return,
+            _ if !is_own_status => Some("our beacon node sees another block or payload".to_owned()),
             _ if !is_compared => None,
             ChainView::Awaited => {
                 let at = now.saturating_add(WAIT_FOR_VIEW_MS);
@@ -192,7 +217,7 @@ impl<D: DutyProtocol> Workflow<D> {
             let leader = agreement.leader(round);
             out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
         }
-        if matches!(active.view, ChainView::Seen(_)) {
+        if matches!(active.view, ChainView::Seen(_)) || !is_own_status {
             out.push(active.recheck(now, duty));
         }
     }
@@ -203,6 +228,9 @@ impl<D: DutyProtocol> Workflow<D> {
             return;
         }
         match active.view {
+            _ if duty.kind == DutyKind::PayloadAttestation => {
+                self.recheck_payload(now, duty, out);
+            }
             ChainView::Awaited => {
                 active.view = ChainView::Blind;
                 self.send_pending_prepare(now, duty, out);

@@ -196,6 +196,7 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         let randao = Duty { kind: DutyKind::Randao, ..duty };
         let unready = (duty.kind == DutyKind::Proposer).then(|| self.preparation_failure(randao)).flatten();
+        let differences = self.report_other_preferences(duty, out);
         let active = self.active_duties.get_mut(&duty).filter(|_| is_submitted(duty.kind));
         let Some(active) = active.filter(|active| !active.progress.closed) else { return };
         active.progress.closed = true;
@@ -207,6 +208,10 @@ impl<D: DutyProtocol> Workflow<D> {
         let codes =
             active.agreement.as_ref().map_or(Codes::NOT_AGREED, |agreement| Codes::agreed(agreement.round()));
         let failure = active.progress.failure(active.members.len(), self.cluster.threshold, least, codes);
+        let failure = failure.map(|failure| Failure {
+            detail: [vec![failure.detail], differences].concat().join("; "),
+            ..failure
+        });
         let (fetched_ms, after_ms) = (active.progress.fetched_after_ms, active.progress.accepted_after_ms);
         let other_chain = self.mismatch_policy == LeaderMismatchPolicy::Refuse && active.is_of_another_chain();
         out.push(Output::Report(DutyEvent::Finished {
@@ -259,6 +264,7 @@ impl ActiveDuty {
                     return Some(SignedDuty::Preferences(SignedObject { message, signature }));
                 }
                 DutyMessage::Payload { .. }
+                | DutyMessage::BuilderAuth(_)
                 | DutyMessage::Registration(_)
                 | DutyMessage::Randao { .. }
                 | DutyMessage::Selection { .. }

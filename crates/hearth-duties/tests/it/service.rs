@@ -16,6 +16,7 @@ use hearth_types::{
     UnixMillis, ValidatorRegistration, Voters,
 };
 
+use crate::gloas::basis;
 use crate::support::{
     self, Operator, Plain, attester, cluster, data, group_signature_of, index, operator, queries, record,
     share, signature_of, slot, spec, validator, value,
@@ -34,7 +35,7 @@ pub(crate) fn requests(outputs: &[Output], kind: DutyKind) -> Vec<SignRequest> {
 }
 
 /// Partial signatures of operators 2 and 3 for the first validator.
-fn from_others(kind: DutyKind, message: &DutyMessage, root: &SigningRoot) -> Vec<Input> {
+pub(crate) fn from_others(kind: DutyKind, message: &DutyMessage, root: &SigningRoot) -> Vec<Input> {
     let sent = |from| {
         let signature = signature_of(from, 0, root);
         let partial =
@@ -45,7 +46,7 @@ fn from_others(kind: DutyKind, message: &DutyMessage, root: &SigningRoot) -> Vec
 }
 
 /// Our signer signs the only request of this type, and two peers complete the group signature.
-fn complete_with_peers(
+pub(crate) fn complete_with_peers(
     operator: &mut Operator,
     outputs: &[Output],
     kind: DutyKind,
@@ -66,12 +67,12 @@ fn root_of(message: NonSlashableMessage) -> SigningRoot {
 
 // Blocks.
 
-fn randao() -> (DutyMessage, SigningRoot) {
+pub(crate) fn randao() -> (DutyMessage, SigningRoot) {
     let epoch = spec().epoch_of(slot(SLOT));
     (DutyMessage::Randao { epoch }, root_of(NonSlashableMessage::Randao { epoch }))
 }
 
-fn proposer() -> ProposerDuty {
+pub(crate) fn proposer() -> ProposerDuty {
     ProposerDuty { pubkey: validator(0), validator_index: index(0), slot: slot(SLOT) }
 }
 
@@ -90,7 +91,7 @@ pub(crate) fn before_proposal_of(cluster: Cluster) -> (Operator, Vec<Output>) {
     (operator, planned)
 }
 
-fn block(number: u64, state: u8) -> Arc<Proposal> {
+pub(crate) fn block(number: u64, state: u8) -> Arc<Proposal> {
     let header = BlockHeader {
         slot: slot(number),
         proposer_index: index(0),
@@ -102,7 +103,7 @@ fn block(number: u64, state: u8) -> Arc<Proposal> {
     Arc::new(Proposal::read(&spec(), ForkName::Fulu, false, bytes).unwrap())
 }
 
-fn blocks_asked(outputs: &[Output]) -> Vec<BeaconRequest> {
+pub(crate) fn blocks_asked(outputs: &[Output]) -> Vec<BeaconRequest> {
     queries(outputs).into_iter().filter(|query| matches!(query, BeaconRequest::Block { .. })).collect()
 }
 
@@ -118,7 +119,7 @@ fn block_is_requested_at_slot_start_with_the_randao_reveal() {
     let randao_reveal = group_signature_of(0, &root);
     assert_eq!(
         blocks_asked(&begun),
-        [BeaconRequest::Block { slot: slot(SLOT), randao_reveal, builders_until: None }]
+        [BeaconRequest::Block { slot: slot(SLOT), randao_reveal, builders_until: None, builders: Vec::new() }]
     );
 }
 
@@ -219,13 +220,12 @@ fn gloas_preferences_are_published_before_a_proposal() {
         let _asked = operator.receive(BeaconResponse::Validators(Ok(vec![record(0)])));
         let epoch = spec.epoch_of(slot(SLOT));
         let planned = operator.receive(BeaconResponse::ProposerDuties { epoch, duties: Ok(vec![proposer()]) });
-        let asked = queries(&planned).contains(&BeaconRequest::DependentRoot { slot: slot(SLOT) });
+        let asked = queries(&planned).contains(&BeaconRequest::ProposalBasis { slot: slot(SLOT) });
         assert_eq!(asked, announced, "{name}");
         if !announced {
             continue;
         }
-        let root = Ok(preferences.dependent_root);
-        let known = operator.receive(BeaconResponse::DependentRoot { slot: slot(SLOT), root });
+        let known = operator.receive(basis(4, None));
         let (kind, message) = (DutyKind::ProposerPreferences, DutyMessage::Preferences(preferences));
         let root = NonSlashableMessage::ProposerPreferences(preferences).signing_root(&spec).unwrap();
         let completed = complete_with_peers(&mut operator, &known, kind, &message, &root);
@@ -253,7 +253,7 @@ fn in_gloas_from(epoch: u64) -> (Operator, ChainSpec) {
 /// Slots for which an operator starts to publish preferences.
 fn preferred(outputs: &[Output]) -> Vec<u64> {
     let slot = |query| match query {
-        BeaconRequest::DependentRoot { slot } => Some(slot.get()),
+        BeaconRequest::ProposalBasis { slot } => Some(slot.get()),
         _ => None,
     };
     queries(outputs).into_iter().filter_map(slot).collect()
@@ -278,7 +278,7 @@ fn preferences_are_published_for_all_known_gloas_proposals() {
     let asked = queries(&operator.start_slot(9));
     assert!(asked.contains(&BeaconRequest::ProposerDuties { epoch: Epoch::new(3) }), "{asked:?}");
     assert_eq!(proposers(&mut operator, 3, &[(12, 0), (14, 1)]), [12, 14], "the first slot of the fork is one");
-    assert!(preferred(&operator.start_slot(11)).is_empty(), "once");
+    assert_eq!(preferred(&operator.start_slot(11)), [12, 14], "their root may change in each slot");
     let _asked = operator.start_slot(12);
     assert_eq!(
         proposers(&mut operator, 3, &[(12, 0), (14, 0), (15, 1)]),
@@ -310,8 +310,7 @@ fn builders_are_skipped_after_a_fee_recipient_change() {
         let _asked = operator.receive(BeaconResponse::Validators(Ok(vec![record(0)])));
         let epoch = spec.epoch_of(slot(SLOT));
         let _asked = operator.receive(BeaconResponse::ProposerDuties { epoch, duties: Ok(vec![proposer()]) });
-        let known = operator
-            .receive(BeaconResponse::DependentRoot { slot: slot(SLOT), root: Ok(preferences.dependent_root) });
+        let known = operator.receive(basis(4, None));
         let [request] = &requests(&known, kind)[..] else { panic!("{known:?}") };
         let signed = operator.step(Input::Signed(support::sign(request)));
         let completed = operator.combine_all(signed);

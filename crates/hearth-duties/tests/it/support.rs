@@ -86,9 +86,10 @@ impl DutyProtocol for Plain {
         let attestations = match value {
             AgreedValue::Attestations(attestations) => attestations,
             AgreedValue::Block(key, proposal) => {
-                let blinded = [u8::from(proposal.blinded)];
+                let blinded = [u8::from(proposal.blinded) + u8::from(proposal.lacks_payload)];
                 return raw_value(&[&key.as_bytes()[..], &blinded, &proposal.bytes].concat());
             }
+            AgreedValue::PayloadAttestations(votes) => return raw_value(&serde_json::to_vec(votes).unwrap()),
             _ => return raw_value(b"another value"),
         };
         let entries: Vec<Entry> =
@@ -100,9 +101,16 @@ impl DutyProtocol for Plain {
         if duty.kind == DutyKind::Proposer {
             let (key, block) = value.bytes.split_first_chunk().unwrap();
             let (blinded, block) = block.split_first().unwrap();
+            let fork = if spec.is_gloas(duty.slot) { ForkName::Gloas } else { ForkName::Fulu };
+            if block.is_empty() {
+                return Err(MalformedValue { duty, reason: "another form".into() });
+            }
             let proposal = Proposal::read(spec, ForkName::Fulu, false, block.into()).unwrap();
-            let proposal = Proposal { blinded: *blinded == 1, ..proposal };
+            let proposal = Proposal { fork, blinded: *blinded > 0, lacks_payload: *blinded == 2, ..proposal };
             return Ok(AgreedValue::Block(ValidatorPubkey::new(*key), proposal.into()));
+        }
+        if duty.kind == DutyKind::PayloadAttestation {
+            return Ok(AgreedValue::PayloadAttestations(serde_json::from_slice(&value.bytes).unwrap()));
         }
         let entries: Vec<Entry> = serde_json::from_slice(&value.bytes)
             .map_err(|error| MalformedValue { duty, reason: error.to_string() })?;

@@ -24,7 +24,7 @@ impl Store {
         };
         let hour = record.due_ms / HOUR_MS;
         let (cluster, slot, kind) =
-            (record.cluster.as_bytes().as_slice(), number(record.slot.get()), record.kind.number());
+            (record.cluster.as_bytes().as_slice(), number(record.slot.get()), records::column(record.kind));
         let text = records::text_of(record)
             .map_err(|error| rusqlite::Error::ToSqlConversionFailure(Box::new(error)))?;
         let transaction = self.connection.transaction()?;

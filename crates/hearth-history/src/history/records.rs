@@ -26,6 +26,16 @@ struct Short(u64, Vec<i64>, [Option<u64>; 5], Option<u8>, Option<u64>, Vec<u8>, 
 #[derive(Serialize, Deserialize)]
 struct ShortOnChain(Vec<Option<u8>>, Option<u8>, bool, Option<[u32; 2]>);
 
+/// Value of the column `kind`. Histories have other numbers for three duties than the wire.
+pub(super) const fn column(kind: DutyKind) -> u8 {
+    match kind {
+        DutyKind::Payload => 101,
+        DutyKind::PayloadAttestation => 102,
+        DutyKind::ProposerPreferences => 103,
+        other => other.number(),
+    }
+}
+
 /// Reads the duty of a row. `None`: it has the form of another version.
 pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Option<DutyRecord>> {
     let text: String = row.get(3)?;
@@ -33,9 +43,10 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Option<DutyRecord>> {
         return Ok(serde_json::from_str(&text).ok());
     }
     let (cluster, slot) = (LockHash::new(row.get(0)?), u64::try_from(row.get::<_, i64>(1)?));
-    let kind = DutyKind::from_number(row.get(2)?);
+    let kind = row.get(2).map(|stored: u8| DutyKind::ALL.into_iter().find(|kind| column(*kind) == stored));
+    let kind = kind.ok().flatten();
     Ok(match (serde_json::from_str::<Short>(&text), slot, kind) {
-        (Ok(short), Ok(slot), Ok(kind)) => Some(short.complete((cluster, Slot::new(slot), kind))),
+        (Ok(short), Ok(slot), Some(kind)) => Some(short.complete((cluster, Slot::new(slot), kind))),
         _ => None,
     })
 }
@@ -175,9 +186,24 @@ mod tests {
         ] {
             let text = text_of(&record).unwrap();
             assert_eq!(text.starts_with('['), is_short, "{name}: {text}");
-            let row = params![CLUSTER.as_bytes().as_slice(), 1, record.kind.number(), text];
+            let row = params![CLUSTER.as_bytes().as_slice(), 1, column(record.kind), text];
             let found = connection.query_row("SELECT ?1, ?2, ?3, ?4", row, read).unwrap();
             assert_eq!(found, Some(record), "{name}");
+        }
+    }
+
+    /// Numbers of commit e52ab44f.
+    #[test]
+    fn gloas_duties_of_an_older_history_keep_their_kind() {
+        let connection = Connection::open_in_memory().unwrap();
+        for (stored, kind) in [
+            (101, DutyKind::Payload),
+            (102, DutyKind::PayloadAttestation),
+            (103, DutyKind::ProposerPreferences),
+        ] {
+            let record = done(1, kind, vec![7]);
+            let row = params![CLUSTER.as_bytes().as_slice(), 1, stored, text_of(&record).unwrap()];
+            assert_eq!(connection.query_row("SELECT ?1, ?2, ?3, ?4", row, read).unwrap(), Some(record));
         }
     }
 

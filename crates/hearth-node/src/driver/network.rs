@@ -1,10 +1,11 @@
 //! Connections to the peers. A peer that sends many invalid messages is ignored for a while.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hearth_obol::wire::switch::SWITCH_PROTOCOL;
 use hearth_p2p::{Bytes, Event, Events, Host};
-use hearth_types::OperatorIndex;
+use hearth_types::{OperatorIndex, Slot};
 
 use crate::clock;
 use crate::peer_penalty::{PeerPenalties, Penalty};
@@ -14,13 +15,15 @@ pub(crate) struct Network {
     host: Host,
     events: Events,
     penalties: PeerPenalties,
+    /// Latest slot in which a peer's message in an unknown form was logged.
+    logged: BTreeMap<OperatorIndex, Option<Slot>>,
     /// Size of the cluster. Later peers are operators who have left.
     operators: u8,
 }
 
 impl Network {
     pub(crate) fn new(host: Host, events: Events, operators: u8) -> Self {
-        Self { host, events, penalties: PeerPenalties::default(), operators }
+        Self { host, events, penalties: PeerPenalties::default(), logged: BTreeMap::new(), operators }
     }
 
     pub(super) const fn host(&self) -> &Host {
@@ -53,6 +56,11 @@ impl Network {
     /// Whether messages of a peer are ignored.
     pub(super) fn is_ignored(&self, peer: OperatorIndex) -> bool {
         self.penalties.is_ignored(peer, clock::now())
+    }
+
+    /// Whether to log a message that is no fault. Once in a slot, because no penalty limits them.
+    pub(super) fn may_log(&mut self, peer: OperatorIndex, now: Option<Slot>) -> bool {
+        self.logged.insert(peer, now) != Some(now)
     }
 
     /// Counts an invalid message of a peer. Returns whether to report it.

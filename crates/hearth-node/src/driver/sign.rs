@@ -24,7 +24,7 @@ impl Driver {
             Some(text!("refuses.unconfirmed"))
         } else if request.duty.kind.can_be_slashed() && self.is_replaced_for(request.duty) {
             Some(text!("refuses.replaced"))
-        } else if self.client.is_some() && !is_signed_by_clients(request.duty.kind) {
+        } else if self.client.is_some() && request.duty.kind == DutyKind::Exit {
             Some(text!("refuses.notByClient"))
         } else {
             None
@@ -47,11 +47,6 @@ impl Driver {
     fn is_replaced_for(&self, duty: Duty) -> bool {
         self.replaced.is_some_and(|(_, first)| self.spec.epoch_of(duty.slot) >= first)
     }
-}
-
-/// Whether the validator API supports a duty.
-const fn is_signed_by_clients(kind: DutyKind) -> bool {
-    !kind.is_hearth_only() && !matches!(kind, DutyKind::Exit)
 }
 
 /// Reply that refuses all messages of a request.

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use hearth_beacon::{BeaconNodes, ChainEvent, NodeUrl, Progress, Proposals, Timeouts};
 use hearth_cluster::settings::Settings;
-use hearth_obol::cluster::{Network, Networks};
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 
@@ -64,15 +63,10 @@ pub(super) async fn connect(
         }
         Ok((beacon, spec, true))
     };
-    let (beacon, mut spec, is_confirmed) = tokio::select! {
+    let (beacon, spec, is_confirmed) = tokio::select! {
         () = stop.cancelled() => return Ok(None),
         connected = connecting => connected?,
     };
-    let genesis = spec.forks.forks().first().map(|genesis| genesis.version);
-    let networks = Networks::known();
-    if genesis.and_then(|version| networks.by_fork_version(version)).is_some_and(Network::holds_real_money) {
-        spec.forks = spec.forks.without_drafts();
-    }
     Ok(Some(Connection { beacon: beacon.with_proposals(proposals), spec, is_confirmed }))
 }
 

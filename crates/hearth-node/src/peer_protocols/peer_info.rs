@@ -10,7 +10,7 @@ use hearth_obol::wire::{
 };
 use hearth_p2p::Reply;
 use hearth_text::text;
-use hearth_types::{ChainSpec, LockHash, OperatorIndex, UnixMillis};
+use hearth_types::{ChainSpec, ForkName, LockHash, OperatorIndex, UnixMillis};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 use super::peer_programs::PeerPrograms;
@@ -125,6 +125,7 @@ impl PeerInfoHandle {
             duplicate_instance: duplicate,
             chain: self.chain.as_ref().map(|chain| chain.access(now)),
             peer_addresses,
+            latest_fork: ForkName::LATEST.number(),
         }
         .encode()
     }
@@ -190,6 +191,11 @@ impl PeerInfoHandle {
     /// Whether an operator runs another program than Hearth.
     pub(crate) fn has_other_programs(&self) -> bool {
         self.programs.has_others()
+    }
+
+    /// Operators whose programs have Obol's forms for Gloas.
+    pub(crate) fn with_obols_gloas(&self) -> Vec<OperatorIndex> {
+        self.programs.with_obols_gloas.iter().copied().collect()
     }
 
     /// Returns an accusation that no restart of the peer can explain. Otherwise requests peerinfo, which tells.
@@ -305,7 +311,6 @@ impl PeerProtocol for PeerInfoHandle {
 #[cfg(test)]
 mod tests {
     use hearth_testkit::chain_spec;
-    use hearth_types::ForkName;
 
     use super::*;
 

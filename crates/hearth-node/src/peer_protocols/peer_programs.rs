@@ -6,10 +6,10 @@
 //!
 //! Source: obol-duties.md 5.8.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::Equivocation;
-use hearth_obol::wire::{CLIENT, PeerInfo};
+use hearth_obol::wire::{CLIENT, GloasSupport, PeerInfo};
 use hearth_types::{ChainSpec, Duty, OperatorIndex, UnixMillis};
 
 use crate::evidence::EquivocationProof;
@@ -33,6 +33,8 @@ impl Program {
 #[derive(Debug, Default)]
 pub(super) struct PeerPrograms {
     programs: BTreeMap<OperatorIndex, Program>,
+    /// Operators whose programs have Obol's forms for Gloas.
+    pub(super) with_obols_gloas: BTreeSet<OperatorIndex>,
     /// Accusations that wait for the next peerinfo of the operator, one for each.
     accusations: BTreeMap<OperatorIndex, EquivocationProof>,
 }
@@ -86,6 +88,8 @@ impl PeerPrograms {
         };
         let program = if info.client == CLIENT { Program::Hearth } else { Program::Other(started) };
         self.programs.insert(operator, program);
+        self.with_obols_gloas.remove(&operator);
+        self.with_obols_gloas.extend((info.gloas() == GloasSupport::Obol).then_some(operator));
         let accusation = self.accusations.remove(&operator)?;
         (!program.may_have_restarted(accusation.duty, spec)).then_some(accusation)
     }
@@ -129,6 +133,7 @@ mod tests {
             duplicate_instance: Vec::new(),
             chain: None,
             peer_addresses: BTreeMap::new(),
+            latest_fork: 0,
         }
     }
 

@@ -240,6 +240,7 @@ impl ClusterState {
                 self.stopped = validators;
             }
             ClusterEvent::FeeProposal(proposal) => cluster.fee_wish = proposal,
+            ClusterEvent::LacksBuilders => cluster.gloas.lacks_builders = true,
             ClusterEvent::FeeRecipients(paid) => {
                 let paid: BTreeMap<ValidatorPubkey, ExecutionAddress> = paid.into_iter().collect();
                 for validator in &mut self.facts.validators {

@@ -112,6 +112,7 @@ impl DutyLog {
             | DutyEvent::Misbehaved { .. }
             | DutyEvent::Equivocated { .. }
             | DutyEvent::BuildersNotNotified { .. }
+            | DutyEvent::OtherPreferences { .. }
             | DutyEvent::Leaving { .. }
             | DutyEvent::ChainTrouble { .. } => {}
         }

@@ -87,6 +87,8 @@ pub(crate) struct Followed {
 
 /// Event of a cluster.
 pub(crate) enum ClusterEvent {
+    /// The owner uses builders, but has listed none for the time from Gloas on.
+    LacksBuilders,
     /// Results of duties before this start.
     Past(Vec<DutyRecord>),
     /// Last epoch in which every validator was checked before this start.

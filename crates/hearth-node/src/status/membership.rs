@@ -56,6 +56,7 @@ impl Membership {
             fee_wish: None,
             absences: AbsencesView::default(),
             asks_disclosure: false,
+            gloas: hearth_api::view::GloasView::default(),
             budget: None,
             deposit: hearth_api::deposit::DepositView::default(),
             effectiveness: Effectiveness::default(),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hearth_api::view::{ClusterView, ConnectionPath, OperatorState, OperatorStatus};
-use hearth_obol::wire::{Incompatible, PeerInfo};
+use hearth_obol::wire::{GloasSupport, Incompatible, PeerInfo};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex, UnixMillis};
 
@@ -54,7 +54,14 @@ pub(super) fn ping(
 }
 
 pub(super) fn peer_info(cluster: &mut ClusterView, operator: OperatorIndex, info: PeerInfo, offset_ms: i64) {
-    let cluster_id = cluster.id;
+    let (cluster_id, number, gloas) = (cluster.id, operator.share().get(), &mut cluster.gloas);
+    for (numbers, support) in
+        [(&mut gloas.outdated, GloasSupport::Lacking), (&mut gloas.other_blocks, GloasSupport::Obol)]
+    {
+        numbers.retain(|known| *known != number);
+        numbers.extend((info.gloas() == support).then_some(number));
+        numbers.sort_unstable();
+    }
     if let Some(seat) = seat(cluster, operator) {
         seat.version = Some(info.own_version().to_owned());
         seat.started_ms = Some(info.started_at.get());

@@ -55,6 +55,7 @@ fn state(updater: &Updater, view: &NodeView) -> UpdateState {
 fn release_view(release: &Manifest, updates: &Updates) -> ReleaseView {
     let node = (updates.program(), updates.folder.as_path());
     ReleaseView {
+        has_next_fork: release.latest_fork > hearth_types::ForkName::LATEST.number(),
         version: release.version.to_string(),
         notes: release.notes.iter().map(|note| plain(note, NOTE_BYTES)).collect(),
         security: release.security,
@@ -130,6 +131,7 @@ mod tests {
         let view = NodeView { clusters: vec![ClusterView { seats, ..cluster_view() }], ..NodeView::default() };
         let works_with = BTreeMap::from([("charon", "1.6.0"), ("hearth", "0.2.0")]);
         let release = Manifest {
+            latest_fork: 0,
             counter: 1,
             expires_ms: 1,
             version: Version::new(0, 3, 0),

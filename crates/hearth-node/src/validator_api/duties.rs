@@ -1,5 +1,7 @@
 //! Endpoints for data to sign and for signed messages.
 
+use std::sync::Arc;
+
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
@@ -17,7 +19,7 @@ use serde_json::{Value, json};
 
 use super::{ClientHandle, refuse};
 
-const SSZ: &str = "application/octet-stream";
+pub(super) const SSZ: &str = "application/octet-stream";
 
 pub(super) fn router() -> Router<ClientHandle> {
     // The node itself sends fee recipients, registrations and subscriptions to the beacon nodes.
@@ -43,7 +45,7 @@ pub(super) fn router() -> Router<ClientHandle> {
 }
 
 /// Waits for the agreed data of a duty, as far as this operator signs it.
-async fn agreed<T>(
+pub(super) async fn agreed<T>(
     handle: &ClientHandle,
     duty: Duty,
     search: impl Fn(&Part, &DutyMessage) -> Option<T>,
@@ -60,7 +62,7 @@ async fn agreed<T>(
 }
 
 /// Submits signatures of the client.
-async fn submit(handle: &ClientHandle, offered: Vec<(Part, ClientSignature)>) -> Response {
+pub(super) async fn submit(handle: &ClientHandle, offered: Vec<(Part, ClientSignature)>) -> Response {
     let failures = handle.take(offered).await;
     let Some((_, first)) = failures.first() else { return StatusCode::OK.into_response() };
     tracing::warn!(count = failures.len(), reason = first, "validator client sent invalid signatures");
@@ -71,7 +73,7 @@ async fn submit(handle: &ClientHandle, offered: Vec<(Part, ClientSignature)>) ->
     (status, Json(body)).into_response()
 }
 
-fn offer(
+pub(super) fn offer(
     kind: DutyKind,
     slot: Slot,
     validator: ValidatorIndex,
@@ -82,8 +84,8 @@ fn offer(
 }
 
 #[derive(Deserialize)]
-struct OfSlot {
-    slot: Slot,
+pub(super) struct OfSlot {
+    pub(super) slot: Slot,
 }
 
 async fn attestation_data(
@@ -189,34 +191,54 @@ async fn aggregates(
 }
 
 #[derive(Deserialize)]
-struct OfBlock {
+pub(super) struct OfBlock {
     randao_reveal: SignatureBytes,
+    /// From Gloas on: whether the client wants the envelope with the block.
+    #[serde(default)]
+    pub(super) include_payload: bool,
+}
+
+/// Refuses a client that does not accept SSZ.
+#[allow(clippy::result_large_err, reason = "the error is the response")]
+pub(super) fn check_accept(headers: &HeaderMap) -> Result<(), Response> {
+    let accepts = headers.get(ACCEPT).and_then(|value| value.to_str().ok());
+    if accepts.is_some_and(|accepts| !accepts.contains(SSZ) && !accepts.contains("*/*")) {
+        let message = "blocks are available only in SSZ. Configure the validator client to accept application/octet-stream";
+        return Err(refuse(StatusCode::NOT_ACCEPTABLE, message));
+    }
+    Ok(())
+}
+
+/// Waits for the agreed block of a slot.
+pub(super) async fn agreed_block(handle: &ClientHandle, slot: Slot) -> Result<Arc<Proposal>, Response> {
+    let proposal = |_: &Part, message: &DutyMessage| match message {
+        DutyMessage::Block(proposal) => Some(Arc::clone(proposal)),
+        _ => None,
+    };
+    agreed(handle, Duty { slot, kind: DutyKind::Proposer }, proposal).await
+}
+
+/// Passes the RANDAO reveal in the request for a block to the event loop.
+pub(super) async fn take_randao(handle: &ClientHandle, slot: Slot, asked: &OfBlock) -> Result<(), Response> {
+    let randao = Part::first(Duty { slot, kind: DutyKind::Randao });
+    let failures =
+        handle.take(vec![(randao, ClientSignature { signature: asked.randao_reveal, chosen: None })]).await;
+    let Some((_, reason)) = failures.first() else { return Ok(()) };
+    Err(refuse(StatusCode::BAD_REQUEST, reason))
 }
 
 async fn block(
     State(handle): State<ClientHandle>,
     Path(slot): Path<Slot>,
-    Query(OfBlock { randao_reveal: signature }): Query<OfBlock>,
+    Query(asked): Query<OfBlock>,
     headers: HeaderMap,
-) -> Response {
-    let accepts = headers.get(ACCEPT).and_then(|value| value.to_str().ok());
-    if accepts.is_some_and(|accepts| !accepts.contains(SSZ) && !accepts.contains("*/*")) {
-        let message = "blocks are available only in SSZ. Configure the validator client to accept application/octet-stream";
-        return refuse(StatusCode::NOT_ACCEPTABLE, message);
+) -> Result<Response, Response> {
+    if handle.0.spec.is_gloas(slot) {
+        return Err(refuse(StatusCode::BAD_REQUEST, "from Gloas on, blocks are at /eth/v4/validator/blocks"));
     }
-    let randao = Part::first(Duty { slot, kind: DutyKind::Randao });
-    let failures = handle.take(vec![(randao, ClientSignature { signature, chosen: None })]).await;
-    if let Some((_, reason)) = failures.first() {
-        return refuse(StatusCode::BAD_REQUEST, reason);
-    }
-    let proposal = |_: &Part, message: &DutyMessage| match message {
-        DutyMessage::Block(proposal) => Some(std::sync::Arc::clone(proposal)),
-        _ => None,
-    };
-    let proposal = match agreed(&handle, Duty { slot, kind: DutyKind::Proposer }, proposal).await {
-        Ok(proposal) => proposal,
-        Err(refusal) => return refusal,
-    };
+    check_accept(&headers)?;
+    take_randao(&handle, slot, &asked).await?;
+    let proposal = agreed_block(&handle, slot).await?;
     let headers = [
         (CONTENT_TYPE.as_str(), SSZ),
         ("eth-consensus-version", proposal.fork.as_str()),
@@ -225,7 +247,7 @@ async fn block(
         ("eth-execution-payload-value", "0"),
         ("eth-consensus-block-value", "0"),
     ];
-    (headers, proposal.bytes.to_vec()).into_response()
+    Ok((headers, proposal.bytes.to_vec()).into_response())
 }
 
 /// Fields of a signed block in JSON. The signature shows whether it is the agreed block.
@@ -248,8 +270,15 @@ async fn signed_blinded_block(State(handle): State<ClientHandle>, headers: Heade
     take_block(&handle, true, &headers, &body).await
 }
 
-async fn take_block(handle: &ClientHandle, blinded: bool, headers: &HeaderMap, body: &[u8]) -> Response {
+pub(super) async fn take_block(
+    handle: &ClientHandle,
+    blinded: bool,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Response {
     let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+    // From Gloas on, a signed block comes alone.
+    let blinded = blinded || header("eth-consensus-version") == Some(ForkName::Gloas.as_str());
     let read = if header(CONTENT_TYPE.as_str()).is_some_and(|kind| kind.starts_with(SSZ)) {
         let version = header("eth-consensus-version");
         let fork = ForkName::ALL.into_iter().find(|fork| Some(fork.as_str()) == version);

@@ -37,6 +37,21 @@ pub(super) fn split_versioned(bytes: &[u8]) -> Result<(ForkName, &[u8]), Malform
     Ok((fork_of(u64::from_le_bytes(*version))?, value))
 }
 
+/// Decodes an object of Gloas in its envelope.
+pub(super) fn of_gloas<T: ssz::Decode>(bytes: &[u8], what: &'static str) -> Result<T, Malformed> {
+    match split_versioned(bytes)? {
+        (ForkName::Gloas, value) => T::from_ssz_bytes(value).map_err(|_| Malformed::Ssz(what)),
+        _ => Err(Malformed::Rule("the fork of the envelope has no such object")),
+    }
+}
+
+/// Length and beginning of a block in an unknown form, for the log.
+///
+/// Source: obol-gloas.md 3.
+pub(super) fn sample(bytes: &[u8]) -> String {
+    format!("{} bytes that begin with 0x{}", bytes.len(), hex::encode(bytes.get(..96).unwrap_or(bytes)))
+}
+
 /// Block in its envelope, signed or unsigned.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ProposalEnvelope<'a> {

@@ -45,7 +45,9 @@ pub use consensus::{ConsensusCodec, ConsensusRejection, DraftRejection, VoteReje
 pub use hash::proto_hash;
 pub use payload::Malformed;
 pub(crate) use peerinfo::release_of;
-pub use peerinfo::{CLIENT, ChainAccess, Incompatible, PeerInfo, PeerInfoRejection, announced_version};
+pub use peerinfo::{
+    CLIENT, ChainAccess, GloasSupport, Incompatible, PeerInfo, PeerInfoRejection, announced_version,
+};
 pub use timing::{DutyGater, OutsideDutyWindow};
 
 /// Protocol of consensus messages; one-way.
@@ -78,11 +80,11 @@ const BLOCK_BYTES: usize = CONSENSUS_FRAME_BYTES;
 pub const PEERINFO_FRAME_BYTES: usize = 1 << 20;
 
 /// Protocol for the partial signatures of a duty. Charon never uses builder registrations, and it keeps every
-/// one that it receives.
+/// one that it receives. It knows neither the short form of an envelope nor Hearth's requests to builders.
 ///
-/// Source: obol-duties.md 6.4.
+/// Source: obol-duties.md 6.4; obol-gloas.md 3.
 pub const fn partials_protocol(kind: DutyKind) -> &'static str {
-    if kind.is_hearth_only() || matches!(kind, DutyKind::BuilderRegistration) {
+    if matches!(kind, DutyKind::BuilderRegistration | DutyKind::Payload | DutyKind::BuilderAuth) {
         NEW_PARTIALS_PROTOCOL
     } else {
         PARTIALS_PROTOCOL
@@ -97,6 +99,7 @@ pub const fn agrees_on(kind: DutyKind) -> bool {
             | DutyKind::Attester
             | DutyKind::Aggregator
             | DutyKind::SyncContribution
+            | DutyKind::PayloadAttestation
             | DutyKind::InfoSync
     )
 }

@@ -8,11 +8,13 @@ use std::collections::BTreeMap;
 
 use hearth_duties::{Cluster, Partial, PartialSet};
 use hearth_types::{
-    ChainSpec, CommitteeIndex, Duty, DutyKind, ForkName, ShareIndex, Slot, UnknownFork, ValidatorPubkey,
+    ChainSpec, CommitteeIndex, Duty, DutyKind, ForkName, Proposal, ShareIndex, Slot, UnknownFork,
+    ValidatorPubkey,
 };
 use prost::Message as _;
 use thiserror::Error;
 
+use super::envelope::sample;
 use super::field::{Field, fields};
 use super::payload::Malformed;
 use super::proto::{self, ParSigExMsg, ParSignedData, ParSignedDataSet};
@@ -53,6 +55,9 @@ pub enum PartialRejection {
     /// The message may be valid, but this version does not perform such duties.
     #[error("this version does not perform duty {0}")]
     NotPerformed(Duty),
+    /// A block of Gloas has a form that this version does not know.
+    #[error("a block in another form: {0}")]
+    OtherForm(String),
     /// The message has no signature.
     #[error("the set is empty")]
     Empty,
@@ -82,7 +87,7 @@ impl PartialRejection {
     /// versions perform.
     pub fn is_innocent(&self) -> bool {
         match self {
-            Self::Untimely(_) | Self::NotPerformed(_) => true,
+            Self::Untimely(_) | Self::NotPerformed(_) | Self::OtherForm(_) => true,
             Self::DutyKind(kind) => may_be_later(*kind),
             _ => false,
         }
@@ -118,6 +123,9 @@ pub enum SetRejection {
     /// The set is empty, which peers reject.
     #[error("the set is empty")]
     Empty,
+    /// The block came without its blobs, which a whole envelope needs.
+    #[error("the blobs of the block are missing")]
+    NoBlobs,
     /// A validator has two entries.
     #[error("two entries for validator {0}")]
     Repeated(ValidatorPubkey),
@@ -125,11 +133,28 @@ pub enum SetRejection {
 
 /// Encodes our own partial signatures for the other operators.
 pub fn encode(spec: &ChainSpec, set: &PartialSet) -> Result<Vec<u8>, SetRejection> {
+    encode_with(set, |partial| signed::encode(spec, set.duty, partial))
+}
+
+/// Encodes our partial signature of a block's envelope for Charon, with the payload, proofs and blobs.
+///
+/// Source: obol-gloas.md 2.1.
+pub fn encode_whole_envelope(set: &PartialSet, block: &Proposal) -> Result<Vec<u8>, SetRejection> {
+    encode_with(set, |partial| {
+        let whole = block.signed_payload(&partial.signature).filter(|signed| signed.with_blobs);
+        whole.map(|signed| signed.bytes).ok_or(SetRejection::NoBlobs)
+    })
+}
+
+fn encode_with(
+    set: &PartialSet,
+    data: impl Fn(&Partial) -> Result<Vec<u8>, SetRejection>,
+) -> Result<Vec<u8>, SetRejection> {
     let PartialSet { duty, partials } = set;
     let mut entries = BTreeMap::new();
     for partial in partials {
         let entry = ParSignedData {
-            data: signed::encode(spec, *duty, partial)?,
+            data: data(partial)?,
             signature: partial.signature.as_bytes().to_vec(),
             share_idx: partial.share.get().into(),
         };
@@ -155,7 +180,7 @@ pub fn decode(frame: &[u8], cluster: &Cluster, gate: &DutyGater<'_>) -> Result<P
     }
     // A slot has only one block, which may be as long as a frame.
     let (most, most_bytes) = match duty.kind {
-        DutyKind::Proposer => (1, PARTIALS_FRAME_BYTES),
+        DutyKind::Proposer | DutyKind::Payload => (1, PARTIALS_FRAME_BYTES),
         DutyKind::Aggregator => (cluster.validators.len(), MOST_ENTRY_BYTES),
         _ => (cluster.validators.len(), MOST_VOTE_BYTES),
     };
@@ -170,8 +195,14 @@ pub fn decode(frame: &[u8], cluster: &Cluster, gate: &DutyGater<'_>) -> Result<P
     let partial = |(key, entry): (String, ParSignedData)| {
         let validator = read_key(&key).filter(|key| cluster.validators.contains_key(key));
         let validator = validator.ok_or(PartialRejection::ForeignValidator)?;
-        read_entry(gate.spec(), duty, cluster.operators, validator, &entry)
-            .map_err(|reason| PartialRejection::Entry { validator, reason })
+        read_entry(gate.spec(), duty, cluster.operators, validator, &entry).map_err(|reason| match reason {
+            EntryRejection::Malformed(_)
+                if duty.kind == DutyKind::Proposer && gate.spec().is_gloas(duty.slot) =>
+            {
+                PartialRejection::OtherForm(sample(&entry.data))
+            }
+            reason => PartialRejection::Entry { validator, reason },
+        })
     };
     Ok(PartialSet { duty, partials: set.into_iter().map(partial).collect::<Result<_, _>>()? })
 }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{ForkName, LockHash, OperatorIndex, ShareIndex, UnixMillis};
 use prost::Message as _;
 use thiserror::Error;
 
@@ -90,9 +90,33 @@ pub struct PeerInfo {
     /// Public addresses of the operators to which the node is connected, as multiaddrs. **Not checked.** Empty
     /// in requests, and for other programs.
     pub peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
+    /// Number of the newest fork that the node signs for. 0: other programs and earlier versions do not report it.
+    pub latest_fork: u64,
+}
+
+/// How a program takes part from Gloas on.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum GloasSupport {
+    /// It stops, or signs in forms that this version does not use.
+    Lacking,
+    /// It has the same forms as this node.
+    Hearth,
+    /// It has Obol's forms. Those of blocks differ from Hearth's.
+    Obol,
 }
 
 impl PeerInfo {
+    /// How the program takes part from Gloas on, by its own word.
+    ///
+    /// Source: obol-gloas.md 2, 3.
+    pub fn gloas(&self) -> GloasSupport {
+        match self.client == CLIENT {
+            true if self.latest_fork >= ForkName::Gloas.number() => GloasSupport::Hearth,
+            false if release_of(&self.version) >= Some((2, 0)) => GloasSupport::Obol,
+            _ => GloasSupport::Lacking,
+        }
+    }
+
     /// Version of the program. For Hearth, this is the part after the announced Charon version.
     pub fn own_version(&self) -> &str {
         let own = self.version.split_once('-').and_then(|(_, own)| own.strip_prefix(CLIENT)?.strip_prefix('.'));
@@ -141,6 +165,7 @@ impl PeerInfo {
             duplicate_instance: self.duplicate_instance.clone(),
             chain_access: self.chain.map_or(0, ChainAccess::number),
             peer_addresses: self.peer_addresses.iter().map(write_addresses).collect(),
+            latest_fork: self.latest_fork,
         }
         .encode_to_vec()
     }
@@ -176,6 +201,7 @@ impl PeerInfo {
             duplicate_instance: read.duplicate_instance,
             chain: ChainAccess::from_number(read.chain_access),
             peer_addresses: read.peer_addresses.into_iter().filter_map(read_addresses).collect(),
+            latest_fork: read.latest_fork,
         })
     }
 

@@ -178,6 +178,9 @@ pub(crate) struct PeerInfo {
     /// Only Hearth: public addresses of the operators to which the node is connected.
     #[prost(message, repeated, tag = "7004")]
     pub(crate) peer_addresses: Vec<PeerAddresses>,
+    /// Only Hearth: number of the newest fork that the node signs for on every network. 0: not reported.
+    #[prost(uint64, tag = "7005")]
+    pub(crate) latest_fork: u64,
 }
 
 /// Public addresses of an operator's node.

@@ -3,22 +3,22 @@
 //! On small test chains, aggregates have the sizes of the chain's preset, as in its beacon nodes. On all other
 //! chains they have mainnet's sizes, which every program supports.
 //!
-//! Source: obol-duties.md 3.2 to 3.5.
+//! Source: obol-duties.md 3.2 to 3.5; obol-gloas.md 2.1.
 
 use std::sync::Arc;
 
 use hearth_duties::{DutyMessage, Partial};
 use hearth_types::{
-    AggregateAndProof, ChainSpec, ContributionAndProof, Duty, DutyKind, Epoch, ForkName,
-    PayloadAttestationMessage, ProposerPreferences, Root, SYNC_SUBCOMMITTEES, ShareIndex, SignatureBytes,
-    SignedObject, Slot, SyncCommitteeMessage, ValidatorIndex, ValidatorPubkey, ValidatorRegistration,
-    VoluntaryExit,
+    AggregateAndProof, BuilderAuth, ChainSpec, ContributionAndProof, Duty, DutyKind, Epoch, ForkName,
+    PayloadAttestationMessage, Root, SYNC_SUBCOMMITTEES, ShareIndex, SignatureBytes,
+    SignedExecutionPayloadEnvelope, SignedObject, SignedProposerPreferences, Slot, SyncCommitteeMessage,
+    ValidatorIndex, ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
 };
 use serde::{Deserialize, Serialize};
 use ssz::{Decode, Encode};
 
 use super::attester::{self, VersionedAttestation};
-use super::envelope::{ProposalEnvelope, fork_of, split_versioned, versioned};
+use super::envelope::{ProposalEnvelope, fork_of, of_gloas, split_versioned, versioned};
 use super::partial::{EntryRejection, SetRejection};
 use super::payload::{Malformed, ssz_or_json};
 
@@ -53,7 +53,7 @@ struct VersionedRegistration {
     registration: SignedObject<ValidatorRegistration>,
 }
 
-/// Execution payload envelope of a block.
+/// Short form of an execution payload envelope. Hearth nodes have the rest from consensus.
 #[derive(Serialize, Deserialize)]
 struct SignedPayload {
     slot: Slot,
@@ -97,9 +97,14 @@ pub(super) fn encode(spec: &ChainSpec, duty: Duty, partial: &Partial) -> Result<
             Ok(json(&SignedPayload { slot: *slot, envelope_root: *root, signature }))
         }
         DutyMessage::PayloadAttestation { status, validator_index } => {
-            Ok(json(&PayloadAttestationMessage { validator_index: *validator_index, data: *status, signature }))
+            let vote =
+                PayloadAttestationMessage { validator_index: *validator_index, data: *status, signature };
+            Ok(versioned(ForkName::Gloas, &vote.as_ssz_bytes()))
         }
-        DutyMessage::Preferences(message) => Ok(json(&SignedObject { message: *message, signature })),
+        DutyMessage::Preferences(message) => {
+            Ok(SignedProposerPreferences { message: *message, signature }.as_ssz_bytes())
+        }
+        DutyMessage::BuilderAuth(message) => Ok(json(&SignedObject { message: *message, signature })),
         DutyMessage::Registration(message) => {
             let registration = SignedObject { message: *message, signature };
             Ok(json(&VersionedRegistration { version: 0, registration }))
@@ -136,6 +141,7 @@ pub(super) const fn is_exchanged(kind: DutyKind) -> bool {
         | DutyKind::Payload
         | DutyKind::PayloadAttestation
         | DutyKind::ProposerPreferences
+        | DutyKind::BuilderAuth
         | DutyKind::BuilderRegistration
         | DutyKind::Exit => true,
         DutyKind::Signature | DutyKind::InfoSync => false,
@@ -207,16 +213,27 @@ fn read(spec: &ChainSpec, kind: DutyKind, data: &[u8]) -> Result<(DutyMessage, S
             ssz_or_json(data, contribution_from_ssz, json)
         }
         DutyKind::Payload => {
-            let SignedPayload { slot, envelope_root: root, signature } = from_json(data)?;
+            let whole = |bytes: &[u8]| {
+                SignedExecutionPayloadEnvelope::read(&spec.preset, bytes, true)
+                    .map_err(|wrong| Malformed::Ssz(wrong.what))
+            };
+            let short = |SignedPayload { slot, envelope_root, signature }| Ok((slot, envelope_root, signature));
+            let (slot, root, signature) = ssz_or_json(data, whole, short)?;
             Ok((DutyMessage::Payload { slot, root }, signature))
         }
         DutyKind::PayloadAttestation => {
-            let PayloadAttestationMessage { validator_index, data: status, signature } = from_json(data)?;
+            let PayloadAttestationMessage { validator_index, data: status, signature } =
+                of_gloas(data, "payload attestation")?;
             Ok((DutyMessage::PayloadAttestation { status, validator_index }, signature))
         }
         DutyKind::ProposerPreferences => {
-            let SignedObject { message, signature } = from_json::<SignedObject<ProposerPreferences>>(data)?;
+            let SignedProposerPreferences { message, signature } =
+                Decode::from_ssz_bytes(data).map_err(|_| Malformed::Ssz("proposer preferences"))?;
             Ok((DutyMessage::Preferences(message), signature))
+        }
+        DutyKind::BuilderAuth => {
+            let SignedObject { message, signature } = from_json::<SignedObject<BuilderAuth>>(data)?;
+            Ok((DutyMessage::BuilderAuth(message), signature))
         }
         DutyKind::BuilderRegistration => {
             let VersionedRegistration { version, registration } = from_json(data)?;
@@ -285,6 +302,7 @@ fn slot_of(message: &DutyMessage) -> Option<Slot> {
         | DutyMessage::SyncSelection { slot, .. } => Some(*slot),
         DutyMessage::PayloadAttestation { status, .. } => Some(status.slot),
         DutyMessage::Preferences(preferences) => Some(preferences.proposal_slot),
+        DutyMessage::BuilderAuth(auth) => Some(auth.slot),
         DutyMessage::Aggregate(whole) => Some(whole.aggregate.data.slot),
         DutyMessage::Contribution(whole) => Some(whole.contribution.slot),
     }
@@ -292,7 +310,7 @@ fn slot_of(message: &DutyMessage) -> Option<Slot> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_types::{ExecutionAddress, PayloadStatus};
+    use hearth_types::{ExecutionAddress, PayloadStatus, ProposerPreferences};
     use serde_json::json;
 
     use super::*;
@@ -438,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn hearth_only_objects_survive_a_round_trip() {
+    fn gloas_objects_survive_a_round_trip() {
         let (slot, signature) = (Slot::new(7), SignatureBytes::new([4; 96]));
         let status = PayloadStatus {
             beacon_block_root: Root::new([2; 32]),
@@ -460,6 +478,10 @@ mod tests {
                 DutyMessage::PayloadAttestation { status, validator_index: ValidatorIndex::new(3) },
             ),
             (DutyKind::ProposerPreferences, DutyMessage::Preferences(preferences)),
+            (
+                DutyKind::BuilderAuth,
+                DutyMessage::BuilderAuth(BuilderAuth { data_root: Root::new([8; 32]), slot }),
+            ),
         ] {
             let bytes = write(kind, (message.clone(), signature));
             assert_eq!(read(&spec(), kind, &bytes), Ok((message, signature)));

@@ -23,40 +23,57 @@ const ROUND_MS: u64 = 1_000;
 /// Additional time for proposals, because builders create the blocks.
 const PROPOSER_EXTRA_MS: u64 = 500;
 
+/// Length of a proposal's round from Gloas on.
+const GLOAS_PROPOSER_ROUND_MS: u64 = 1_500;
+
 /// Deadline of a round's timer: "eager double linear".
 ///
-/// Round `r` ends `r` seconds after the duty's start in its slot, and half a second later for proposals. A
-/// proposal that arrives during the round doubles this time. Deadlines depend on genesis, not on received
-/// messages, so the clocks synchronize the nodes.
-/// Source: obol-duties.md 5.9.
+/// Round `r` ends `r` seconds after the duty is due, and half a second later for proposals. A proposal that
+/// arrives during the round doubles this time. From Gloas on, attestations and blocks have other rounds.
+/// Deadlines depend on genesis, not on received messages, so the clocks synchronize the nodes.
+///
+/// Source: obol-duties.md 5.9; obol-gloas.md 2.2.
 pub fn round_deadline(spec: &ChainSpec, duty: Duty, timer: Timer) -> UnixMillis {
-    let extra = if duty.kind == DutyKind::Proposer { PROPOSER_EXTRA_MS } else { 0 };
-    let length = timer.round.get().saturating_mul(ROUND_MS).saturating_add(extra);
-    let length = match timer.arming {
-        Arming::First => length,
-        Arming::Again => length.saturating_mul(2),
+    let round = timer.round.get();
+    let linear = round.saturating_mul(ROUND_MS);
+    let doubled = |length| (length, length);
+    let (length, with_proposal) = match (duty.kind, spec.is_gloas(duty.slot)) {
+        (DutyKind::Attester, true) => {
+            // Three rounds of a second, then each is a second longer than the one before.
+            let own_s = round.saturating_sub(2).max(1);
+            let all_s = round.min(2).saturating_add(round.saturating_sub(2).saturating_mul(own_s + 1) / 2);
+            (all_s.saturating_mul(ROUND_MS), own_s.saturating_mul(ROUND_MS))
+        }
+        // After a stalled proposal, the next leader still has a second before the attestations.
+        (DutyKind::Proposer, true) => (round.saturating_mul(GLOAS_PROPOSER_ROUND_MS), PROPOSER_EXTRA_MS),
+        (DutyKind::Proposer, false) => doubled(linear.saturating_add(PROPOSER_EXTRA_MS)),
+        _ => doubled(linear),
     };
-    spec.due(duty).saturating_add(length)
+    let extra = if timer.arming == Arming::Again { with_proposal } else { 0 };
+    spec.due(duty).saturating_add(length).saturating_add(extra)
 }
 
 /// Time after which the duty is over; `None` for duties that never expire.
 ///
-/// Source: obol-duties.md 2.2.
+/// Source: obol-duties.md 2.2; obol-gloas.md 2.1.
 pub fn duty_deadline(spec: &ChainSpec, duty: Duty) -> Option<UnixMillis> {
     let slot_ms = spec.slot_ms();
     let lasts = match duty.kind {
         DutyKind::Exit | DutyKind::BuilderRegistration => return None,
+        DutyKind::Proposer | DutyKind::Randao if spec.is_gloas(duty.slot) => {
+            slot_ms * spec.gloas_deadlines.attestation / 10_000
+        }
         DutyKind::Proposer | DutyKind::Randao => slot_ms / 3,
-        DutyKind::Payload => slot_ms * spec.gloas_deadlines.payload / 10_000,
         DutyKind::Attester | DutyKind::Aggregator => spec.slots_per_epoch() * slot_ms,
         DutyKind::PrepareAggregator | DutyKind::PrepareSyncContribution => 2 * spec.slots_per_epoch() * slot_ms,
         DutyKind::Signature
         | DutyKind::SyncMessage
         | DutyKind::SyncContribution
         | DutyKind::InfoSync
-        | DutyKind::PayloadAttestation => slot_ms,
-        // No bid for its slot counts after the slot has begun.
-        DutyKind::ProposerPreferences => 0,
+        | DutyKind::PayloadAttestation
+        | DutyKind::ProposerPreferences
+        | DutyKind::Payload
+        | DutyKind::BuilderAuth => slot_ms,
     };
     Some(spec.slot_start(duty.slot).saturating_add(lasts).saturating_add(slot_ms / 12))
 }
@@ -172,6 +189,40 @@ mod tests {
                     assert_eq!(round_deadline(&spec(), duty(10, kind), timer), expected, "{kind:?} {timer:?}");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn gloas_has_its_own_rounds_and_deadlines() {
+        let spec = hearth_testkit::chain_spec(hearth_types::ForkName::Gloas, 32);
+        let into_slot = |at: UnixMillis| at.millis_since(spec.slot_start(Slot::new(10)));
+        for (kind, first_ms, again_ms, deadline_ms) in [
+            (
+                DutyKind::Attester,
+                &[4_000, 5_000, 6_000, 8_000, 11_000, 15_000][..],
+                &[5_000, 6_000, 7_000, 10_000, 14_000, 19_000][..],
+                385_000,
+            ),
+            (DutyKind::Proposer, &[1_500, 3_000, 4_500], &[2_000, 3_500, 5_000], 4_000),
+            (DutyKind::Aggregator, &[7_000, 8_000, 9_000], &[8_000, 10_000, 12_000], 385_000),
+            (DutyKind::PayloadAttestation, &[10_000, 11_000, 12_000], &[11_000, 13_000], 13_000),
+            (DutyKind::Randao, &[], &[], 4_000),
+            (DutyKind::ProposerPreferences, &[], &[], 13_000),
+            (DutyKind::Payload, &[], &[], 13_000),
+        ] {
+            for (arming, expected) in [(Arming::First, first_ms), (Arming::Again, again_ms)] {
+                for (round, expected_ms) in (1..).zip(expected) {
+                    let timer = Timer { round: Round::new(round).unwrap(), arming };
+                    assert_eq!(
+                        into_slot(round_deadline(&spec, duty(10, kind), timer)),
+                        *expected_ms,
+                        "{kind:?} {timer:?}"
+                    );
+                }
+            }
+            assert_eq!(duty_deadline(&spec, duty(10, kind)).map(into_slot), Some(deadline_ms), "{kind:?}");
+            let huge = Timer { round: Round::new(u64::MAX).unwrap(), arming: Arming::Again };
+            assert_eq!(round_deadline(&spec, duty(10, kind), huge), UnixMillis::new(u64::MAX), "{kind:?}");
         }
     }
 

@@ -14,10 +14,11 @@ use hearth_types::{
     ValidatorPubkey,
 };
 use prost::Message as _;
+use ssz::Encode as _;
 use thiserror::Error;
 
 use super::attester;
-use super::envelope::{ProposalEnvelope, fork_of, split_versioned, versioned};
+use super::envelope::{ProposalEnvelope, fork_of, of_gloas, sample, split_versioned, versioned};
 use super::field::fields;
 use super::hash::proto_hash;
 use super::payload::{Malformed, ssz_or_json};
@@ -70,6 +71,10 @@ pub fn encode(spec: &ChainSpec, value: &AgreedValue, several: bool) -> Value {
             };
             contributions.iter().map(entry).collect()
         }
+        AgreedValue::PayloadAttestations(votes) => votes
+            .iter()
+            .map(|(key, status)| (write_key(key), versioned(ForkName::Gloas, &status.as_ssz_bytes())))
+            .collect(),
     };
     let bytes = write(entries, &[]);
     Value { digest: digest(&bytes), bytes: bytes.into() }
@@ -135,7 +140,9 @@ pub fn decode(spec: &ChainSpec, duty: Duty, value: &Value) -> Result<AgreedValue
                 return Err(refused("a slot has one proposer".into()));
             };
             let proposal = ProposalEnvelope::decode(&entry).and_then(|envelope| envelope.read(spec));
-            let proposal = proposal.map_err(|reason| malformed(&key, reason))?;
+            let proposal = proposal.map_err(|reason| {
+                refused(format!("validator {}: {reason}, in {}", key.abbreviated(), sample(&entry)))
+            })?;
             Ok(AgreedValue::Block(key, Arc::new(proposal)))
         }
         DutyKind::Aggregator => {
@@ -151,6 +158,14 @@ pub fn decode(spec: &ChainSpec, duty: Duty, value: &Value) -> Result<AgreedValue
                 Err(reason) => Err(malformed(&key, reason)),
             };
             entries.into_iter().map(read).collect::<Result<_, _>>().map(AgreedValue::Contributions)
+        }
+        DutyKind::PayloadAttestation => {
+            let read =
+                |(key, entry): (ValidatorPubkey, Vec<u8>)| match of_gloas(&entry, "payload attestation data") {
+                    Ok(status) => Ok((key, status)),
+                    Err(reason) => Err(malformed(&key, reason)),
+                };
+            entries.into_iter().map(read).collect::<Result<_, _>>().map(AgreedValue::PayloadAttestations)
         }
         _ => Err(refused("such duties have no consensus".into())),
     }

@@ -176,6 +176,7 @@ fn all_kinds(root: Root) -> Vec<NonSlashableMessage> {
             payload_present: true,
             blob_data_available: true,
         }),
+        NonSlashableMessage::BuilderAuth(hearth_types::BuilderAuth { data_root: root, slot: Slot::new(100) }),
         NonSlashableMessage::ProposerPreferences(ProposerPreferences {
             dependent_root: root,
             proposal_slot: slot,
@@ -303,6 +304,22 @@ fn attestations_of_a_batch_are_checked_against_each_other() {
     let answers = signer.sign_attestations(&[(validator(0), vote(2, 5, 1)), (validator(0), vote(2, 5, 2))]);
     assert!(answers[0].is_ok());
     assert!(matches!(answers[1], Err(SignError::Refused(_))));
+}
+
+#[test]
+fn attestations_that_differ_only_in_their_index_are_a_double_vote() {
+    use hearth_types::{AttestationData, Checkpoint, CommitteeIndex, unsigned_attestation};
+
+    let mut signer = Signer::new(keyring(1), record());
+    let spec = hearth_testkit::chain_spec(ForkName::Gloas, 32);
+    let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([2; 32]) };
+    let answers = [0, 1, 0].map(|index| {
+        let (slot, index, beacon_block_root) = (Slot::new(160), CommitteeIndex::new(index), Root::new([1; 32]));
+        let data =
+            AttestationData { slot, index, beacon_block_root, source: checkpoint(4), target: checkpoint(5) };
+        signer.sign_attestations(&[(validator(0), unsigned_attestation(&spec, &data).unwrap())]).remove(0)
+    });
+    assert!(matches!(answers, [Ok(_), Err(SignError::Refused(_)), Ok(_)]), "{answers:?}");
 }
 
 #[test]

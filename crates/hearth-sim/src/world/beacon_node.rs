@@ -56,8 +56,12 @@ impl World {
                 BeaconResponse::PayloadDuties { epoch, duties: Ok(Vec::new()) }
             }
             BeaconRequest::PayloadStatus { slot } => BeaconResponse::PayloadStatus { slot, status: Ok(None) },
-            BeaconRequest::DependentRoot { slot } => {
-                BeaconResponse::DependentRoot { slot, root: Ok(Root::new([0; 32])) }
+            BeaconRequest::ProposalBasis { slot } => {
+                let basis = hearth_duties::ProposalBasis {
+                    dependent_root: Root::new([0; 32]),
+                    scheduled_gas_limit: None,
+                };
+                BeaconResponse::ProposalBasis { slot, basis: Ok(basis) }
             }
             BeaconRequest::HeadRoot { slot } => {
                 BeaconResponse::HeadRoot { slot, root: Ok(self.chain.root_at(self.chain.head())) }
@@ -65,7 +69,7 @@ impl World {
             BeaconRequest::ProposerDuties { epoch } => {
                 BeaconResponse::ProposerDuties { epoch, duties: Ok(self.chain.proposers(epoch)) }
             }
-            BeaconRequest::Block { slot, randao_reveal, builders_until } => {
+            BeaconRequest::Block { slot, randao_reveal, builders_until, .. } => {
                 let state_root = Root::new([node.number; 32]);
                 let builders = builders_until.is_some();
                 let proposal =
@@ -104,7 +108,7 @@ fn syncing_response(query: BeaconRequest) -> BeaconResponse {
         BeaconRequest::ProposerDuties { epoch } => {
             BeaconResponse::ProposerDuties { epoch, duties: Err(syncing) }
         }
-        BeaconRequest::DependentRoot { slot } => BeaconResponse::DependentRoot { slot, root: Err(syncing) },
+        BeaconRequest::ProposalBasis { slot } => BeaconResponse::ProposalBasis { slot, basis: Err(syncing) },
         BeaconRequest::SyncDuties { epoch, .. } => BeaconResponse::SyncDuties { epoch, duties: Err(syncing) },
         BeaconRequest::PayloadDuties { epoch, .. } => {
             BeaconResponse::PayloadDuties { epoch, duties: Err(syncing) }

@@ -20,8 +20,8 @@ use super::budget;
 use super::computer;
 use super::duties::{DutyWatch, MissedStages};
 use super::findings::{
-    channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding, new_rules_finding,
-    other_chain_finding, withdrawal_finding,
+    channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding, other_chain_finding,
+    withdrawal_finding,
 };
 use super::node::{self, NodeCause};
 use super::operators::{Known, seat_findings};
@@ -29,6 +29,7 @@ use super::rejections::Rejected;
 use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
+use super::upgrades::{gloas_findings, new_rules_finding};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 
 pub(super) const SECOND: u64 = 1_000;
@@ -107,6 +108,8 @@ pub(super) enum Cause {
     Leaving(LockHash),
     FeesWanted(LockHash),
     NewRules,
+    OperatorsNotReady(LockHash),
+    NoBuilders(LockHash),
     ClockOff,
     DiskLow,
     OnBattery,
@@ -319,7 +322,9 @@ impl AlertEngine {
         let clock_error_ms = computer::clock_error_ms(&view.checks);
         findings.push(away::finding(now_ms, self.absence, clock_error_ms));
         findings.extend(self.ssv.findings(now_ms));
-        findings.extend(view.network.as_ref().map(|network| new_rules_finding(now_ms, network)));
+        findings.extend(
+            view.network.as_ref().map(|network| new_rules_finding(now_ms, network, &view.node.updates)),
+        );
         // With such a clock, this node looks for the results of duties before or after the others perform them.
         let misjudges = clock_error_ms >= slot_ms;
         self.excused.clear();
@@ -353,6 +358,7 @@ impl AlertEngine {
             findings.extend(self.ssv.unread(cluster.id));
             findings.push(leaving_finding(now_ms, cluster));
             findings.push(fees_finding(cluster));
+            findings.extend(gloas_findings(cluster));
             for seat in cluster.seats.iter().filter(|seat| !seat.me) {
                 let signatures = self.signatures.get(&cluster.id);
                 let equivocated = self.tracks.get(&Cause::OperatorEquivocated(cluster.id, seat.number));

@@ -3,14 +3,11 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::channels::ChannelView;
 use hearth_api::deposit::DepositStep;
-use hearth_api::view::{ClusterStage, ClusterView, FailedCluster, NetworkView, OperatorStatus};
+use hearth_api::view::{ClusterStage, ClusterView, FailedCluster, OperatorStatus};
 
 use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
 
 const CHANNEL_FAILS: Delays = Delays { raise_ms: MINUTE, clear_ms: 0 };
-/// Days before an unsupported network upgrade at which the alert starts, and at which it becomes critical.
-pub(super) const NEW_RULES_DAYS: u64 = 28;
-pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
 /// A beacon node that lacks one block follows another chain for a moment at the start of an epoch.
 pub(super) const OTHER_CHAIN_DUTIES: u32 = 2;
 
@@ -126,21 +123,6 @@ pub(super) fn fees_finding(cluster: &ClusterView) -> Finding {
         },
         severity: Severity::Info,
         verdict: Verdict::bad_if(Some(open)),
-        delays: AT_ONCE,
-        explained: false,
-    }
-}
-
-/// Finding for an upcoming network upgrade that this version does not support.
-pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView) -> Finding {
-    let days = network.unknown_from_ms.map(|from| from.saturating_sub(now_ms) / DAY);
-    let critical = days.is_some_and(|days| days < NEW_RULES_CRITICAL_DAYS);
-    Finding {
-        cause: Cause::NewRules,
-        cluster: None,
-        kind: AlertKind::NewRules { days: days.and_then(|days| days.try_into().ok()).unwrap_or(u32::MAX) },
-        severity: if critical { Severity::Critical } else { Severity::Warning },
-        verdict: Verdict::bad_if(Some(days.is_some_and(|days| days < NEW_RULES_DAYS))),
         delays: AT_ONCE,
         explained: false,
     }

@@ -101,6 +101,7 @@ pub(super) fn seen_within_ms(alert: &Alert, has_subject: bool) -> u64 {
         | AlertKind::BudgetUsed { .. }
         | AlertKind::OtherChain
         | AlertKind::NewRules { .. }
+        | AlertKind::OperatorsNotReady { .. }
         | AlertKind::ChannelFails { .. }
         | AlertKind::SsvBalanceLow { .. }
         | AlertKind::SsvLiquidated { .. }

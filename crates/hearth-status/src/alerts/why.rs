@@ -7,9 +7,10 @@ use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 use super::away::{AWAY_MINUTES, AWAY_MISSES};
 use super::budget::BUDGET_VOTES;
 use super::engine::{Delays, SECOND};
-use super::findings::{NEW_RULES_CRITICAL_DAYS, NEW_RULES_DAYS, OTHER_CHAIN_DUTIES};
+use super::findings::OTHER_CHAIN_DUTIES;
 use super::node::KEEPS_EXITING;
 use super::rejections::FLOOD;
+use super::upgrades::NEW_RULES_CRITICAL_DAYS;
 use crate::checks::{BATTERY_LOW_MINUTES, DISK_DAYS, DISK_FULL_MIB, DISK_LOW_MIB};
 
 /// When an alert of this kind starts and ends.
@@ -70,7 +71,9 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::OtherChain => text!("condition.chainSplit", duties = OTHER_CHAIN_DUTIES),
         AlertKind::Leaving { .. } => text!("condition.exiting"),
         AlertKind::FeesWanted { .. } => text!("condition.feeRecipientProposed"),
-        AlertKind::NewRules { .. } => text!("condition.networkUpgrade", days = NEW_RULES_DAYS),
+        AlertKind::NewRules { .. } => text!("condition.networkUpgrade"),
+        AlertKind::OperatorsNotReady { .. } => text!("condition.notReady"),
+        AlertKind::NoBuilders { .. } => text!("condition.noBuilders"),
         AlertKind::RelayOnly { .. } => text!("condition.relayOnly"),
         AlertKind::NodeExited { .. } => text!("condition.nodeExited"),
         AlertKind::NodeKeepsExiting { .. } => text!("condition.nodeKeepsExiting", times = KEEPS_EXITING),

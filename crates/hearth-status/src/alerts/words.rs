@@ -3,6 +3,8 @@
 use hearth_api::alerts::AlertKind;
 use hearth_text::{capitalized, text};
 
+use super::upgrades::{date, new_rules_action, not_ready_text};
+
 /// Effect of the next operator that goes offline.
 fn outlook(here: u8, needed: u8) -> String {
     match here.saturating_sub(needed) {
@@ -177,13 +179,23 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.signedElsewhere.text"),
             Some(text!("alert.signedElsewhere.action")),
         ),
-        AlertKind::NewRules { days } => (
+        AlertKind::NewRules { days, from_ms, release, checked } => (
             match days {
                 0 => text!("alert.networkUpgrade.today"),
                 days => text!("alert.networkUpgrade.days", n = days),
             },
-            text!("alert.networkUpgrade.text"),
-            Some(text!("alert.networkUpgrade.action")),
+            text!("alert.networkUpgrade.text", date = date(*from_ms)),
+            Some(new_rules_action(release.as_deref(), *checked)),
+        ),
+        AlertKind::OperatorsNotReady { from_ms, outdated, other_blocks, attests, proposes } => (
+            text!("alert.notReady.title", date = date(*from_ms)),
+            not_ready_text((outdated, other_blocks), (*attests, *proposes)),
+            Some(text!("alert.notReady.action")),
+        ),
+        AlertKind::NoBuilders { from_ms } => (
+            text!("alert.noBuilders.title"),
+            text!("alert.noBuilders.text", date = date(*from_ms)),
+            Some(text!("alert.noBuilders.action")),
         ),
         AlertKind::RelayOnly { seat, name } => {
             let name = subject(*seat, name);

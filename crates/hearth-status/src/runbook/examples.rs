@@ -39,7 +39,7 @@ pub(super) fn examples() -> Vec<AlertKind> {
         AlertKind::IncompatibleVersion { seat, name: name.clone(), reason: reason.clone() },
         AlertKind::PeerSlow { seat, name: name.clone(), limit_ms: 235 },
         AlertKind::RelayOnly { seat, name: name.clone() },
-        AlertKind::FeesWanted { fee_recipient: "0x…".into(), names: vec![name], needed },
+        AlertKind::FeesWanted { fee_recipient: "0x…".into(), names: vec![name.clone()], needed },
     ];
     let url = || "http://127.0.0.1:5052".to_owned();
     let computer = [
@@ -59,7 +59,15 @@ pub(super) fn examples() -> Vec<AlertKind> {
     let (owner, operators_of) = (|| "0x…".to_owned(), || "12, 220, 221, 223".to_owned());
     let chain = [
         AlertKind::OtherWithdrawalAddress { validators, found: owner(), planned: owner() },
-        AlertKind::NewRules { days: 20 },
+        AlertKind::NewRules { days: 20, from_ms: 1_800_000_000_000, release: None, checked: false },
+        AlertKind::OperatorsNotReady {
+            from_ms: 1_800_000_000_000,
+            outdated: vec![name],
+            other_blocks: Vec::new(),
+            attests: true,
+            proposes: true,
+        },
+        AlertKind::NoBuilders { from_ms: 1_800_000_000_000 },
         AlertKind::Leaving { validators, days: 1 },
         AlertKind::SsvLiquidated { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvBalanceLow { owner: owner(), operators: operators_of(), days: 20 },

@@ -1,7 +1,7 @@
 //! Blocks from Gloas on. The block contains a bid for its payload, and the payload follows in a separate
 //! envelope.
 //!
-//! Source: consensus-specs, gloas/beacon-chain.md, "Containers". A draft.
+//! Source: consensus-specs, gloas/beacon-chain.md, "Containers".
 
 use super::{
     ATTESTATION_DATA, B20, B32, B48, B96, CONSOLIDATION_REQUEST, CREDENTIAL_CHANGE, DEPOSIT, DEPOSIT_REQUEST,
@@ -9,7 +9,10 @@ use super::{
 };
 use crate::Shape::{BitList, Bits, ByteList, Bytes, Container, List, Number, Progressive};
 use crate::Size::{Is, Of};
-use crate::{Preset, Shape};
+use crate::{BlockHeader, Part, Preset, Shape, ShapeError};
+
+/// `builder_index` of a payload that the proposer built itself.
+const SELF_BUILD: u64 = u64::MAX;
 
 /// Progressive list with at most `$most` values. The limit does not change its hash.
 macro_rules! several {
@@ -43,7 +46,7 @@ static PAYLOAD_ATTESTATION: Shape = Progressive(&Container(&[
     ("signature", &B96),
 ]));
 static EXECUTION_REQUESTS: Shape = Progressive(&Container(&[
-    ("deposits", &several!(&DEPOSIT_REQUEST, Of(|preset| preset.deposit_requests))),
+    ("deposits", &several!(&DEPOSIT_REQUEST, Is(u64::MAX))),
     ("withdrawals", &several!(&WITHDRAWAL_REQUEST, Of(|preset| preset.withdrawal_requests))),
     ("consolidations", &several!(&CONSOLIDATION_REQUEST, Of(|preset| preset.consolidation_requests))),
     (
@@ -131,3 +134,44 @@ pub(super) static CONTENTS: Shape = Container(&[
     ("kzg_proofs", &List(&B48, Is(33_554_432))),
     ("blobs", &List(&Bytes(131_072), Is(4_096))),
 ]);
+pub(super) static SIGNED_ENVELOPE: Shape = Container(&[("message", &ENVELOPE), ("signature", &B96)]);
+pub(super) static SIGNED_ENVELOPE_CONTENTS: Shape = Container(&[
+    ("signed_execution_payload_envelope", &SIGNED_ENVELOPE),
+    ("kzg_proofs", &List(&B48, Is(33_554_432))),
+    ("blobs", &List(&Bytes(131_072), Is(4_096))),
+]);
+
+/// Whether the proposer built the payload of this bid itself.
+pub(super) fn is_own(preset: &Preset, bid: Part<'_>) -> Result<bool, ShapeError> {
+    Ok(bid.part(preset, "builder_index")?.number()? == SELF_BUILD)
+}
+
+/// Checks that the chain accepts the proposer's signature of an envelope for this block and its bid.
+///
+/// Source: consensus-specs, gloas/fork-choice.md, `verify_execution_payload_envelope`.
+pub(super) fn check_envelope(
+    preset: &Preset,
+    (header, bid): (&BlockHeader, Part<'_>),
+    envelope: Part<'_>,
+) -> Result<(), ShapeError> {
+    let payload = envelope.part(preset, "payload")?;
+    let of_bid = |name| bid.part(preset, name).map(Part::bytes);
+    let (root, requests) = (header.root(), envelope.part(preset, "execution_requests")?.root(preset)?);
+    let mut fits = is_own(preset, bid)? && of_bid("execution_requests_root")? == requests.as_bytes();
+    for (part, name, expected) in [
+        (envelope, "beacon_block_root", root.as_bytes().as_slice()),
+        (envelope, "parent_beacon_block_root", header.parent_root.as_bytes()),
+        (envelope, "builder_index", of_bid("builder_index")?),
+        (payload, "block_hash", of_bid("block_hash")?),
+        (payload, "gas_limit", of_bid("gas_limit")?),
+        (payload, "prev_randao", of_bid("prev_randao")?),
+        (payload, "slot_number", of_bid("slot")?),
+        (payload, "slot_number", &header.slot.get().to_le_bytes()),
+    ] {
+        fits &= part.part(preset, name)?.bytes() == expected;
+    }
+    if fits { Ok(()) } else { Err(ShapeError { what: "payload" }) }
+}
+
+#[cfg(test)]
+mod tests;

@@ -132,6 +132,7 @@ fn manifest(release: &Arguments, now: Timestamp) -> Result<Manifest> {
     let description = String::from_utf8(read(&release.release)?)?;
     let Description { version, notes, security, works_with, writes } = toml::from_str(&description)?;
     Ok(Manifest {
+        latest_fork: hearth_types::ForkName::LATEST.number(),
         // Increases by itself, without a file that remembers the last one.
         counter: millis(now) / 1_000,
         expires_ms: millis(after(now, release.days)?),

@@ -58,6 +58,7 @@ fn manifest(url: &str) -> Manifest {
         notes: vec!["Blocks arrive earlier.".into()],
         security: false,
         works_with: BTreeMap::new(),
+        latest_fork: 0,
         writes: 1,
         systems: BTreeMap::from([(this_system(), SystemRelease { programs, packages: Vec::new() })]),
     }

@@ -384,6 +384,9 @@ export class FakeBackend implements Backend {
       check_updates: check_updates ?? before.check_updates,
       preview_releases: preview_releases ?? before.preview_releases,
       explain_duties: explain_duties ?? before.explain_duties,
+      builders: request.builders ?? before.builders,
+      builder_urls: request.builder_urls ?? before.builder_urls,
+      gas_limit: request.gas_limit === undefined ? before.gas_limit : request.gas_limit === "" ? null : Number(request.gas_limit),
     };
     if (keep_awake !== undefined && world.awake.kind !== "not_needed") world.awake = { kind: keep_awake ? "held" : "turned_off" };
     // Without a cluster, no duty is disturbed by a change.

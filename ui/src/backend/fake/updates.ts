@@ -29,6 +29,7 @@ export const RELEASE: UpdatesView = {
       "The window shows how long a validator still waits for its first duty.",
     ],
     security: false,
+    has_next_fork: false,
     installation: { kind: "by_itself" },
   },
   operators: UP_TO_DATE.operators.map((one) => (one.number === 4 ? { ...one, program: "charon v1.2.0", fits: "too_old" } : one)),
@@ -42,6 +43,7 @@ export const INSTALLED: UpdatesView = {
     version: "0.2.0",
     notes: [],
     security: false,
+    has_next_fork: false,
     installation: { kind: "command", command: "sudo apt install --only-upgrade hearth" },
   },
 };

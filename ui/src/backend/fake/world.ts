@@ -119,6 +119,9 @@ export class World {
     check_updates: true,
     preview_releases: false,
     explain_duties: "agreed",
+    builders: false,
+    builder_urls: [],
+    gas_limit: null,
   };
   display: DisplaySettings = { labels: [], explorer: null, explorer_url: null, explorers: ["beaconcha.in", "dora"] };
   /** Whether the node keeps the computer awake. */
@@ -211,6 +214,7 @@ export class World {
       fee_wish: cluster.feeProposal ?? null,
       absences: cluster.absences,
       asks_disclosure: cluster.asksDisclosure ?? false,
+      gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false },
       budget: null,
       deposit: depositOf(cluster, cluster.validators.map(pubkeyOf)),
       next_duty: book?.next(nowMs) ?? null,

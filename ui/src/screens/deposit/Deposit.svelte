@@ -62,6 +62,7 @@
   const addresses = $derived([...new Set(file?.deposits.map((one) => one.withdrawal_address) ?? [])]);
   const compared = $derived(addresses.length === 1 && typed.trim().toLowerCase() === lastSix(addresses[0] ?? ""));
   const backup = $derived((keys.latest?.practised_ms ?? null) !== null);
+  const upgrade = $derived(node.view?.alerts.find(({ kind }) => kind.code === "new_rules") ?? null);
   const same = $derived(cluster?.seats.every(isSame) ?? false);
   const able = $derived(cluster !== null && !cluster.seats.some(preventsDeposit));
 </script>
@@ -70,6 +71,9 @@
 <Head title={t("deposit.title")} sentence={step.kind === "complete" ? t("deposit.made") : step.kind === "elsewhere" ? t("activation.elsewhere") : t("deposit.sentence")} />
 <div class="stack gap-4">
   <ErrorCard error={deposit.error} onretry={ask} />
+  {#if upgrade !== null && step.kind !== "complete"}
+    <Card title={upgrade.title}><p role="alert">{upgrade.text} {upgrade.action}</p></Card>
+  {/if}
   {#if cluster !== null && cluster.deposit.queue !== null}<Card><QueueProgress queue={cluster.deposit.queue} /></Card>{/if}
   {#if node.isAwaited(asked)}
     <NotRunning />

@@ -5,9 +5,10 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { followSettings } from "../../model/settings.svelte";
+  import Blocks from "./Blocks.svelte";
   import ListSetting from "./ListSetting.svelte";
 
-  /** Files of the node and the address of its metrics. */
+  /** Blocks, files of the node and the address of its metrics. */
   const app = useApp();
   const settings = followSettings(app);
   let info = $state.raw<AppInfo | null>(null);
@@ -23,6 +24,7 @@
 </script>
 
 <div class="stack gap-4">
+  <Blocks />
   <Card title={t("advanced.files")}>
     <div class="stack gap-4">
       <p>{t("advanced.filesText")}</p>

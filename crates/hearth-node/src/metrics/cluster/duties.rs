@@ -49,6 +49,7 @@ impl Metrics {
             DutyEvent::Signed { .. }
             | DutyEvent::Completed { .. }
             | DutyEvent::BuildersNotNotified { .. }
+            | DutyEvent::OtherPreferences { .. }
             | DutyEvent::Leaving { .. }
             | DutyEvent::ChainTrouble { .. } => {}
         }

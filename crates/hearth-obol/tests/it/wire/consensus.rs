@@ -256,9 +256,9 @@ mod received {
             ("duty 0", RawVote { duty: Some((123, 0)), ..commit }.signed(&key(3)), VoteRejection::DutyKind(0)),
             ("duty 5", RawVote { duty: Some((123, 5)), ..commit }.signed(&key(3)), VoteRejection::DutyKind(5)),
             (
-                "duty 14",
-                RawVote { duty: Some((123, 14)), ..commit }.signed(&key(3)),
-                VoteRejection::DutyKind(14),
+                "duty 17",
+                RawVote { duty: Some((123, 17)), ..commit }.signed(&key(3)),
+                VoteRejection::DutyKind(17),
             ),
             (
                 "duty -1",
@@ -325,7 +325,7 @@ mod received {
     fn only_messages_that_another_version_may_send_are_innocent() {
         let commit = RawVote { value: None, ..RawVote::of(2, 3) };
         for (name, vote, innocent) in [
-            ("the next duty type", RawVote { duty: Some((123, 14)), ..commit }, true),
+            ("the next duty type", RawVote { duty: Some((123, 17)), ..commit }, true),
             ("a type that never existed", RawVote { duty: Some((123, 5)), ..commit }, false),
             ("type 0", RawVote { duty: Some((123, 0)), ..commit }, false),
             ("a duty without consensus", RawVote { duty: Some((123, 10)), ..commit }, true),

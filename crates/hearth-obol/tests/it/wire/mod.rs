@@ -10,6 +10,7 @@
 )]
 
 mod consensus;
+mod gloas;
 mod infosync;
 mod partials;
 mod pb;

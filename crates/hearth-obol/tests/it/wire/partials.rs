@@ -151,7 +151,7 @@ fn every_message_must_follow_the_rules() {
 
 #[test]
 fn only_duties_that_another_version_may_have_are_innocent() {
-    for (kind, innocent) in [(14, true), (15, true), (13, true), (5, false), (0, false), (u64::MAX, false)] {
+    for (kind, innocent) in [(17, true), (101, true), (13, true), (5, false), (0, false), (u64::MAX, false)] {
         let refused = decode(&message(&duty_bytes(SLOT, kind), &[entry(1, &data_of(1), 2)])).unwrap_err();
         assert_eq!(refused.is_innocent(), innocent, "duty type {kind}: {refused}");
     }
@@ -160,7 +160,7 @@ fn only_duties_that_another_version_may_have_are_innocent() {
 #[test]
 fn charon_receives_only_partial_signatures_that_it_uses() {
     for kind in DutyKind::ALL {
-        let unused = kind.is_hearth_only() || kind == DutyKind::BuilderRegistration;
+        let unused = matches!(kind.number(), 6 | 16 | 104);
         let expected = if unused { NEW_PARTIALS_PROTOCOL } else { PARTIALS_PROTOCOL };
         assert_eq!(partials_protocol(kind), expected, "{kind:?}");
     }
@@ -322,7 +322,7 @@ pub(crate) fn duty_bytes(slot: u64, kind: u64) -> Vec<u8> {
     [pb::number(1, slot), pb::number(2, kind)].concat()
 }
 
-fn entry(validator: u8, data: &[u8], share: u64) -> Vec<u8> {
+pub(crate) fn entry(validator: u8, data: &[u8], share: u64) -> Vec<u8> {
     let data = [pb::bytes(1, data), pb::bytes(2, &[0xc1; 96]), pb::number(3, share)].concat();
     pb::bytes(1, &[pb::bytes(1, pubkey(validator).to_string().as_bytes()), pb::bytes(2, &data)].concat())
 }

@@ -225,5 +225,6 @@ fn info() -> PeerInfo {
         duplicate_instance: Vec::new(),
         chain: None,
         peer_addresses: BTreeMap::new(),
+        latest_fork: 0,
     }
 }

@@ -1,0 +1,53 @@
+//! Payload attestations: whether the payload of a slot's block and its blobs arrived.
+//!
+//! Source: obol-gloas.md 1.1, 2.1.
+
+use hearth_types::{Duty, DutyKind, PayloadStatus, Slot, UnixMillis};
+
+use super::{Alarm, Output, Workflow};
+use crate::{AgreedValue, BeaconFailure, DutyProtocol};
+
+/// Pause before a beacon node without the payload is asked again.
+const ASK_AGAIN_MS: u64 = 500;
+
+impl<D: DutyProtocol> Workflow<D> {
+    /// Asks the beacon nodes again. If they are still silent when the duty is due, the leader's word counts.
+    pub(super) fn recheck_payload(&mut self, now: UnixMillis, duty: Duty, out: &mut Vec<Output>) {
+        if self.active_duties.get(&duty).is_some_and(|active| active.progress.fetching)
+            || now < self.spec.due(duty)
+        {
+            self.ask_within_slot(self.now, crate::BeaconRequest::PayloadStatus { slot: duty.slot }, out);
+        } else {
+            self.send_pending_prepare(now, duty, out);
+        }
+    }
+
+    /// Proposes the status of the payload as soon as it and its blobs are there, and otherwise when the duty is due.
+    /// Without a block there is nothing to sign.
+    pub(super) fn propose_payload_votes(
+        &mut self,
+        now: UnixMillis,
+        slot: Slot,
+        status: Result<Option<PayloadStatus>, BeaconFailure>,
+        out: &mut Vec<Output>,
+    ) {
+        let duty = Duty { slot, kind: DutyKind::PayloadAttestation };
+        let Some(active) = self.active_duties.get_mut(&duty) else { return };
+        let due = self.spec.due(duty);
+        active.progress.fetching |= status.is_ok();
+        match status {
+            Ok(Some(status)) if (status.payload_present && status.blob_data_available) || now >= due => {
+                active.payload_status = Some(status);
+                let votes = active.members.keys().map(|member| (member.validator, status)).collect();
+                self.propose(now, duty, &AgreedValue::PayloadAttestations(votes), out);
+                self.send_pending_prepare(now, duty, out);
+            }
+            _ if now < due => {
+                let at = now.saturating_add(ASK_AGAIN_MS).min(due);
+                out.push(Output::SetAlarm { at, alarm: Alarm::Recheck(duty) });
+            }
+            Ok(_) => active.progress.closed |= !active.progress.decided,
+            Err(failure) => self.record_fetch_error(duty, "payload", failure, out),
+        }
+    }
+}

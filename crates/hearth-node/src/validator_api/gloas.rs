@@ -1,0 +1,211 @@
+//! Endpoints from Gloas on: blocks and their envelopes, payload attestations, and preferences for builders.
+//!
+//! Source: obol-gloas.md 1.1.
+
+use axum::body::Bytes;
+use axum::extract::{Path, Query, State};
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use hearth_duties::{ClientSignature, DutyMessage, Part};
+use hearth_types::{
+    BuilderPreferences, Duty, DutyKind, ForkName, PayloadAttestationMessage, ProposerPreferences, Root,
+    SignatureBytes, SignedExecutionPayloadEnvelope, SignedProposerPreferences, Slot,
+};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use super::duties::{OfBlock, OfSlot, SSZ, agreed, agreed_block, check_accept, offer, submit, take_randao};
+use super::{ClientHandle, refuse};
+
+const VERSION: (&str, &str) = ("eth-consensus-version", ForkName::Gloas.as_str());
+
+pub(super) fn router() -> Router<ClientHandle> {
+    Router::new()
+        // The body with the client's builders is not read. Those of the node's settings count.
+        .route("/eth/v4/validator/blocks/{slot}", post(block))
+        .route("/eth/v1/validator/execution_payload_envelopes/{slot}/{root}", get(envelope))
+        .route("/eth/v1/beacon/execution_payload_envelopes", post(signed_envelope))
+        .route("/eth/v1/validator/payload_attestation_data", get(payload_status))
+        .route("/eth/v1/beacon/pool/payload_attestations", post(payload_votes))
+        .route("/eth/v1/validator/proposer_preferences", post(preferences))
+        .route("/eth/v1/validator/builder_preferences", post(builder_preferences))
+}
+
+fn is_ssz(headers: &HeaderMap) -> bool {
+    headers.get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(SSZ.as_bytes()))
+}
+
+fn bad_request(reason: impl AsRef<str>) -> Response {
+    refuse(StatusCode::BAD_REQUEST, reason.as_ref())
+}
+
+/// Reads a list in SSZ or JSON.
+fn list<T: ssz::Decode + DeserializeOwned>(headers: &HeaderMap, body: &[u8]) -> Result<Vec<T>, String> {
+    if is_ssz(headers) {
+        ssz::Decode::from_ssz_bytes(body).map_err(|_| "the body is not the expected list in SSZ".to_owned())
+    } else {
+        serde_json::from_slice(body).map_err(|error| error.to_string())
+    }
+}
+
+/// The signature of a message that the client has chosen.
+fn chosen(duty: Duty, message: DutyMessage, signature: SignatureBytes) -> (Part, ClientSignature) {
+    (Part::of(duty, &message), ClientSignature { signature, chosen: Some(message) })
+}
+
+async fn block(
+    State(handle): State<ClientHandle>,
+    Path(slot): Path<Slot>,
+    Query(asked): Query<OfBlock>,
+    headers: HeaderMap,
+) -> Result<Response, Response> {
+    if !handle.0.spec.is_gloas(slot) {
+        return Err(bad_request("before Gloas, blocks are at /eth/v3/validator/blocks"));
+    }
+    check_accept(&headers)?;
+    take_randao(&handle, slot, &asked).await?;
+    let proposal = agreed_block(&handle, slot).await?;
+    let is_included = asked.include_payload && proposal.payload.is_some_and(|payload| payload.has_blobs);
+    let headers = [
+        (CONTENT_TYPE.as_str(), SSZ),
+        VERSION,
+        ("eth-execution-payload-included", if is_included { "true" } else { "false" }),
+        // The operators compared values before they agreed on the block.
+        ("eth-execution-payload-value", "0"),
+        ("eth-consensus-block-value", "0"),
+    ];
+    let body = if is_included { &proposal.bytes } else { proposal.block_and_envelope().0 };
+    Ok((headers, body.to_vec()).into_response())
+}
+
+async fn envelope(
+    State(handle): State<ClientHandle>,
+    Path((slot, root)): Path<(Slot, Root)>,
+    headers: HeaderMap,
+) -> Result<Response, Response> {
+    check_accept(&headers)?;
+    let proposal = agreed_block(&handle, slot).await?;
+    let envelope = proposal.block_and_envelope().1.filter(|_| proposal.header.root() == root);
+    let envelope =
+        envelope.ok_or_else(|| refuse(StatusCode::NOT_FOUND, "the agreed block has no such envelope"))?;
+    Ok(([(CONTENT_TYPE.as_str(), SSZ), VERSION], envelope.to_vec()).into_response())
+}
+
+/// Fields of a signed envelope in JSON. The signature shows whether it is the agreed envelope.
+#[derive(Deserialize)]
+struct SignedEnvelope {
+    message: Envelope,
+    signature: SignatureBytes,
+}
+
+#[derive(Deserialize)]
+struct Envelope {
+    payload: Payload,
+}
+
+#[derive(Deserialize)]
+struct Payload {
+    slot_number: Slot,
+}
+
+#[derive(Deserialize)]
+struct SignedContents {
+    signed_execution_payload_envelope: SignedEnvelope,
+}
+
+async fn signed_envelope(
+    State(handle): State<ClientHandle>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<Response, Response> {
+    let with_blobs = headers.get("eth-blob-data-included").is_some_and(|value| value == "true");
+    let (slot, signature) = if is_ssz(&headers) {
+        let read = SignedExecutionPayloadEnvelope::read(&handle.0.spec.preset, &body, with_blobs);
+        read.map(|(slot, _, signature)| (slot, signature)).map_err(|error| bad_request(error.to_string()))?
+    } else {
+        let read = if with_blobs {
+            serde_json::from_slice(&body).map(|all: SignedContents| all.signed_execution_payload_envelope)
+        } else {
+            serde_json::from_slice(&body)
+        };
+        let SignedEnvelope { message, signature } = read.map_err(|error| bad_request(error.to_string()))?;
+        (message.payload.slot_number, signature)
+    };
+    // The node asks for this signature right after that of the block.
+    let duty = Duty { slot, kind: DutyKind::Payload };
+    agreed(&handle, duty, |_, _| Some(())).await?;
+    Ok(submit(&handle, vec![(Part::first(duty), ClientSignature { signature, chosen: None })]).await)
+}
+
+async fn payload_status(State(handle): State<ClientHandle>, Query(OfSlot { slot }): Query<OfSlot>) -> Response {
+    let status = |_: &Part, message: &DutyMessage| match message {
+        DutyMessage::PayloadAttestation { status, .. } => Some(*status),
+        _ => None,
+    };
+    match agreed(&handle, Duty { slot, kind: DutyKind::PayloadAttestation }, status).await {
+        Ok(data) => ([VERSION], Json(json!({ "version": VERSION.1, "data": data }))).into_response(),
+        // As for a slot without a block.
+        Err(_) => StatusCode::NO_CONTENT.into_response(),
+    }
+}
+
+async fn payload_votes(
+    State(handle): State<ClientHandle>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<Response, Response> {
+    let part = |vote: PayloadAttestationMessage| {
+        offer(DutyKind::PayloadAttestation, vote.data.slot, vote.validator_index, vote.signature)
+    };
+    let votes = list(&headers, &body).map_err(bad_request)?;
+    Ok(submit(&handle, votes.into_iter().map(part).collect()).await)
+}
+
+/// Advice for the owner, if the client chose another fee recipient or gas limit than this node.
+fn other_settings(handle: &ClientHandle, duty: Duty, of_client: &ProposerPreferences) -> Option<String> {
+    let work = handle.0.work.borrow();
+    let DutyMessage::Preferences(wanted) = work.of(duty).next()?.1.message else { return None };
+    let ProposerPreferences { fee_recipient, target_gas_limit, .. } = wanted;
+    ((fee_recipient, target_gas_limit) != (of_client.fee_recipient, of_client.target_gas_limit)).then(|| {
+        format!(
+            "set the fee recipient {fee_recipient} and the gas limit {target_gas_limit} in the validator client"
+        )
+    })
+}
+
+async fn preferences(
+    State(handle): State<ClientHandle>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<Response, Response> {
+    let (mut offered, mut advice) = (Vec::new(), None);
+    for SignedProposerPreferences { message, signature } in list(&headers, &body).map_err(bad_request)? {
+        let duty = Duty { slot: message.proposal_slot, kind: DutyKind::ProposerPreferences };
+        advice = advice.or_else(|| other_settings(&handle, duty, &message));
+        offered.push(chosen(duty, DutyMessage::Preferences(message), signature));
+    }
+    let response = submit(&handle, offered).await;
+    let Some(advice) = advice else { return Ok(response) };
+    tracing::warn!(hint = advice, "validator client signed other proposer preferences");
+    Err(bad_request(advice))
+}
+
+async fn builder_preferences(
+    State(handle): State<ClientHandle>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<Response, Response> {
+    let part = |BuilderPreferences { auth, .. }| {
+        let duty = Duty { slot: auth.message.slot, kind: DutyKind::BuilderAuth };
+        Some(chosen(duty, DutyMessage::BuilderAuth(auth.message.reduced()?), auth.signature))
+    };
+    let offered: Option<Vec<_>> = list(&headers, &body).map_err(bad_request)?.into_iter().map(part).collect();
+    Ok(submit(&handle, offered.ok_or_else(|| bad_request("the data of a request is too long"))?).await)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,113 @@
+//! Findings about network upgrades. Each begins as soon as the upgrade is scheduled.
+
+use hearth_api::alerts::{AlertKind, Severity};
+use hearth_api::updates::UpdatesView;
+use hearth_api::view::{ClusterView, GloasView, NetworkView, OperatorStatus};
+use hearth_text::{listed, text};
+use hearth_types::operators_needed;
+
+use super::engine::{AT_ONCE, Cause, DAY, Finding, Verdict};
+
+/// Days before an unsupported network upgrade at which the alert becomes a warning, and critical.
+const NEW_RULES_DAYS: u64 = 28;
+pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
+/// Age up to which a check for updates tells whether a release exists.
+const CHECK_COUNTS_MS: u64 = 2 * DAY;
+
+/// Finding for an upcoming network upgrade that this version does not support.
+pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView, updates: &UpdatesView) -> Finding {
+    let from_ms = network.unknown_from_ms.unwrap_or(u64::MAX);
+    let days = from_ms.saturating_sub(now_ms) / DAY;
+    let release = updates.release.as_ref().filter(|release| release.has_next_fork);
+    Finding {
+        cause: Cause::NewRules,
+        cluster: None,
+        kind: AlertKind::NewRules {
+            days: days.try_into().unwrap_or(u32::MAX),
+            from_ms,
+            release: release.map(|release| release.version.clone()),
+            checked: updates.checked_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < CHECK_COUNTS_MS),
+        },
+        severity: match days {
+            ..NEW_RULES_CRITICAL_DAYS => Severity::Critical,
+            NEW_RULES_CRITICAL_DAYS..NEW_RULES_DAYS => Severity::Warning,
+            _ => Severity::Info,
+        },
+        verdict: Verdict::bad_if(Some(network.unknown_from_ms.is_some())),
+        delays: AT_ONCE,
+        explained: false,
+    }
+}
+
+/// Findings for what a cluster loses from Gloas on: operators, blocks, or builders.
+///
+/// Source: obol-gloas.md 3.
+pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 2] {
+    let GloasView { from_ms, outdated, other_blocks, lacks_builders } = &cluster.gloas;
+    let names = |numbers: &[u8]| -> Vec<String> {
+        cluster.seats.iter().filter(|seat| numbers.contains(&seat.number)).map(OperatorStatus::called).collect()
+    };
+    let operators = u8::try_from(cluster.seats.len()).unwrap_or(u8::MAX);
+    let needed = usize::from(operators_needed(operators, cluster.threshold));
+    let remaining = cluster.seats.len().saturating_sub(outdated.len());
+    let proposes = remaining.saturating_sub(other_blocks.len()).max(other_blocks.len()) >= needed;
+    let finding = |cause, kind, severity, is_bad: bool| Finding {
+        cause,
+        cluster: Some(cluster.id),
+        kind,
+        severity,
+        verdict: Verdict::bad_if(Some(is_bad && from_ms.is_some())),
+        delays: AT_ONCE,
+        explained: false,
+    };
+    let from_ms = from_ms.unwrap_or_default();
+    let not_ready = AlertKind::OperatorsNotReady {
+        from_ms,
+        outdated: names(outdated),
+        other_blocks: names(other_blocks),
+        attests: remaining >= needed,
+        proposes,
+    };
+    let severity = if proposes { Severity::Warning } else { Severity::Critical };
+    let is_mixed = !outdated.is_empty() || !other_blocks.is_empty();
+    [
+        finding(Cause::OperatorsNotReady(cluster.id), not_ready, severity, is_mixed),
+        finding(
+            Cause::NoBuilders(cluster.id),
+            AlertKind::NoBuilders { from_ms },
+            Severity::Warning,
+            *lacks_builders,
+        ),
+    ]
+}
+
+/// Date and time in UTC, because operators in other countries get the same alert.
+pub(super) fn date(at_ms: u64) -> String {
+    let at = i64::try_from(at_ms).ok().and_then(|at_ms| jiff::Timestamp::from_millisecond(at_ms).ok());
+    at.unwrap_or(jiff::Timestamp::MAX).strftime("%Y-%m-%d %H:%M UTC").to_string()
+}
+
+/// Advice about an upgrade that this version does not support.
+pub(super) fn new_rules_action(release: Option<&str>, checked: bool) -> String {
+    match release {
+        Some(version) => text!("alert.networkUpgrade.release", version),
+        None if checked => text!("alert.networkUpgrade.noRelease"),
+        None => text!("alert.networkUpgrade.unchecked"),
+    }
+}
+
+/// Text for operators that are not ready. `attests`, `proposes`: what the cluster still does.
+pub(super) fn not_ready_text(
+    (outdated, other_blocks): (&[String], &[String]),
+    (attests, proposes): (bool, bool),
+) -> String {
+    let effect = match (attests, proposes) {
+        (false, _) => text!("alert.notReady.stops"),
+        (true, false) => text!("alert.notReady.noBlocks"),
+        (true, true) => text!("alert.notReady.fewerSpare"),
+    };
+    let outdated = (!outdated.is_empty()).then(|| text!("alert.notReady.outdated", names = listed(outdated)));
+    let other =
+        (!other_blocks.is_empty()).then(|| text!("alert.notReady.otherBlocks", names = listed(other_blocks)));
+    [Some(effect), outdated, other].into_iter().flatten().collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,70 @@
+//! Alerts before a network upgrade.
+
+use hearth_api::alerts::{Alert, Severity};
+use hearth_api::updates::ReleaseView;
+use hearth_api::view::GloasView;
+
+use super::{MINUTE, Owner};
+
+/// 2027-01-15 08:00 UTC.
+const FORK_MS: u64 = 1_800_000_000_000;
+const NOW_MS: u64 = FORK_MS - 90 * 24 * 60 * MINUTE;
+
+fn alert(mut owner: Owner, code: &str) -> Option<Alert> {
+    let _told = owner.engine.update(NOW_MS, &owner.view);
+    owner.engine.current().into_iter().find(|alert| alert.kind.code() == code)
+}
+
+#[test]
+fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
+    let release =
+        |has_next_fork| Some(ReleaseView { version: "2.0.0".into(), has_next_fork, ..ReleaseView::default() });
+    for (release, checked_ms, expected) in [
+        (release(true), Some(NOW_MS), "Hearth 2.0.0 supports it"),
+        (release(false), Some(NOW_MS), "No release of Hearth supports it"),
+        (None, Some(NOW_MS), "No release of Hearth supports it"),
+        (None, Some(NOW_MS - 7 * 24 * 60 * MINUTE), "does not know whether"),
+        (None, None, "does not know whether"),
+    ] {
+        let mut owner = Owner::of(1);
+        owner.view.network.as_mut().unwrap().unknown_from_ms = Some(FORK_MS);
+        (owner.view.node.updates.release, owner.view.node.updates.checked_ms) = (release, checked_ms);
+        let said = format!("{:?}", alert(owner, "new_rules").unwrap());
+        assert!(said.contains("2027-01-15 08:00 UTC") && said.contains(expected), "{said}");
+    }
+}
+
+#[test]
+fn owner_of_a_mixed_cluster_learns_what_gloas_will_cost() {
+    for (from_ms, outdated, other_blocks, expected) in [
+        (None, vec![2, 3], vec![], None),
+        (Some(FORK_MS), vec![], vec![], None),
+        (Some(FORK_MS), vec![2], vec![], Some((Severity::Warning, "fewer spare operators"))),
+        (Some(FORK_MS), vec![2, 3], vec![], Some((Severity::Critical, "cannot sign"))),
+        (Some(FORK_MS), vec![], vec![2], Some((Severity::Warning, "fewer spare operators"))),
+        (Some(FORK_MS), vec![], vec![2, 3], Some((Severity::Critical, "misses its blocks"))),
+        (Some(FORK_MS), vec![2], vec![3], Some((Severity::Critical, "misses its blocks"))),
+        (Some(FORK_MS), vec![], vec![2, 3, 4], Some((Severity::Warning, "fewer spare operators"))),
+    ] {
+        let mut owner = Owner::of(1);
+        owner.view.clusters[0].gloas = GloasView { from_ms, outdated, other_blocks, lacks_builders: false };
+        let found = alert(owner, "operators_not_ready");
+        assert_eq!(
+            found.as_ref().map(|alert| alert.severity),
+            expected.map(|(severity, _)| severity),
+            "{found:?}"
+        );
+        assert!(expected.is_none_or(|(_, words)| format!("{found:?}").contains(words)), "{found:?}");
+    }
+}
+
+#[test]
+fn owner_with_builders_is_told_what_to_set_once_gloas_is_scheduled() {
+    for (from_ms, lacks_builders, is_told) in
+        [(Some(FORK_MS), true, true), (None, true, false), (Some(FORK_MS), false, false)]
+    {
+        let mut owner = Owner::of(1);
+        owner.view.clusters[0].gloas = GloasView { from_ms, lacks_builders, ..GloasView::default() };
+        assert_eq!(format!("{:?}", alert(owner, "no_builders")).contains("builder-urls"), is_told);
+    }
+}
