@@ -796,7 +796,7 @@ export type ClusterView = {
   diversity: DiversityView,
   /** Health of the cluster. */
   health: Health,
-  /** What changes with the network upgrade Gloas. */
+  /** Effects of the network upgrade Gloas. */
   gloas: GloasView, };
 
 export type Coin = {
