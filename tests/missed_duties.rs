@@ -8,6 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use hearth_api::client::Client;
 use hearth_api::history::{HistoryReply, HistoryRequest};
 use hearth_api::message::Role;
+use hearth_testkit::LATE;
+use hearth_types::Slot;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -92,7 +94,7 @@ async fn history(friends: &Friends, number: u8) -> HistoryReply {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
-async fn duties_that_no_beacon_node_reports_count_as_missed() {
+async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() {
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
     let (one, others) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
     let (of_one, of_others) = (
@@ -100,27 +102,27 @@ async fn duties_that_no_beacon_node_reports_count_as_missed() {
         start_proxy(&friends.url, Arc::clone(&others)).await,
     );
     friends.start_at(|number| if number == 4 { &of_one } else { &of_others }, |_, _| {});
-    friends.until("all sign", |friends| friends.ask(4, &["status"]).contains("OK. 4 of 4")).await;
+    friends.until("all sign", |friends| friends.ask(4, &["status"]).contains("ooo ")).await;
+    friends.epochs_pass(3).await;
+    let before = history(&friends, 4).await.total;
     one.store(true, Ordering::Relaxed);
-    let is_reported = |friends: &Friends| {
-        friends.ask(4, &["duties", "--misses"]).contains("No beacon node reported the duty in time.")
-            && friends.ask(4, &["alerts"]).contains("Duties are missed")
-    };
+    let is_reported =
+        |friends: &Friends| friends.ask(4, &["alerts"]).contains("fails requests that duties need");
     friends.until("operator 4 has an alert, although the others sign", is_reported).await;
-    let is_found = |friends: &Friends| {
-        let steps = friends.ask(4, &["alerts", "fix", "duties_missed"]);
-        steps.contains("stopped at this stage: the request to the beacon node")
-    };
-    friends.until("the steps name the stage", is_found).await;
-    let misses = friends.ask(1, &["duties", "--misses"]);
-    assert!(!misses.contains("No beacon node reported"), "operator 1 has a beacon node: {misses}");
+    assert!(friends.ask(4, &["status"]).contains("too busy for duties"));
 
     others.store(true, Ordering::Relaxed);
-    let are_missed = |friends: &Friends| {
-        let misses = friends.ask(4, &["duties", "--misses"]);
-        misses.matches("No beacon node reported the duty in time.").count() >= 4
-    };
-    friends.until("duties that no operator knows are missed", are_missed).await;
-    let total = history(&friends, 4).await.total;
-    assert!(total.missed >= 3 && total.effectiveness() < Some(1_000), "{total:?}");
+    friends.epochs_pass(4).await;
+    [one, others].iter().for_each(|rejects| rejects.store(false, Ordering::Relaxed));
+    let is_listed =
+        |friends: &Friends| friends.ask(4, &["duties", "--misses"]).contains("This node took no part");
+    friends.until("duties that no operator knew are missed", is_listed).await;
+    friends.epochs_pass(5).await;
+    let (total, end) = (history(&friends, 4).await.total, friends.head().get() - 8);
+    let lacking =
+        end - friends.votes_since(Slot::default()).iter().filter(|(slot, _)| slot.get() < end).count() as u64;
+    assert!(
+        total.missed >= before.missed + 8 && u64::from(total.missed) <= lacking,
+        "{LATE} {total:?} of {lacking}"
+    );
 }

@@ -14,12 +14,15 @@ mod faulty_beacon_node;
 mod fee_recipient;
 mod forks;
 mod friends;
+mod judged_by_chain;
 mod lifetime;
 mod missed_duties;
 #[cfg(unix)]
 mod other_user;
 mod power;
 mod secrets;
+#[cfg(unix)]
+mod server;
 mod several;
 mod signing_history;
 mod slashed;

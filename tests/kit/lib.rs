@@ -175,6 +175,8 @@ pub fn operator(position: u8) -> OperatorIndex {
 #[cfg(feature = "view")]
 pub fn cluster_view() -> ClusterView {
     ClusterView {
+        needed_until_ms: None,
+        pause: None,
         gloas: hearth_api::view::GloasView::default(),
         id: hearth_types::LockHash::new([1; 32]),
         name: "four".into(),

@@ -11,6 +11,7 @@ mod job;
 #[allow(unreachable_pub, reason = "the crate of this file exports them")]
 mod marks;
 mod prepare;
+mod realchain;
 mod release;
 mod report;
 mod reproduce;
@@ -177,6 +178,10 @@ enum Task {
     ///
     /// They fetch it from a release server of this task. Every duty must be done.
     UpdateDemo,
+    /// Run a cluster of four on a private chain of Geth and Prysm, and compare what it shows with the chain.
+    ///
+    /// Needs Linux and root, for a network namespace. Without the programs, it is skipped.
+    Realchain(realchain::Arguments),
     /// Run a cluster of four on a chain of a real consensus client (Lodestar).
     ///
     /// An operator loses power half-way. The blocks must have every duty of the validators.
@@ -266,6 +271,7 @@ fn perform(task: Task) -> Result<()> {
         }
         #[cfg(not(target_os = "linux"))]
         Task::UpdateDemo => anyhow::bail!("only Linux runs the changed program of this task"),
+        Task::Realchain(arguments) => realchain::run(&arguments)?,
         Task::Devnet { all_duties, forks, beacon_node, keys } => {
             prepare::check(prepare::Need::Everything)?;
             let mut runner = Runner::new(if all_duties { 3 } else { 2 });

@@ -39,6 +39,7 @@ const PUNCTUAL: &[&str] = &[
     "bounds::",
     "faulty_beacon_node::only_real",
     "fee_recipient::",
+    "judged_by_chain::",
     "missed_duties::",
     "secrets::",
     "several::",

@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 7;
+export const LEVEL = 8;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -214,11 +214,15 @@ export type AlertKind = { "code": "not_signing",
   /** Number of beacon nodes. */
   known: number,
   /** Beacon nodes that do not support the current network upgrade. */
-  outdated: number, } | { "code": "beacon_node_down",
+  outdated: number,
+  /** State of the first beacon node. */
+  state: BeaconState, } | { "code": "beacon_node_down",
   /** Address of the beacon node. */
   url: string,
   /** Whether it does not support the current network upgrade. */
-  outdated: boolean, } | { "code": "beacon_node_slow",
+  outdated: boolean,
+  /** State of the beacon node. */
+  state: BeaconState, } | { "code": "beacon_node_slow",
   /** Address of the beacon node. */
   url: string,
   /** Response time from which on it counts as slow. */
@@ -270,7 +274,9 @@ export type AlertKind = { "code": "not_signing",
   /** Number of exiting validators. */
   validators: number,
   /** Whole days until the last of them has no more duties. */
-  days: number, } | { "code": "fees_wanted",
+  days: number,
+  /** Those of them whose exit no operator is known to have signed. */
+  unsigned: number, } | { "code": "fees_wanted",
   /** The proposed address. */
   fee_recipient: string,
   /** Names of the operators that propose it. */
@@ -426,7 +432,7 @@ export type BackupReply = {
   /** Creation time. */
   made_ms: number, };
 
-export type BeaconState = "unknown" | "ready" | "no_execution" | "syncing" | "other_network" | "outdated" | "silent";
+export type BeaconState = "unknown" | "ready" | "no_execution" | "stalled" | "refusing" | "syncing" | "other_network" | "outdated" | "silent";
 
 export type BeaconView = {
   /** Its address without secrets. */
@@ -797,7 +803,11 @@ export type ClusterView = {
   /** Health of the cluster. */
   health: Health,
   /** Effects of the network upgrade Gloas. */
-  gloas: GloasView, };
+  gloas: GloasView,
+  /** Sentence about a planned pause in which no operator signs. */
+  pause: string | null,
+  /** End of the last possible duty, if all validators have an exit on the chain. */
+  needed_until_ms: number | null, };
 
 export type Coin = {
   /** Its symbol. */
@@ -1205,7 +1215,7 @@ export type DutyRecord = {
   signers: Array<number>,
   /** Result on this node. */
   outcome: DutyOutcome,
-  /** Result on the chain; `None` if it was not checked. Attestations and blocks are checked. */
+  /** Result on the chain; `None` if it was not checked. See [`is_judged_by_chain`]. */
   on_chain: OnChain | null, };
 
 export type DutyStage = "fetch" | "agree" | "sign" | "collect" | "submit";
@@ -1219,7 +1229,9 @@ export type DutyUnderWay = {
 export type Earned = {
   /** Rewards minus penalties in Gwei. */
   gwei: number,
-  /** Stake that was withdrawn, in Gwei. It is no loss. */
+  /** Stake that left without a withdrawal, as by a consolidation, in Gwei. It is no loss. */
+  moved: string,
+  /** Stake that blocks paid to the withdrawal address, in Gwei. It is no loss. */
   withdrawn: string,
   /** Stake that was deposited, in Gwei. It is no gain. */
   deposited: string,
@@ -1263,7 +1275,9 @@ export type ExitDetail = {
   /** Numbers of the operators that have signed the exit. */
   operators: Array<number>,
   /** Stage of the exit. */
-  stage: ExitStage, };
+  stage: ExitStage,
+  /** Reason why no beacon node accepted the signed exit at the last attempt. */
+  refusal: string | null, };
 
 export type ExitReply = {
   /** Whether this operator has signed the exits now. `false`: the request was not confirmed. */
@@ -1286,7 +1300,9 @@ export type ExitingValidators = {
   /** Number of validators. */
   validators: number,
   /** Time at which the last of them has no more duties. */
-  until_ms: number, };
+  until_ms: number,
+  /** Those of them whose exit no operator is known to have signed. The withdrawal address can request one too. */
+  unsigned: number, };
 
 export type ExplainDuties = "never" | "agreed" | "always";
 
@@ -3011,6 +3027,10 @@ export type ValidatorDetail = {
   stage: ValidatorStage,
   /** Start of its duties in Unix milliseconds, once the chain has set it. */
   activation_ms: number | null,
+  /** End of its duties in Unix milliseconds, once the chain has an exit by the operators or the withdrawal address. */
+  exit_ms: number | null,
+  /** Whether it has exited, and its balance has left it. */
+  paid_out: boolean,
   /** Address that receives the fees of its blocks. */
   fee_recipient: string,
   /** Address that receives its stake after an exit. */

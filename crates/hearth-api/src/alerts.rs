@@ -8,6 +8,7 @@ mod diff;
 use hearth_types::LockHash;
 use serde::{Deserialize, Serialize};
 
+use crate::beacons::BeaconState;
 use crate::channels::ChannelKind;
 use crate::runbook::RunbookStep;
 
@@ -176,14 +177,20 @@ pub enum AlertKind {
         /// Beacon nodes that do not support the current network upgrade.
         #[serde(default)]
         outdated: u32,
+        /// State of the first beacon node.
+        #[serde(default)]
+        state: BeaconState,
     },
-    /// One beacon node cannot be used, but another one can.
+    /// One beacon node does not work, but another one does.
     BeaconNodeDown {
         /// Address of the beacon node.
         url: String,
         /// Whether it does not support the current network upgrade.
         #[serde(default)]
         outdated: bool,
+        /// State of the beacon node.
+        #[serde(default)]
+        state: BeaconState,
     },
     /// A beacon node responds slowly.
     BeaconNodeSlow {
@@ -279,6 +286,9 @@ pub enum AlertKind {
         validators: u32,
         /// Whole days until the last of them has no more duties.
         days: u32,
+        /// Those of them whose exit no operator is known to have signed.
+        #[serde(default)]
+        unsigned: u32,
     },
     /// Operators propose another fee recipient, and this operator has not proposed it.
     FeesWanted {

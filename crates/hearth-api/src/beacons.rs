@@ -37,8 +37,12 @@ pub enum BeaconState {
     Unknown,
     /// It follows the head of the chain.
     Ready,
-    /// It follows the head, but has no execution client. It is used only if no other one is ready.
+    /// It has no execution client.
     NoExecution,
+    /// Its head has stopped moving. It is used only if no other one is ready.
+    Stalled,
+    /// It follows the head, but keeps failing a request that duties need.
+    Refusing,
     /// It does not follow the head of the chain.
     Syncing,
     /// It is on another chain.
@@ -50,12 +54,12 @@ pub enum BeaconState {
 }
 
 impl BeaconState {
-    /// Whether its responses are used; `None` if that is unknown.
+    /// Whether it works; `None` if that is unknown.
     pub const fn usable(self) -> Option<bool> {
         match self {
             Self::Unknown => None,
-            Self::Ready | Self::NoExecution => Some(true),
-            Self::Syncing | Self::OtherNetwork | Self::Outdated | Self::Silent => Some(false),
+            Self::Ready => Some(true),
+            _ => Some(false),
         }
     }
 }

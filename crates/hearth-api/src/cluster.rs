@@ -67,6 +67,12 @@ pub struct ValidatorDetail {
     pub stage: ValidatorStage,
     /// Start of its duties in Unix milliseconds, once the chain has set it.
     pub activation_ms: Option<u64>,
+    /// End of its duties in Unix milliseconds, once the chain has an exit by the operators or the withdrawal address.
+    #[serde(default)]
+    pub exit_ms: Option<u64>,
+    /// Whether it has exited, and its balance has left it.
+    #[serde(default)]
+    pub paid_out: bool,
     /// Address that receives the fees of its blocks.
     pub fee_recipient: String,
     /// Address that receives its stake after an exit.

@@ -3,8 +3,15 @@
 use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
-/// Code of a miss that this node did not know about in time. Its slot is not the real one.
+/// Code of a duty that this node found on the chain afterwards, because it was off or had no beacon node.
 pub const DUTY_UNKNOWN: &str = "duty_unknown";
+/// Code of a duty in a planned pause for a change of key shares.
+pub const PLANNED_PAUSE: &str = "planned_pause";
+
+/// Whether blocks show the result of such a duty.
+pub const fn is_judged_by_chain(kind: DutyKind) -> bool {
+    matches!(kind, DutyKind::Attester | DutyKind::Proposer | DutyKind::SyncMessage)
+}
 
 /// Duty of a cluster with its result.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -36,7 +43,7 @@ pub struct DutyRecord {
     pub signers: Vec<u8>,
     /// Result on this node.
     pub outcome: DutyOutcome,
-    /// Result on the chain; `None` if it was not checked. Attestations and blocks are checked.
+    /// Result on the chain; `None` if it was not checked. See [`is_judged_by_chain`].
     pub on_chain: Option<OnChain>,
 }
 
@@ -71,7 +78,8 @@ pub enum Mark {
     Missed,
 }
 
-/// Result of a duty on the chain: the included attestations, or the block of a proposal.
+/// Result of a duty on the chain: the included votes, or the block of a proposal. It is checked again when
+/// the chain has finalized these blocks.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OnChain {
@@ -178,18 +186,21 @@ impl DutyRecord {
     /// Whether the duty was done for the validator at this position of [`Self::validators`]; `None` while that
     /// is unknown.
     ///
-    /// The result on the chain counts. Until it is known, the result on this node counts.
+    /// The result on the chain counts. Until it is known, the result on this node counts. If only the
+    /// submission of this node failed, the other operators have probably submitted the same signature. A payload
+    /// counts as missed then, because no search would show its loss.
     pub fn was_done(&self, position: usize) -> Option<bool> {
         let here = match self.outcome {
             DutyOutcome::Waiting => return None,
-            DutyOutcome::Sent => true,
-            DutyOutcome::Missed { .. } => false,
+            DutyOutcome::Sent => Some(true),
+            DutyOutcome::Missed { stage: DutyStage::Submit, .. } if self.kind != DutyKind::Payload => None,
+            DutyOutcome::Missed { .. } => Some(false),
         };
         let on_chain = self.on_chain.as_ref().and_then(|on_chain| {
             let delay = on_chain.delays.get(position)?;
             (delay.is_some() || on_chain.settled).then_some(delay.is_some())
         });
-        Some(on_chain.unwrap_or(here))
+        on_chain.or(here)
     }
 
     /// Whether this node did not know about the duty. Then it does not know the signers either.

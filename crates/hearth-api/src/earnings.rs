@@ -131,7 +131,10 @@ pub struct EarningsView {
 pub struct Earned {
     /// Rewards minus penalties in Gwei.
     pub gwei: i64,
-    /// Stake that was withdrawn, in Gwei. It is no loss.
+    /// Stake that left without a withdrawal, as by a consolidation, in Gwei. It is no loss.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub moved: Gwei,
+    /// Stake that blocks paid to the withdrawal address, in Gwei. It is no loss.
     #[cfg_attr(test, ts(type = "string"))]
     pub withdrawn: Gwei,
     /// Stake that was deposited, in Gwei. It is no gain.

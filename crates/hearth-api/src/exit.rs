@@ -38,6 +38,9 @@ pub struct ExitDetail {
     pub operators: Vec<u8>,
     /// Stage of the exit.
     pub stage: ExitStage,
+    /// Reason why no beacon node accepted the signed exit at the last attempt.
+    #[serde(default)]
+    pub refusal: Option<String>,
 }
 
 /// Stage of an exit.

@@ -4,10 +4,11 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 7;
+pub(crate) const LEVEL: u32 = 8;
 
 /// States that were added after level 0, with the closest older one.
-const STATES: [(&str, &str); 2] = [("not_signing", "dark"), ("outdated", "syncing")];
+const STATES: [(&str, &str); 4] =
+    [("not_signing", "dark"), ("outdated", "syncing"), ("stalled", "syncing"), ("refusing", "silent")];
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Kinds of alerts that were added after level 0.

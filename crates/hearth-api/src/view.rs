@@ -275,6 +275,12 @@ pub struct ClusterView {
     /// Effects of the network upgrade Gloas.
     #[serde(default)]
     pub gloas: GloasView,
+    /// Sentence about a planned pause in which no operator signs.
+    #[serde(default)]
+    pub pause: Option<String>,
+    /// End of the last possible duty, if all validators have an exit on the chain.
+    #[serde(default)]
+    pub needed_until_ms: Option<u64>,
 }
 
 /// A cluster from the network upgrade Gloas on.
@@ -295,6 +301,8 @@ pub struct GloasView {
 #[cfg(test)]
 pub(crate) fn cluster_view() -> ClusterView {
     ClusterView {
+        needed_until_ms: None,
+        pause: None,
         id: LockHash::new([1; 32]),
         name: "four".into(),
         stage: ClusterStage::Active,
@@ -333,6 +341,9 @@ pub struct ExitingValidators {
     pub validators: u32,
     /// Time at which the last of them has no more duties.
     pub until_ms: u64,
+    /// Those of them whose exit no operator is known to have signed. The withdrawal address can request one too.
+    #[serde(default)]
+    pub unsigned: u32,
 }
 
 /// State of a cluster's validators.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{AttesterDuty, Epoch, Gwei, Root, Slot, SyncDuty, ValidatorIndex};
+use hearth_types::{AttesterDuty, Epoch, Gwei, ProposerDuty, Root, Slot, SyncDuty, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 use crate::error::BeaconError;
@@ -106,6 +106,13 @@ impl BeaconNodes {
         let spec = &self.spec;
         let ask = |node: Arc<BeaconNode>| async move { node.attester_duties(spec, epoch, validators).await };
         self.query(Some(epoch), ask).await
+    }
+
+    /// Returns the proposers of `epoch`, from the first healthy node that answers.
+    pub async fn proposer_duties(&self, epoch: Epoch) -> Result<Vec<ProposerDuty>, BeaconFailure> {
+        let spec = &self.spec;
+        self.query(Some(epoch), |node: Arc<BeaconNode>| async move { node.proposer_duties(spec, epoch).await })
+            .await
     }
 
     /// Returns the places of these validators in the sync committee of `epoch`, from the first healthy node

@@ -298,6 +298,7 @@ mod tests {
             slashed: false,
             waiting: None,
             leaves: None,
+            paid_out: false,
         };
         for (name, records, allowed) in [
             ("both", vec![record(1, 10), record(2, 11)], true),

@@ -32,7 +32,13 @@ impl BeaconNodes {
         slot: Slot,
     ) -> Result<AttestationData, BeaconFailure> {
         let ask = |node: Arc<BeaconNode>| async move { node.attestation_data(&self.spec, slot).await };
-        self.repeat_until(deadline, || self.compare_data(slot, ask)).await
+        let epoch = Some(self.spec.epoch_of(slot));
+        let in_time = |node: Arc<BeaconNode>| {
+            // The second choices are asked after the others have failed, which must not take long.
+            let [healthy, others] = choices(&self.statuses.borrow(), epoch);
+            ask(node.open_until(self.open_until(deadline).filter(|_| healthy.is_empty() || others.is_empty())))
+        };
+        self.repeat_until(deadline, || self.compare_data(slot, in_time)).await
     }
 
     async fn compare_data<Answer>(
@@ -107,6 +113,7 @@ impl BeaconNodes {
     where
         Answer: Future<Output = Result<T, BeaconError>>,
     {
+        let ask = |node: Arc<BeaconNode>| ask(node.open_until(self.open_until(deadline)));
         self.repeat_until(deadline, || async { self.answer_of(self.ask(ASK_ANOTHER, epoch, &ask).await) }).await
     }
 
@@ -123,6 +130,7 @@ impl BeaconNodes {
         Answer: Future<Output = Result<T, BeaconError>>,
     {
         let epoch = self.spec.epoch_of(slot);
+        let ask = |node: Arc<BeaconNode>| ask(node.open_until(self.open_until(deadline)));
         let round = || async {
             self.check_if_none_is_usable(Some(epoch)).await;
             let nodes = ranked_by_head(&self.statuses.borrow(), epoch, slot);
@@ -260,7 +268,7 @@ impl BeaconNodes {
     async fn check_if_none_is_usable(&self, epoch: Option<Epoch>) {
         let blind = ranked(&self.statuses.borrow(), epoch).is_empty();
         if blind {
-            self.check().await;
+            self.recheck().await;
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use hearth_types::{ChainSpec, Slot, UnixMillis};
+use hearth_types::{ChainSpec, Root, Slot, UnixMillis};
 use serde::Deserialize;
 
 /// Number of events that are kept, and number needed for a result.
@@ -12,8 +12,8 @@ const FEWEST: usize = 3;
 /// Event about the head of a node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum HeadEvent {
-    /// The chain has a new head, of this slot.
-    Head(Slot),
+    /// The chain has a new head, of this slot. It has a root unless its payload is unverified.
+    Head(Slot, Option<Root>),
     /// The chain replaced recent blocks.
     Reorganised {
         /// Slot of the new head.
@@ -29,6 +29,10 @@ struct Event {
     slot: Slot,
     #[serde(default, deserialize_with = "depth")]
     depth: Option<u64>,
+    #[serde(default)]
+    block: serde_json::Value,
+    #[serde(default)]
+    execution_optimistic: bool,
 }
 
 fn depth<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
@@ -41,14 +45,16 @@ impl HeadEvent {
         let data = line.strip_prefix("data:")?;
         let event: serde_json::Value = serde_json::from_str(data.trim()).ok()?;
         // `head_v2` has its fields next to the name of the fork.
-        let Event { slot, depth } = Event::deserialize(event.get("data").unwrap_or(&event)).ok()?;
-        Some(depth.map_or(Self::Head(slot), |depth| Self::Reorganised { slot, depth }))
+        let Event { slot, depth, block, execution_optimistic } =
+            Event::deserialize(event.get("data").unwrap_or(&event)).ok()?;
+        let root = Root::deserialize(block).ok().filter(|_| !execution_optimistic);
+        Some(depth.map_or(Self::Head(slot, root), |depth| Self::Reorganised { slot, depth }))
     }
 
     /// Whether the event changes the proposers of its epoch. They depend on blocks of earlier epochs.
     pub(crate) fn changes_proposers(self, spec: &ChainSpec) -> bool {
         match self {
-            Self::Head(_) => false,
+            Self::Head(..) => false,
             Self::Reorganised { slot, depth } => {
                 slot.saturating_sub(depth) < spec.first_slot(spec.epoch_of(slot))
             }
@@ -94,7 +100,7 @@ mod tests {
             (r#"data: {"slot":"-1"}"#, None),
             ("data: nonsense", None),
         ] {
-            assert_eq!(HeadEvent::of(line), slot.map(|slot| HeadEvent::Head(Slot::new(slot))), "{line}");
+            assert_eq!(HeadEvent::of(line), slot.map(|slot| HeadEvent::Head(Slot::new(slot), None)), "{line}");
         }
     }
 

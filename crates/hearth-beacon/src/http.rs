@@ -15,7 +15,8 @@ use crate::error::{BeaconError, EntryFailure, Problem, kept, short};
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire;
 
-/// Time limits of one request, from connecting to the last byte.
+/// Time limits of one request, from connecting to the last byte. The requests of a duty have longer, if its
+/// deadline allows it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Timeouts {
     /// Queries.

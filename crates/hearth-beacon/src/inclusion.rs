@@ -217,6 +217,7 @@ mod tests {
                 parent_root: Root::new([0; 32]),
                 attestations,
                 withdrawals: None,
+                sync_bits: None,
             };
             assert_eq!(places.attested_in(&block, Slot::new(9)), expected, "{name}");
         }

@@ -29,6 +29,7 @@ mod deposit_queue;
 mod download;
 mod error;
 mod execution;
+mod failing;
 mod fallback;
 mod find;
 #[doc(hidden)]

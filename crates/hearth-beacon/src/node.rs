@@ -3,7 +3,8 @@
 mod payload;
 mod service;
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use hearth_duties::ValidatorRecord;
 use hearth_types::{
@@ -12,11 +13,13 @@ use hearth_types::{
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::time::Instant;
 
 use crate::batch::Rejection;
 use crate::block_id::BlockId;
 use crate::check;
 use crate::error::{BeaconError, Problem, WrongAnswer, short};
+use crate::failing::FailingRoutes;
 use crate::heads::HeadEvent;
 use crate::http::{Http, NoTrustRoots, Route, Timeouts};
 use crate::network;
@@ -29,13 +32,16 @@ pub(crate) use service::Order;
 ///
 /// Every method sends one request, or as many as its doc says, within the limits of [`Timeouts`]. Dropping its
 /// future cancels the request. Errors name the node, the route and the reason.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct BeaconNode {
-    http: Http,
+    http: Arc<Http>,
     timeouts: Timeouts,
+    /// Time until which a duty can use a response that takes longer than `timeouts`.
+    until: Option<Instant>,
+    failing: Arc<FailingRoutes>,
     /// Last block that the node built with a builder's bid, and the URL of that builder. The node needs both
     /// back together.
-    builder: Mutex<Option<(Root, String)>>,
+    builder: Arc<Mutex<Option<(Root, String)>>>,
 }
 
 /// Result of `node/health`.
@@ -94,7 +100,23 @@ impl BeaconNode {
     ///
     /// Errors: an `https` URL on a system without certificates.
     pub fn new(url: NodeUrl, timeouts: Timeouts) -> Result<Self, NoTrustRoots> {
-        Ok(Self { http: Http::new(url)?, timeouts, builder: Mutex::default() })
+        let http = Arc::new(Http::new(url)?);
+        Ok(Self { http, timeouts, until: None, failing: Arc::default(), builder: Arc::default() })
+    }
+
+    /// The same node, for requests that stay open until this time.
+    pub(crate) fn open_until(&self, until: Option<Instant>) -> Arc<Self> {
+        Arc::new(Self { until, ..self.clone() })
+    }
+
+    /// Time limit of a request that has this one without a duty.
+    fn limit(&self, usual: Duration) -> Duration {
+        self.until.map_or(usual, |until| usual.max(until.saturating_duration_since(Instant::now())))
+    }
+
+    /// Last error of a route for duties that this node keeps failing.
+    pub(crate) fn failing_route(&self) -> Option<String> {
+        self.failing.error()
     }
 
     /// Address without credentials.
@@ -102,7 +124,7 @@ impl BeaconNode {
         self.http.name()
     }
 
-    pub(crate) const fn http(&self) -> &Http {
+    pub(crate) fn http(&self) -> &Http {
         &self.http
     }
 
@@ -166,9 +188,11 @@ impl BeaconNode {
     ///
     /// Errors: also [`Problem::Optimistic`] when the node has not verified its head.
     pub async fn validators(&self, pubkeys: &[ValidatorPubkey]) -> Result<Vec<ValidatorRecord>, BeaconError> {
-        let entries: Vec<wire::ValidatorEntry> = self.validator_entries(pubkeys).await?;
-        let records = entries.into_iter().map(ValidatorRecord::from).collect();
-        check::validators(pubkeys, records).map_err(|wrong| self.wrong(VALIDATORS, wrong))
+        let checked = self.validator_entries(pubkeys).await.and_then(|entries: Vec<wire::ValidatorEntry>| {
+            let records = entries.into_iter().map(ValidatorRecord::from).collect();
+            check::validators(pubkeys, records).map_err(|wrong| self.wrong(VALIDATORS, wrong))
+        });
+        self.failing.count(VALIDATORS, checked)
     }
 
     /// Returns the entries of that response in the form that the caller needs.
@@ -227,6 +251,15 @@ impl BeaconNode {
         check::attester_duties(spec, epoch, validators, duties).map_err(|wrong| self.wrong(DUTIES, wrong))
     }
 
+    /// Counts the outcome of a request for duties that are due soon. Nodes may refuse those of past epochs.
+    pub(crate) fn served<T>(
+        &self,
+        route: &'static str,
+        outcome: Result<T, BeaconError>,
+    ) -> Result<T, BeaconError> {
+        self.failing.count(route, outcome)
+    }
+
     /// `GET validator/attestation_data` for committee 0, which covers all committees from Electra on. From
     /// Gloas on the request names no committee, unless a node of an earlier draft needs one. The response does
     /// not say whether the node follows the head, so `GET node/syncing` is sent as well.
@@ -245,8 +278,10 @@ impl BeaconNode {
             }
             of(format!("slot={slot}&committee_index=0")).await
         };
-        let (data, _) = tokio::try_join!(data, self.following())?;
-        check::attestation_data(spec, slot, data).map_err(|wrong| self.wrong(ATTESTATION_DATA.name, wrong))
+        let data = tokio::try_join!(data, self.following()).and_then(|(data, _)| {
+            check::attestation_data(spec, slot, data).map_err(|wrong| self.wrong(ATTESTATION_DATA.name, wrong))
+        });
+        self.failing.count(ATTESTATION_DATA.name, data)
     }
 
     /// `POST beacon/pool/attestations` with the rules of `fork`. Returns the rejected entries. An entry that
@@ -338,7 +373,7 @@ impl BeaconNode {
         query: Option<&str>,
         decode: fn(&[u8]) -> Result<T, Problem>,
     ) -> Result<T, BeaconError> {
-        let body = self.http.get(route, path, query, self.timeouts.query).await?;
+        let body = self.http.get(route, path, query, self.limit(self.timeouts.query)).await?;
         decode(&body).map_err(|problem| self.http.error(route, problem))
     }
 
@@ -349,7 +384,7 @@ impl BeaconNode {
         body: &impl Serialize,
         decode: fn(&[u8]) -> Result<T, Problem>,
     ) -> Result<T, BeaconError> {
-        let body = self.http.post(route, path, json(body), None, self.timeouts.query).await?;
+        let body = self.http.post(route, path, json(body), None, self.limit(self.timeouts.query)).await?;
         decode(&body).map_err(|problem| self.http.error(route, problem))
     }
 }

@@ -1,6 +1,7 @@
 //! The owner's beacon nodes: their status and their head events.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -14,6 +15,7 @@ use crate::error::{BeaconError, Problem, short};
 use crate::heads::{HeadDelays, HeadEvent};
 use crate::node::BeaconNode;
 use crate::status::NodeStatus;
+use crate::wire::Syncing;
 
 /// The owner's beacon nodes, in the owner's order. Created by [`connect`](crate::connect()).
 ///
@@ -26,6 +28,10 @@ pub struct BeaconNodes {
     /// Submissions that continue after another node has accepted the batch.
     pub(crate) stragglers: TaskTracker,
     pub(crate) proposals: Proposals,
+    /// Head of each node at the last check, and the time since which it has had it.
+    heads: Mutex<BTreeMap<usize, (Slot, Instant)>>,
+    /// Time of the last check that a request has caused.
+    rechecked: Mutex<Option<Instant>>,
 }
 
 /// Settings of the blocks that this operator proposes to its cluster.
@@ -51,10 +57,14 @@ impl Proposals {
 pub enum ChainEvent {
     /// Every healthy node has the block of this slot.
     BlockCame(Slot),
+    /// A node has a new head, with this slot and root.
+    Head(Slot, Root),
     /// The proposers of this epoch may have changed.
     ProposersChanged,
 }
 
+/// Most checks in a slot that requests cause while no node is usable.
+const RECHECKS: u64 = 6;
 /// Pause before an event stream is opened again.
 const LISTEN_AGAIN: Duration = Duration::from_secs(30);
 /// Pause before known execution clients are read again. They change rarely.
@@ -69,6 +79,8 @@ impl BeaconNodes {
             statuses: watch::Sender::new(statuses),
             stragglers: TaskTracker::new(),
             proposals: Proposals { graffiti: Root::new([0; 32]), builder: false },
+            heads: Mutex::default(),
+            rechecked: Mutex::default(),
         }
     }
 
@@ -94,6 +106,28 @@ impl BeaconNodes {
     /// Checks once whether every node is reachable, on our chain and at the head. Cancel-safe.
     pub async fn check(&self) {
         join_all((0..self.nodes.len()).map(|index| self.check_one(index))).await;
+    }
+
+    /// Checks the nodes for a request that can use none of them, unless another request has just done so.
+    pub(crate) async fn recheck(&self) {
+        let pause = Duration::from_millis(self.spec.slot_ms() / RECHECKS);
+        let is_due = {
+            let mut last = self.rechecked.lock().unwrap_or_else(PoisonError::into_inner);
+            last.take_if(|last| last.elapsed() >= pause);
+            let is_due = last.is_none();
+            last.get_or_insert_with(Instant::now);
+            is_due
+        };
+        if is_due {
+            self.check().await;
+        }
+    }
+
+    /// Time until which the requests of a duty stay open: its deadline, but at most a slot, because a connection
+    /// may be dead. It is a moment early, so that the error names the route.
+    pub(crate) fn open_until(&self, deadline: Instant) -> Option<Instant> {
+        let slot = Duration::from_millis(self.spec.slot_ms());
+        deadline.min(Instant::now() + slot).checked_sub(Duration::from_millis(50))
     }
 
     /// Checks every node repeatedly. Never returns; drop it to stop.
@@ -140,7 +174,8 @@ impl BeaconNodes {
                     let (mut has_news, mut latest) = (false, None);
                     let on_event = |news: HeadEvent| {
                         has_news = true;
-                        if let HeadEvent::Head(slot) = news {
+                        if let HeadEvent::Head(slot, root) = news {
+                            root.into_iter().for_each(|root| report(ChainEvent::Head(slot, root)));
                             // A head is reported for each topic, and again when its payload arrives.
                             if latest.replace(slot) == Some(slot) {
                                 return;
@@ -171,12 +206,12 @@ impl BeaconNodes {
         join_all(self.nodes.iter().enumerate().map(listen)).await;
     }
 
-    /// Whether every usable node has a head of this slot or later.
+    /// Whether every usable node that is not stalled has a head of this slot or later.
     fn all_have(&self, slot: Slot) -> bool {
         self.statuses
             .borrow()
             .iter()
-            .filter(|status| status.usable())
+            .filter(|status| status.usable() && !status.stalled)
             .all(|status| status.head_slot >= Some(slot))
     }
 
@@ -194,12 +229,26 @@ impl BeaconNodes {
             (answer, u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX))
         };
         let (identity, (syncing, latency_ms)) = tokio::join!(node.identity(), syncing);
+        // Some clients report no distance unless they are syncing.
+        let without_head =
+            |syncing: &Syncing| syncing.sync_distance.max(self.slots_at(index, syncing.head_slot));
+        let slots = syncing.as_ref().map_or(0, without_head);
         let seen = NodeStatus::seen(node.name().clone(), &self.spec, identity, syncing, latency_ms);
+        let seen = seen.with_conduct(slots, node.failing_route());
         self.record(index, |status| {
             let NodeStatus { head_delay_ms, dissents, .. } = *status;
             let execution_client = status.execution_client.take();
             *status = NodeStatus { head_delay_ms, dissents, execution_client, ..seen };
         });
+    }
+
+    /// Slots for which the checks have found a node at this head. The time before the first block does not count.
+    fn slots_at(&self, index: usize, head: Slot) -> u64 {
+        let mut heads = self.heads.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = heads.get(&index).filter(|(known, _)| *known == head && head.get() > 0);
+        let since = known.map_or_else(Instant::now, |(_, since)| *since);
+        heads.insert(index, (head, since));
+        u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX) / self.spec.slot_ms()
     }
 
     /// Updates the status of a node after an error. The last usable node stays in use when it is late: more
@@ -236,6 +285,9 @@ impl BeaconNodes {
                     warn!(node = %status.url, reason = status.last_error, "beacon node is not usable");
                 }
                 _ => {}
+            }
+            if (status.stalled && !before.stalled) || (status.refusing && !before.refusing) {
+                warn!(node = %status.url, reason = status.last_error, "beacon node is not working");
             }
             let until = status.agrees_until;
             if status.network_ok && until != Epoch::FAR_FUTURE && until != before.agrees_until {

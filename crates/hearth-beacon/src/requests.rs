@@ -5,7 +5,8 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{Either, join_all, select, try_join_all};
+use futures::future::{Either, join_all, select};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, Deadlined};
 use hearth_types::{BuilderPreferences, Proposal, SignatureBytes, Slot, UnixMillis};
 use tokio::sync::mpsc;
@@ -15,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
 use crate::fallback::{ASK_ANOTHER, RequestErrors};
-use crate::node::{BeaconNode, Order};
+use crate::node::{BeaconNode, DUTIES, Order};
 use crate::nodes::{BeaconNodes, Proposals};
 use crate::status::ranked;
 use crate::wire::{Block, BlockHeader, Committee};
@@ -45,8 +46,9 @@ impl BeaconNodes {
                     return BeaconResponse::AttesterDuties { epoch, duties: Ok(Vec::new()) };
                 }
                 let validators = &validators;
-                let ask =
-                    |node: Arc<BeaconNode>| async move { node.attester_duties(spec, epoch, validators).await };
+                let ask = |node: Arc<BeaconNode>| async move {
+                    node.served(DUTIES, node.attester_duties(spec, epoch, validators).await)
+                };
                 BeaconResponse::AttesterDuties {
                     epoch,
                     duties: self.ask_until(deadline, Some(epoch), ask).await,
@@ -61,7 +63,12 @@ impl BeaconNodes {
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
             BeaconRequest::ProposerDuties { epoch } => {
-                let ask = |node: Arc<BeaconNode>| async move { node.proposer_duties(spec, epoch).await };
+                let ask = |node: Arc<BeaconNode>| async move {
+                    let duties = node.proposer_duties(spec, epoch).await;
+                    // Some nodes know only the proposers of the current epoch.
+                    let is_current = spec.slot_at(now).is_some_and(|slot| spec.epoch_of(slot) == epoch);
+                    if is_current { node.served("proposers", duties) } else { duties }
+                };
                 BeaconResponse::ProposerDuties {
                     epoch,
                     duties: self.ask_until(deadline, Some(epoch), ask).await,
@@ -80,8 +87,8 @@ impl BeaconNodes {
                     let ask = |node: Arc<BeaconNode>| async move { node.aggregate(data, committee).await };
                     Ok((committee, self.ask_until(deadline, epoch, ask).await?))
                 };
-                let aggregates = try_join_all(committees.into_iter().map(of)).await;
-                BeaconResponse::Aggregates { slot: data.slot, aggregates: aggregates.map(BTreeMap::from_iter) }
+                let aggregates = those_found(committees.into_iter().map(of).collect()).await;
+                BeaconResponse::Aggregates { slot: data.slot, aggregates }
             }
             BeaconRequest::Contributions { slot, beacon_block_root: head, subcommittees } => {
                 let epoch = Some(spec.epoch_of(slot));
@@ -90,12 +97,12 @@ impl BeaconNodes {
                         |node: Arc<BeaconNode>| async move { node.contribution(slot, number, head).await };
                     Ok((number, self.ask_until(deadline, epoch, ask).await?))
                 };
-                let contributions = try_join_all(subcommittees.into_iter().map(of)).await;
-                BeaconResponse::Contributions { slot, contributions: contributions.map(BTreeMap::from_iter) }
+                let contributions = those_found(subcommittees.into_iter().map(of).collect()).await;
+                BeaconResponse::Contributions { slot, contributions }
             }
             BeaconRequest::Announce(announcement) => {
                 let is_gloas = spec.slot_at(now).is_some_and(|slot| spec.is_gloas(slot));
-                BeaconResponse::Announced(self.announce(&announcement, is_gloas).await)
+                BeaconResponse::Announced(self.announce(deadline, &announcement, is_gloas).await)
             }
             BeaconRequest::SyncDuties { epoch, validators } => {
                 if validators.is_empty() {
@@ -196,7 +203,12 @@ impl BeaconNodes {
     }
 
     /// Sends an announcement to every usable node. Errors: no node accepted it.
-    async fn announce(&self, announcement: &Announcement, is_gloas: bool) -> Result<(), BeaconFailure> {
+    async fn announce(
+        &self,
+        deadline: Instant,
+        announcement: &Announcement,
+        is_gloas: bool,
+    ) -> Result<(), BeaconFailure> {
         if matches!(announcement, Announcement::Registrations(_)) && !self.proposals.builder {
             return Ok(());
         }
@@ -217,7 +229,8 @@ impl BeaconNodes {
             }
         };
         let usable = ranked(&self.statuses.borrow(), None);
-        let nodes = usable.into_iter().filter_map(|index| self.nodes.get(index).cloned());
+        let until = self.open_until(deadline);
+        let nodes = usable.into_iter().filter_map(|index| Some(self.nodes.get(index)?.open_until(until)));
         let outcomes = join_all(nodes.map(announce_to)).await;
         let mut errors = RequestErrors::default();
         for answer in &outcomes {
@@ -251,6 +264,21 @@ impl BeaconNodes {
         let epoch = Some(self.spec.epoch_of(slot));
         self.query(epoch, |node: Arc<BeaconNode>| async move { node.committees(slot).await }).await
     }
+}
+
+/// Returns the entries that were found, or a failure if there is none. One that is missing delays the others briefly.
+async fn those_found<K: Ord, V>(
+    mut requests: FuturesUnordered<impl Future<Output = Result<(K, V), BeaconFailure>>>,
+) -> Result<BTreeMap<K, V>, BeaconFailure> {
+    let (mut found, mut failure) = (BTreeMap::new(), None);
+    let patience = |found: &BTreeMap<K, V>| if found.is_empty() { LONGEST_WAIT } else { 2 * ASK_ANOTHER };
+    while let Ok(Some(one)) = timeout(patience(&found), requests.next()).await {
+        match one {
+            Ok(entry) => found.extend([entry]),
+            Err(error) => failure = Some(error),
+        }
+    }
+    failure.filter(|_| found.is_empty()).map_or(Ok(found), Err)
 }
 
 /// Returns the block of a builder, or our own one if there is none within `time`. Our own block is requested

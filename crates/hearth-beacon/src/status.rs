@@ -1,5 +1,6 @@
 //! Status of each node, to choose among them and to show it.
 
+use hearth_duties::STALLED_SLOTS;
 use hearth_types::{ChainSpec, Epoch, Slot};
 
 use crate::error::BeaconError;
@@ -32,6 +33,11 @@ pub struct NodeStatus {
     pub unknown_from: Epoch,
     /// Whether its execution client is online. Without one the node is second choice.
     pub execution_online: bool,
+    /// Whether its head has stopped moving, whatever it reports. Then it is second choice, and not unusable,
+    /// because the whole chain may have empty slots.
+    pub stalled: bool,
+    /// Whether it keeps failing a route that duties need. It is asked as before, which shows when that ends.
+    pub refusing: bool,
     /// Whether it was silent while another node answered, since the last check. Then it is second choice.
     pub slow: bool,
     /// Whether most nodes saw other checkpoints at the last request for attestation data. Then it is the last
@@ -62,6 +68,8 @@ impl NodeStatus {
             tells_of_forks: false,
             unknown_from: Epoch::FAR_FUTURE,
             execution_online: false,
+            stalled: false,
+            refusing: false,
             slow: false,
             dissents: false,
             head_slot: None,
@@ -109,6 +117,14 @@ impl NodeStatus {
             Err(error) => seen.last_error = Some(error.to_string()),
         }
         seen
+    }
+
+    /// Adds what a node does to what it reports. `slots`: time without a new head. `failure`: last error of a route
+    /// that it keeps failing.
+    pub(crate) fn with_conduct(self, slots: u64, failure: Option<String>) -> Self {
+        let (stalled, refusing) = (self.synced && slots >= STALLED_SLOTS, failure.is_some());
+        let stall = stalled.then(|| format!("{}: no new block for {slots} slots", self.url));
+        Self { stalled, refusing, last_error: self.last_error.or(stall).or(failure), ..self }
     }
 
     /// Whether its responses may be used.
@@ -168,7 +184,7 @@ fn dissenters_last(statuses: &[NodeStatus], choices: [Vec<usize>; 2]) -> Vec<usi
 }
 
 /// Nodes whose responses about `epoch` may be used, each list in the given order. The first list has the
-/// healthy nodes. The second has nodes that are slow, have no execution client, or are behind half of the
+/// healthy nodes. The second has nodes that are slow or stalled, have no execution client, or are behind half of the
 /// nodes.
 pub(crate) fn choices(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [Vec<usize>; 2] {
     let usable = |status: &NodeStatus| status.usable() && status.shares_chain_at(epoch);
@@ -178,7 +194,7 @@ pub(crate) fn choices(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [Vec<usi
     let reached = heads.get(heads.len() / 2);
     let second_choice = |status: &NodeStatus| {
         let behind = |head: Slot| reached.is_some_and(|reached| head.saturating_add(BEHIND) < *reached);
-        status.head_slot.is_some_and(behind) || status.slow || !status.execution_online
+        status.head_slot.is_some_and(behind) || status.slow || status.stalled || !status.execution_online
     };
     let (mut first, mut second) = (Vec::new(), Vec::new());
     for (index, status) in statuses.iter().enumerate().filter(|(_, status)| usable(status)) {
@@ -220,6 +236,8 @@ mod tests {
             ("claims to be far ahead", healthy(1_000_000), vec![0, 1, 2]),
             ("on another fork", changed(|s| s.dissents = true), vec![1, 2, 0]),
             ("no execution client", changed(|s| s.execution_online = false), vec![1, 2, 0]),
+            ("stalled", changed(|s| s.stalled = true), vec![1, 2, 0]),
+            ("refusing", changed(|s| s.refusing = true), vec![0, 1, 2]),
             ("slow", changed(|s| s.slow = true), vec![1, 2, 0]),
             ("silent", changed(|s| s.reachable = false), vec![1, 2]),
             ("syncing", changed(|s| s.synced = false), vec![1, 2]),

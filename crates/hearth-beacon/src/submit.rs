@@ -145,6 +145,7 @@ impl BeaconNodes {
         T: Clone,
         Answer: Future<Output = Result<Vec<Rejection>, BeaconError>> + Send + 'static,
     {
+        let submit = |node: Arc<BeaconNode>, batch| submit(node.open_until(self.open_until(deadline)), batch);
         let mut last = RequestErrors::default();
         let attempts = async {
             let mut next_delay = retry_delays();
@@ -194,7 +195,7 @@ impl BeaconNodes {
         };
         let mut targets = on_our_chain();
         if targets.is_empty() {
-            self.check().await;
+            self.recheck().await;
             targets = on_our_chain();
         }
         let (answers, mut incoming) =

@@ -69,7 +69,7 @@ pub struct BlockHeader {
     pub canonical: bool,
 }
 
-/// Proposer, attestations and withdrawals of a block. All other fields are skipped.
+/// Proposer, votes and withdrawals of a block. All other fields are skipped.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Block {
     /// Its slot.
@@ -80,6 +80,8 @@ pub struct Block {
     pub parent_root: Root,
     /// Included attestations, from Electra on.
     pub attestations: Vec<BlockAttestation>,
+    /// A bit for each place in the sync committee: whether the block has its message of the slot before.
+    pub sync_bits: Option<Vec<u8>>,
     /// Withdrawals. `None` if the payload is separate, as from Gloas on.
     pub withdrawals: Option<Vec<Withdrawal>>,
 }
@@ -234,7 +236,8 @@ impl From<ValidatorEntry> for ValidatorRecord {
             _ => Waiting::Queued,
         });
         let leaves = exit_epoch.filter(|epoch| *epoch != Epoch::FAR_FUTURE);
-        Self { pubkey, index: entry.index, active, slashed, waiting, leaves }
+        let paid_out = entry.status == "withdrawal_done";
+        Self { pubkey, index: entry.index, active, slashed, waiting, leaves, paid_out }
     }
 }
 
@@ -286,7 +289,14 @@ struct BlockFields {
 #[derive(Deserialize)]
 struct BodyFields {
     attestations: Vec<BlockAttestation>,
+    sync_aggregate: Option<SyncFields>,
     execution_payload: Option<PayloadFields>,
+}
+
+#[derive(Deserialize)]
+struct SyncFields {
+    #[serde(deserialize_with = "hex_bytes")]
+    sync_committee_bits: Vec<u8>,
 }
 
 #[derive(Deserialize)]
@@ -298,7 +308,8 @@ impl From<BlockData> for Block {
     fn from(data: BlockData) -> Self {
         let BlockFields { slot, proposer_index, parent_root, body } = data.message;
         let withdrawals = body.execution_payload.and_then(|payload| payload.withdrawals);
-        Self { slot, proposer_index, parent_root, attestations: body.attestations, withdrawals }
+        let sync_bits = body.sync_aggregate.map(|aggregate| aggregate.sync_committee_bits);
+        Self { slot, proposer_index, parent_root, attestations: body.attestations, sync_bits, withdrawals }
     }
 }
 

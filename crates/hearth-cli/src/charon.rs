@@ -39,7 +39,7 @@ pub(crate) struct ImportArguments {
     /// Charon's .charon folder.
     #[arg(value_parser = path())]
     folder: PathBuf,
-    /// New data folder, absent or empty.
+    /// New data folder, absent or empty. Or that of an earlier import, if its key shares no longer open.
     #[arg(long, default_value = "hearth", value_name = "DIR", value_parser = path())]
     data_dir: PathBuf,
     /// Slashing protection file (EIP-3076) of the validator client that ran with Charon.
@@ -79,7 +79,17 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
         import_charon(&folder, &data_dir, history, &verify, &installation, progress)
             .map_err(anyhow::Error::from)
     })??;
-    let Imported { name, operator, operators, validators, histories, warnings, lock_hash } = imported;
+    let Imported { name, operator, operators, validators, histories, warnings, lock_hash, is_resealed } =
+        imported;
+    if is_resealed {
+        output::line(format!(
+            "The key shares in {} open on this computer again. Its settings are unchanged, and its signing history {}.",
+            data_dir.display(),
+            if histories.is_some() { "has the imported one too" } else { "is too" }
+        ));
+        output::warnings(&warnings);
+        return Ok(ExitCode::SUCCESS);
+    }
     let named = if name.is_empty() { String::new() } else { format!(" \"{}\"", output::plain(&name)) };
     output::line(format!(
         "This computer is now {operator} of {operators} in the cluster{named}, with {}.\n\n  {}\n  lock hash {lock_hash}\n",
@@ -94,11 +104,12 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
     });
     output::warnings(&warnings);
     output::line(format!(
-        "\nThe passwords of the key shares are encrypted for this computer. Keep {} as a backup in\na safe place. \
+        "\nThe passwords of the key shares are encrypted for this computer, with a key in {}.\nIn a container, that folder needs a volume too (HEARTH_STATE_DIR). Keep {} as a backup in\na safe place. \
          Never run Charon on it while Hearth runs, because two signers with one key share can get the validators slashed.\n\n  \
          hearth run --data-dir {} --beacon-node URL --obol-relays\n\n\
          Operators with Charon meet through the public relays of Obol. {}\n\
          If yours use another way, replace --obol-relays by --relay ADDRESS, or by --p2p-tcp-address IP:PORT --peer NUMBER=IP:PORT …",
+        installation.folder().display(),
         folder.display(),
         output::argument(&data_dir),
         relay_learns()

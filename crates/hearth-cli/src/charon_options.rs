@@ -120,8 +120,8 @@ impl<'a> Translation<'a> {
     fn variables(&mut self, variable: impl Fn(&str) -> Option<OsString>) -> anyhow::Result<Vec<OsString>> {
         let value_of = |option: &str| {
             let name = format!("CHARON_{}", option.replace('-', "_").to_uppercase());
-            let value = variable(&name)?.into_string().ok().filter(|value| !value.is_empty())?;
-            Some((name, value))
+            let value = unquoted(&variable(&name)?.into_string().ok()?).to_owned();
+            (!value.is_empty()).then_some((name, value))
         };
         let (mut arguments, mut used) = (Vec::new(), Vec::new());
         for option in self.command.get_arguments() {
@@ -130,7 +130,7 @@ impl<'a> Translation<'a> {
             // All commands of Hearth use the same folder, so data_folder.rs has its variables.
             let is_elsewhere = names.contains(&"data-dir") && option.get_default_values().is_empty();
             if is_elsewhere
-                || own.is_some_and(|own| variable(own).is_some())
+                || own.is_some_and(|own| variable(own).is_some_and(|value| !value.is_empty()))
                 || names.iter().any(|name| self.named.contains(*name))
             {
                 continue;
@@ -198,6 +198,14 @@ impl<'a> Translation<'a> {
         }
         Ok(())
     }
+}
+
+/// Value of a variable without the quotes and the line end of Windows, which `docker --env-file` and lists in
+/// compose files pass on.
+fn unquoted(value: &str) -> &str {
+    let value = value.trim_end_matches('\r');
+    let within = |quote: char| value.strip_prefix(quote)?.strip_suffix(quote);
+    within('"').or_else(|| within('\'')).unwrap_or(value)
 }
 
 /// Splits `--name=value`. Returns `None` for a value or a short option.
@@ -319,6 +327,38 @@ mod tests {
             let error = translated(line, &[]).unwrap_err();
             assert!(error.contains(reason), "{line}: {error}");
         }
+    }
+
+    #[test]
+    fn variables_are_read_as_compose_files_spell_them() {
+        for (variable, expected) in [
+            (("CHARON_BUILDER_API", "\"true\""), "run --builders"),
+            (("CHARON_BUILDER_API", "true\r"), "run --builders"),
+            (("CHARON_NICKNAME", "''"), "run"),
+            (("CHARON_MONITORING_ADDRESS", ":3620"), "run --monitoring-address=:3620"),
+            (("CHARON_LOG_FORMAT", "logfmt"), "run --log-format=logfmt"),
+        ] {
+            assert_eq!(translated("run", &[variable]).unwrap().0, expected, "{variable:?}");
+        }
+    }
+
+    #[test]
+    fn every_variable_of_the_compose_example_has_an_effect() {
+        let compose = include_str!("../../../installers/container/compose.yml");
+        let variables: Vec<(&str, &str)> = (compose.lines())
+            .filter_map(|line| line.trim().split_once(": "))
+            .filter(|(name, _)| name.starts_with("CHARON_"))
+            .map(|(name, value)| {
+                (name, value.split_once(":-").map_or(value, |(_, usual)| usual.trim_end_matches('}')))
+            })
+            .collect();
+        let (arguments, notices) = translated("run", &variables).unwrap();
+        assert_eq!(
+            (arguments.split(' ').count(), notices.lines().count()),
+            (1 + variables.len(), 1),
+            "{notices}"
+        );
+        assert!(arguments.contains("--monitoring-address=0.0.0.0:3620") && compose.contains(":3620/readyz"));
     }
 
     #[test]

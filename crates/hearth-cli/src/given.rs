@@ -62,3 +62,9 @@ fn is_option(option: &Arg, text: &str) -> bool {
     let letter = text.strip_prefix('-').and_then(|rest| rest.parse::<char>().ok());
     letter.is_some() && option.get_short() == letter
 }
+
+/// Parses an address of this computer with a port.
+pub(crate) fn socket(text: &str) -> Result<std::net::SocketAddr, &'static str> {
+    hearth_types::typed::parse_socket(text)
+        .ok_or("use an address of this computer with a port, such as 127.0.0.1:3620")
+}

@@ -3,28 +3,37 @@
 use std::fs::{File, OpenOptions};
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
 use hearth_node::RecentLog;
+use hearth_types::typed::bare;
 use tracing::Subscriber;
+use tracing::level_filters::LevelFilter;
 use tracing_subscriber::EnvFilter;
-use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::given::path;
+use crate::line_queue::LineQueue;
+
+const USUAL_FILTER: &str = "info,libp2p_swarm=warn";
+
+static QUEUE: OnceLock<LineQueue> = OnceLock::new();
+/// Whether another program may have renamed the log file.
+static REOPEN: AtomicBool = AtomicBool::new(false);
 
 /// Options for the log.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct LogArguments {
     /// Format of the log.
-    #[arg(long, value_enum, default_value = "human")]
+    #[arg(long, value_enum, default_value = "human", ignore_case = true)]
     log_format: Format,
     /// Log level (error, warn, info, debug, trace), or a filter such as `info,hearth_p2p=debug`.
-    #[arg(long, default_value = "info,libp2p_swarm=warn", env = "HEARTH_LOG")]
+    #[arg(long, default_value = USUAL_FILTER, env = "HEARTH_LOG")]
     log_level: String,
     /// Append the log to this file, which is renamed to FILE.old at 10 MB.
     #[arg(long, visible_alias = "log-output-path", value_name = "FILE", value_parser = path())]
@@ -36,7 +45,7 @@ const LARGE_BYTES: u64 = 10_000_000;
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Format {
-    #[value(alias = "console")]
+    #[value(alias = "console", alias = "logfmt")]
     Human,
     Json,
 }
@@ -51,17 +60,48 @@ pub(crate) fn start_for_node(arguments: &LogArguments) -> anyhow::Result<()> {
     start_with(arguments, Some(RecentLog::default()))
 }
 
-fn start_with(arguments: &LogArguments, recent: Option<RecentLog>) -> anyhow::Result<()> {
-    let filter = EnvFilter::try_new(&arguments.log_level)
-        .map_err(|error| anyhow::anyhow!("--log-level {}: {error}", arguments.log_level))?;
-    let (writer, colors) = match &arguments.log_file {
-        None => (BoxMakeWriter::new(std::io::stderr), std::io::stderr().is_terminal()),
-        Some(path) => {
-            let file = LogFile::open(path).with_context(|| format!("--log-file {}", path.display()))?;
-            (BoxMakeWriter::new(Mutex::new(file)), false)
+/// Lines of the log that are not written yet. `None`: this command has no log.
+pub(crate) fn queue() -> Option<&'static LineQueue> {
+    QUEUE.get()
+}
+
+/// Makes the next line go to a file with the given name again.
+#[cfg(unix)]
+pub(crate) fn reopen() {
+    REOPEN.store(true, Ordering::Relaxed);
+}
+
+/// Reads a level or a filter, also with the words that other programs have for levels.
+fn filter(given: &str) -> anyhow::Result<EnvFilter> {
+    let given = Some(bare(given)).filter(|given| !given.is_empty()).unwrap_or(USUAL_FILTER);
+    let directive = |text: &str| {
+        let (target, level) = text.split_at(text.rfind('=').map_or(0, |sign| sign + 1));
+        match level.trim().to_lowercase().as_str() {
+            "warning" => format!("{target}warn"),
+            "err" | "fatal" | "critical" => format!("{target}error"),
+            _ => text.trim().to_owned(),
         }
     };
-    let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(writer);
+    let text = given.split(',').map(directive).collect::<Vec<_>>().join(",");
+    // Any other word would count as the name of a module, and nothing would be logged.
+    let is_module = text.contains(['=', '_', ':', ',']) || ["hearth", "libp2p"].contains(&text.as_str());
+    if !is_module && text.parse::<LevelFilter>().is_err() {
+        anyhow::bail!("--log-level {given}: use error, warn, info, debug or trace");
+    }
+    EnvFilter::try_new(text).map_err(|error| anyhow::anyhow!("--log-level {given}: {error}"))
+}
+
+fn start_with(arguments: &LogArguments, recent: Option<RecentLog>) -> anyhow::Result<()> {
+    let filter = filter(&arguments.log_level)?;
+    let (queue, colors) = match &arguments.log_file {
+        None => (LineQueue::to(io::stderr()), io::stderr().is_terminal()),
+        Some(path) => {
+            let file = LogFile::open(path).with_context(|| format!("--log-file {}", path.display()))?;
+            (LineQueue::to(file), false)
+        }
+    };
+    let queue = QUEUE.get_or_init(|| queue);
+    let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(|| queue.clone());
     // A failed log write must not end the node. Reporting it on the same stream would.
     let builder = builder.log_internal_errors(false);
     match arguments.log_format {
@@ -112,6 +152,11 @@ impl LogFile {
 impl Write for LogFile {
     /// `line` is a complete line, so no line is split between two files.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        if REOPEN.swap(false, Ordering::Relaxed)
+            && let Ok(reopened) = Self::open(&self.path)
+        {
+            *self = reopened;
+        }
         let line_bytes = u64::try_from(line.len()).unwrap_or(u64::MAX);
         if self.bytes > 0 && self.bytes.saturating_add(line_bytes) > LARGE_BYTES && self.rotate().is_err() {
             // The log continues in the large file. The next attempt follows after the same size again.
@@ -130,6 +175,24 @@ impl Write for LogFile {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn level_is_understood_or_refused() {
+        for (given, most) in [
+            ("warn", Some(LevelFilter::WARN)),
+            ("warning", Some(LevelFilter::WARN)),
+            ("\"WARNING\"\r", Some(LevelFilter::WARN)),
+            ("Info", Some(LevelFilter::INFO)),
+            ("", Some(LevelFilter::INFO)),
+            ("fatal", Some(LevelFilter::ERROR)),
+            ("error,hearth_p2p=warning", Some(LevelFilter::WARN)),
+            ("hearth_p2p", Some(LevelFilter::TRACE)),
+            ("verbose", None),
+            ("hearth_p2p=loud", None),
+        ] {
+            assert_eq!(filter(given).ok().and_then(|filter| filter.max_level_hint()), most, "{given}");
+        }
+    }
 
     #[test]
     fn log_uses_at_most_two_files_of_ten_megabytes() {

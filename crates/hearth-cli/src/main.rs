@@ -16,6 +16,7 @@ mod exit_by_file;
 mod given;
 mod installation;
 mod keychain;
+mod line_queue;
 mod logging;
 mod monitoring;
 mod node_commands;
@@ -312,6 +313,7 @@ fn main() -> ExitCode {
         Command::Export(command) => charon::export(command),
         Command::Demo(arguments) => demo::run(arguments),
     };
+    output::finish();
     output::exit_code(outcome.unwrap_or_else(|error| {
         output::error(&error);
         ExitCode::FAILURE

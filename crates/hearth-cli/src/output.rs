@@ -4,12 +4,29 @@ use std::io::{self, ErrorKind, Write};
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
+use crate::line_queue::LineQueue;
+
+/// Standard output of a server.
+static QUEUED: OnceLock<LineQueue> = OnceLock::new();
 /// First error that kept a part of the result from being written.
 static UNWRITTEN: OnceLock<io::Error> = OnceLock::new();
 
+/// Keeps [`line`] from waiting for a reader. For servers.
+pub(crate) fn never_wait() {
+    QUEUED.get_or_init(|| LineQueue::to(io::stdout()));
+}
+
+/// Writes the lines that still wait, including those of the log.
+pub(crate) fn finish() {
+    QUEUED.get().into_iter().chain(crate::logging::queue()).for_each(LineQueue::finish);
+}
+
 /// Prints one line of the result.
 pub(crate) fn line(text: impl AsRef<str>) {
-    let _is_open = next_line(text);
+    match QUEUED.get() {
+        Some(queue) => queue.push(format!("{}\n", text.as_ref()).into_bytes()),
+        None => _ = next_line(text),
+    }
 }
 
 /// Prints the next line of a result without an end. Returns `false` if the output takes no more lines.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::Args;
 use hearth_node::{Relay, RelayEvent, run_relay};
-use hearth_types::typed::items;
+use hearth_types::typed::{items, parse_socket};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -16,7 +16,7 @@ use crate::given::path;
 use crate::installation::warn_after_sudo;
 use crate::logging::{self, LogArguments};
 use crate::output;
-use crate::signals::stop_requested;
+use crate::signals::{stop_requested, survive_hangups};
 
 /// Options of `hearth relay`.
 #[derive(Args)]
@@ -38,7 +38,7 @@ pub(crate) struct Arguments {
     #[arg(long, hide = true, value_name = "IP")]
     p2p_external_ip: Option<IpAddr>,
     /// Address of a web page that lists the relay's addresses. Nodes can use its URL as their relay.
-    #[arg(long, default_value = "127.0.0.1:3641", value_name = "IP:PORT")]
+    #[arg(long, default_value = "127.0.0.1:3641", value_name = "IP:PORT", value_parser = crate::given::socket)]
     http_address: SocketAddr,
     /// Number of nodes that can be reached through the relay at once.
     #[arg(
@@ -66,6 +66,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let relay = Relay { folder, listen, announce, places: places.into(), named, page };
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let outcome = runtime.block_on(async {
+        output::never_wait();
+        survive_hangups();
         let stop = CancellationToken::new();
         let (sender, mut events) = mpsc::unbounded_channel();
         let relaying = run_relay(relay, sender, stop.clone());
@@ -86,7 +88,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
 /// Public addresses from the options of Charon, which give only the host.
 fn public_addresses(arguments: &Arguments, listen: &[String]) -> Vec<String> {
     let ports: BTreeSet<u16> =
-        listen.iter().filter_map(|address| address.parse::<SocketAddr>().ok()).map(|it| it.port()).collect();
+        listen.iter().filter_map(|address| parse_socket(address)).map(|it| it.port()).collect();
     let Arguments { p2p_external_hostname: name, p2p_external_ip: ip, .. } = arguments;
     let with = |port: &u16| {
         let name = name.as_ref().map(|name| format!("{name}:{port}"));
@@ -96,7 +98,7 @@ fn public_addresses(arguments: &Arguments, listen: &[String]) -> Vec<String> {
 }
 
 fn is_everywhere(address: &str) -> bool {
-    address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified())
+    parse_socket(address).is_some_and(|address| address.ip().is_unspecified())
 }
 
 /// Prints a line for each event. Node IDs are public, and the relay cannot read the traffic.

@@ -1,6 +1,6 @@
 //! `hearth run`.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -20,13 +20,14 @@ use hearth_update::Next;
 use tokio_util::sync::CancellationToken;
 
 use crate::data_folder::data_folder;
-use crate::given::{FreeText, path};
+use crate::given::{FreeText, path, socket};
 use crate::installation::{after_sudo, installation};
 use crate::keychain::place_secret;
 use crate::logging::{self, LogArguments};
+use crate::output;
 use crate::relay_options::RelayArguments;
 use crate::run_again::{path_of_this_program, run_again, this_program};
-use crate::signals::stop_requested;
+use crate::signals::{stop_requested, survive_hangups};
 use crate::signer::signer_program;
 use crate::verify_options::VerifyArguments;
 
@@ -59,12 +60,12 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     relays: RelayArguments,
     /// Address for Prometheus metrics, such as 127.0.0.1:3620. Default: off
-    #[arg(long, value_name = "IP:PORT")]
+    #[arg(long, value_name = "IP:PORT", value_parser = socket)]
     monitoring_address: Option<SocketAddr>,
     /// Address for a validator client on this computer, such as 127.0.0.1:3600. Default: off
     ///
     /// The validator client then holds the key shares, and the node does not open them.
-    #[arg(long, value_name = "IP:PORT")]
+    #[arg(long, value_name = "IP:PORT", value_parser = socket)]
     validator_api_address: Option<SocketAddr>,
     /// Service where operators of Charon leave partial signatures for exits, deposits and fee recipients, such
     /// as https://api.obol.tech/v1. Default: off
@@ -189,6 +190,7 @@ fn run_node(arguments: &Arguments, data_dir: &Path, control: Control) -> anyhow:
         Arc::new(|_: UnixMillis, _: LockHash, _: &NodeEvent| {})
     };
     let outcome = runtime.block_on(async {
+        survive_hangups();
         let stop = control.stop.clone();
         let node = hearth_node::run(data_dir, settings, installation, observer, control);
         tokio::pin!(node);
@@ -291,28 +293,16 @@ fn mode(kept_running_by: Option<&str>) -> Mode {
     }
 }
 
-/// Limit of buffered event lines. More are dropped, because duties must not wait for a slow reader.
-const MAX_BUFFERED_EVENTS: usize = 4_096;
-
-/// Prints events on a separate thread.
+/// Prints each event as a JSON line.
 fn event_printer() -> Arc<dyn Observer> {
-    let (lines, waiting) = std::sync::mpsc::sync_channel::<String>(MAX_BUFFERED_EVENTS);
-    std::thread::spawn(move || {
-        let mut out = std::io::stdout();
-        for line in waiting {
-            // A closed output is no reason to stop signing.
-            if writeln!(out, "{line}").is_err() {
-                return;
-            }
-        }
-    });
+    output::never_wait();
     Arc::new(move |at: UnixMillis, cluster: LockHash, event: &NodeEvent| {
         let Ok(mut line) = serde_json::to_value(event) else { return };
         if let Some(fields) = line.as_object_mut() {
             fields.insert("at_ms".into(), at.get().into());
             fields.insert("cluster".into(), cluster.to_string().into());
         }
-        let _dropped = lines.try_send(line.to_string());
+        output::line(line.to_string());
     })
 }
 

@@ -1,4 +1,4 @@
-//! Stop requests by Ctrl-C and SIGTERM.
+//! Stop requests by Ctrl-C and SIGTERM, and signals that must not end a server.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -17,6 +17,24 @@ pub(crate) async fn stop_requested() {
         }
     }
     let _requested = tokio::signal::ctrl_c().await;
+}
+
+/// Keeps this process running when a terminal closes or a tool rotates logs. Needs a runtime. The handlers stay
+/// for the life of the process.
+pub(crate) fn survive_hangups() {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        let kinds = [SignalKind::hangup(), SignalKind::user_defined1(), SignalKind::user_defined2()];
+        for mut signals in kinds.into_iter().filter_map(|kind| signal(kind).ok()) {
+            tokio::spawn(async move {
+                while signals.recv().await.is_some() {
+                    crate::logging::reopen();
+                    tracing::info!("signal received, still running");
+                }
+            });
+        }
+    }
 }
 
 /// Runs blocking work that can be stopped. The first request sets the flag and waits for the work. The second

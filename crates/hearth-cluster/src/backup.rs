@@ -85,8 +85,8 @@ pub enum BackupError {
     #[error(transparent)]
     Unwritable(#[from] Unwritable),
     /// The target folder is not empty.
-    #[error("{}", text!("backupError.occupied", path = .0.display()))]
-    Occupied(PathBuf),
+    #[error("{}", text!("backupError.occupied", path = .0.path.display(), found = .0.found))]
+    Occupied(crate::Occupied),
     /// The caller stopped the command.
     #[error("{}", text!("command.stopped"))]
     Interrupted,
@@ -166,7 +166,7 @@ pub fn restore(
     installation: &Installation,
     opened: Opened<'_>,
 ) -> Result<BackupFacts, BackupError> {
-    refuse_occupied(to).map_err(|_| BackupError::Occupied(to.to_owned()))?;
+    refuse_occupied(to).map_err(BackupError::Occupied)?;
     let whole = unseal(file, passphrase, options, opened)?;
     let draft = Draft::of(to)?;
     let folder = draft.folder("folder")?;

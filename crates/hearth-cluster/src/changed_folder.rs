@@ -53,9 +53,7 @@ impl ChangedFolder {
     /// absent or empty, in a folder that exists.
     pub fn check(&self, network: &Network, key_shares: usize) -> Result<(), SaveError> {
         let Self { old, new, numbers } = self;
-        if refuse_occupied(new).is_err() {
-            return Err(SaveError::Occupied(new.clone()));
-        }
+        refuse_occupied(new)?;
         let above = parent(new);
         // A draft would create it, also for a misspelled path.
         std::fs::metadata(above).map_err(Unwritable::at(above))?;
@@ -201,7 +199,7 @@ mod tests {
         assert_eq!(exported(&new), exported(&old));
 
         let taken = folder.check(&network, 2).unwrap_err();
-        assert!(matches!(&taken, SaveError::Occupied(path) if *path == new), "{taken}");
+        assert!(matches!(&taken, SaveError::Occupied(folder) if folder.path == new), "{taken}");
         let misspelled = ChangedFolder::new(&old, &home.path().join("absent/new"), None);
         let misspelled = misspelled.check(&network, 2).unwrap_err();
         assert!(matches!(misspelled, SaveError::Unwritable(_)), "{misspelled}");

@@ -180,6 +180,8 @@ fn facts(lock: &UsableLock) -> ClusterReply {
             index: None,
             stage: ValidatorStage::Unknown,
             activation_ms: None,
+            exit_ms: None,
+            paid_out: false,
             fee_recipient: keys.fee_recipient.map_or(addresses.fee_recipient, |paid| checksum_address(&paid)),
             withdrawal_address: addresses.withdrawal,
             exit: None,

@@ -94,8 +94,8 @@ pub enum CombineError {
         number: usize,
     },
     /// The output folder is not empty.
-    #[error("{} is not empty and was not changed. Choose another folder, or replace its keystores with --force", .0.display())]
-    Occupied(PathBuf),
+    #[error("{0}, or replace its keystores with --force")]
+    Occupied(crate::Occupied),
     /// The output folder contains the key shares of a node.
     #[error("{} contains the key shares of a node (next to cluster-lock.json). Choose another folder", .0.display())]
     Shares(PathBuf),
@@ -122,8 +122,8 @@ pub fn combine(
     if output.parent().is_some_and(|above| above.join("cluster-lock.json").exists()) {
         return Err(CombineError::Shares(output.clone()));
     }
-    if !force && crate::draft::refuse_occupied(output).is_err() {
-        return Err(CombineError::Occupied(output.clone()));
+    if !force {
+        crate::draft::refuse_occupied(output).map_err(CombineError::Occupied)?;
     }
     let folders = operators(cluster)?;
     let (lock, warnings) = common_lock(&folders, options)?;

@@ -39,6 +39,8 @@ impl PlannedCredentials {
     }
 }
 
+/// Folder for files with only the validators that need the next deposit.
+const NEEDED: &str = "still-needed";
 /// Size limit of a file. 65,536 validators need about 40 MiB.
 const MOST_BYTES: u64 = 64 << 20;
 
@@ -114,6 +116,38 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
         top_up: launchpad.and_then(|launchpad| launchpad.top_up).map(str::to_owned),
         files,
     })
+}
+
+/// Replaces the file of this amount by one with only the `needed` validators, if it has others too. The launchpad
+/// offers all deposits of a file if it cannot ask its block explorer.
+pub fn leave_out_funded(
+    reply: &mut DepositReply,
+    (amount, needed): (Gwei, &BTreeSet<ValidatorPubkey>),
+) -> Result<(), UiError> {
+    let unwritable = |error: io::Error| UiError::because(ErrorCode::Unwritable, error);
+    for file in &mut reply.files {
+        let is_needed = |deposit: &DepositDetail| deposit.amount == amount && needed.contains(&deposit.pubkey);
+        if file.deposits.iter().all(is_needed) || !file.deposits.iter().any(is_needed) {
+            continue;
+        }
+        let whole = Path::new(&file.path);
+        let json =
+            read_json(whole, MOST_BYTES).map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
+        let entries: Vec<serde_json::Value> = serde_json::from_slice(&json).unwrap_or_default();
+        if hex::encode(Sha256::digest(&json)) != file.hash || entries.len() != file.deposits.len() {
+            return Err(UiError::because(ErrorCode::FileRefused, DepositsError::Strange(whole.to_owned())));
+        }
+        let kept = entries.into_iter().zip(&file.deposits).filter(|(_, deposit)| is_needed(deposit));
+        let json = kept.map(|(entry, _)| entry).collect::<serde_json::Value>().to_string();
+        let folder = whole.with_file_name(NEEDED);
+        let path = folder.join(whole.file_name().unwrap_or_default());
+        std::fs::create_dir_all(&folder)
+            .and_then(|()| replace_private(&path, json.as_bytes()))
+            .map_err(unwritable)?;
+        file.deposits.retain(is_needed);
+        (file.path, file.hash) = (path.display().to_string(), hex::encode(Sha256::digest(&json)));
+    }
+    Ok(())
 }
 
 /// Adds signed deposits to the file of their amount in a cluster's folder. Leaves out those that a file already

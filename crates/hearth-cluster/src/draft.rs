@@ -1,9 +1,11 @@
 //! Creates folders atomically.
 
+use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use hearth_files::names::is_of_empty_volume;
 use hearth_files::write::{create, create_folder, parent, publish, replace_private, sync_folder};
 use hearth_text::text;
 use rand::RngExt;
@@ -255,18 +257,36 @@ pub(crate) fn copy_private(from: &Path, to: &Path) -> Result<(), CopyError> {
     replace_private(to, &content).map_err(Unwritable::at(to)).map_err(CopyError::Unwritable)
 }
 
-/// Fails unless `path` is absent or an empty folder. Drafts are ignored.
-pub(crate) fn refuse_occupied(path: &Path) -> io::Result<()> {
-    let entries = match fs::read_dir(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return refuse_taken(path),
-        entries => entries?,
+/// A folder that has to be empty is not.
+#[derive(Debug, Error)]
+#[error("{}", text!("file.folderNotEmpty", path = path.display(), found))]
+pub struct Occupied {
+    /// The folder.
+    pub path: PathBuf,
+    /// Some names in it, or the reason why it cannot be listed.
+    pub found: String,
+}
+
+/// Fails unless `path` is absent or an empty folder. Drafts and the entries of a new volume are ignored.
+pub(crate) fn refuse_occupied(path: &Path) -> Result<(), Occupied> {
+    let listed = match fs::read_dir(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => refuse_taken(path).map(|()| Vec::new()),
+        entries => entries.and_then(|entries| {
+            let names = entries.map(|entry| Ok(entry?.file_name()));
+            let is_ignored = |name: &OsString| is_draft(name) || is_of_empty_volume(&name.to_string_lossy());
+            names.filter(|name| !name.as_ref().is_ok_and(is_ignored)).take(4).collect()
+        }),
     };
-    for entry in entries {
-        if !is_draft(&entry?.file_name()) {
-            return Err(io::ErrorKind::DirectoryNotEmpty.into());
+    let found = match listed {
+        Ok(names) if names.is_empty() => return Ok(()),
+        Ok(names) => {
+            let mut shown: Vec<_> = names.iter().take(3).map(|name| name.to_string_lossy()).collect();
+            shown.sort();
+            shown.join(", ") + if names.len() > 3 { ", …" } else { "" }
         }
-    }
-    Ok(())
+        Err(error) => text!("file.unlisted", error),
+    };
+    Err(Occupied { path: path.to_owned(), found })
 }
 
 /// Fails if `path` exists, even as a broken link.
@@ -323,6 +343,22 @@ mod tests {
             assert!(refuse_occupied(&to).is_err());
         }
         assert_eq!(names(place.path()), ["absent", "empty"]);
+    }
+
+    #[test]
+    fn new_volume_is_empty_and_other_content_is_named() {
+        for (entry, is_empty) in [
+            ("lost+found", true),
+            ("System Volume Information", true),
+            (".DS_Store", true),
+            (".charon", false),
+            ("photos", false),
+        ] {
+            let place = tempfile::tempdir().unwrap();
+            fs::create_dir(place.path().join(entry)).unwrap();
+            let found = refuse_occupied(place.path()).err().map(|error| error.found);
+            assert_eq!(found.as_deref(), (!is_empty).then_some(entry));
+        }
     }
 
     #[test]

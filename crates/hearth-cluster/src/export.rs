@@ -38,8 +38,8 @@ pub struct Exported {
 #[derive(Debug, Error)]
 pub enum ExportError {
     /// The target folder is not empty.
-    #[error("{} is not empty and was not changed. Choose another folder", .0.display())]
-    Occupied(PathBuf),
+    #[error(transparent)]
+    Occupied(#[from] crate::Occupied),
     /// The data directory is not usable, or a node runs on it.
     #[error(transparent)]
     Open(#[from] OpenClusterError),
@@ -89,9 +89,7 @@ pub fn export_charon(
     installation: &Installation,
     progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Result<Exported, ExportError> {
-    if crate::draft::refuse_occupied(to).is_err() {
-        return Err(ExportError::Occupied(to.to_owned()));
-    }
+    crate::draft::refuse_occupied(to)?;
     // A node that runs without this cluster tries to start it later.
     let above = node_above(from).filter(|node| node.join(LIFETIME).exists());
     let _stopped = above.map(|node| DataFolder::open(&node)).transpose().map_err(OpenClusterError::from)?;
@@ -224,6 +222,18 @@ mod tests {
         }
     }
 
+    fn history(pubkey: ValidatorPubkey, target: u64) -> SigningHistory {
+        SigningHistory {
+            pubkey,
+            signed_blocks: vec![SignedBlock { slot: Slot::new(7), signing_root: None }],
+            signed_attestations: vec![SignedAttestation {
+                source_epoch: Epoch::new(3),
+                target_epoch: Epoch::new(target),
+                signing_root: None,
+            }],
+        }
+    }
+
     fn files(folder: &Path) -> Vec<(String, Vec<u8>)> {
         let mut files = Vec::new();
         for entry in fs::read_dir(folder).unwrap() {
@@ -295,15 +305,6 @@ mod tests {
         let lock = world.lock();
         let shares: Vec<ValidatorPubkey> =
             lock.share_keys(world.third()).into_keys().map(ValidatorPubkey::new).collect();
-        let history = |pubkey, target| SigningHistory {
-            pubkey,
-            signed_blocks: vec![SignedBlock { slot: Slot::new(7), signing_root: None }],
-            signed_attestations: vec![SignedAttestation {
-                source_epoch: Epoch::new(3),
-                target_epoch: Epoch::new(target),
-                signing_root: None,
-            }],
-        };
         let unknown = ValidatorPubkey::new([1; 48]);
         let put = |name: &str, data| {
             let file = fs::File::create(world.path(name)).unwrap();
@@ -349,6 +350,53 @@ mod tests {
         let db = SlashingDb::open(&world.path("again/slashing.sqlite"), CHAIN).unwrap();
         let reach = &db.export(Form::Minimal).unwrap().data[0];
         assert_eq!((reach.pubkey, reach.signed_attestations[0].target_epoch.get()), (group, 6));
+    }
+
+    #[test]
+    fn import_repairs_only_a_folder_whose_installation_is_lost() {
+        let mut world = world();
+        world.import(None).unwrap();
+        fs::write(world.path("hearth/mine"), "kept").unwrap();
+        assert!(matches!(world.import(None), Err(ImportError::Occupied(_))));
+        world.installation = Installation::at(world.path("new container"));
+        assert!(world.export("hearth", "locked").is_err());
+
+        fs::rename(world.path("charon"), world.path("own")).unwrap();
+        fs::rename(world.path("c/node0"), world.path("charon")).unwrap();
+        assert!(matches!(world.import(None), Err(ImportError::Occupied(_))), "it is another operator's");
+        fs::remove_dir_all(world.path("charon")).unwrap();
+        fs::rename(world.path("own"), world.path("charon")).unwrap();
+        let validator = *world.lock().share_keys(world.third()).values().next().unwrap();
+        let meanwhile = Interchange::new(CHAIN, vec![history(validator, 6)]);
+        fs::write(world.path("history.json"), serde_json::to_vec(&meanwhile).unwrap()).unwrap();
+        assert!(world.import(Some(&world.path("history.json"))).unwrap().is_resealed);
+        assert!(world.path("hearth/mine").exists());
+        let db = SlashingDb::open(&world.path("hearth/slashing.sqlite"), CHAIN).unwrap();
+        assert_eq!(db.export(Form::Minimal).unwrap().data[0].signed_attestations[0].target_epoch.get(), 6);
+        drop(db);
+        world.export("hearth", "back").unwrap();
+    }
+
+    #[test]
+    fn file_for_the_launchpad_has_only_the_validators_that_need_it() {
+        let world = world();
+        let whole = crate::checked_deposits(&world.path("charon"), &world.options).unwrap();
+        let [first, second] = &whole.files[0].deposits[..] else { panic!("{whole:?}") };
+        for (needed, expected) in [
+            (vec![first, second], vec![first, second]),
+            (vec![second], vec![second]),
+            (vec![], vec![first, second]),
+        ] {
+            let mut reply = whole.clone();
+            let needed = needed.iter().map(|deposit| deposit.pubkey).collect();
+            crate::leave_out_funded(&mut reply, (first.amount, &needed)).unwrap();
+            assert_eq!(reply.files[0].deposits.iter().collect::<Vec<_>>(), expected);
+            let file = fs::read_to_string(&reply.files[0].path).unwrap();
+            let has = |deposit: &&hearth_api::deposit::DepositDetail| {
+                file.contains(&hex::encode(deposit.pubkey.as_bytes()))
+            };
+            assert_eq!([first, second].into_iter().filter(has).collect::<Vec<_>>(), expected);
+        }
     }
 
     #[test]

@@ -46,8 +46,8 @@ pub enum SaveError {
     #[error("{}", text!("formedError.taken", path = .0.display()))]
     Taken(PathBuf),
     /// The folder for a changed cluster is not empty.
-    #[error("{}", text!("file.folderNotEmpty", path = .0.display()))]
-    Occupied(PathBuf),
+    #[error(transparent)]
+    Occupied(#[from] crate::Occupied),
     /// A file of the old cluster cannot be copied.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
     Unreadable {

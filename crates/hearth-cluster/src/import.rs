@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_obol::cluster::{Claimant, KEY_LOCK_FILE, Network};
 use hearth_signer::Progress;
-use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_sealed, transfer};
+use hearth_signer::folder::{
+    EncryptedKeystores, FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_sealed, transfer,
+};
 use hearth_slashing::{Form, ImportOptions, Interchange, OpenError, SlashingDb, StorageError};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
@@ -17,7 +19,7 @@ use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
 use crate::cluster_keys::ClusterKeys;
 use crate::cluster_member::{copies_in, locked_validators};
 use crate::deposits::{self, DepositsError};
-use crate::draft::{CopyError, Draft, Unwritable, put};
+use crate::draft::{CopyError, Draft, Unwritable, put, refuse_occupied};
 use crate::folder::{DataFolder, LOCK, SIGNING_HISTORY};
 use crate::installation::Installation;
 use crate::key_guard::{KeyGuardError, refuse_if_used};
@@ -42,6 +44,8 @@ pub struct Imported {
     pub validators: usize,
     /// Number of validators with imported signing history. `None` if there was no history.
     pub histories: Option<usize>,
+    /// Whether the folder had this cluster already, and only the passwords were sealed again.
+    pub is_resealed: bool,
     /// Warnings for the owner.
     pub warnings: Vec<String>,
 }
@@ -66,8 +70,8 @@ impl<'a> From<&'a Path> for ClientHistory<'a> {
 #[derive(Debug, Error)]
 pub enum ImportError {
     /// The target folder is not empty.
-    #[error("{}", text!("file.folderNotEmpty", path = .0.display()))]
-    Occupied(PathBuf),
+    #[error(transparent)]
+    Occupied(#[from] crate::Occupied),
     /// Node key, cluster lock or keystore passwords are not usable, or a Hearth node runs on the folder.
     #[error(transparent)]
     Open(#[from] OpenClusterError),
@@ -125,6 +129,9 @@ impl From<CopyError> for ImportError {
 
 /// Imports the folder `from` of Charon to the data directory `to` for `hearth run`. `from` stays unchanged.
 ///
+/// If `to` has this seat, but the key that sealed its passwords is lost, the key shares are replaced, and its
+/// signing history grows by the imported one.
+///
 /// A history file that `export charon` left in the folder is imported as well, and so is the signing history
 /// of a Hearth node that ran on it. `progress` receives the opened key shares and their total, and returns
 /// `false` to stop. Blocks for about 0.06 s of one core per key share. Must not be called from a task of an
@@ -137,15 +144,25 @@ pub fn import_charon(
     installation: &Installation,
     progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Result<Imported, ImportError> {
-    if crate::draft::refuse_occupied(to).is_err() {
-        return Err(ImportError::Occupied(to.to_owned()));
-    }
+    let earlier = match refuse_occupied(to) {
+        Ok(()) => None,
+        Err(occupied) => match locked_out(to, options, installation) {
+            Some(seat) => Some((seat, occupied)),
+            None => return Err(occupied.into()),
+        },
+    };
     let keys = from.join(FOLDER_NAME);
     if is_sealed(&keys) {
         return Err(ImportError::Ours(from.to_owned()));
     }
     let mut cluster = ClusterFolder::open(from, options)?;
     let (lock, mut warnings) = (&cluster.lock, std::mem::take(&mut cluster.warnings));
+    // Its lock keeps a node from starting meanwhile.
+    let earlier = match earlier {
+        Some((seat, occupied)) if seat != (lock.lock_hash(), cluster.me) => return Err(occupied.into()),
+        Some(_) => Some(DataFolder::open(to).map_err(OpenClusterError::from)?),
+        None => None,
+    };
     let claimant = Claimant { cluster: Some(lock.lock_hash()), machine: None };
     refuse_if_used(&from.join(KEY_LOCK_FILE), &claimant, || {})?;
 
@@ -186,8 +203,15 @@ pub fn import_charon(
     warnings.extend(copies_in(&keys));
     let known = keys_in_history(&cluster, history, options)?;
     let history = history.map(|history| history.file);
-    let histories = import_history((&cluster, &known), history, network.as_ref(), &folder, &mut warnings)?;
-    draft.publish_folder(&folder, to, LOCK)?;
+    let into = (earlier.as_ref(), folder.as_path());
+    let histories = import_history((&cluster, &known), history, network.as_ref(), into, &mut warnings)?;
+    if earlier.is_some() {
+        let keys = draft.folder("keys")?;
+        std::fs::rename(folder.join(FOLDER_NAME), keys.join(FOLDER_NAME)).map_err(Unwritable::at(&keys))?;
+        draft.replace(&keys, to, |name| name == FOLDER_NAME)?;
+    } else {
+        draft.publish_folder(&folder, to, LOCK)?;
+    }
     Ok(Imported {
         lock_hash: lock.lock_hash(),
         name: lock.name().to_owned(),
@@ -195,8 +219,24 @@ pub fn import_charon(
         operators: lock.operators().len(),
         validators: lock.validators().len(),
         histories,
+        is_resealed: earlier.is_some(),
         warnings,
     })
+}
+
+/// Cluster and operator of a data folder whose passwords this installation cannot open.
+fn locked_out(
+    folder: &Path,
+    options: &VerifyOptions,
+    installation: &Installation,
+) -> Option<(LockHash, OperatorIndex)> {
+    let keys = Some(folder.join(FOLDER_NAME)).filter(|keys| is_sealed(keys))?;
+    let cluster = ClusterFolder::open(folder, options).ok()?;
+    let opens = installation.opening_key().is_ok_and(|key| {
+        let sealed = KeystoreFolder { folder: &keys, passwords: Passwords::Sealed(&key) };
+        EncryptedKeystores::read(sealed, cluster.lock.validators().len()).is_ok()
+    });
+    (!opens).then(|| (cluster.lock.lock_hash(), cluster.me))
 }
 
 /// Settings file of the new node, with options from the command line of this import.
@@ -228,7 +268,7 @@ fn import_history(
     (cluster, keys): (&ClusterFolder, &ClusterKeys),
     history: Option<&Path>,
     network: Option<&Network>,
-    folder: &Path,
+    (earlier, folder): (Option<&DataFolder>, &Path),
     warnings: &mut Vec<String>,
 ) -> Result<Option<usize>, ImportError> {
     let ClusterFolder { path: from, lock, .. } = cluster;
@@ -258,8 +298,8 @@ fn import_history(
         }
     }
     let Some((first, _)) = told.first() else { return Ok(None) };
-    let node = DataFolder::open(folder).map_err(OpenClusterError::from)?;
-    let mut db = SlashingDb::open(&node.slashing(), first.metadata.genesis_validators_root)?;
+    let new = DataFolder::open(folder).map_err(OpenClusterError::from)?;
+    let mut db = SlashingDb::open(&earlier.unwrap_or(&new).slashing(), first.metadata.genesis_validators_root)?;
     let (mut known, mut slashable) = (BTreeSet::new(), BTreeSet::new());
     for (interchange, form) in &told {
         let summary = db.import(interchange, ImportOptions { form: *form, implausible_from: None })?;

@@ -123,6 +123,11 @@ impl Installation {
         Self { folder, next: None, computer, secret: SecretState::Unknown }
     }
 
+    /// Folder with all files of the installation.
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
     /// Folder of the rollback markers.
     pub fn records(&self) -> PathBuf {
         self.folder.join(RECORDS)

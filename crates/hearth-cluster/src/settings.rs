@@ -27,8 +27,8 @@ use crate::testnet::Testnet;
 use crate::verify::VerifyOptions;
 pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
 pub use proposals::{builders_at, check_gas_limit};
-pub(crate) use size::check_size;
 pub use size::first_faults;
+pub use size::{TooLarge, check_size};
 pub use values::line_of;
 
 /// Name of the file in the data directory.

@@ -77,6 +77,14 @@ pub enum SsvError {
          12=https://dkg.example.org:3030,LS0t…"
     )]
     NotAServer(String),
+    /// A list of operators in JSON is not valid.
+    #[error("{} is not a list of operators with id, public_key and ip: {source}", path.display())]
+    ServerList {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        source: serde_json::Error,
+    },
     /// The operators cannot run a validator together.
     #[error(transparent)]
     Operators(#[from] InvalidOperators),

@@ -20,8 +20,6 @@ use crate::activation::{ACTIVATES, Deposited, ExpectedStart, QueueState, expecte
 
 const ETH: u64 = 1_000_000_000;
 const MOST_COMPOUNDING: u64 = 2_048 * ETH;
-/// Most validators that are named for the next deposit, as many as the app shows.
-const MOST_NAMED: usize = 10;
 /// Loss by missed duties below which the stake still counts as complete.
 const WEAR: u64 = ETH;
 
@@ -58,7 +56,7 @@ pub struct StakeState {
     pub step: DepositStep,
     /// Lowest stake of a validator.
     pub least: Gwei,
-    /// The first validators that need the next deposit.
+    /// Validators that need the next deposit.
     pub validators: Vec<ValidatorPubkey>,
     /// Expected start of the first validator. `None`: there is no deposit, or a validator has had duties.
     pub start: Option<ExpectedStart>,
@@ -207,7 +205,7 @@ impl StakePlan {
             _ => false,
         };
         let next = self.credentials.keys().zip(&stakes).filter(|(_, stake)| is_next(stake));
-        let validators = next.map(|(key, _)| *key).take(MOST_NAMED).collect();
+        let validators = next.map(|(key, _)| *key).collect();
         let start = expected_start(&deposited, chain.queue.as_ref(), chain.finalized);
         StakeState { step, least, validators, start }
     }

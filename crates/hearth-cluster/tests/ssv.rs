@@ -221,3 +221,41 @@ fn unusable_execution_client_is_recognized() {
     let pruned = status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap_err();
     assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
 }
+
+#[test]
+fn missing_events_are_noticed_until_the_client_has_them() {
+    // Blocks before the newest one, which has the registration.
+    for (name, lost) in [("the registration", 0), ("the last operators", 1), ("an earlier operator", 3)] {
+        let folder = tempfile::tempdir().unwrap();
+        let installation = Installation::at(folder.path().join("state"));
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let url = serve(&contract);
+        let file = split(folder.path(), "keyshares.json", (2, 0));
+        let source = ChainSource { execution_client: &url, installation: &installation };
+        let plan = plan_registration(&file, Coverage { days: 60, stake: 32 }, source, &mut |_, _| true);
+        {
+            let mut contract = contract.lock().unwrap();
+            contract.send(&plan.unwrap().unwrap().transaction).unwrap();
+            let blocks: BTreeSet<u64> = contract.logs.iter().map(|log| log.block.number).collect();
+            contract.lost.extend(blocks.into_iter().nth_back(lost));
+        }
+        let validators: BTreeSet<_> = file.validators().iter().map(KeyShares::validator).collect();
+        let saved = folder.path().join("registrations.json");
+        for check in 0..8 {
+            let guard = registered_validators(&validators, &saved, (network(), &url), &mut |_, _| true);
+            assert!(guard.as_ref().is_err_and(ChainError::is_of_history), "{name}, check {check}: {guard:?}");
+        }
+
+        let installation = Installation::at(folder.path().join("another state"));
+        let source = ChainSource { execution_client: &url, installation: &installation };
+        let of_owner = || status(Subject::Owner(owner()), source, &mut |_, _| true).map(drop);
+        assert!(matches!(of_owner(), Err(ChainError::Gap(_))), "{name}");
+        contract.lock().unwrap().lost.clear();
+        of_owner().unwrap();
+        let installation = Installation::at(folder.path().join("a third state"));
+        contract.lock().unwrap().pruned_before = u64::MAX;
+        let source = ChainSource { execution_client: &url, installation: &installation };
+        let pruned = status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap_err();
+        assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
+    }
+}

@@ -197,6 +197,8 @@ pub struct ValidatorRecord {
     pub waiting: Option<Waiting>,
     /// Its exit epoch, once the chain has its exit.
     pub leaves: Option<Epoch>,
+    /// Whether it has exited, and its balance has left it.
+    pub paid_out: bool,
 }
 
 /// Activation status of a deposited validator.

@@ -17,6 +17,7 @@ mod drill;
 mod duty_event;
 mod duty_progress;
 mod equivocation;
+mod heads;
 mod inbox;
 mod message;
 mod pace;
@@ -39,6 +40,7 @@ pub use consensus_guard::{CheckedDraft, ConsensusGuard, SendDenied};
 pub use drill::{DRILL_MS, Drill, DrillEnd};
 pub use duty_event::{DutyEvent, ExitStage, Failure, Stage};
 pub use equivocation::{Equivocation, SignedData};
+pub use heads::STALLED_SLOTS;
 pub use hearth_qbft::{Arming, Round, Timer};
 pub use message::{
     ConsensusDraft, ConsensusMessage, DecisionProof, Digest, DutyMessage, Partial, PartialSet, PeerSignature,

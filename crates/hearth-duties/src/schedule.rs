@@ -216,11 +216,6 @@ impl Schedule {
         self.resolved.contains(&(epoch, Part::Attesters))
     }
 
-    /// Whether any validator of the cluster is active.
-    pub(crate) fn has_active_validators(&self) -> bool {
-        !self.active.is_empty()
-    }
-
     /// The index of a validator, if it exists on the chain.
     pub(crate) fn index_of(&self, validator: &ValidatorPubkey) -> Option<ValidatorIndex> {
         self.known.get(validator).copied()

@@ -7,6 +7,7 @@ mod active_duty;
 mod agree;
 mod ask;
 mod exits;
+mod freshness;
 mod gather;
 mod payload_vote;
 mod preferences;
@@ -29,14 +30,15 @@ use exits::Exits;
 use preferences::Preferred;
 pub use preferences::ProposalTerms;
 
+use crate::heads::Heads;
 use crate::inbox::Inbox;
 use crate::message::DutyMember;
 use crate::pace::Pace;
 use crate::schedule::Schedule;
 use crate::sign::{PaymentRules, Signable};
 use crate::{
-    BeaconFailure, BeaconRequest, BeaconResponse, ClientSigned, Cluster, ConsensusDraft, ConsensusMessage,
-    Deadlined, DecisionProof, DutyEvent, DutyMessage, DutyProtocol, PartialSet, PeerSignature, Timer,
+    BeaconRequest, BeaconResponse, ClientSigned, Cluster, ConsensusDraft, ConsensusMessage, Deadlined,
+    DecisionProof, DutyEvent, DutyMessage, DutyProtocol, PartialSet, PeerSignature, Timer,
 };
 
 /// Number of begun duties that are remembered. An hour has fewer, with nine in each slot. So a clock that is
@@ -87,6 +89,8 @@ pub enum Input {
     Disconnected(OperatorIndex),
     /// The beacon nodes received the block of this slot, so attesters need not wait.
     HeadReceived(Slot),
+    /// A beacon node has a new head, with this slot and root.
+    Head(Slot, Root),
     /// Stored exit signatures from before the restart.
     KeptExits(Vec<(OperatorIndex, PartialSet)>),
     /// A reorg happened, which may change the proposers.
@@ -251,6 +255,7 @@ pub struct Workflow<D> {
     /// Data for later duties from group signatures.
     settled: Settled,
     exits: Exits,
+    heads: Heads,
     pace: Pace,
     mismatch_policy: LeaderMismatchPolicy,
     builders: bool,
@@ -309,6 +314,7 @@ impl<D: DutyProtocol> Workflow<D> {
             selections: VecDeque::new(),
             settled: Settled::default(),
             exits: Exits::default(),
+            heads: Heads::default(),
             pace: Pace::default(),
             mismatch_policy: LeaderMismatchPolicy::default(),
             builders: false,
@@ -457,6 +463,7 @@ impl<D: DutyProtocol> Workflow<D> {
                 }
             }
             Input::HeadReceived(_) => {}
+            Input::Head(slot, root) => self.heads.add(&self.spec, now, slot, root),
             Input::Connected(peer) => self.repeat_selections(now, peer, &mut out),
             Input::Disconnected(peer) => self.lose(now, peer, &mut out),
             Input::ExitRequested(validators) => self.request_exits(validators, &mut out),
@@ -563,10 +570,6 @@ impl<D: DutyProtocol> Workflow<D> {
                 }
                 self.announce_fee_recipients(out);
                 self.follow_exits(&records, out);
-                if !self.schedule.has_active_validators() {
-                    let reason = "no validator of this cluster is active yet";
-                    out.push(error_event("validators", BeaconFailure::Refused(reason.into())));
-                }
             }
             BeaconResponse::AttesterDuties { epoch, duties: Ok(duties) } => {
                 self.schedule.update_attesters(&self.spec, epoch, &duties);

@@ -75,11 +75,32 @@ pub fn is_of_system(name: &str) -> bool {
     let name = name.to_lowercase();
     name.starts_with(['.', '~'])
         || is_stream(&name).is_some()
+        || is_lock(&name)
         || matches!(
             name.as_str(),
             "thumbs.db" | "ehthumbs.db" | "desktop.ini" | "icon\r" | "__macosx" | "lost+found"
         )
         || matches!(name.as_str(), "$recycle.bin" | "system volume information" | "@eadir" | "#recycle")
+}
+
+/// Whether a validator client made this file or folder to mark a keystore that it uses. It stays after a crash.
+pub fn is_lock(name: &str) -> bool {
+    name.to_lowercase().ends_with(".json.lock")
+}
+
+/// Whether a disk or folder that its owner calls empty can have this entry.
+pub fn is_of_empty_volume(name: &str) -> bool {
+    let hidden = [".ds_store", ".fseventsd", ".spotlight-v100", ".trashes", ".snapshot", ".snapshots", ".zfs"];
+    let visible = [
+        "lost+found",
+        "$recycle.bin",
+        "system volume information",
+        "@eadir",
+        "#recycle",
+        "desktop.ini",
+        "thumbs.db",
+    ];
+    hidden.iter().chain(&visible).any(|known| name.eq_ignore_ascii_case(known))
 }
 
 /// Whether a folder of this name holds deleted, replaced or incomplete files.

@@ -5,6 +5,7 @@
 
 mod balances;
 mod epochs;
+mod inquiry;
 mod past;
 mod rewards;
 mod search;
@@ -18,10 +19,11 @@ use tokio::sync::mpsc;
 
 use crate::history::{Balances, Whose};
 pub use balances::{BalanceQuestion, BalanceSearch};
-pub use epochs::{EpochAnswer, EpochSearch};
+pub use epochs::{DETAILED_EPOCHS, EpochSearch};
+pub use inquiry::in_first_block;
 pub use past::PastSearch;
 pub use rewards::{DueRewards, RewardSearch};
-pub use search::{Found, Question, Search, in_first_block};
+pub use search::{Found, Question, Search};
 pub use watched::WatchSearch;
 
 /// Capacity of the channel for searches: an epoch of several clusters.
@@ -66,7 +68,7 @@ impl ChainSearch {
     }
 }
 
-/// Attestation or proposal duty to search for.
+/// Duty to search for: an attestation, a proposal or a sync committee message.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct DutyQuery {
     /// Cluster or watched validator with this duty.
@@ -88,8 +90,6 @@ pub struct EpochsQuery {
     pub epochs: RangeInclusive<Epoch>,
     /// Validators with a duty in each epoch.
     pub validators: Vec<ValidatorIndex>,
-    /// Duty that represents them in the log if the node did not know it. `None`: the node was offline.
-    pub stands_for: Option<Duty>,
 }
 
 /// Validators whose balances are read.

@@ -365,10 +365,10 @@ impl Handler for ApiHandler {
 
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
         // Without a running cluster there is no chain to query, but the files can still be checked.
-        if let Ok(handles) = self.clusters.running(request.cluster) {
-            handles.deposits.refresh();
-        }
-        self.clusters.keys(request.cluster)?.deposit().await
+        let reply = self.clusters.keys(request.cluster)?.deposit().await?;
+        let Ok(handles) = self.clusters.running(request.cluster) else { return Ok(reply) };
+        handles.deposits.refresh();
+        handles.deposits.only_needed(reply).await
     }
 
     async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {

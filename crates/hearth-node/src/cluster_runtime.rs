@@ -25,7 +25,7 @@ use hearth_p2p::{Events, Host, HostConfig, Pattern, PeerConfig, Protocol};
 use hearth_setup::{KeysHandle, RelayQuery, SettingsHandle, check_settings, find_relays};
 use hearth_signer_process::{Chain, OpenHistory, OpenShares, PublicShares, Registrations};
 use hearth_types::{ChainSpec, LockHash, OperatorIndex, ValidatorPubkey, operators_needed};
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -330,17 +330,17 @@ impl OpenCluster {
         let kept = received_exits.read(&cluster, &DutyGater::new(&spec, clock::now()));
         // The channel is still almost empty.
         let _room = results.sender.try_send(TaskResult::Input(Input::KeptExits(kept)));
-        let wanted = Arc::new(Notify::new());
+        let link = Arc::new(crate::deposit::StakeLink::default());
         let watch = StakeWatch {
             plan: stake.clone(),
             beacon: Arc::clone(&beacon),
             spec: Arc::clone(&spec),
             status: events.clone(),
-            wanted: Arc::clone(&wanted),
+            link: Arc::clone(&link),
         };
         let commands = PeerProtocolsHandle::new(protocol_events.sender.clone());
         let hands = (commands.clone(), events.clone());
-        let deposits = DepositHandle::new(folder.path(), cluster.operators, hands, wanted);
+        let deposits = DepositHandle::new(folder.path(), cluster.operators, hands, link);
         let descriptions = DescriptionsHandle::new(folder.path(), cluster.operators, events.clone());
         let mut watching = JoinSet::new();
         watching.spawn(watch.run());

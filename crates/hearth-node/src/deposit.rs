@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_api::deposit::{
-    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositProgress,
+    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest,
+    DepositProgress, DepositReply,
 };
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_cluster::CONFIRMED_OPERATORS;
@@ -18,12 +19,11 @@ use hearth_setup::run_blocking;
 use hearth_text::text;
 use hearth_types::Gwei;
 use serde::{Deserialize, Serialize};
-use tokio::sync::Notify;
 
 use crate::clock;
 use crate::peer_protocols::PeerProtocolsHandle;
 use crate::status::{ClusterEvent, ClusterStatusSender};
-pub(crate) use watch::StakeWatch;
+pub(crate) use watch::{StakeLink, StakeWatch};
 
 /// Content of [`CONFIRMED_OPERATORS`].
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -38,18 +38,18 @@ pub(crate) struct DepositHandle {
     operators: u8,
     peer_protocols: PeerProtocolsHandle,
     status: ClusterStatusSender,
-    wanted: Arc<Notify>,
+    link: Arc<StakeLink>,
     /// Held while the file changes.
     confirmed: Arc<Mutex<ConfirmedOperators>>,
 }
 
 impl DepositHandle {
-    /// Loads earlier confirmations. `wanted` triggers a check of the chain.
+    /// Loads earlier confirmations.
     pub(crate) fn new(
         folder: &Path,
         operators: u8,
         (peer_protocols, status): (PeerProtocolsHandle, ClusterStatusSender),
-        wanted: Arc<Notify>,
+        link: Arc<StakeLink>,
     ) -> Self {
         let path = folder.join(CONFIRMED_OPERATORS);
         let text = std::fs::read(&path).unwrap_or_default();
@@ -57,12 +57,20 @@ impl DepositHandle {
         let confirmed: ConfirmedOperators = serde_json::from_slice(&text).unwrap_or_default();
         status.send(ClusterEvent::Confirmed(confirmed.operators.clone()));
         let confirmed = Arc::new(Mutex::new(confirmed));
-        Self { path, operators, peer_protocols, status, wanted, confirmed }
+        Self { path, operators, peer_protocols, status, link, confirmed }
     }
 
     /// Requests fresh data from the chain because a user opened the deposit page.
     pub(crate) fn refresh(&self) {
-        self.wanted.notify_one();
+        self.link.wanted.notify_one();
+    }
+
+    /// Removes the validators that need no deposit from the file for the next one.
+    pub(crate) async fn only_needed(&self, mut reply: DepositReply) -> Result<DepositReply, UiError> {
+        let needed = self.link.needed.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let Some((amount, needed)) = needed else { return Ok(reply) };
+        run_blocking(move || hearth_cluster::leave_out_funded(&mut reply, (amount, &needed)).map(|()| reply))
+            .await
     }
 
     /// Sends the progress to the other operators. `stake` is the current stake of the validators.

@@ -59,6 +59,7 @@ impl ValidatorApi {
             slashed,
             waiting: None,
             leaves: None,
+            paid_out: false,
         }]);
         Some(Self { runtime, handle, _driver })
     }

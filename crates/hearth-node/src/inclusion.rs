@@ -6,7 +6,7 @@
 //!
 //! This module sends the requests. [`hearth_history::chain_search`] chooses them and reads the responses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use hearth_api::performance::VoteSums;
 use hearth_beacon::{AttestationRewards, BeaconNodes, BlockId, NodeStatus};
 use hearth_duties::BeaconFailure;
 use hearth_history::chain_search::{
-    BalanceQuestion, BalanceSearch, DueRewards, DutyQuery, EpochAnswer, EpochSearch, Found, PastSearch,
+    BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found, PastSearch,
     Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
 };
 use hearth_history::{History, Whose};
-use hearth_types::{ChainSpec, Epoch, LockHash, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, UnixMillis, ValidatorIndex};
 use tokio::sync::{mpsc, watch};
 
 use crate::clock;
@@ -78,16 +78,23 @@ pub(crate) struct ResultReceivers {
 
 impl ResultReceivers {
     /// Reports the result of a duty. `at_ms`: start of its slot.
-    fn on_chain(&self, Found { whose, duty, on_chain }: Found, at_ms: u64) {
+    fn on_chain(&self, Found { whose, duty, on_chain, replaces, unseen }: Found, at_ms: u64) {
         match (whose, &self.history) {
             (Whose::Cluster(cluster), _) => {
                 if let Some((_, metrics)) = self.clusters.find(cluster) {
-                    metrics.on_chain(duty, &on_chain);
+                    if unseen.is_some() && replaces.is_none() {
+                        metrics.unseen(duty.kind, on_chain.delays.contains(&None));
+                    }
+                    metrics.on_chain(duty, &on_chain, replaces.as_ref());
                 }
-                self.events.of(cluster).send(ClusterEvent::OnChain(duty, on_chain));
+                self.events.of(cluster).send(match unseen {
+                    Some(validators) => ClusterEvent::Unseen(duty, validators, on_chain),
+                    None => ClusterEvent::OnChain(duty, on_chain),
+                });
             }
             (Whose::Watched(_), Some(history)) if on_chain.settled => {
-                history.add_votes(whose, at_ms, VoteSums::of(&on_chain));
+                let before = replaces.as_ref().map(VoteSums::of).unwrap_or_default();
+                history.add_votes(whose, at_ms, VoteSums::of(&on_chain) - before);
             }
             (Whose::Watched(_), _) => {}
         }
@@ -129,6 +136,7 @@ pub(crate) async fn run_searches(
     let mut balances = BalanceSearch::new(Arc::clone(&spec));
     let mut rewards = RewardSearch::new(Arc::clone(&spec), spec.slot_at(clock::now()).unwrap_or_default());
     let (mut watches, mut past, mut searched) = (WatchSearch::default(), PastSearch::default(), None);
+    let mut reviewed = None;
     loop {
         let now = clock::now();
         let (slot, pause) = next_search(&spec, now, searched);
@@ -138,19 +146,21 @@ pub(crate) async fn run_searches(
                     rewards.add(&query);
                     search.add(query);
                 }
-                SearchRequest::Epochs(query) => {
-                    if let Some((_, metrics)) = finds.clusters.find(query.cluster) {
-                        metrics.without_result(&query);
-                    }
-                    epochs.add(query);
-                }
+                SearchRequest::Epochs(query) => epochs.add(query),
                 SearchRequest::Balances(query) => balances.add(query),
             },
             () = tokio::time::sleep(pause) => {
                 // The clock may have been set back during the sleep.
                 if spec.slot_at(clock::now()) >= Some(slot) {
-                    searched = Some(slot);
                     let epoch = spec.epoch_of(slot);
+                    searched = Some(slot);
+                    // The searches wait for the end of an outage, instead of failing in it.
+                    if !beacon.status().borrow().iter().any(|status| status.usable() && !status.stalled) {
+                        continue;
+                    }
+                    if reviewed.replace(epoch) != Some(epoch) {
+                        review((&mut search, &balances), beacon, epoch).await;
+                    }
                     balances.set_watched(&watched.borrow());
                     let others = watches.question(epoch, &watched.borrow(), &balances.ours());
                     for query in duties_of(others, beacon, epoch).await {
@@ -158,7 +168,7 @@ pub(crate) async fn run_searches(
                         search.add(query);
                     }
                     search_chain((&mut search, &mut balances), beacon, slot, finds).await;
-                    search_epoch(&mut epochs, beacon, epoch, (finds, &balances)).await;
+                    search_epoch((&mut epochs, &mut search), beacon, epoch, (finds, &balances)).await;
                     if let Some(due) = rewards.question(epoch) {
                         read_rewards(&due, beacon, (finds, &balances)).await;
                     }
@@ -207,6 +217,11 @@ async fn search_chain(
                 balances.committees(&committees);
                 search.committees(slot, &committees);
             }),
+            Question::SyncCommittee(epoch) => match search.known_members(epoch) {
+                Some(members) => Ok(members),
+                None => beacon.sync_committee(epoch, &Vec::from_iter(balances.ours())).await,
+            }
+            .map(|members| search.sync_committee(epoch, members)),
             Question::Block(slot) => {
                 blocks += 1;
                 beacon.block(BlockId::Slot(slot)).await.map(|block| {
@@ -249,27 +264,84 @@ async fn duties_of(
     WatchSearch::queries(&duties).collect()
 }
 
-/// Requests only one epoch, because the beacon node may have to compute an old state for it.
+/// Runs once in an epoch: follows finality, and looks for proposals that this node did not know.
+async fn review((search, balances): (&mut Search, &BalanceSearch), beacon: &BeaconNodes, now: Epoch) {
+    if !balances.ours().is_empty() {
+        // The search for each known proposal of that epoch still waits for finality.
+        add_proposals((search, balances), beacon, now.saturating_sub(2)).await;
+    }
+    if search.awaits_finality()
+        && let Some(slot) = beacon.finalized_slot().await
+    {
+        search.finalize(slot);
+    }
+}
+
+/// Searches for the blocks of our validators in a past epoch.
+async fn add_proposals((search, balances): (&mut Search, &BalanceSearch), beacon: &BeaconNodes, epoch: Epoch) {
+    for proposer in beacon.proposer_duties(epoch).await.unwrap_or_default() {
+        let (duty, validator) =
+            (Duty { slot: proposer.slot, kind: DutyKind::Proposer }, proposer.validator_index);
+        // The genesis has no block.
+        if let Some(cluster) = balances.cluster_of(validator).filter(|_| duty.slot.get() > 0) {
+            search.add_unseen(unseen(cluster, duty, vec![validator]));
+        }
+    }
+}
+
+const fn unseen(cluster: LockHash, duty: Duty, validators: Vec<ValidatorIndex>) -> DutyQuery {
+    DutyQuery { whose: Whose::Cluster(cluster), duty, validators, is_ours: false }
+}
+
+/// Finds the duties of an epoch in which this node took no part. Requests only one epoch, because the beacon node may
+/// have to compute an old state for it.
 async fn search_epoch(
-    epochs: &mut EpochSearch,
+    (epochs, search): (&mut EpochSearch, &mut Search),
     beacon: &BeaconNodes,
     now: Epoch,
     (finds, balances): (&ResultReceivers, &BalanceSearch),
 ) {
-    let Some((epoch, validators)) = epochs.question(now) else { return };
+    let Some((cluster, epoch, validators)) = epochs.question(now).filter(|_| !search.has_unseen()) else {
+        return;
+    };
     let rewards = beacon.attestation_rewards(epoch, validators).await.map_err(|error| {
         tracing::debug!(%error, %epoch, "no attestation rewards");
     });
     let rewards = rewards.ok();
-    for (cluster, answer) in epochs.answer(rewards.as_ref().map(AttestationRewards::attested)) {
-        finds.events.of(cluster).send(match answer {
-            EpochAnswer::Duty(duty, on_chain) => ClusterEvent::OnChain(duty, on_chain),
-            EpochAnswer::Away(attested) => ClusterEvent::Attested(attested),
-        });
-        if let Some(rewards) = &rewards {
-            let due = DueRewards::without_us(epoch, cluster, rewards.validators.keys().copied());
-            finds.rewarded(&due, rewards, balances);
+    if let Some(rewards) = &rewards {
+        finds.rewarded(
+            &DueRewards::without_us(epoch, cluster, rewards.validators.keys().copied()),
+            rewards,
+            balances,
+        );
+    }
+    add_proposals((search, balances), beacon, epoch).await;
+    if now.saturating_sub(DETAILED_EPOCHS) <= epoch
+        && let Ok(duties) = beacon.attester_duties(epoch, validators).await
+        && duties.len() == validators.len()
+    {
+        let mut by_slot = BTreeMap::<Slot, Vec<ValidatorIndex>>::new();
+        duties.iter().for_each(|duty| by_slot.entry(duty.slot).or_default().push(duty.validator_index));
+        for (slot, mut validators) in by_slot {
+            validators.sort_unstable();
+            search.add_unseen(unseen(cluster, Duty::attester(slot), validators));
         }
+        let members = beacon.sync_committee(epoch, validators).await.unwrap_or_default();
+        let members = BTreeSet::from_iter(members.iter().map(|member| member.validator_index));
+        let (spec, members) = (balances.spec(), Vec::from_iter(members));
+        // The messages of the last slot belong to the committee of the next epoch.
+        for slot in spec.first_slot(epoch).get()..spec.first_slot(epoch.next()).get() {
+            let duty = Duty { slot: Slot::new(slot).saturating_sub(1), kind: DutyKind::SyncMessage };
+            search.add_unseen(unseen(cluster, duty, members.clone()));
+        }
+        epochs.take_epoch();
+        return;
+    }
+    for (cluster, result) in epochs.answer(rewards.as_ref().map(AttestationRewards::attested)) {
+        if let (Some((_, metrics)), Some(results)) = (finds.clusters.find(cluster), &result.results) {
+            metrics.unseen(DutyKind::Attester, results.values().any(|is_done| !is_done));
+        }
+        finds.events.of(cluster).send(ClusterEvent::Attested(result));
     }
 }
 

@@ -127,6 +127,8 @@ mod tests {
             tells_of_forks: false,
             unknown_from: Epoch::FAR_FUTURE,
             execution_online: true,
+            stalled: false,
+            refusing: false,
             slow: false,
             dissents: false,
             head_slot: None,

@@ -18,7 +18,7 @@ use tokio::time::sleep;
 
 use crate::clock;
 use crate::metrics::SsvRunway;
-use crate::ssv_reader::read_chain;
+use crate::ssv_reader::{PATIENCE, read_chain};
 use crate::status::{StatusEvent, StatusSender};
 
 /// File in the data folder of the node with the events so far.
@@ -42,10 +42,13 @@ impl SsvFollow {
     pub(crate) async fn run(self) {
         let mut status = SsvStatus::default();
         loop {
+            let began = std::time::Instant::now();
             status = self.poll(status).await;
             self.runway.show(&status, clock::now());
             self.events.send(StatusEvent::Ssv(status.clone()));
-            sleep(PAUSE).await;
+            // With missing events, each poll reads the whole chain.
+            let patience = if status.unknown.is_some() { began.elapsed() * PATIENCE } else { PAUSE };
+            sleep(PAUSE.max(patience)).await;
         }
     }
 

@@ -8,6 +8,8 @@ use std::time::Instant;
 use hearth_cluster::ssv::{ChainError, Progress};
 use tokio::sync::oneshot;
 
+/// A read from the start that finds events missing is repeated after this multiple of its duration.
+pub(crate) const PATIENCE: u32 = 10;
 /// Missing blocks from which on the log shows the progress. Fewer take about a minute.
 const LONG_READ: u64 = 100_000;
 

@@ -18,12 +18,14 @@ use tokio::time::sleep;
 use crate::metrics::Metrics;
 use crate::signing::Work;
 use crate::signing_history::until_quiet;
-use crate::ssv_reader::read_chain;
+use crate::ssv_reader::{PATIENCE, read_chain};
 use crate::status::{ClusterEvent, ClusterStatusSender};
 use crate::task_result::{GateEvent, TaskResult};
 
 /// File in the cluster's folder with the events so far.
 const EVENTS: &str = "ssv-registrations.json";
+/// File with the events of a new read from the start, until it is known to have no gap.
+const EVENTS_AGAIN: &str = "ssv-registrations.new.json";
 /// Time between two checks. Operators of SSV Network follow the chain eight blocks behind its head, and a check
 /// has to find a registration before they sign.
 ///
@@ -65,33 +67,78 @@ pub(crate) fn recall_registered(folder: &Path) -> Registrations {
 impl SsvWatch {
     /// Runs until it is dropped.
     pub(crate) async fn run(self) {
-        let mut has_failed = false;
+        let (mut has_failed, mut not_before) = (false, Instant::now());
         loop {
-            let checked = self.check().await;
+            let began = Instant::now();
+            let mut checked = self.check().await;
+            // The gap may come from an earlier client or version, or the client may have filled it.
+            let has_gap =
+                matches!(&checked, Err(error @ ChainError::Incomplete { .. }) if error.is_of_history());
+            if has_gap && began >= not_before {
+                checked = self.read_again().await;
+                not_before = Instant::now() + began.elapsed() * PATIENCE + PAUSE * PATIENCE;
+            }
             if let Err(error) = &checked
                 && !has_failed
             {
                 tracing::warn!(%error, "cannot check registrations in SSV Network");
             }
             has_failed = checked.is_err();
-            sleep(PAUSE).await;
+            let is_blind = matches!(checked, Err(ChainError::NoHistory)) && !has_gap;
+            sleep(if is_blind { PAUSE.max(began.elapsed() * PATIENCE) } else { PAUSE }).await;
         }
+    }
+
+    async fn read(&self, file: &str) -> Result<RegisteredValidators, ChainError> {
+        let (validators, file, (network, url)) =
+            (self.validators.clone(), self.folder.join(file), self.source.clone());
+        read_chain(move |progress: Progress<'_>| {
+            registered_validators(&validators, &file, (network, &url), progress)
+        })
+        .await
+    }
+
+    /// Replaces the events by a read from the start, if that has no gap. The checks continue meanwhile.
+    async fn read_again(&self) -> Result<(), ChainError> {
+        let checks = async {
+            loop {
+                sleep(PAUSE).await;
+                let _has_gap = self.check().await;
+            }
+        };
+        let read = tokio::select! { read = self.read(EVENTS_AGAIN) => read, never = checks => never };
+        let again = self.folder.join(EVENTS_AGAIN);
+        match &read {
+            Ok(_) => std::fs::rename(again, self.folder.join(EVENTS)).map_err(ChainError::System)?,
+            Err(error) if error.is_of_history() => drop(std::fs::remove_file(again)),
+            Err(_) => {}
+        }
+        self.apply(read).await
     }
 
     /// Reads the registrations, and stops signing for registered validators.
     async fn check(&self) -> Result<(), ChainError> {
-        let (validators, folder) = (self.validators.clone(), self.folder.clone());
-        let (network, execution_client) = self.source.clone();
-        let read = move |progress: Progress<'_>| {
-            let (events, source) = (folder.join(EVENTS), (network, execution_client.as_str()));
-            let registered = registered_validators(&validators, &events, source, progress)?;
-            keep(&registered, &folder);
-            Ok(registered)
+        self.apply(self.read(EVENTS).await).await
+    }
+
+    async fn apply(&self, read: Result<RegisteredValidators, ChainError>) -> Result<(), ChainError> {
+        if read.as_ref().is_err_and(ChainError::is_of_history) {
+            self.events.send(ClusterEvent::SsvRead(false));
+        }
+        let (found, is_complete) = match &read {
+            Ok(registered) => (registered.clone(), true),
+            // Incomplete events can show that a validator is registered, but not that one is not.
+            Err(ChainError::Incomplete { found, .. }) if found.keys().next().is_some() => {
+                (found.clone(), false)
+            }
+            Err(_) => return read.map(drop),
         };
-        let registered: BTreeSet<_> = read_chain(read).await?.keys().collect();
+        let folder = self.folder.clone();
+        let kept = tokio::task::spawn_blocking(move || keep(found, is_complete, &folder)).await;
+        let registered = kept.map_err(|error| ChainError::System(error.into()))?;
         self.metrics.run_by_ssv(registered.len());
-        self.report(self.with_removed(registered)).await;
-        Ok(())
+        self.report(self.with_removed(registered), is_complete).await;
+        read.map(drop)
     }
 
     /// Adds validators that were removed a short time ago.
@@ -103,7 +150,7 @@ impl SsvWatch {
         registered
     }
 
-    async fn report(&self, registered: BTreeSet<ValidatorPubkey>) {
+    async fn report(&self, registered: BTreeSet<ValidatorPubkey>, is_complete: bool) {
         let (driver, events) = (self.driver.clone(), self.events.clone());
         let stop = Work::new(SetRegistered(registered), move |stopped| match stopped {
             Ok(NewlyStopped { validators, all }) => {
@@ -118,7 +165,7 @@ impl SsvWatch {
                     let all = GateEvent::Stopped(all);
                     let _unheard = driver.blocking_send(TaskResult::Gate(all));
                 }
-                events.send(ClusterEvent::SsvRead(true));
+                events.send(ClusterEvent::SsvRead(is_complete));
             }
             Err(error) => tracing::error!(%error, "cannot write signing history"),
         });
@@ -130,15 +177,17 @@ impl SsvWatch {
     }
 }
 
-/// Saves the registered validators for the next start, if they have changed. This happens before they are
-/// stopped, so that a crash in between loses nothing.
-fn keep(registered: &RegisteredValidators, folder: &Path) {
-    if RegisteredValidators::load(folder).as_ref() == Some(registered) {
-        return;
-    }
-    if let Err(error) = registered.save(folder) {
+/// Saves the registered validators for the next start, and returns them. This happens before they are stopped, so
+/// that a crash in between loses nothing.
+fn keep(found: RegisteredValidators, is_complete: bool, folder: &Path) -> BTreeSet<ValidatorPubkey> {
+    let known = RegisteredValidators::load(folder);
+    let registered = if is_complete { found } else { found.with_earlier(known.clone().unwrap_or_default()) };
+    if known.as_ref() != Some(&registered)
+        && let Err(error) = registered.save(folder)
+    {
         tracing::warn!(%error, "cannot save registrations in SSV Network");
     }
+    registered.keys().collect()
 }
 
 #[cfg(test)]

@@ -52,7 +52,7 @@ pub(crate) use chain_access::OwnChain;
 use cluster_state::ClusterState;
 pub(crate) use dependencies::Descriptions;
 pub(crate) use duty_finder::DutyFinder;
-use duty_log::{DutyResult, is_unsettled};
+use duty_log::{DutyResult, SEARCHED_EPOCHS, is_unsettled};
 pub(crate) use event::{
     ClusterEvent, ClusterStatusSender, Followed, KeyShareCheck, SigningObstacle, StatusEvent, StatusSender,
 };
@@ -278,14 +278,21 @@ impl StatusTask {
             chain_search.search_balances(query);
         }
         if let Some(DutyResult::Finished(record)) = &result {
-            self.alerts.duty(record);
+            self.alerts.signers(record);
             self.search_duties(std::iter::once(record), now);
         }
         if let (true, Some(state)) = (from_history, self.states.get(&id)) {
             self.search_duties(state.duty_log().newest_first(), now);
         }
-        if let (Some(DutyResult::Finished(record) | DutyResult::Corrected(record)), Some(history)) =
-            (result, &self.history)
+        if let Some(DutyResult::Unseen(record)) = &result
+            && record.kind == DutyKind::Attester
+        {
+            self.settle_unseen(record);
+        }
+        if let (
+            Some(DutyResult::Finished(record) | DutyResult::Corrected(record) | DutyResult::Unseen(record)),
+            Some(history),
+        ) = (result, &self.history)
         {
             history.keep(record);
         }
@@ -296,10 +303,11 @@ impl StatusTask {
         let Some(Followed { spec, chain_search: Some(chain_search), .. }) = &self.followed else { return };
         let Some(now) = spec.slot_at(now) else { return };
         // The search for older duties has ended.
-        let oldest = now.saturating_sub(3 * spec.slots_per_epoch());
+        let oldest = now.saturating_sub(SEARCHED_EPOCHS * spec.slots_per_epoch());
+        let unfinalized = now.saturating_sub(3 * spec.slots_per_epoch());
         let young = newest_first.take_while(|record| record.slot >= oldest);
         for DutyRecord { cluster, slot, kind, validators, signers, .. } in
-            young.filter(|record| is_unsettled(record))
+            young.filter(|record| is_unsettled(record, unfinalized))
         {
             let (duty, validators) = (Duty { slot: *slot, kind: *kind }, validators.clone());
             let is_ours = self.states.get(cluster).is_some_and(|state| signers.contains(&state.number()));
@@ -386,10 +394,13 @@ impl StatusTask {
             let Some(state) = self.states.get_mut(&cluster.id) else { continue };
             cluster.gloas.from_ms = spec.and_then(gloas_from);
             cluster.asks_disclosure = state.asks_disclosure(cluster);
-            let unread_validators = state.unread_validators(cluster, own_chain);
-            cluster.refuses = state.refuses(cluster.stage, spec, now).or(unread_validators);
-            self.alerts.plan_pause(cluster.id, state.pauses_as_planned(now));
+            cluster.refuses = state.refuses(cluster.stage, spec, now);
+            cluster.pause = state.pause(now);
+            self.alerts.plan_pause(cluster.id, cluster.pause.is_some());
             self.alerts.set_stopped(cluster.id, state.stopped_validators());
+            for record in spec.map(|spec| state.take_results(spec, now)).unwrap_or_default() {
+                self.alerts.duty(record);
+            }
             state.show_deposit(cluster, own_chain);
             state.show_dependencies(cluster, &self.view.beacons);
         }
@@ -467,10 +478,13 @@ fn beacon_state(status: &NodeStatus, epoch: Epoch) -> BeaconState {
         _ if !was_checked => BeaconState::Unknown,
         status if !status.reachable => BeaconState::Silent,
         status if !status.network_ok && status.version.is_some() => BeaconState::OtherNetwork,
+        // Without its execution client, it never finishes syncing.
+        status if status.head_slot.is_some() && !status.execution_online => BeaconState::NoExecution,
         status if !status.synced => BeaconState::Syncing,
         status if !status.network_ok => BeaconState::Silent,
         status if !status.shares_chain_at(Some(epoch)) => BeaconState::Outdated,
-        status if !status.execution_online => BeaconState::NoExecution,
+        status if status.stalled => BeaconState::Stalled,
+        status if status.refusing => BeaconState::Refusing,
         _ => BeaconState::Ready,
     }
 }

@@ -212,7 +212,7 @@ pub(crate) fn listen(text: &str) -> Result<Multiaddr, InvalidAddress> {
     let address = if text.starts_with('/') {
         multiaddr(text, AddressFault::Unreadable).map_err(refuse)?
     } else {
-        from_socket(text.parse().map_err(|_| refuse(AddressFault::Unreadable))?)
+        from_socket(hearth_types::typed::parse_socket(text).ok_or_else(|| refuse(AddressFault::Unreadable))?)
     };
     match host_and_port(&parts(&address)) {
         Some((Part::Ip4(_) | Part::Ip6(_), _, [])) => Ok(address),

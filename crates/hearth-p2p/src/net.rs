@@ -37,7 +37,7 @@ use crate::{
     rejections::RejectionCounter,
     relays::{Relay, RelayFailures, dials, relay_of},
 };
-pub(crate) use listeners::{Listeners, is_here};
+pub(crate) use listeners::{Listeners, is_here, refuse_taken};
 use peer::Connection;
 pub(crate) use peer::Peer;
 pub use reachability::Reachability;

@@ -165,6 +165,7 @@ pub async fn serve_relay(
     let transport = transport::of_relay(&keys, &timing)?;
     let config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE);
     let mut swarm: Swarm<Behaviour> = Swarm::new(transport, behaviour, own_id, config);
+    crate::net::refuse_taken(&listen)?;
     for (text, address) in &listen {
         swarm
             .listen_on(address.clone())

@@ -13,6 +13,7 @@ pub fn relay_page(page: &[u8]) -> Result<Vec<String>, String> {
 
 /// Text of `settings.toml` after a change. `None`: the old text is invalid.
 pub fn change_settings(text: &str, change: &ChangeSettingsRequest) -> Option<Result<String, UiError>> {
+    hearth_cluster::settings::check_size(text).ok()?;
     let before: Settings = toml::from_str(text).ok()?;
     Some(changed_text(text, &before, change))
 }

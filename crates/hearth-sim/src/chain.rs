@@ -56,6 +56,9 @@ pub enum Rejection {
     /// The selection proof does not select the validator.
     #[error("validator {0} is not an aggregator")]
     NoAggregator(ValidatorIndex),
+    /// The validator cannot exit before its partial withdrawal is paid.
+    #[error("validator {0} must have no pending balance to withdraw")]
+    PendingWithdrawal(ValidatorIndex),
     /// The bytes are not a block.
     #[error("not a block: {0}")]
     ShapeError(#[from] hearth_types::ShapeError),
@@ -385,6 +388,12 @@ impl Chain {
     /// Whether the chain accepted an attestation of `validator` for `slot`.
     pub fn has_vote(&self, slot: Slot, validator: ValidatorIndex) -> bool {
         self.accepted.contains_key(&(slot, validator))
+    }
+
+    /// Number of accepted attestations of `slot` that vote for its head.
+    pub fn head_votes(&self, slot: Slot) -> usize {
+        let votes = self.accepted.values().filter(|vote| vote.data.slot == slot);
+        votes.filter(|vote| vote.data.beacon_block_root == self.root_at(slot)).count()
     }
 
     /// Attestations in the block of `slot`, with their validators.

@@ -37,25 +37,36 @@ use deposits::{Deposits, Stake};
 /// Largest request body: attestations of a few thousand validators.
 const LARGEST_BODY: usize = 8 << 20;
 
-/// Shared access to a chain, the deposits and balances of its validators, and its clock.
+/// Shared access to a chain, the deposits and balances of its validators, and its clock. The last part belongs to one
+/// beacon node: the head at which it has stopped.
 #[derive(Clone, Debug)]
-pub struct SharedChain(Arc<Mutex<Chain>>, Deposits, Balances, fn() -> UnixMillis);
+pub struct SharedChain(Arc<Mutex<Chain>>, Deposits, Balances, fn() -> UnixMillis, Arc<Mutex<Option<Slot>>>);
 
 impl SharedChain {
     /// Shares `chain`.
     pub fn new(chain: Chain) -> Self {
-        Self(Arc::new(Mutex::new(chain)), Deposits::default(), Balances::default(), now)
+        Self(Arc::new(Mutex::new(chain)), Deposits::default(), Balances::default(), now, Arc::default())
     }
 
     /// Uses another clock than the real time. The timers of its beacon nodes are those of the runtime that
     /// serves them.
     #[must_use]
     pub fn with_clock(self, clock: fn() -> UnixMillis) -> Self {
-        Self(self.0, self.1, self.2, clock)
+        Self(self.0, self.1, self.2, clock, self.4)
     }
 
     fn now(&self) -> UnixMillis {
         (self.3)()
+    }
+
+    fn stalled_at(&self) -> MutexGuard<'_, Option<Slot>> {
+        self.4.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Slot of the newest block that this beacon node has.
+    fn own_head(&self) -> Slot {
+        let stalled = *self.stalled_at();
+        stalled.unwrap_or_else(|| self.lock().head())
     }
 
     /// Expected and existing deposits.
@@ -79,6 +90,7 @@ impl SharedChain {
 #[derive(Debug)]
 pub struct Server {
     address: SocketAddr,
+    chain: SharedChain,
     stop: CancellationToken,
 }
 
@@ -99,6 +111,7 @@ impl Server {
     }
 
     async fn serve(chain: SharedChain, port: u16, clients: &BeaconClients) -> std::io::Result<Self> {
+        let chain = SharedChain(chain.0, chain.1, chain.2, chain.3, Arc::default());
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let address = listener.local_addr()?;
         let stop = CancellationToken::new();
@@ -115,8 +128,15 @@ impl Server {
                 tracing::error!(%error, "simulated beacon node stopped serving");
             }
         });
-        tokio::spawn(advance(chain, stop.clone()));
-        Ok(Self { address, stop })
+        tokio::spawn(advance(chain.clone(), stop.clone()));
+        Ok(Self { address, chain, stop })
+    }
+
+    /// Stops importing blocks, or continues. As Prysm without its execution client or its peers, the beacon node
+    /// still reports that it is synced, and builds on its old head.
+    pub fn stall(&self, is_stalled: bool) {
+        let head = self.chain.lock().head();
+        *self.chain.stalled_at() = is_stalled.then_some(head);
     }
 
     /// Address of the beacon node: `http://127.0.0.1:PORT`.
@@ -200,7 +220,7 @@ async fn events(State(chain): State<SharedChain>) -> Sse<impl Stream<Item = Resu
                     let comes = spec.slot_start(next).saturating_add(spec.slot_ms() / 6);
                     (head, comes.millis_since(now), head_event(&chain))
                 };
-                if head > last && wait == 0 {
+                if head > last && wait == 0 && chain.stalled_at().is_none() {
                     return Some((Ok(Event::default().event("head").data(event.to_string())), head));
                 }
                 tokio::time::sleep(Duration::from_millis(wait.max(5))).await;
@@ -282,9 +302,10 @@ async fn fork_schedule(State(chain): State<SharedChain>) -> Response {
 }
 
 async fn syncing(State(chain): State<SharedChain>) -> Response {
-    let head = chain.lock().head();
+    let head = chain.own_head();
+    let distance = chain.lock().head().saturating_sub(head.get());
     data(json!({
-        "head_slot": head, "sync_distance": "0", "is_syncing": false, "is_optimistic": false, "el_offline": false,
+        "head_slot": head, "sync_distance": distance, "is_syncing": false, "is_optimistic": false, "el_offline": false,
     }))
 }
 
@@ -426,18 +447,25 @@ struct AttestationQuery {
 }
 
 async fn attestation_data(State(chain): State<SharedChain>, Query(asked): Query<AttestationQuery>) -> Response {
-    match chain.lock().attestation_data(asked.slot) {
-        Some(attestation) => data(json!(attestation)),
+    let head = chain.own_head().min(asked.slot);
+    let chain = chain.lock();
+    match chain.attestation_data(asked.slot) {
+        Some(mut attestation) => {
+            attestation.beacon_block_root = chain.root_at(head);
+            attestation.target.root =
+                chain.root_at(head.min(chain.spec().first_slot(attestation.target.epoch)));
+            data(json!(attestation))
+        }
         None => refuse(StatusCode::BAD_REQUEST, "slot is in the future"),
     }
 }
 
-/// Block of a slot, with only its attestations and withdrawals.
+/// Block of a slot, with only its votes and withdrawals.
 async fn block(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
-    let (balances, deposits) = (chain.balances(), chain.deposits());
+    let (balances, deposits, head) = (chain.balances(), chain.deposits(), chain.own_head());
     let chain = chain.lock();
     balances.advance(&chain, &deposits);
-    if slot > chain.head() {
+    if slot > head {
         return refuse(StatusCode::NOT_FOUND, "there is no such block yet");
     }
     let mut voters: BTreeMap<_, (AttestationData, BTreeSet<ValidatorIndex>)> = BTreeMap::new();
@@ -452,12 +480,16 @@ async fn block(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Resp
     let others = chain.votes_of_others(slot).into_iter();
     let others = others.map(|(data, bits)| aggregate(data, "0x0200000000000000", bits.into_iter()));
     let attestations: Vec<Value> = ours.chain(others).collect();
+    let members = chain.sync_duties(&chain.sync_votes(slot.saturating_sub(1)));
+    let has_vote = |place| members.iter().any(|member| member.places.contains(&place));
+    let sync_bits: Vec<bool> = (0..chain.spec().preset.sync_committee_size).map(has_vote).collect();
     data(json!({ "message": {
         "slot": slot,
         "proposer_index": chain.proposer_of(slot),
         "parent_root": chain.root_at(slot.saturating_sub(1)),
         "body": {
             "attestations": attestations,
+            "sync_aggregate": { "sync_committee_bits": format!("0x{}", hex::encode(bytes_of(&sync_bits))) },
             "execution_payload": { "withdrawals": balances.withdrawals(slot) },
         },
     }}))
@@ -506,8 +538,8 @@ async fn sync_duties(
 }
 
 async fn head_root(State(chain): State<SharedChain>) -> Response {
-    let chain = chain.lock();
-    data(json!({ "root": chain.root_at(chain.head()) }))
+    let head = chain.own_head();
+    data(json!({ "root": chain.lock().root_at(head) }))
 }
 
 async fn submit_sync_votes(

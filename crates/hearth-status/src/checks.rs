@@ -4,6 +4,8 @@
 
 mod words;
 
+pub(crate) use words::{beacon_remedy, beacon_state};
+
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::checks::{
     Check, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
@@ -65,13 +67,10 @@ fn grade(measured: &Measured) -> Grade {
         Measured::BeaconNode { replaced: true, .. } => Grade::Amber,
         Measured::BeaconNode { state, latency_ms, head_delay_ms, .. } => match state {
             BeaconState::Unknown => Grade::Unknown,
-            BeaconState::Silent | BeaconState::OtherNetwork | BeaconState::Outdated | BeaconState::Syncing => {
-                Grade::Red
-            }
-            BeaconState::NoExecution => Grade::Amber,
             BeaconState::Ready if latency_ms.is_some_and(|ms| ms > BEACON_SLOW_MS) => Grade::Amber,
             BeaconState::Ready if head_delay_ms.is_some_and(|ms| ms > HEAD_LATE_MS) => Grade::Amber,
             BeaconState::Ready => Grade::Good,
+            _ => Grade::Red,
         },
         Measured::Reachability { ref dialed_in, .. } if !dialed_in.is_empty() => Grade::Good,
         Measured::Reachability { direct: 0, relayed: 1.., .. } => Grade::Amber,

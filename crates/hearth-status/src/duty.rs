@@ -1,6 +1,6 @@
 //! Explains why a duty was missed.
 
-use hearth_api::duty::{DUTY_UNKNOWN, DutyOutcome, DutyStage};
+use hearth_api::duty::{DUTY_UNKNOWN, DutyOutcome, DutyStage, PLANNED_PAUSE};
 use hearth_api::text::plain;
 use hearth_text::text;
 
@@ -32,7 +32,8 @@ impl Miss<'_> {
         let Miss { needed, arrived, .. } = self;
         let (sentence, suggestion) = match self.code {
             "fetch_bn_error" => (text!("miss.noResponse"), Some(text!("miss.checkBeaconNode"))),
-            DUTY_UNKNOWN => (text!("miss.unknown"), Some(text!("miss.checkBeaconNode"))),
+            DUTY_UNKNOWN => (text!("miss.unknown"), None),
+            PLANNED_PAUSE => (text!("miss.plannedPause"), None),
             "no_consensus" => (text!("miss.noConsensus"), None),
             "no_local_vc_signature" => (text!("miss.notSigned"), Some(text!("miss.seeReason"))),
             "insufficient_peer_signatures" if arrived >= needed => (text!("miss.lateSignatures"), None),
@@ -73,7 +74,8 @@ mod tests {
         let missing = ["Maya".to_owned(), "operator 4".to_owned()];
         for (code, expected, suggested) in [
             ("fetch_bn_error", "Your beacon node did not respond", Some("Check your beacon node.")),
-            (DUTY_UNKNOWN, "No beacon node reported", Some("Check your beacon node.")),
+            (DUTY_UNKNOWN, "This node took no part", None),
+            (PLANNED_PAUSE, "The cluster paused", None),
             ("no_consensus", "The operators did not agree", None),
             ("no_local_vc_signature", "This node did not sign", Some("The details show the reason.")),
             ("no_peer_signatures", "Only 2 of the 3 needed", Some("Missing: Maya, operator 4.")),

@@ -81,13 +81,15 @@ pub struct InBlocks {
     pub proposed: bool,
 }
 
-/// Parts of the change of a balance: `after = before + earned - withdrawn + deposited`.
+/// Parts of the change of a balance: `after = before + earned - withdrawn - moved + deposited`.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Settlement {
     /// Rewards minus penalties, in Gwei.
     pub earned: i64,
-    /// Stake that left the balance.
+    /// Stake that blocks paid to the withdrawal address.
     pub withdrawn: Gwei,
+    /// Stake that left the balance in another way, as by a consolidation.
+    pub moved: Gwei,
     /// Stake that was added to it.
     pub deposited: Gwei,
 }
@@ -143,8 +145,10 @@ impl RewardRates {
         let earned = change.saturating_add(signed(withdrawn.get()));
         // Blocks earn far less than this, and deposits have twice as much or more.
         let most = if proposed { gain.saturating_add(signed(ETHER / 2)) } else { gain };
-        if (largest_loss(before, after, interval, (gain, loss))..=most).contains(&earned) {
-            return Some(Settlement { earned, withdrawn, deposited: Gwei::new(0) });
+        // An exited validator still gets the rewards of its last duties.
+        let is_last = !after.earns && earned.unsigned_abs() < ETHER / 2;
+        if is_last || (largest_loss(before, after, interval, (gain, loss))..=most).contains(&earned) {
+            return Some(Settlement { earned, withdrawn, ..Settlement::default() });
         }
         if after.earns && interval.sync_places.is_none() {
             return None;
@@ -153,7 +157,7 @@ impl RewardRates {
         let moved = earned.saturating_sub(usual);
         let out = if moved < 0 { moved.unsigned_abs() } else { 0 };
         let deposited = Gwei::new(u64::try_from(moved).unwrap_or(0));
-        Some(Settlement { earned: usual, withdrawn: withdrawn.saturating_add(out), deposited })
+        Some(Settlement { earned: usual, withdrawn, moved: Gwei::new(out), deposited })
     }
 
     /// Largest gain and largest loss in an interval, without blocks, slashings and inactivity leaks.

@@ -163,6 +163,10 @@ impl HealthInputs {
 fn set_health(view: &mut NodeView) {
     for cluster in &mut view.clusters {
         cluster.health = HealthInputs::of(&view.node.state, cluster, &view.alerts).health();
+        // The other operators are connected then, and sign nothing either.
+        if let (Some(pause), NodeState::Running) = (&cluster.pause, &view.node.state) {
+            (cluster.health.flame, cluster.health.sentence) = (HealthState::Working, pause.clone());
+        }
     }
     let several = view.clusters.len() > 1;
     // Of several worst clusters, the first in the list.

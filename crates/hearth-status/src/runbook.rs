@@ -19,7 +19,7 @@ use hearth_text::text;
 use hearth_types::ClockAccuracy;
 
 use crate::alerts::action;
-use crate::checks::DISK_LOW_MIB;
+use crate::checks::{DISK_LOW_MIB, beacon_remedy};
 pub use examples::is_alert_code;
 pub use handbook::handbook;
 
@@ -47,7 +47,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         AlertKind::NotSigning { needed, missing, .. } => now.too_few(*needed, missing),
         AlertKind::DutiesMissed { .. } => now.duties_missed(),
         AlertKind::OperatorOffline { seat, name, .. } => now.operator_offline(*seat, name),
-        AlertKind::NoBeaconNode { outdated, .. } => now.no_beacon_node(*outdated > 0),
+        AlertKind::NoBeaconNode { outdated, state, .. } => now.no_beacon_node(*outdated > 0, *state),
         AlertKind::ClockOff { .. } => now.clock_off(),
         AlertKind::DiskLow { .. } => now.disk_low(),
         AlertKind::OtherChain => now.other_chain(),
@@ -208,7 +208,7 @@ impl Situation<'_> {
         steps
     }
 
-    fn no_beacon_node(&self, is_outdated: bool) -> Vec<RunbookStep> {
+    fn no_beacon_node(&self, is_outdated: bool, state: BeaconState) -> Vec<RunbookStep> {
         let (beacon_node, is_disk) =
             (self.beacon_node(), |measured: &Measured| matches!(measured, Measured::Disk { .. }));
         // Only a program that does not answer may have ended.
@@ -216,6 +216,9 @@ impl Situation<'_> {
         let mut steps = Vec::new();
         if is_outdated {
             steps.push(step(text!("runbook.updateBeaconNode"), None, None));
+        }
+        if matches!(state, BeaconState::NoExecution | BeaconState::Stalled | BeaconState::Refusing) {
+            steps.push(step(beacon_remedy(state), None, open(StepPlace::Beacons)));
         }
         steps.extend([
             beacon_node,

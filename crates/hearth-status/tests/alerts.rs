@@ -107,6 +107,19 @@ fn alert_about_misses_ends_after_the_exit_of_their_validator() {
 }
 
 #[test]
+fn one_lost_block_is_a_warning_unless_the_chain_has_it() {
+    for (delay, has_alert) in [(None, true), (Some(0), false)] {
+        let mut owner = Owner::of(SLOTS_PER_EPOCH);
+        let on_chain =
+            hearth_api::duty::OnChain { delays: vec![delay], best: None, settled: true, network: None };
+        let block = record(1, vec![ValidatorIndex::new(0)], delay.is_some());
+        owner.engine.duty(&DutyRecord { kind: DutyKind::Proposer, on_chain: Some(on_chain), ..block });
+        owner.pass_slot(2, false);
+        assert_eq!(owner.told.iter().any(|(_, code, _)| code == "duties_missed"), has_alert, "{delay:?}");
+    }
+}
+
+#[test]
 fn stopped_validator_hides_no_problem_of_the_others() {
     // Epoch and position of a slot in which others miss their duty.
     type OthersMiss = fn(u64, u64) -> bool;
@@ -811,7 +824,8 @@ fn second_duty_for_another_chain_raises_an_alert() {
 #[test]
 fn exiting_validator_has_an_alert_until_all_have_exited() {
     let mut owner = Owner::of(1);
-    owner.view.clusters[0].leaving = Some(ExitingValidators { validators: 1, until_ms: 3 * 24 * 3_600_000 });
+    owner.view.clusters[0].leaving =
+        Some(ExitingValidators { validators: 1, until_ms: 3 * 24 * 3_600_000, unsigned: 0 });
     owner.pass_slot(0, false);
     let alerts = owner.engine.current();
     assert_eq!((alerts.len(), alerts[0].severity), (1, Severity::Info));
@@ -968,7 +982,9 @@ impl Owner {
     /// Passes a slot in which these operators sign.
     fn pass_slot_signed_by(&mut self, slot: u64, signers: &[u8]) {
         let signers = signers.to_vec();
-        self.engine.duty(&DutyRecord { signers, ..record(slot, vec![ValidatorIndex::new(0)], false) });
+        let duty = DutyRecord { signers, ..record(slot, vec![ValidatorIndex::new(0)], false) };
+        self.engine.signers(&duty);
+        self.engine.duty(&duty);
         self.pass(slot);
     }
 

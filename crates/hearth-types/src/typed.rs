@@ -10,4 +10,4 @@ mod text;
 pub use message::Message;
 pub use path::parse_path;
 pub use payee::{AddressError, PayeeAddress, checksum_address, lacks_checksum};
-pub use text::{bare, items};
+pub use text::{bare, items, parse_socket};

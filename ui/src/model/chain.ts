@@ -1,9 +1,11 @@
 import type { DutyMark, DutyRecord, Mark } from "$api";
 
 /** Whether the duty was done for the validator at this position. Same rule as `DutyRecord::was_done` of hearth-api. */
-export function wasDone({ outcome, on_chain }: DutyRecord, position: number): boolean | null {
+export function wasDone({ kind, outcome, on_chain }: DutyRecord, position: number): boolean | null {
   if (outcome.kind === "waiting") return null;
-  const here = outcome.kind === "sent";
+  // The other operators have probably submitted the same signature.
+  const isUnsent = outcome.kind === "missed" && outcome.stage === "submit" && kind !== "payload";
+  const here = isUnsent ? null : outcome.kind === "sent";
   const delay = on_chain?.delays[position];
   if (on_chain === null || delay === undefined) return here;
   return delay !== null || on_chain.settled ? delay !== null : here;

@@ -1,5 +1,6 @@
 //! Requests for duties other than attestations: blocks, aggregates and the sync committee.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -46,6 +47,8 @@ const REVEAL: Duration = Duration::from_secs(4);
 /// a home connection needs seconds for them.
 const OPEN: Duration = Duration::from_secs(6);
 
+/// Most requests that find the refused entries of one list.
+const MOST_PARTS: usize = 64;
 const SYNC_DUTIES: &str = "/eth/v1/validator/duties/sync/{epoch}";
 
 /// Parameters of a requested block.
@@ -296,7 +299,7 @@ impl BeaconNode {
             validator_index: *validator_index,
             fee_recipient: *fee_recipient,
         };
-        self.post_json(PREPARE, &paid.iter().map(preparation).collect::<Vec<_>>()).await
+        self.announce(PREPARE, &paid.iter().map(preparation).collect::<Vec<_>>()).await
     }
 
     /// `POST validator/register_validator`: the same for block builders.
@@ -304,7 +307,7 @@ impl BeaconNode {
         &self,
         registrations: &[SignedObject<ValidatorRegistration>],
     ) -> Result<(), BeaconError> {
-        self.post_json(REGISTER, &registrations).await
+        self.announce(REGISTER, registrations).await
     }
 
     /// `POST beacon/pool/voluntary_exits`, one after the other. Returns the rejected ones.
@@ -347,7 +350,7 @@ impl BeaconNode {
             slot: duty.slot,
             is_aggregator: *is_aggregator,
         };
-        self.post_json(COMMITTEES, &attesters.iter().map(subscription).collect::<Vec<_>>()).await
+        self.announce(COMMITTEES, &attesters.iter().map(subscription).collect::<Vec<_>>()).await
     }
 
     /// `POST validator/sync_committee_subscriptions`: members of the sync committee until that epoch begins.
@@ -363,25 +366,62 @@ impl BeaconNode {
             sync_committee_indices: duty.places.iter().map(ToString::to_string).collect(),
             until_epoch: until,
         };
-        self.post_json(MEMBERS, &members.iter().map(subscription).collect::<Vec<_>>()).await
+        self.announce(MEMBERS, &members.iter().map(subscription).collect::<Vec<_>>()).await
     }
 
     async fn post_json(&self, route: Route, body: &impl Serialize) -> Result<(), BeaconError> {
-        self.http.post(route, route.name, json(body), None, self.timeouts.submit).await.map(|_| ())
+        self.http.post(route, route.name, json(body), None, self.limit(self.timeouts.submit)).await.map(|_| ())
     }
 
-    /// Submits a batch. The node may reject single entries.
+    /// Sends a list that the node needs before a duty. Errors: it accepted no entry.
+    async fn announce<T: Serialize>(&self, route: Route, entries: &[T]) -> Result<(), BeaconError> {
+        let mut rejections = self.submit_batch(route, entries, None).await?;
+        let is_all = rejections.len() >= entries.len();
+        match rejections.pop() {
+            Some(Rejection { message, .. }) if is_all => {
+                Err(self.http.error(route, Problem::Status { status: 400, message, failures: Vec::new() }))
+            }
+            Some(Rejection { message, .. }) => {
+                let (node, refused) = (self.name(), rejections.len() + 1);
+                tracing::info!(%node, route = route.name, refused, reason = message, "beacon node refused entries");
+                Ok(())
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Submits a batch. The node may reject single entries. Some nodes refuse the whole list for one of them, and
+    /// do not name it. They get the list in halves.
     pub(super) async fn submit_batch<T: Serialize>(
         &self,
         route: Route,
         entries: &[T],
         fork: Option<ForkName>,
     ) -> Result<Vec<Rejection>, BeaconError> {
-        match self.http.post(route, route.name, json(&entries), fork, self.timeouts.submit).await {
-            Ok(_) => Ok(Vec::new()),
-            Err(error) => batch::rejections(error.problem, entries.len())
-                .map_err(|problem| self.http.error(route, problem)),
+        let (mut parts, mut rejections) = (VecDeque::from([(0, entries)]), Vec::new());
+        let (mut requests, mut refusal) = (1, None);
+        while let Some((first, part)) = parts.pop_front() {
+            let limit = self.limit(self.timeouts.submit);
+            let Err(error) = self.http.post(route, route.name, json(&part), fork, limit).await else {
+                continue;
+            };
+            let of_part = match batch::rejections(error.problem.clone(), part.len()) {
+                Ok(named) => named,
+                Err(Problem::Status { status: 400, message, .. }) if !error.problem.is_temporary() => {
+                    refusal.get_or_insert(error);
+                    if part.len() > 1 && requests + 2 <= MOST_PARTS {
+                        let (one, other) = part.split_at(part.len() / 2);
+                        parts.extend([(first, one), (first + one.len(), other)]);
+                        requests += 2;
+                        continue;
+                    }
+                    (0..part.len()).map(|index| Rejection { index, message: message.clone() }).collect()
+                }
+                Err(_) => return Err(error),
+            };
+            rejections.extend(of_part.into_iter().map(|one| Rejection { index: first + one.index, ..one }));
         }
+        refusal.filter(|_| rejections.len() >= entries.len()).map_or(Ok(rejections), Err)
     }
 }
 

@@ -195,11 +195,12 @@ pub(crate) async fn expect_every_block_event(node: &FakeNode, nodes: &BeaconNode
     node.script("/eth/v1/events", [Act::Say(200, topic("head").concat())]);
     let came = |event: &&str| {
         let data: Value = serde_json::from_str(event.split_once("data: ").unwrap().1).unwrap();
-        ChainEvent::BlockCame(serde_json::from_value(data["slot"].clone()).unwrap())
+        let (slot, root) = serde_json::from_value(serde_json::json!([data["slot"], data["block"]])).unwrap();
+        [ChainEvent::Head(slot, root), ChainEvent::BlockCame(slot)]
     };
-    let blocks: Vec<_> = topic("block").iter().map(came).collect();
-    assert_eq!(blocks.len(), 5);
-    assert_eq!(first_events(nodes, 5).await, blocks, "{}", folder.display());
+    let blocks: Vec<_> = topic("block").iter().flat_map(came).collect();
+    assert_eq!(blocks.len(), 10);
+    assert_eq!(first_events(nodes, 10).await, blocks, "{}", folder.display());
     assert_eq!(node.seen("/eth/v1/events")[0].query, "topics=head_v2,head,chain_reorg");
 }
 

@@ -34,6 +34,8 @@ pub(crate) enum Act {
     WithBid(&'static str, Vec<u8>),
     /// Responds with this status once the next request has arrived, if its client still waits.
     OnceAskedAgain(u16),
+    /// Refuses a whole list that has one of these validators, and does not name the entry, as Prysm does.
+    RefuseListsWith(&'static [&'static str]),
     /// Accepts the request and never responds.
     Hang,
     /// Sends one byte and never the next.
@@ -111,6 +113,15 @@ impl FakeNode {
             let (body, bytes) = (serde_json::from_slice(&body).unwrap_or(Value::Null), body.to_vec());
             let query = uri.query().unwrap_or_default().to_owned();
             let act = next(&lines, &method, &path);
+            let act = match act {
+                Act::RefuseListsWith(refused) => {
+                    let is_refused =
+                        |entry: &Value| refused.iter().any(|index| entry["validator_index"] == *index);
+                    let has_one = Value::as_array(&body).unwrap().iter().any(is_refused);
+                    respond(if has_one { 400 } else { 200 }, &json!({ "message": "not active or exiting" }))
+                }
+                other => other,
+            };
             log.lock().unwrap().push(Seen { method, path, query, headers, body, bytes });
             count.send_modify(|count| *count += 1);
             let (mut others, until) = (count.subscribe(), *count.borrow() + 1);
@@ -205,7 +216,7 @@ async fn perform(act: Act) -> Response<Body> {
             response.header("Eth-Builder-Url", builder).body(Body::from(body)).unwrap()
         }
         Act::OnceAskedAgain(status) => response.status(status).body(Body::empty()).unwrap(),
-        Act::Hang => std::future::pending().await,
+        Act::Hang | Act::RefuseListsWith(_) => std::future::pending().await,
         Act::Stall => {
             let forever = stream::unfold(true, async |first| {
                 if !first {

@@ -17,10 +17,10 @@ use hearth_text::text;
 use lettre::Message;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
-use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream, TlsParameters};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::extension::ClientId;
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
@@ -30,8 +30,7 @@ use crate::target::host_and_port;
 
 /// Bytes that are read from a mail server for one email.
 const READ_BYTES: usize = 64 << 10;
-/// Lines that are read for one email. The library parses a response from its start after each line. Encrypted bytes
-/// seem to end a line once in 256, so they reach the other limit first.
+/// Lines that are read for one email. The library parses a response from its start after each line.
 const READ_LINES: usize = 512;
 
 /// Delivers a message by email.
@@ -51,27 +50,20 @@ pub(super) async fn deliver(target: &ChannelTarget, message: &AlertMessage) -> R
         .subject(&message.title)
         .body(format!("{}\n", message.text))
         .map_err(|error| failed(&error))?;
-    let later_tls = match security {
-        MailSecurity::StartTls => Some(TlsParameters::new(host.to_owned()).map_err(|error| failed(&error))?),
-        MailSecurity::Tls | MailSecurity::None => None,
-    };
     let login = user.as_ref().zip(password.as_ref());
     let login = login.map(|(user, password)| Credentials::new(user.clone(), password.reveal().to_owned()));
     let stream = connect(host, port, *security).await?;
-    send(stream, (later_tls, login), &message).await.map_err(|error| failed(&error))
+    send(stream, login, &message).await.map_err(|error| failed(&error))
 }
 
-/// Sends an email over a connection, which is encrypted first if there are parameters for it.
+/// Sends an email over a connection.
 async fn send(
     stream: Box<dyn AsyncTokioStream>,
-    (later_tls, login): (Option<TlsParameters>, Option<Credentials>),
+    login: Option<Credentials>,
     message: &Message,
 ) -> Result<(), lettre::transport::smtp::Error> {
     let name = ClientId::default();
     let mut connection = AsyncSmtpConnection::connect_with_transport(stream, &name).await?;
-    if let Some(parameters) = later_tls {
-        connection.starttls(parameters, &name).await?;
-    }
     if let Some(login) = login {
         connection.auth(DEFAULT_MECHANISMS, &login).await?;
     }
@@ -88,27 +80,52 @@ pub(crate) async fn send_to(answers: Vec<u8>) -> Result<(), DeliveryError> {
     let stream = Limited::new(stream, SocketAddr::from(([127, 0, 0, 1], 25)));
     let login = Credentials::new("maya".to_owned(), "hunter2".to_owned());
     let message = message.map_err(|error| failed(&error))?;
-    send(Box::new(stream), (None, Some(login)), &message).await.map_err(|error| failed(&error))
+    send(Box::new(stream), Some(login), &message).await.map_err(|error| failed(&error))
 }
 
 fn failed(error: &dyn std::error::Error) -> DeliveryError {
     DeliveryError::Failed(deepest(error))
 }
 
-/// Connects to a mail server. With [`MailSecurity::Tls`], the connection is encrypted from the start.
+/// Connects to a mail server. The limits apply to the decrypted text.
 async fn connect(
     host: &str,
     port: u16,
     security: MailSecurity,
 ) -> Result<Box<dyn AsyncTokioStream>, DeliveryError> {
-    let stream = TcpStream::connect((host, port)).await.map_err(|error| failed(&error))?;
+    let mut stream = TcpStream::connect((host, port)).await.map_err(|error| failed(&error))?;
     let peer = stream.peer_addr().map_err(|error| failed(&error))?;
-    if security != MailSecurity::Tls {
-        return Ok(Box::new(Limited::new(stream, peer)));
-    }
+    let greeting: &[u8] = match security {
+        MailSecurity::None => return Ok(Box::new(Limited::new(stream, peer))),
+        MailSecurity::Tls => b"",
+        MailSecurity::StartTls => {
+            ask_for_tls(Limited::new(&mut stream, peer)).await.map_err(|error| failed(&error))?;
+            // The server does not greet again, but the library waits for that.
+            b"220 ready\r\n"
+        }
+    };
     let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
     let stream = TlsConnector::from(Arc::new(tls()?)).connect(name, stream).await;
-    Ok(Box::new(Limited::new(stream.map_err(|error| failed(&error))?, peer)))
+    let (reader, writer) = tokio::io::split(stream.map_err(|error| failed(&error))?);
+    Ok(Box::new(Limited::new(tokio::io::join(greeting.chain(reader), writer), peer)))
+}
+
+/// Does the steps of STARTTLS before the handshake (RFC 3207). Text that the server sends ahead is dropped.
+async fn ask_for_tls(stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
+    let (mut stream, hello) = (BufReader::new(stream), format!("EHLO {}\r\n", ClientId::default()));
+    for (command, code) in [("", "220"), (hello.as_str(), "250"), ("STARTTLS\r\n", "220")] {
+        stream.write_all(command.as_bytes()).await?;
+        loop {
+            let mut line = Vec::new();
+            stream.read_until(b'\n', &mut line).await?;
+            match line.strip_prefix(code.as_bytes()) {
+                Some([b'-', ..]) => {}
+                Some(_) => break,
+                None => return Err(io::Error::other("STARTTLS is not supported on this server")),
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Connection that fails once the server has sent too much.

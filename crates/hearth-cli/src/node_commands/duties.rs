@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
-use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Trace};
+use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
 use hearth_api::error::UiError;
 use hearth_types::{DutyKind, LockHash, ValidatorIndex};
 
@@ -99,8 +99,14 @@ fn record_lines(record: &DutyRecord, cluster: &str, now_ms: u64) -> String {
         }
         DutyOutcome::Missed { stage, code, sentence, suggestion, detail } => {
             let suggestion = suggestion.as_deref().map(|text| format!(" {text}")).unwrap_or_default();
+            let result = match record.mark() {
+                Mark::Missed => "MISSED",
+                Mark::Waiting => "result unknown; this node stopped",
+                Mark::Done | Mark::Late => "done by the other operators; this node stopped",
+            };
+            let detail = if detail.is_empty() { String::new() } else { format!(": {detail}") };
             format!(
-                "{head}: MISSED at \"{}\"\n      {sentence}{suggestion}\n      ({code}: {detail}){}",
+                "{head}: {result} at \"{}\"\n      {sentence}{suggestion}\n      ({code}{detail}){}",
                 stage_name(*stage),
                 on_chain(record)
             )

@@ -27,6 +27,12 @@ fn earned(earnings: &EarningsView, coin: &Coin, now_ms: u64) -> Vec<String> {
         let amount = coin.amount(week.withdrawn.get());
         lines.push(format!("  Paid to the withdrawal address: {amount} this week"));
     }
+    if week.moved.get() > 0 {
+        lines.push(format!(
+            "  Moved otherwise, as by a consolidation: {} this week",
+            coin.amount(week.moved.get())
+        ));
+    }
     if total.unknown_hours > 0 {
         lines.push(format!("  Not known and not included: {} h", total.unknown_hours));
     }

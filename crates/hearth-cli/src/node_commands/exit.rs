@@ -8,6 +8,7 @@ use hearth_api::cluster::{ClusterReply, ClusterRequest, ValidatorDetail, Validat
 use hearth_api::exit::{ExitDetail, ExitReply, ExitRequest, ExitStage};
 
 use super::which::ClusterArguments;
+use super::words::{moment, now_ms};
 use super::{Labels, NodeArguments, agreed, asking, print_json};
 use crate::output;
 
@@ -112,24 +113,27 @@ fn table(facts: &ClusterReply, labels: &Labels) -> String {
     lines.join("\n")
 }
 
+/// State of a validator. The chain comes first, because the withdrawal address can exit it too.
 fn state(validator: &ValidatorDetail, needed: u8) -> String {
-    match &validator.exit {
-        Some(ExitDetail { stage: ExitStage::OnChain, .. }) => "exiting: the exit is on the chain".into(),
-        Some(ExitDetail { stage: ExitStage::Released, .. }) => {
+    match (validator.stage, validator.exit_ms, &validator.exit) {
+        (ValidatorStage::Slashed, ..) => "slashed".into(),
+        (ValidatorStage::Inactive, ..) if validator.paid_out => "exited, and its balance has left it".into(),
+        (ValidatorStage::Inactive, ..) => "exited".into(),
+        (_, Some(exit_ms), _) => format!("exiting: it has duties until {}", moment(exit_ms, now_ms())),
+        (.., Some(ExitDetail { stage: ExitStage::OnChain, .. })) => "exiting: the exit is on the chain".into(),
+        (.., Some(ExitDetail { refusal: Some(reason), .. })) => {
+            format!("the exit is signed, and this node submits it again in each epoch. Last attempt: {reason}")
+        }
+        (.., Some(ExitDetail { stage: ExitStage::Released, .. })) => {
             "exiting: the exit is signed, but not on the chain yet".into()
         }
-        Some(ExitDetail { stage: ExitStage::Agreeing, operators }) => {
+        (.., Some(ExitDetail { operators, .. })) => {
             format!("exit signed by {} of {needed} needed operators: {}", operators.len(), numbers(operators))
         }
-        None => match validator.stage {
-            ValidatorStage::Unknown => "unknown",
-            ValidatorStage::NotDeposited => "not on the chain",
-            ValidatorStage::Pending => "in the activation queue",
-            ValidatorStage::Inactive => "exited",
-            ValidatorStage::Active => "active",
-            ValidatorStage::Slashed => "slashed",
-        }
-        .into(),
+        (ValidatorStage::Unknown, ..) => "unknown".into(),
+        (ValidatorStage::NotDeposited, ..) => "not on the chain".into(),
+        (ValidatorStage::Pending, ..) => "in the activation queue".into(),
+        (ValidatorStage::Active, ..) => "active".into(),
     }
 }
 
@@ -169,6 +173,8 @@ mod tests {
             index: index.map(ValidatorIndex::new),
             stage: ValidatorStage::Active,
             activation_ms: None,
+            exit_ms: None,
+            paid_out: false,
             fee_recipient: String::new(),
             withdrawal_address: String::new(),
             exit: None,

@@ -172,9 +172,9 @@ mod tests {
         let found = |level, message: &str| {
             meaning(&LogLine { level, message: message.into(), ..LogLine::default() }).unwrap_or_default()
         };
-        assert!(found(LogLevel::Warn, "duty missed").contains("costs very little"));
+        assert!(found(LogLevel::Warn, "duty missed").contains("failed on your node"));
         assert!(
-            found(LogLevel::Error, "duty missed slot=7").contains("costs very little"),
+            found(LogLevel::Error, "duty missed slot=7").contains("failed on your node"),
             "from the log file"
         );
         assert!(found(LogLevel::Error, "thread 'main' panicked").contains("no explanation"));

@@ -165,6 +165,10 @@ fn cluster_lines(cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<S
     lines.extend(cluster.seats.iter().map(|seat| operator_line(seat, now_ms)));
     lines.extend(absence_lines(cluster, now_ms));
     lines.extend(deposit_line(&cluster.deposit.step));
+    lines.extend(cluster.needed_until_ms.filter(|until_ms| *until_ms > now_ms).map(|until_ms| {
+        let until = moment(until_ms, now_ms);
+        format!("  All validators exit or have exited. A sync committee may need this node until {until}")
+    }));
     lines.extend(cluster.deposit.queue.as_ref().map(|queue| format!("  {}", deposit_queue(queue, now_ms))));
     lines.push(match &cluster.next_duty {
         Some(next) => {
@@ -261,6 +265,8 @@ pub(super) const fn beacon_state(state: BeaconState) -> &'static str {
         BeaconState::Unknown => "not checked yet",
         BeaconState::Ready => "ready",
         BeaconState::NoExecution => "no execution client",
+        BeaconState::Stalled => "receives no new blocks",
+        BeaconState::Refusing => "fails requests for duties",
         BeaconState::Syncing => "syncing",
         BeaconState::OtherNetwork => "on another network",
         BeaconState::Outdated => "must be updated: it does not know the current network upgrade",

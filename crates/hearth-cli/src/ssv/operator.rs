@@ -16,7 +16,7 @@ use super::operator_key;
 use crate::given::path;
 use crate::logging::{self, LogArguments};
 use crate::output;
-use crate::signals::stop_requested;
+use crate::signals::{stop_requested, survive_hangups};
 
 /// Options of `hearth ssv operator`.
 #[derive(Args)]
@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE", value_parser = path())]
     password_file: Option<PathBuf>,
     /// Address for connections from owners of validators.
-    #[arg(long, default_value = "0.0.0.0:3030", value_name = "IP:PORT")]
+    #[arg(long, default_value = "0.0.0.0:3030", value_name = "IP:PORT", value_parser = crate::given::socket)]
     listen: SocketAddr,
     #[command(flatten)]
     log: LogArguments,
@@ -44,6 +44,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let key = operator_key(operator_key_file, password_file.as_deref())?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let outcome = runtime.block_on(async {
+        output::never_wait();
+        survive_hangups();
         let listener = TcpListener::bind(listen).await.with_context(|| format!("cannot listen at {listen}"))?;
         output::line(format!("Operator {id} takes part in key ceremonies at {}", listener.local_addr()?));
         let stop = CancellationToken::new();

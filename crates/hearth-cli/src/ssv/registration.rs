@@ -33,7 +33,7 @@ pub(super) struct RegistrationArguments {
         required_unless_present = "operators_file"
     )]
     operators: Vec<String>,
-    /// Read the operators from a text file, one in each line.
+    /// Read the operators from a file: one in each line, or operators_info.json.
     #[arg(long, value_name = "FILE", conflicts_with = "operators", value_parser = path())]
     operators_file: Option<PathBuf>,
     /// Account that will register the validators.

@@ -9,6 +9,8 @@ use toml_parser::lexer::TokenKind;
 pub(super) const MOST_BYTES: u64 = 16 << 20;
 /// Most keys, values, signs and spaces. The name of a validator has six.
 const MOST_PARTS: usize = 1 << 19;
+/// Most signs that can separate the values of a list within a text, or escape such a sign.
+const MOST_SEPARATORS: u64 = 1 << 20;
 /// Most tables and lists.
 const MOST_TABLES: usize = 8_192;
 /// Most faults in one error. Each needs a pass through the text to find its line.
@@ -17,16 +19,18 @@ const MOST_FAULTS: usize = 20;
 /// Text that is too large for settings.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 #[error("it has more than {most} {what}. Settings need far fewer, so this may be another file")]
-pub(crate) struct TooLarge {
+pub struct TooLarge {
     most: u64,
     what: &'static str,
 }
 
 /// Checks that a text can be parsed with little memory.
-pub(crate) fn check_size(text: &str) -> Result<(), TooLarge> {
+pub fn check_size(text: &str) -> Result<(), TooLarge> {
     let within =
         |count: usize, most, what| if count as u64 > most { Err(TooLarge { most, what }) } else { Ok(()) };
     within(text.len(), MOST_BYTES, "bytes")?;
+    let is_separator = |sign: char| matches!(sign, ';' | '\\') || sign.is_whitespace();
+    within(text.matches(is_separator).count(), MOST_SEPARATORS, "parts")?;
     // A text with commas can be a list as well.
     let (mut parts, mut tables) = (text.matches(',').count(), 0);
     for token in Source::new(text).lex() {
@@ -58,6 +62,9 @@ mod tests {
             ("signs in a comment", format!("# {}", "[{.".repeat(MOST_TABLES)), None),
             ("a long list", format!("a = [{}]", "1,".repeat(MOST_PARTS / 2)), Some("parts")),
             ("a list in a text", format!("listen = '{}'", "a,".repeat(MOST_PARTS)), Some("parts")),
+            ("a list with spaces", format!("listen = '{}'", "a ".repeat(4 * MOST_PARTS)), Some("parts")),
+            ("a list with semicolons", format!("listen = '{}'", "a;".repeat(4 * MOST_PARTS)), Some("parts")),
+            ("a list with escapes", format!("listen = \"{}\"", "a\\n".repeat(4 * MOST_PARTS)), Some("parts")),
             ("many tables", format!("a = [{}]", "{a=1},".repeat(MOST_TABLES)), Some("tables and lists")),
             ("keys with dots", "a.b.c = 1\n".repeat(MOST_TABLES), Some("tables and lists")),
             ("a long text", "a".repeat(MOST_BYTES as usize + 1), Some("bytes")),

@@ -94,7 +94,7 @@ pub(super) fn socket<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Socket
             "{text:?} is not an address of this computer with a port, such as 127.0.0.1:3620"
         ))
     };
-    bare(&text).parse().map(Some).map_err(|_| wrong())
+    hearth_types::typed::parse_socket(&text).map(Some).ok_or_else(wrong)
 }
 
 /// Reads the token of the validator API. A URL can contain it without changes. No error repeats it.

@@ -52,10 +52,25 @@ pub fn parse_server(text: &str) -> Result<(Operator, String), SsvError> {
     Ok((parse_operator(&format!("{number}={key}"))?, address.trim().to_owned()))
 }
 
-/// Operators with their addresses from a file, one in each line. Ignores empty lines and those with a `#` at
-/// the start.
+/// Operator in `operators_info.json`, which the web app of SSV Network and `ssv-dkg` use.
+#[derive(serde::Deserialize)]
+struct ListedServer {
+    id: u64,
+    public_key: String,
+    ip: String,
+}
+
+/// Operators with their addresses from a file: a JSON list, or one in each line. Ignores empty lines and those
+/// with a `#` at the start.
 pub fn read_servers(path: &Path) -> Result<Vec<(Operator, String)>, SsvError> {
     let list = read_text(path, MOST_LIST_BYTES).map_err(unreadable(path))?;
+    if list.trim_start().starts_with('[') {
+        let listed: Vec<ListedServer> = serde_json::from_str(&list)
+            .map_err(|source| SsvError::ServerList { path: path.to_owned(), source })?;
+        let server =
+            |ListedServer { id, public_key, ip }| parse_server(&format!("{id}={ip},{}", public_key.trim()));
+        return listed.into_iter().map(server).collect();
+    }
     let lines = list.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines.map(parse_server).collect()
 }
@@ -141,6 +156,23 @@ mod tests {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../hearth-ssv/tests/vectors/operators.json");
         let vectors: serde_json::Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
         OperatorPrivateKey::parse(vectors["operators"][position]["private"].as_str().unwrap()).unwrap()
+    }
+
+    #[test]
+    fn list_of_servers_is_the_same_in_both_forms() {
+        let (folder, key) = (tempfile::tempdir().unwrap(), private_key(0).public_key().to_string());
+        let read = |text: String| {
+            std::fs::write(folder.path().join("list"), text).unwrap();
+            read_servers(&folder.path().join("list"))
+        };
+        let expected = read(format!("# mine\n12=https://dkg.example.org:3030,{key}\n")).unwrap();
+        let json =
+            format!(r#"[{{"id":12,"name":"A","public_key":"{key}","ip":"https://dkg.example.org:3030"}}]"#);
+        for text in [json.clone(), format!("\u{feff}\r\n{json}\r\n")] {
+            assert_eq!(read(text).unwrap(), expected);
+        }
+        let error = read(json.replace("\"ip\"", "\"address\"")).unwrap_err().to_string();
+        assert!(error.contains("missing field `ip`"), "{error}");
     }
 
     /// Lets four operators create a validator.

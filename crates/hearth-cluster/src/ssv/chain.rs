@@ -12,11 +12,12 @@ use hearth_files::read;
 use hearth_files::write::{parent, replace_private};
 use hearth_obol::cluster::Networks;
 use hearth_ssv::contract::{
-    ContractRefusal, EventFilter, FollowError, Follower, MOST_STATE_BYTES, NetworkState, RegistrationProblem,
-    Request, Response, SsvNetwork, View,
+    ContractRefusal, EventFilter, FollowError, Follower, Gap, MOST_STATE_BYTES, NetworkState,
+    RegistrationProblem, Request, Response, SsvNetwork, View,
 };
 use hearth_ssv::{InvalidOperatorKey, OperatorId};
 use hearth_types::{ContractCall, ForkVersion, ValidatorPubkey};
+use rand::seq::SliceRandom;
 use thiserror::Error;
 
 use super::registered::RegisteredValidators;
@@ -25,6 +26,11 @@ use crate::installation::Installation;
 
 /// Most blocks that are read again after a command or check. They take one request.
 const UNSAVED_BLOCKS: u64 = 1_000;
+
+/// Operators whose validators are compared with the contract at each read. All are once a day, and while there is a gap.
+const COMPARED_OPERATORS: usize = 32;
+/// Error code of JSON-RPC for history that a client has deleted (EIP-4444).
+const PRUNED: i64 = 4444;
 
 /// Pace of a reader.
 #[derive(Clone, Copy)]
@@ -83,6 +89,19 @@ pub enum ChainError {
     /// The client has none of the events with which the network began.
     #[error("the execution client has no old events of SSV Network. Use one with the receipts of all blocks")]
     NoHistory,
+    /// The client left out events without an error.
+    #[error(
+        "events of SSV Network are missing in the execution client: {0}. Use one with the receipts of all blocks"
+    )]
+    Gap(Gap),
+    /// The events were read, but may not be all.
+    #[error("{cause}")]
+    Incomplete {
+        /// A gap, or the reason why none could be ruled out.
+        cause: Box<Self>,
+        /// Validators that are registered by these events.
+        found: RegisteredValidators,
+    },
     /// The contract returned something else than requested.
     #[error("the contract of SSV Network gave no usable answer. Check that the execution client is in sync")]
     NoAnswer,
@@ -106,6 +125,16 @@ pub enum ChainError {
     /// The async runtime did not start.
     #[error("cannot ask the execution client: {0}")]
     System(io::Error),
+}
+
+impl ChainError {
+    /// Whether events are missing.
+    pub fn is_of_history(&self) -> bool {
+        match self {
+            Self::Incomplete { cause, .. } => cause.is_of_history(),
+            _ => matches!(self, Self::NoHistory | Self::Gap(_)),
+        }
+    }
 }
 
 /// Where the events come from, and where their result is kept.
@@ -140,14 +169,81 @@ impl Chain {
         let path = source.installation.ssv_state(network.name);
         // If the folder cannot be made, the state is not saved.
         let _made = Installation::make(Some(parent(&path)));
-        let state = read_state((&client, network), &path, NetworkState::new(), BY_COMMAND, progress).await?;
-        let chain = Self { network, state, client };
-        chain.check_version().await?;
-        Ok(chain)
+        Self::read_whole((client, network), &path, NetworkState::new(), BY_COMMAND, progress).await
+    }
+
+    /// Reads the events, and fails if some are missing. A gap is not kept. It may come from an earlier client, so
+    /// a saved state with a gap is read again.
+    pub(super) async fn read_whole(
+        (mut client, network): (ExecutionClient, SsvNetwork),
+        path: &Path,
+        empty: NetworkState,
+        pace: Pace,
+        progress: Progress<'_>,
+    ) -> Result<Self, ChainError> {
+        let mut may_be_old = path.exists();
+        loop {
+            let mut chain = Self::read((client, network), path, empty.clone(), pace, progress).await?;
+            chain.check_version().await?;
+            match chain.compare(path).await {
+                Err(gap @ ChainError::Gap(_)) => {
+                    let _absent = std::fs::remove_file(path);
+                    if !std::mem::take(&mut may_be_old) {
+                        return Err(gap);
+                    }
+                }
+                compared => return compared.map(|()| chain),
+            }
+            client = chain.client;
+        }
+    }
+
+    async fn read(
+        (client, network): (ExecutionClient, SsvNetwork),
+        path: &Path,
+        empty: NetworkState,
+        pace: Pace,
+        progress: Progress<'_>,
+    ) -> Result<Self, ChainError> {
+        let state = read_state((&client, network), path, empty, pace, progress).await?;
+        Ok(Self { network, state, client })
+    }
+
+    /// Compares the events with the counts of the contract. The state in `path` remembers whether all agreed.
+    async fn compare(&mut self, path: &Path) -> Result<(), ChainError> {
+        let (before, block) = (self.state.compared, settled_block(&self.state));
+        let recent = before.filter(|compared| compared.abs_diff(block) <= WATCHED_BLOCKS);
+        let gap = self.gap(if recent.is_some() { COMPARED_OPERATORS } else { usize::MAX }).await?;
+        self.state.compared = gap.is_none().then(|| recent.unwrap_or(block));
+        if self.state.compared != before {
+            save(&self.state, &self.network, path);
+        }
+        gap.map_or(Ok(()), |gap| Err(ChainError::Gap(gap)))
+    }
+
+    /// Looks for missing events. Asks the contract about this many operators, chosen at random.
+    async fn gap(&self, compared: usize) -> Result<Option<Gap>, ChainError> {
+        if let Some(gap) = self.state.gap(&self.network) {
+            return Ok(Some(gap));
+        }
+        if let Some((next, gap)) = self.state.next_operator()
+            && self.try_answer(&self.network.validators_of(next)).await?.flatten().is_some()
+        {
+            return Ok(Some(gap));
+        }
+        let mut operators: Vec<_> = self.state.validators_by_operator().into_iter().collect();
+        operators.shuffle(&mut rand::rng());
+        for (operator, seen) in operators.into_iter().take(compared) {
+            let counted = self.try_answer(&self.network.validators_of(operator)).await?.flatten();
+            if let Some(counted) = counted.filter(|counted| *counted > seen) {
+                return Ok(Some(Gap::Validators { counted, seen }));
+            }
+        }
+        Ok(None)
     }
 
     /// Fails if the contract has a version whose answers may have another meaning.
-    pub(super) async fn check_version(&self) -> Result<(), ChainError> {
+    async fn check_version(&self) -> Result<(), ChainError> {
         let version = self.answer(&self.network.version()).await?;
         if version.starts_with("v2.") { Ok(()) } else { Err(ChainError::OtherVersion(version)) }
     }
@@ -191,8 +287,8 @@ pub fn registered_validators(
             return Err(ChainError::ClusterChain { expected, found });
         }
         let empty = NetworkState::watching(validators.iter().copied());
-        let state = read_state((&client, network), file, empty, BY_NODE, progress).await?;
-        let chain = Chain { network, state, client };
+        // A state with a gap is kept, because it still shows new registrations.
+        let mut chain = Chain::read((client, network), file, empty, BY_NODE, progress).await?;
         let mut registered = Vec::new();
         for (validator, registration) in chain.state.registrations() {
             // Some clients leave out old events, such as the removal of a validator.
@@ -200,7 +296,11 @@ pub fn registered_validators(
                 registered.push((*validator, registration.clone()));
             }
         }
-        Ok(registered.into_iter().collect())
+        let found = registered.into_iter().collect();
+        match chain.compare(file).await {
+            Ok(()) => Ok(found),
+            Err(cause) => Err(ChainError::Incomplete { cause: Box::new(cause), found }),
+        }
     })
 }
 
@@ -220,7 +320,7 @@ pub(super) async fn connect(url: &str) -> Result<(ExecutionClient, SsvNetwork), 
 }
 
 /// Continues from the saved state, or from `empty` if there is none for the same part of the network.
-pub(super) async fn read_state(
+async fn read_state(
     (client, network): (&ExecutionClient, SsvNetwork),
     path: &Path,
     empty: NetworkState,
@@ -260,6 +360,9 @@ async fn follow(
                 let received = follower.receive(response, clock::now());
                 received.map_err(|source| ChainError::Events { client: client.name().clone(), source })?;
                 file.update(follower, file.lost_blocks);
+            }
+            Err(BeaconError { problem: Problem::Call { code: PRUNED, .. }, .. }) => {
+                return Err(ChainError::NoHistory);
             }
             Err(error) => {
                 let can_continue = may_be_limit(&error.problem) && follower.halve_range();
@@ -321,10 +424,14 @@ impl StateFile<'_> {
             return;
         }
         self.block = block;
-        let Some(json) = follower.state().to_json(follower.network()) else { return };
-        if let Err(error) = replace_private(self.path, json.as_bytes()) {
-            tracing::warn!(path = %self.path.display(), %error, "cannot save the state of SSV Network");
-        }
+        save(follower.state(), follower.network(), self.path);
+    }
+}
+
+fn save(state: &NetworkState, network: &SsvNetwork, path: &Path) {
+    let Some(json) = state.to_json(network) else { return };
+    if let Err(error) = replace_private(path, json.as_bytes()) {
+        tracing::warn!(path = %path.display(), %error, "cannot save the state of SSV Network");
     }
 }
 

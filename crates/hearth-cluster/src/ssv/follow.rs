@@ -6,7 +6,7 @@ use std::path::Path;
 use hearth_ssv::contract::{AnnouncedFee, ClusterId, NetworkState, OperatorFacts};
 use hearth_ssv::{OperatorId, OwnerAddress};
 
-use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect, read_state};
+use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
 use super::report::ClusterReport;
 use crate::clock;
 
@@ -57,9 +57,7 @@ pub fn follow(
     ask(async {
         let (client, network) = connect(execution_client).await?;
         let empty = NetworkState::following(owners.iter().copied());
-        let state = read_state((&client, network), file, empty, BY_NODE, progress).await?;
-        let chain = Chain { network, state, client };
-        chain.check_version().await?;
+        let chain = Chain::read_whole((client, network), file, empty, BY_NODE, progress).await?;
         chain.follow(owners).await
     })
 }

@@ -68,6 +68,12 @@ impl RegisteredValidators {
         replace_private(&folder.join(FILE_NAME), &serde_json::to_vec(&saved)?)
     }
 
+    /// Adds the validators of an earlier check.
+    #[must_use]
+    pub fn with_earlier(&self, earlier: Self) -> Self {
+        earlier.0.into_iter().chain(self.0.clone()).collect()
+    }
+
     /// Public keys of the validators.
     pub fn keys(&self) -> impl Iterator<Item = ValidatorPubkey> + '_ {
         self.0.keys().copied()

@@ -47,6 +47,10 @@ pub(crate) struct Contract {
     most_blocks: u64,
     /// Whether the client has lost the events of removed validators.
     pub(crate) omits_removals: bool,
+    /// Blocks whose events the client leaves out without an error.
+    pub(crate) lost: BTreeSet<u64>,
+    /// First block whose receipts the client has.
+    pub(crate) pruned_before: u64,
     /// Whether the client returns events in the wrong order.
     pub(crate) is_unordered: bool,
     /// First and last block of each request for logs.
@@ -99,6 +103,8 @@ impl Contract {
             age_ms: 0,
             most_blocks: 60_000,
             omits_removals: false,
+            lost: BTreeSet::new(),
+            pruned_before: 0,
             is_unordered: false,
             requested: Vec::new(),
             logs,
@@ -109,7 +115,24 @@ impl Contract {
         for (position, id) in IDS.iter().enumerate() {
             contract.emit(vec![operator_added(*id, &operator_key(position))]);
         }
+        // The contract leaves out no number. The network ignores these operators, because their key is known.
+        let (others, key) = ((1..IDS[3]).filter(|id| !IDS.contains(id)), operator_key(3));
+        let last = contract.logs.pop().into_iter().chain(others.map(|id| operator_added(id, &key)));
+        let last = place(last.collect(), contract.block(contract.head));
+        contract.logs.extend(last);
         contract
+    }
+
+    /// Facts of an operator, as `getOperatorById` returns them.
+    fn operator(&self, id: u64) -> [u128; 6] {
+        let added = operator_added(id, "");
+        if !self.logs.iter().any(|log| log.topics[..2] == added.topics[..2]) {
+            return [0; 6];
+        }
+        let paying =
+            self.accounts.iter().filter(|((_, ids), (cluster, _))| ids.contains(&id) && cluster.is_active);
+        let validators = paying.map(|(_, (cluster, _))| u128::from(cluster.validators)).sum();
+        [7, FEE, validators, 0, 0, (!self.left.contains(&id)).into()]
     }
 
     /// Puts events into a new block.
@@ -255,7 +278,7 @@ impl Contract {
         let operator = || number(arguments, 0) as u64;
         match selector.as_str() {
             "0d8e6e2c" => Ok(encode(&[Part::Bytes(b"v2.0.0")])),
-            "be3f058e" => words(&[7, FEE, 3, 0, 0, (!self.left.contains(&operator())).into()]),
+            "be3f058e" => words(&self.operator(operator())),
             "03b3d436" => match self.announced.get(&operator()) {
                 Some(fee) => words(&[1, *fee, 0, u32::MAX.into()]),
                 None => words(&[0; 4]),
@@ -297,10 +320,13 @@ impl Contract {
                 let (from, to) =
                     (number(&params[0]["fromBlock"]).unwrap(), number(&params[0]["toBlock"]).unwrap());
                 self.requested.push((from, to));
-                if to - from < self.most_blocks {
+                if from < self.pruned_before {
+                    Err(json!({ "code": 4444, "message": "pruned history unavailable" }))
+                } else if to - from < self.most_blocks {
                     let logs = self.logs.iter().filter(|log| (from..=to).contains(&log.block.number));
                     let is_lost = |log: &&ContractLog| {
-                        self.omits_removals && log.topics[0].to_string() == VALIDATOR_REMOVED
+                        self.lost.contains(&log.block.number)
+                            || (self.omits_removals && log.topics[0].to_string() == VALIDATOR_REMOVED)
                     };
                     let logs = logs.filter(|log| is_selected(log, &params[0]["topics"]) && !is_lost(log));
                     let mut logs: Vec<_> = logs.map(in_json).collect();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hearth_qbft::Config;
 use hearth_types::{
-    AttestationData, Duty, DutyKind, Epoch, OperatorIndex, PayloadStatus, Proposal, SignatureBytes, Slot,
+    AttestationData, Duty, DutyKind, Epoch, OperatorIndex, PayloadStatus, Proposal, Root, SignatureBytes, Slot,
     UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 
@@ -34,6 +34,8 @@ pub(super) struct ActiveDuty {
     /// `None` for duties without consensus: their messages follow from the chain and cannot be slashed.
     pub(super) agreement: Option<Agreement>,
     pub(super) view: ChainView,
+    /// Head that our own value builds on or votes for.
+    pub(super) own_head: Option<Root>,
     /// Status of the payload that our own beacon node has settled on.
     pub(super) payload_status: Option<PayloadStatus>,
     /// Attestation data that the operators agreed on.
@@ -190,6 +192,7 @@ impl<D: DutyProtocol> Workflow<D> {
             due: due.min(now),
             agreement,
             view: ChainView::default(),
+            own_head: None,
             payload_status: None,
             voted: None,
             block: self.agreed_block(duty.slot).filter(|_| duty.kind == DutyKind::Payload),

@@ -7,6 +7,7 @@ use hearth_types::{
     AggregateAndProof, ContributionAndProof, Duty, DutyKind, OperatorIndex, Quorum, UnixMillis, ValidatorPubkey,
 };
 
+use super::freshness::{end_first_round, heads_of};
 use super::{Alarm, Output, SignRequest, Workflow};
 use crate::agree::Step;
 use crate::message::DutyMember;
@@ -23,6 +24,9 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) {
         let duty = message.duty;
+        if self.is_resignation(&message) {
+            out.push(end_first_round(now, duty));
+        }
         match self.active_duties.get_mut(&duty).and_then(|active| active.agreement.as_mut()) {
             Some(agreement) => {
                 let steps = agreement.receive(via, message);
@@ -36,6 +40,7 @@ impl<D: DutyProtocol> Workflow<D> {
     pub(super) fn propose(&mut self, now: UnixMillis, duty: Duty, value: &AgreedValue, out: &mut Vec<Output>) {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
         active.progress.fetched_after_ms.get_or_insert(now.millis_since(active.due));
+        active.own_head = active.own_head.or_else(|| heads_of(value).pop());
         let Some(agreement) = &mut active.agreement else { return };
         let steps = agreement.propose(self.protocol.encode_value(&self.spec, value));
         self.carry_out(now, duty, steps, out);
@@ -76,6 +81,7 @@ impl<D: DutyProtocol> Workflow<D> {
                     self.active_duties.entry(duty).and_modify(|active| active.proposed = Some(now));
                     self.check_proposal(now, draft, out);
                 }
+                Step::Send(draft) if self.leads_from_behind(&draft) => out.push(end_first_round(now, duty)),
                 Step::Send(draft) => out.push(Output::SendConsensus(draft)),
                 Step::Arm(timer) => {
                     let is_hopeless = timer.arming == Arming::First && self.lacks_leader(duty);
@@ -118,6 +124,7 @@ impl<D: DutyProtocol> Workflow<D> {
             active.voted = attestations.values().next().map(|attestation| attestation.data);
             self.ask_late(Duty { kind: DutyKind::Aggregator, ..duty }, out);
         }
+        self.compare_heads(duty, &agreed);
         if let AgreedValue::Block(_, proposal) = &agreed {
             self.store_agreed_block(now, duty, proposal, out);
         }

@@ -1,5 +1,5 @@
-//! Checks whether this operator supports a proposal with its PREPARE: it must be able to sign it, and its own
-//! beacon node must follow the same chain.
+//! Checks whether this operator supports a proposal with its PREPARE: it must be able to sign it, its own
+//! beacon node must follow the same chain, and the proposal must be fresh.
 //!
 //! Without our PREPARE the cluster loses one round at most, and a later leader may do better. A decision cannot
 //! be undone.
@@ -12,7 +12,7 @@ use hearth_types::{AttestationData, Duty, DutyKind, PayloadStatus, Slot, UnixMil
 use super::active_duty::ActiveDuty;
 use super::{Alarm, CheckReply, CheckRequest, LeaderMismatchPolicy, Objection, Output, Workflow};
 use crate::sign::Signable;
-use crate::{AgreedValue, BeaconRequest, ConsensusDraft, DutyEvent, DutyProtocol, sign};
+use crate::{AgreedValue, Arming, BeaconRequest, ConsensusDraft, DutyEvent, DutyProtocol, Timer, sign};
 
 /// Delay before a beacon node that disagrees with the leader is asked again. It may be late by one block.
 const RECHECK_MS: u64 = 250;
@@ -110,6 +110,12 @@ impl<D: DutyProtocol> Workflow<D> {
                 return;
             }
         };
+        if let Some(reason) = self.outdated(duty, round, &proposed) {
+            out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
+            // It will not become fresh, and the next leader needs the time.
+            let alarm = Alarm::RoundEnd(duty, Timer { round, arming: Arming::Again });
+            return out.push(Output::SetAlarm { at: now, alarm });
+        }
         // A later leader may have the payload. If none has it, the block alone still earns its reward.
         let is_bare =
             round == Round::FIRST && matches!(&proposed, AgreedValue::Block(_, block) if block.lacks_payload);

@@ -9,6 +9,7 @@ mod collecting;
 mod early;
 mod exits;
 mod fee_recipient;
+mod freshness;
 mod gloas;
 mod properties;
 mod schedule;

@@ -179,23 +179,24 @@ fn unknown_validator_in_the_response_is_ignored() {
         slashed: false,
         waiting: None,
         leaves: None,
+        paid_out: false,
     };
     let known = operator.receive(BeaconResponse::Validators(Ok(vec![record(0), unknown])));
     assert_eq!(queries(&known), [duties_asked(2, 1)]);
 }
 
 #[test]
-fn missing_active_validators_are_reported() {
+fn inactive_validators_are_no_trouble_with_the_beacon_node() {
     let waiting = ValidatorRecord { active: false, ..record(0) };
     for (name, records, told) in [
-        ("unknown to the chain", vec![], true),
-        ("waiting to be activated", vec![waiting], true),
-        ("slashed", vec![ValidatorRecord { slashed: true, ..record(0) }], true),
-        ("one of two", vec![waiting, record(1)], false),
+        ("unknown to the chain", Ok(vec![]), false),
+        ("waiting to be activated", Ok(vec![waiting]), false),
+        ("slashed", Ok(vec![ValidatorRecord { slashed: true, ..record(0) }]), false),
+        ("no response", Err(BeaconFailure::Unreachable("connection refused".into())), true),
     ] {
         let mut operator = Operator::new(cluster(2));
         let _ = operator.start_slot(8);
-        let outputs = operator.receive(BeaconResponse::Validators(Ok(records)));
+        let outputs = operator.receive(BeaconResponse::Validators(records));
         let events = |output: &Output| matches!(output, Output::Report(DutyEvent::ChainTrouble { .. }));
         assert_eq!(outputs.iter().any(events), told, "{name}");
     }

@@ -184,6 +184,7 @@ pub(crate) fn record(position: usize) -> ValidatorRecord {
         slashed: false,
         waiting: None,
         leaves: None,
+        paid_out: false,
     }
 }
 

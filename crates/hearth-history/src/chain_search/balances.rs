@@ -18,7 +18,7 @@ use crate::history::{BalanceUpdate, Balances};
 
 /// Most slots between two balances whose blocks are read. If the node was off for longer and a balance changed
 /// much, the earnings of that time are unknown.
-const MOST_BLOCKS: u64 = 128;
+const MOST_BLOCKS: u64 = 512;
 
 /// Withdrawals and proposals of our validators.
 type OwnEvents = BTreeMap<ValidatorIndex, InBlocks>;
@@ -412,6 +412,7 @@ fn add(one: Settlement, other: Settlement) -> Settlement {
     Settlement {
         earned: one.earned.saturating_add(other.earned),
         withdrawn: one.withdrawn.saturating_add(other.withdrawn.get()),
+        moved: one.moved.saturating_add(other.moved.get()),
         deposited: one.deposited.saturating_add(other.deposited.get()),
     }
 }

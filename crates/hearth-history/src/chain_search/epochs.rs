@@ -2,23 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use hearth_api::duty::OnChain;
 use hearth_beacon::REWARDS_FINAL_AFTER;
-use hearth_types::{Duty, Epoch, LockHash, ValidatorIndex};
+use hearth_types::{Epoch, LockHash, ValidatorIndex};
 
 use crate::chain_search::{EpochsQuery, EpochsResult};
 
+/// Age in epochs up to which the attestations of an absence are searched one by one. Older ones only count, by
+/// their rewards, because a beacon node has to compute an old state for each slot.
+pub const DETAILED_EPOCHS: u64 = 16;
 /// Successive errors after which the search ends. The beacon node lacks the endpoint or the states.
 const MOST_ERRORS: usize = 3;
-
-/// Result for a cluster.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum EpochAnswer {
-    /// Result of a duty that this node did not know.
-    Duty(Duty, OnChain),
-    /// Attestations while this node was offline.
-    Away(EpochsResult),
-}
 
 /// Searches for past epochs of all clusters.
 #[derive(Debug, Default)]
@@ -28,68 +21,59 @@ pub struct EpochSearch {
 }
 
 impl EpochSearch {
-    /// Adds a search. It comes before all others.
+    /// Adds a search. It comes before all others, as soon as its rewards are final.
     pub fn add(&mut self, query: EpochsQuery) {
         self.queries.push(query);
         self.errors = 0;
     }
 
     /// Next request. `None`: there is none yet.
-    pub fn question(&self, now: Epoch) -> Option<(Epoch, &[ValidatorIndex])> {
-        let query = self.queries.last()?;
-        let epoch = *query.epochs.end();
-        (epoch.saturating_add(REWARDS_FINAL_AFTER) <= now).then_some((epoch, &query.validators))
+    pub fn question(&mut self, now: Epoch) -> Option<(LockHash, Epoch, &[ValidatorIndex])> {
+        let is_due = |query: &EpochsQuery| query.epochs.end().saturating_add(REWARDS_FINAL_AFTER) <= now;
+        let position = self.queries.iter().rposition(is_due)?;
+        self.queries.get_mut(position..)?.rotate_left(1);
+        self.queries.last().map(|query| (query.cluster, *query.epochs.end(), query.validators.as_slice()))
     }
 
     /// Handles the response to that request. `None`: it failed.
-    pub fn answer(&mut self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> Vec<(LockHash, EpochAnswer)> {
+    pub fn answer(&mut self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> Vec<(LockHash, EpochsResult)> {
         let Some(results) = results else {
             self.errors += 1;
             let given_up =
                 if self.errors < MOST_ERRORS { Vec::new() } else { std::mem::take(&mut self.queries) };
-            let away = given_up.into_iter().filter(|query| query.stands_for.is_none());
-            return away.map(|query| (query.cluster, query.answered(None))).collect();
+            return given_up.into_iter().map(|query| query.answered(None)).collect();
         };
+        self.take_epoch().map(|query| query.answered(Some(results))).into_iter().collect()
+    }
+
+    /// Removes the epoch of that request, and returns it.
+    pub fn take_epoch(&mut self) -> Option<EpochsQuery> {
         self.errors = 0;
-        let Some(mut query) = self.queries.pop() else { return Vec::new() };
+        let query = self.queries.pop()?;
         let (first, last) = query.epochs.clone().into_inner();
-        query.epochs = last..=last;
-        let answer = (query.cluster, query.answered(Some(results)));
         if first < last {
-            query.epochs = first..=last.saturating_sub(1);
-            self.queries.push(query);
+            self.queries.push(EpochsQuery { epochs: first..=last.saturating_sub(1), ..query.clone() });
         }
-        vec![answer]
+        Some(EpochsQuery { epochs: last..=last, ..query })
     }
 }
 
 impl EpochsQuery {
-    fn answered(&self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> EpochAnswer {
-        match (self.stands_for, results) {
-            (Some(duty), Some(results)) => {
-                let has = |validator: &ValidatorIndex| results.get(validator) == Some(&true);
-                let delays = self.validators.iter().map(|validator| has(validator).then_some(0)).collect();
-                EpochAnswer::Duty(duty, OnChain { delays, best: Some(0), settled: true, network: None })
-            }
-            (_, results) => {
-                let asked = u32::try_from(self.validators.len()).unwrap_or(u32::MAX);
-                EpochAnswer::Away(EpochsResult { epochs: self.epochs.clone(), asked, results })
-            }
-        }
+    fn answered(self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> (LockHash, EpochsResult) {
+        let asked = u32::try_from(self.validators.len()).unwrap_or(u32::MAX);
+        (self.cluster, EpochsResult { epochs: self.epochs, asked, results })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use hearth_types::Slot;
-
     use super::*;
 
     const CLUSTER: LockHash = LockHash::new([1; 32]);
 
-    fn query(first: u64, last: u64, stands_for: Option<Duty>) -> EpochsQuery {
+    fn query(first: u64, last: u64) -> EpochsQuery {
         let validators = [7, 8].map(ValidatorIndex::new).to_vec();
-        EpochsQuery { cluster: CLUSTER, epochs: Epoch::new(first)..=Epoch::new(last), validators, stands_for }
+        EpochsQuery { cluster: CLUSTER, epochs: Epoch::new(first)..=Epoch::new(last), validators }
     }
 
     fn results(seven: bool, eight: bool) -> BTreeMap<ValidatorIndex, bool> {
@@ -99,36 +83,37 @@ mod tests {
     #[test]
     fn epochs_are_requested_newest_first_once_rewards_are_final() {
         let mut search = EpochSearch::default();
-        search.add(query(4, 5, None));
-        let asked = |search: &EpochSearch, now| search.question(Epoch::new(now)).map(|(epoch, _)| epoch.get());
-        assert_eq!((asked(&search, 6), asked(&search, 7)), (None, Some(5)));
+        search.add(query(4, 5));
+        let asked =
+            |search: &mut EpochSearch, now| search.question(Epoch::new(now)).map(|(_, epoch, _)| epoch.get());
+        assert_eq!((asked(&mut search, 6), asked(&mut search, 7)), (None, Some(5)));
         let answers = search.answer(Some(results(true, false)));
         let attested = EpochsResult {
             epochs: Epoch::new(5)..=Epoch::new(5),
             asked: 2,
             results: Some(results(true, false)),
         };
-        assert_eq!(answers, [(CLUSTER, EpochAnswer::Away(attested))]);
-        assert_eq!(asked(&search, 7), Some(4));
+        assert_eq!(answers, [(CLUSTER, attested)]);
+        assert_eq!(asked(&mut search, 7), Some(4));
         let _answers = search.answer(Some(results(true, true)));
-        assert_eq!(asked(&search, 100), None);
+        assert_eq!(asked(&mut search, 100), None);
+    }
+
+    #[test]
+    fn search_that_waits_for_its_rewards_delays_no_other() {
+        let mut search = EpochSearch::default();
+        [query(3, 3), query(6, 6)].into_iter().for_each(|query| search.add(query));
+        assert_eq!(search.question(Epoch::new(7)).map(|(_, epoch, _)| epoch.get()), Some(3));
+        assert_eq!(search.take_epoch(), Some(query(3, 3)));
     }
 
     #[test]
     fn result_is_unknown_after_three_errors() {
         let mut search = EpochSearch::default();
-        search.add(query(4, 9, None));
+        search.add(query(4, 9));
         assert_eq!([search.answer(None), search.answer(None)], [vec![], vec![]]);
         let unknown = EpochsResult { epochs: Epoch::new(4)..=Epoch::new(9), asked: 2, results: None };
-        assert_eq!(search.answer(None), [(CLUSTER, EpochAnswer::Away(unknown))]);
+        assert_eq!(search.answer(None), [(CLUSTER, unknown)]);
         assert_eq!(search.question(Epoch::new(100)), None);
-    }
-
-    #[test]
-    fn other_operators_may_have_performed_an_unknown_duty() {
-        let (mut search, duty) = (EpochSearch::default(), Duty::attester(Slot::new(9)));
-        search.add(query(2, 2, Some(duty)));
-        let on_chain = OnChain { delays: vec![Some(0), None], best: Some(0), settled: true, network: None };
-        assert_eq!(search.answer(Some(results(true, false))), [(CLUSTER, EpochAnswer::Duty(duty, on_chain))]);
     }
 }

@@ -1,22 +1,31 @@
-//! Search for attestations and proposals in blocks. Pure: returns the requests to send and takes the responses.
+//! Search for the results of duties in blocks. Pure: returns the requests to send and takes the responses.
 //!
-//! The first block after a slot also shows how many validators of the whole network attested on time.
+//! A result is first settled as soon as the blocks show it. A reorg can still change it, so the same blocks are read
+//! again when the chain has finalized them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hearth_api::duty::{NetworkVotes, OnChain};
-use hearth_beacon::{Block, Committee, Places};
-use hearth_types::{ChainSpec, Duty, DutyKind, ForkName, Slot, ValidatorIndex};
+use hearth_api::duty::OnChain;
+use hearth_beacon::{Block, Committee};
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, Slot, SyncDuty, ValidatorIndex};
 
+use super::inquiry::Inquiry;
 use crate::chain_search::{DutyQuery, FoundAttestation};
 use crate::history::Whose;
+
+/// Epochs after which a result no longer waits for finality.
+const LONGEST_WAIT: u64 = 64;
+/// Failed requests after which a result stays as it is. The beacon nodes lack the block or the state.
+const MOST_FAILURES: u8 = 32;
 
 /// Request to a beacon node.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Question {
     /// The committees of this slot.
     Committees(Slot),
+    /// The places of our validators in the sync committee of this epoch.
+    SyncCommittee(Epoch),
     /// The block of this slot.
     Block(Slot),
 }
@@ -30,512 +39,158 @@ pub struct Found {
     pub duty: Duty,
     /// Result on the chain so far.
     pub on_chain: OnChain,
+    /// Settled result that this one replaces, because of a reorg.
+    pub replaces: Option<OnChain>,
+    /// Validators of a duty that this node has no record of.
+    pub unseen: Option<Vec<ValidatorIndex>>,
 }
 
 /// All active searches.
 pub struct Search {
     spec: Arc<ChainSpec>,
-    duties: BTreeMap<(Slot, Whose), Votes>,
-    proposals: BTreeMap<(Slot, Whose), ValidatorIndex>,
+    duties: BTreeMap<(Duty, Whose), Entry>,
+    /// Places in the sync committee, for the latest epochs.
+    members: BTreeMap<Epoch, Vec<SyncDuty>>,
+    /// Slot of the last finalized block: at the call of [`Search::finalize`] before the last one, and at the last one.
+    finalized: [Option<Slot>; 2],
     /// Requests that failed since the last [`Search::begin_round`].
     unanswered: BTreeSet<Question>,
 }
 
-struct Votes {
-    validators: Vec<ValidatorIndex>,
-    found: OnChain,
-    /// Slot of the next block to search.
-    next: Slot,
-    places: Option<Places>,
+/// Search for one duty.
+struct Entry {
+    inquiry: Inquiry,
+    /// Result that waits for finality.
+    settled: Option<OnChain>,
+    is_unseen: bool,
+    failures: u8,
 }
 
 impl Search {
     /// Search without duties.
-    pub const fn new(spec: Arc<ChainSpec>) -> Self {
-        Self { spec, duties: BTreeMap::new(), proposals: BTreeMap::new(), unanswered: BTreeSet::new() }
+    pub fn new(spec: Arc<ChainSpec>) -> Self {
+        let (duties, members) = (BTreeMap::new(), BTreeMap::new());
+        Self { spec, duties, members, finalized: [None; 2], unanswered: BTreeSet::new() }
     }
 
     /// Starts the search for a duty, unless it is active.
     pub fn add(&mut self, query: DutyQuery) {
-        let DutyQuery { whose, duty: Duty { slot, kind }, validators, .. } = query;
-        // Before Electra, blocks encode committees in another way.
-        let fork = self.spec.forks.at(self.spec.epoch_of(slot));
-        if validators.is_empty() || !fork.is_ok_and(|fork| fork.name >= ForkName::Electra) {
-            return;
-        }
-        if kind == DutyKind::Proposer {
-            self.proposals.extend(validators.first().map(|proposer| ((slot, whose), *proposer)));
-            return;
-        }
-        let found = OnChain { delays: vec![None; validators.len()], ..OnChain::default() };
-        let votes = Votes { validators, found, next: slot.next(), places: None };
-        self.duties.entry((slot, whose)).or_insert(votes);
+        self.insert(query, false);
     }
 
-    /// Begins a round, in which each request is sent at most once. Removes searches that are too old for a
-    /// result.
+    /// The same for a duty that this node learns of afterwards. It has only a settled result.
+    pub fn add_unseen(&mut self, query: DutyQuery) {
+        self.insert(query, true);
+    }
+
+    fn insert(&mut self, DutyQuery { whose, duty, validators, .. }: DutyQuery, is_unseen: bool) {
+        // Before Electra, blocks encode committees in another way.
+        let fork = self.spec.forks.at(self.spec.epoch_of(duty.slot));
+        if !validators.is_empty() && fork.is_ok_and(|fork| fork.name >= ForkName::Electra) {
+            let entry =
+                Entry { inquiry: Inquiry::new(duty, validators), settled: None, is_unseen, failures: 0 };
+            self.duties.entry((duty, whose)).or_insert(entry);
+        }
+    }
+
+    /// Whether a duty of [`Self::add_unseen`] has no result.
+    pub fn has_unseen(&self) -> bool {
+        self.duties.values().any(|entry| entry.is_unseen && entry.settled.is_none())
+    }
+
+    /// Whether a result waits for finality.
+    pub fn awaits_finality(&self) -> bool {
+        self.duties.values().any(|entry| entry.inquiry.found.settled)
+    }
+
+    /// Begins a round, in which each request is sent at most once.
     pub fn begin_round(&mut self, now: Slot) {
         self.unanswered.clear();
-        let spec = &self.spec;
-        let longest_delay = spec.slots_per_epoch();
-        let is_young = |slot: &Slot| last_block_for(spec, *slot).saturating_add(longest_delay) >= now;
-        self.duties.retain(|(slot, _), _| is_young(slot));
-        self.proposals.retain(|(slot, _), _| is_young(slot));
+        let oldest = self.spec.first_slot(self.spec.epoch_of(now).saturating_sub(LONGEST_WAIT));
+        self.duties.retain(|(duty, _), entry| {
+            entry.failures < MOST_FAILURES && (duty.slot >= oldest || !entry.inquiry.found.settled)
+        });
+        self.members = self.members.split_off(&self.spec.epoch_of(now).saturating_sub(1));
+    }
+
+    /// Sets the last finalized block, and searches again for the results that were finalized at the call before.
+    /// While Prysm finalizes blocks, it reports their slots as empty.
+    pub fn finalize(&mut self, newest: Slot) {
+        self.finalized = [self.finalized[1], Some(newest)];
+        let [Some(slot), _] = self.finalized else { return };
+        let inquiries = self.duties.values_mut().map(|entry| &mut entry.inquiry);
+        inquiries
+            .filter(|inquiry| inquiry.found.settled && inquiry.next <= slot.next())
+            .for_each(Inquiry::restart);
     }
 
     /// Next request, for no block after `newest`.
     pub fn question(&self, newest: Slot) -> Option<Question> {
-        let asked = self.duties.iter().filter(|(_, votes)| votes.next <= newest).map(|((slot, _), votes)| {
-            if votes.places.is_none() { Question::Committees(*slot) } else { Question::Block(votes.next) }
-        });
-        let proposed = self.proposals.keys().map(|(slot, _)| *slot).filter(|slot| *slot <= newest);
-        let asked = asked.chain(proposed.map(Question::Block));
-        // Committees before blocks, so that each block is asked for once.
-        asked.filter(|question| !self.unanswered.contains(question)).min()
+        let due = self.duties.values().filter(|entry| entry.inquiry.next <= newest);
+        let asked = due.filter_map(|entry| Some((entry.failures, entry.inquiry.question(&self.spec)?)));
+        // Requests that keep failing come last. Committees before blocks, so that each block is asked for once.
+        asked.filter(|(_, question)| !self.unanswered.contains(question)).min().map(|(_, question)| question)
     }
 
     /// Marks a request as failed in this round.
     pub fn unanswered(&mut self, question: Question) {
         self.unanswered.insert(question);
+        for entry in self.duties.values_mut() {
+            let is_its = entry.inquiry.question(&self.spec) == Some(question);
+            entry.failures = entry.failures.saturating_add(is_its.into());
+        }
     }
 
     /// Handles the committees of a slot.
     pub fn committees(&mut self, slot: Slot, committees: &[Committee]) {
-        for ((_, _), votes) in self.duties.iter_mut().filter(|((voted, _), _)| *voted == slot) {
-            let validators = &votes.validators;
-            votes.places = Some(Places::of(committees, |validator| validators.contains(&validator)));
-        }
+        self.asking(Question::Committees(slot)).for_each(|inquiry| inquiry.set_committees(committees));
     }
 
-    /// Handles the block of a slot. `None`: the slot is empty. Returns new results, and all attestations that
-    /// belong to them.
+    /// Places in the sync committee of an epoch, if they were read before.
+    pub fn known_members(&self, epoch: Epoch) -> Option<Vec<SyncDuty>> {
+        self.members.get(&epoch).cloned()
+    }
+
+    /// Handles the places of our validators in the sync committee of an epoch.
+    pub fn sync_committee(&mut self, epoch: Epoch, members: Vec<SyncDuty>) {
+        self.asking(Question::SyncCommittee(epoch)).for_each(|inquiry| inquiry.set_members(&members));
+        self.members.insert(epoch, members);
+    }
+
+    fn asking(&mut self, question: Question) -> impl Iterator<Item = &mut Inquiry> {
+        let (spec, inquiries) = (&self.spec, self.duties.values_mut().map(|entry| &mut entry.inquiry));
+        inquiries.filter(move |inquiry| inquiry.question(spec) == Some(question))
+    }
+
+    /// Handles the block of a slot. `None`: the slot is empty. Returns new results, and the attestations that
+    /// belong to duties in which this node took part.
     pub fn block(&mut self, slot: Slot, block: Option<&Block>) -> (Vec<Found>, Vec<(Whose, FoundAttestation)>) {
         let (mut results, mut attestations) = (Vec::new(), Vec::new());
-        let spec = &self.spec;
-        self.duties.retain(|(voted, whose), votes| {
+        let (spec, is_final) = (&self.spec, Some(slot) <= self.finalized[0]);
+        self.duties.retain(|(duty, whose), Entry { inquiry, settled, is_unseen, .. }| {
             // Without its committees, the block is requested again.
-            if votes.next != slot || votes.places.is_none() {
+            if inquiry.question(spec) != Some(Question::Block(slot)) {
                 return true;
             }
-            votes.next = slot.next();
-            let mut see = |one| attestations.push((*whose, one));
-            let found = block.is_some_and(|block| votes.search_block(*voted, block, &mut see));
-            let all = votes.found.delays.iter().all(Option::is_some);
-            votes.found.settled = all || slot >= last_block_for(spec, *voted);
-            if found || votes.found.settled {
-                let duty = Duty::attester(*voted);
-                results.push(Found { whose: *whose, duty, on_chain: votes.found.clone() });
+            let (before, is_first) = (inquiry.found.clone(), settled.is_none() && !*is_unseen);
+            inquiry.read(spec, block, &mut |one| attestations.extend(is_first.then_some((*whose, one))));
+            let found = &inquiry.found;
+            // Only the next block can have a sync committee message, and without one it costs nothing.
+            let is_open = duty.kind == DutyKind::SyncMessage && !found.settled;
+            let is_news = match found.settled {
+                true => settled.as_ref() != Some(found),
+                false => is_first && (*found != before || is_open),
+            };
+            if is_news {
+                let replaces = if found.settled { settled.replace(found.clone()) } else { None };
+                let unseen = is_unseen.then(|| inquiry.validators.clone());
+                results.push(Found { whose: *whose, duty: *duty, on_chain: found.clone(), replaces, unseen });
             }
-            !votes.found.settled
-        });
-        self.proposals.retain(|(proposed, whose), proposer| {
-            if *proposed == slot {
-                let is_there = block.is_some_and(|block| block.proposer_index == *proposer);
-                let delays = vec![is_there.then_some(0)];
-                let on_chain = OnChain { delays, best: Some(0), settled: true, network: None };
-                let duty = Duty { slot, kind: DutyKind::Proposer };
-                results.push(Found { whose: *whose, duty, on_chain });
-            }
-            *proposed != slot
+            !(is_open || (found.settled && is_final))
         });
         (results, attestations)
     }
 }
 
-impl Votes {
-    /// Searches a block. Returns whether there is a new result. Calls `see` for each attestation of our
-    /// validators.
-    fn search_block(&mut self, voted: Slot, block: &Block, see: &mut impl FnMut(FoundAttestation)) -> bool {
-        let Some(places) = &self.places else { return false };
-        let delay = u8::try_from(block.slot.get().saturating_sub(voted.get())).unwrap_or(u8::MAX);
-        if self.found.best.is_none() {
-            self.found.best = Some(delay);
-            self.found.network = network_votes(places, block, voted);
-        }
-        let mut new = false;
-        for attestation in block.attestations.iter().filter(|attestation| attestation.data.slot == voted) {
-            let attesters = attestation.attesters(places).unwrap_or_else(|error| {
-                tracing::debug!(%error, block = %block.slot, "invalid attestation in block");
-                Vec::new()
-            });
-            for validator in &attesters {
-                let seats = self.validators.iter().zip(&mut self.found.delays);
-                for (_, unfound) in seats.filter(|(one, found)| *one == validator && found.is_none()) {
-                    *unfound = Some(delay);
-                    new = true;
-                }
-            }
-            if !attesters.is_empty() {
-                see(FoundAttestation { data: attestation.data, validators: attesters });
-            }
-        }
-        new
-    }
-}
-
-/// Result of a validator's attestation in the first block after its slot. Later blocks do not change whether it
-/// is on time.
-pub fn in_first_block(
-    validator: ValidatorIndex,
-    committees: &[Committee],
-    (voted, block): (Slot, &Block),
-) -> OnChain {
-    let found = OnChain { delays: vec![None], settled: true, ..OnChain::default() };
-    let places = Some(Places::of(committees, |one| one == validator));
-    let mut votes = Votes { validators: vec![validator], found, next: voted.next(), places };
-    let _is_found = votes.search_block(voted, block, &mut |_| {});
-    votes.found
-}
-
-/// Attestations of the whole network for a slot, given the first block after it. `None`: the block and the
-/// committees do not fit, so a beacon node reported something wrong.
-fn network_votes(places: &Places, block: &Block, voted: Slot) -> Option<NetworkVotes> {
-    let on_time = places.attested_in(block, voted).inspect_err(|error| {
-        tracing::debug!(%error, block = %block.slot, "attestations do not fit the committees");
-    });
-    Some(NetworkVotes {
-        on_time: u32::try_from(on_time.ok()?).ok()?,
-        of: u32::try_from(places.members()).ok()?,
-    })
-}
-
-/// Last slot whose block may include an attestation of `slot`: the last one of the next epoch.
-///
-/// Source: consensus-specs, deneb/beacon-chain.md, `process_attestation` (EIP-7045).
-fn last_block_for(spec: &ChainSpec, slot: Slot) -> Slot {
-    spec.first_slot(spec.epoch_of(slot).saturating_add(2)).saturating_sub(1)
-}
-
 #[cfg(test)]
-mod tests {
-    use hearth_api::performance::{PerformanceReply, VoteSums};
-    use hearth_beacon::BlockAttestation;
-    use hearth_status::compare;
-    use hearth_types::{Epoch, ForkSchedule, ForkVersion, LockHash, Root, ScheduledFork, UnixMillis};
-    use serde_json::json;
-
-    use super::super::rewards::RewardSearch;
-    use super::*;
-
-    const CLUSTER: Whose = Whose::Cluster(LockHash::new([1; 32]));
-    const OTHER: Whose = Whose::Watched(ValidatorIndex::new(3));
-    const SLOTS_PER_EPOCH: u64 = 4;
-
-    fn search(electra: u64) -> Search {
-        let fork = |name, epoch, version| ScheduledFork {
-            name,
-            epoch: Epoch::new(epoch),
-            version: ForkVersion::new([version; 4]),
-        };
-        let mut forks = vec![fork(ForkName::Electra, electra, 6)];
-        if electra > 0 {
-            forks.insert(0, fork(ForkName::Deneb, 0, 5));
-        }
-        let forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap();
-        let spec =
-            ChainSpec::new(UnixMillis::new(0), Root::new([7; 32]), 12_000, SLOTS_PER_EPOCH, forks).unwrap();
-        Search::new(Arc::new(spec))
-    }
-
-    fn query(whose: Whose, slot: u64, validators: &[u64]) -> DutyQuery {
-        let validators = validators.iter().copied().map(ValidatorIndex::new).collect();
-        DutyQuery { whose, duty: Duty::attester(Slot::new(slot)), validators, is_ours: true }
-    }
-
-    /// Committee 0 of every slot: validators 0 to 3.
-    fn committees(slot: u64) -> Vec<Committee> {
-        committee(slot, 4)
-    }
-
-    fn committee(slot: u64, members: u64) -> Vec<Committee> {
-        let members: Vec<String> = (0..members).map(|validator| validator.to_string()).collect();
-        serde_json::from_value(json!([{ "index": "0", "slot": slot.to_string(), "validators": members }]))
-            .unwrap()
-    }
-
-    /// Attestation of committee 0 with a bit for each member, and one at their end.
-    fn attestation(voted: u64, bits: &[u8]) -> BlockAttestation {
-        let (root, bits) = (Root::new([0; 32]), bits.iter().map(|byte| format!("{byte:02x}")));
-        serde_json::from_value(json!({
-            "aggregation_bits": format!("0x{}", bits.collect::<String>()),
-            "committee_bits": "0x01",
-            "data": {
-                "slot": voted.to_string(), "index": "0", "beacon_block_root": root,
-                "source": { "epoch": "0", "root": root }, "target": { "epoch": "1", "root": root },
-            },
-        }))
-        .unwrap()
-    }
-
-    /// Block with attestations of these validators for these slots.
-    fn block(slot: u64, votes: &[(u64, &[u64])]) -> Block {
-        let attestation = |(voted, validators): &(u64, &[u64])| {
-            let bits = validators.iter().fold(0b1_0000_u8, |bits, validator| bits | 1 << validator);
-            attestation(*voted, &[bits])
-        };
-        Block {
-            slot: Slot::new(slot),
-            proposer_index: ValidatorIndex::new(slot % 4),
-            parent_root: Root::new([0; 32]),
-            attestations: votes.iter().map(attestation).collect(),
-            withdrawals: None,
-        }
-    }
-
-    /// Responds to every request up to the block of `newest`. Returns the requests and the results.
-    fn answer(search: &mut Search, newest: u64, blocks: &[Block]) -> (Vec<Question>, Vec<Found>) {
-        let (mut asked, mut found) = (Vec::new(), Vec::new());
-        while let Some(question) = search.question(Slot::new(newest)) {
-            asked.push(question);
-            match question {
-                Question::Committees(slot) => search.committees(slot, &committees(slot.get())),
-                Question::Block(slot) => {
-                    found.extend(search.block(slot, blocks.iter().find(|block| block.slot == slot)).0);
-                }
-            }
-        }
-        (asked, found)
-    }
-
-    type Summary = (u64, Vec<Option<u8>>, Option<u8>, bool);
-
-    fn summary(found: &[Found]) -> Vec<Summary> {
-        let summary = |found: &Found| {
-            let OnChain { delays, best, settled, .. } = found.on_chain.clone();
-            (found.duty.slot.get(), delays, best, settled)
-        };
-        found.iter().map(summary).collect()
-    }
-
-    #[test]
-    fn attestation_is_found_in_the_first_block_that_includes_it() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[2, 0]));
-        let blocks = [block(6, &[(5, &[0, 1])]), block(7, &[(5, &[0, 2])])];
-        let (asked, found) = answer(&mut search, 7, &blocks);
-        let slot = Slot::new;
-        assert_eq!(asked, [Question::Committees(slot(5)), Question::Block(slot(6)), Question::Block(slot(7))]);
-        assert_eq!(
-            summary(&found),
-            [(5, vec![None, Some(1)], Some(1), false), (5, vec![Some(2), Some(1)], Some(1), true)]
-        );
-        assert_eq!(search.question(slot(100)), None);
-    }
-
-    #[test]
-    fn first_block_shows_the_share_of_the_network() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[3]));
-        search.add(query(OTHER, 5, &[0]));
-        // Slot 6 is empty. Validator 1 is in two aggregates of the first block.
-        let blocks = [block(7, &[(5, &[0, 1]), (4, &[2]), (5, &[1, 3])])];
-        let (asked, found) = answer(&mut search, 7, &blocks);
-        assert_eq!(asked.len(), 3, "the committees and two blocks: {asked:?}");
-        let shares: Vec<_> = found.iter().map(|found| found.on_chain.network).collect();
-        assert_eq!(shares, [Some(NetworkVotes { on_time: 3, of: 4 }); 2]);
-    }
-
-    #[test]
-    fn network_with_three_late_attestations_of_a_hundred_is_three_points_behind() {
-        // Members 0 to 96 of 100 are on time. The first one is ours.
-        let bits = ((1_u128 << 97) - 1) | (1 << 100);
-        let (mut search, mut committee, mut sums) = (search(0), committee(0, 100), VoteSums::default());
-        for voted in (5..).step_by(4).take(1_000) {
-            let (slot, next) = (Slot::new(voted), Slot::new(voted + 1));
-            search.add(query(CLUSTER, voted, &[0]));
-            // The search for our attestation needs the same two requests.
-            assert_eq!(search.question(next), Some(Question::Committees(slot)));
-            committee[0].slot = slot;
-            search.committees(slot, &committee);
-            assert_eq!(search.question(next), Some(Question::Block(next)));
-            let attestations = vec![attestation(voted, &bits.to_le_bytes()[..13])];
-            let (found, _) = search.block(next, Some(&Block { attestations, ..block(voted + 1, &[]) }));
-            assert_eq!(search.question(next), None);
-            sums = found.iter().fold(sums, |sums, found| sums + VoteSums::of(&found.on_chain));
-        }
-        let mut reply = PerformanceReply { after: sums, ..PerformanceReply::default() };
-        compare(&mut reply, None, None);
-        assert_eq!((sums.votes, reply.results[0].value.as_str()), (1_000, "+3.00 points"));
-    }
-
-    #[test]
-    fn comparison_with_the_network_adds_one_request_to_each_epoch() {
-        const EPOCHS: u64 = 50;
-        let mut search = search(0);
-        let mut rewards = RewardSearch::new(Arc::clone(&search.spec), Slot::new(0));
-        let blocks: Vec<Block> =
-            (1..=EPOCHS * SLOTS_PER_EPOCH).map(|slot| block(slot, &[(slot - 1, &[0, 1, 2])])).collect();
-        let (mut for_votes, mut for_rewards) = (0, Vec::new());
-        for slot in 1..EPOCHS * SLOTS_PER_EPOCH {
-            if slot % SLOTS_PER_EPOCH == 1 {
-                let query = query(CLUSTER, slot, &[0]);
-                rewards.add(&query);
-                search.add(query);
-            }
-            let (asked, found) = answer(&mut search, slot - 1, &blocks);
-            assert!(found.iter().all(|found| found.on_chain.network.is_some()), "slot {slot}");
-            for_votes += asked.len();
-            let epoch = search.spec.epoch_of(Slot::new(slot));
-            for_rewards.extend(rewards.question(epoch).map(|_| epoch.get()));
-        }
-        // The search for an attestation reads its committees and the next block.
-        assert_eq!(u64::try_from(for_votes).unwrap(), 2 * EPOCHS);
-        assert_eq!(for_rewards, (3..EPOCHS).collect::<Vec<_>>());
-    }
-
-    #[test]
-    fn first_block_shows_whether_a_past_vote_was_on_time() {
-        let sums = |validator, voted| {
-            let block = block(6, &[(voted, &[0, 1, 3])]);
-            let validator = ValidatorIndex::new(validator);
-            VoteSums::of(&in_first_block(validator, &committees(5), (Slot::new(5), &block)))
-        };
-        let votes = |on_time, network_on_time| VoteSums {
-            votes: 1,
-            on_time,
-            network_votes: 4,
-            network_on_time,
-            ..VoteSums::default()
-        };
-        assert_eq!([sums(0, 5), sums(2, 5), sums(0, 4)], [votes(1, 3), votes(0, 3), votes(0, 0)]);
-    }
-
-    #[test]
-    fn share_of_the_network_is_unknown_if_a_block_has_more_bits_than_members() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[0]));
-        // Bit 4 marks the end for four members. Here it is a fifth member.
-        let blocks = [block(6, &[(5, &[0]), (5, &[1, 5])])];
-        let (_, found) = answer(&mut search, 6, &blocks);
-        assert_eq!(summary(&found), [(5, vec![Some(1)], Some(1), true)], "our attestation is there");
-        assert_eq!(found[0].on_chain.network, None);
-    }
-
-    #[test]
-    fn block_is_requested_again_after_the_missing_committees() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 4, &[0]));
-        search.add(query(CLUSTER, 5, &[1]));
-        search.unanswered(Question::Committees(Slot::new(5)));
-        // The attestation of slot 4 is late, so its search reads the block of slot 6.
-        let blocks = [block(5, &[]), block(6, &[(4, &[0]), (5, &[1])])];
-        assert_eq!(answer(&mut search, 6, &blocks).1.len(), 1);
-        search.begin_round(Slot::new(7));
-        let (asked, found) = answer(&mut search, 6, &blocks);
-        assert_eq!(asked, [Question::Committees(Slot::new(5)), Question::Block(Slot::new(6))]);
-        assert_eq!(summary(&found), [(5, vec![Some(1)], Some(1), true)]);
-    }
-
-    #[test]
-    fn all_own_attestations_in_a_block_are_reported() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[0, 1]));
-        search.committees(Slot::new(5), &committees(5));
-        let mut twice = block(6, &[(5, &[0, 3]), (5, &[0])]);
-        let other = Root::new([9; 32]);
-        twice.attestations[1].data.beacon_block_root = other;
-        let (_, attestations) = search.block(Slot::new(6), Some(&twice));
-        let summary = |(whose, attestations): &(Whose, FoundAttestation)| {
-            assert_eq!(
-                (*whose, attestations.validators.as_slice()),
-                (CLUSTER, [ValidatorIndex::new(0)].as_slice())
-            );
-            attestations.data.beacon_block_root == other
-        };
-        assert_eq!(attestations.iter().map(summary).collect::<Vec<_>>(), [false, true]);
-    }
-
-    #[test]
-    fn searches_share_requests_and_no_block_is_requested_early() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[0]));
-        search.add(query(OTHER, 5, &[3]));
-        search.add(query(OTHER, 6, &[1]));
-        assert_eq!(search.question(Slot::new(5)), None);
-        let blocks = [block(6, &[(5, &[0, 3])]), block(7, &[(6, &[1])])];
-        let (asked, found) = answer(&mut search, 7, &blocks);
-        assert_eq!((asked.len(), found.len()), (4, 3), "{asked:?}");
-        assert!(found.iter().all(|found| found.on_chain.settled && found.on_chain.worst() == Some(1)));
-    }
-
-    #[test]
-    fn empty_slot_raises_the_best_delay_so_nothing_is_late() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[0]));
-        let (_, found) = answer(&mut search, 7, &[block(7, &[(5, &[0])])]);
-        assert_eq!(summary(&found), [(5, vec![Some(2)], Some(2), true)]);
-        assert!(!found[0].on_chain.is_late());
-    }
-
-    #[test]
-    fn missing_attestation_is_settled_after_the_next_epoch() {
-        let mut search = search(0);
-        // Slot 5 is of epoch 1; epoch 2 ends with slot 11.
-        search.add(query(CLUSTER, 5, &[0]));
-        let blocks: Vec<Block> = (6..=12).map(|slot| block(slot, &[(5, &[1])])).collect();
-        assert_eq!(answer(&mut search, 10, &blocks).1, []);
-        let (asked, found) = answer(&mut search, 12, &blocks);
-        assert_eq!(asked, [Question::Block(Slot::new(11))]);
-        assert_eq!(summary(&found), [(5, vec![None], Some(1), true)]);
-    }
-
-    #[test]
-    fn failed_request_is_repeated_until_the_duty_is_too_old() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[0]));
-        search.add(query(CLUSTER, 6, &[0]));
-        let question = Question::Committees(Slot::new(5));
-        assert_eq!(search.question(Slot::new(7)), Some(question));
-        search.unanswered(question);
-        let (asked, found) = answer(&mut search, 7, &[block(7, &[(6, &[0])])]);
-        assert_eq!((asked.contains(&question), found.len()), (false, 1), "the other search continues");
-        search.begin_round(Slot::new(8));
-        assert_eq!(search.question(Slot::new(7)), Some(question));
-        search.begin_round(Slot::new(15));
-        assert_eq!(search.question(Slot::new(7)), Some(question));
-        search.begin_round(Slot::new(16));
-        assert_eq!(search.question(Slot::new(7)), None, "removed without a result");
-    }
-
-    #[test]
-    fn no_search_before_electra_or_without_validators() {
-        let mut search = search(3);
-        search.add(query(CLUSTER, 11, &[0]));
-        search.add(query(CLUSTER, 12, &[]));
-        assert_eq!(search.question(Slot::new(100)), None);
-        search.add(query(CLUSTER, 12, &[0]));
-        assert_eq!(search.question(Slot::new(100)), Some(Question::Committees(Slot::new(12))));
-    }
-
-    #[test]
-    fn proposal_is_found_by_the_proposer_of_its_slot() {
-        let mut search = search(0);
-        let add = |search: &mut Search, slot, proposer| {
-            let duty = Duty { slot: Slot::new(slot), kind: DutyKind::Proposer };
-            search.add(DutyQuery { duty, ..query(CLUSTER, slot, &[proposer]) });
-        };
-        add(&mut search, 5, 1);
-        add(&mut search, 6, 1);
-        add(&mut search, 7, 3);
-        search.add(query(CLUSTER, 5, &[0]));
-        // Slot 6 has a block of another proposer, slot 7 is empty.
-        let (asked, found) = answer(&mut search, 7, &[block(5, &[]), block(6, &[(5, &[0])])]);
-        assert_eq!(asked.len(), 4, "the committees, and each block once: {asked:?}");
-        let proposals = found.iter().filter(|found| found.duty.kind == DutyKind::Proposer);
-        let proposals: Vec<_> =
-            proposals.map(|found| (found.duty.slot.get(), found.on_chain.delays.clone())).collect();
-        assert_eq!(proposals, [(5, vec![Some(0)]), (6, vec![None]), (7, vec![None])]);
-    }
-
-    #[test]
-    fn repeated_search_keeps_its_progress() {
-        let mut search = search(0);
-        search.add(query(CLUSTER, 5, &[0, 1]));
-        let blocks = [block(6, &[(5, &[0])]), block(7, &[(5, &[1])])];
-        answer(&mut search, 6, &blocks);
-        search.add(query(CLUSTER, 5, &[0, 1]));
-        let (asked, found) = answer(&mut search, 7, &blocks);
-        assert_eq!(asked, [Question::Block(Slot::new(7))]);
-        assert_eq!(summary(&found), [(5, vec![Some(1), Some(2)], Some(1), true)]);
-    }
-}
+mod tests;

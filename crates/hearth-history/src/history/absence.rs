@@ -13,6 +13,7 @@ use super::store::{HOUR_MS, Store, clamp, number};
 pub(super) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS checked (
         cluster BLOB NOT NULL PRIMARY KEY, next INTEGER NOT NULL, validators TEXT NOT NULL) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS unsearched (cluster BLOB NOT NULL PRIMARY KEY, epochs TEXT NOT NULL) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS absences (
         cluster BLOB NOT NULL, hour INTEGER NOT NULL, operator INTEGER NOT NULL,
         duties INTEGER NOT NULL DEFAULT 0, unknown INTEGER NOT NULL DEFAULT 0,
@@ -26,6 +27,8 @@ pub struct Checked {
     pub next: Epoch,
     /// Active validators in that epoch.
     pub validators: Vec<ValidatorIndex>,
+    /// Validators of earlier epochs whose results the chain has yet to show.
+    pub unsearched: BTreeMap<Epoch, Vec<ValidatorIndex>>,
 }
 
 /// Duties in one hour of an absence.
@@ -40,19 +43,23 @@ pub struct Missing {
 impl Store {
     pub(crate) fn checked(&self, cluster: LockHash) -> rusqlite::Result<Option<Checked>> {
         let row = self.connection.query_row(
-            "SELECT next, validators FROM checked WHERE cluster = ?1",
+            "SELECT next, validators, epochs FROM checked LEFT JOIN unsearched USING (cluster) WHERE cluster = ?1",
             params![cluster.as_bytes().as_slice()],
-            |row| Ok((row.get::<_, i64>(0)?, row.get::<_, String>(1)?)),
+            |row| Ok((row.get::<_, i64>(0)?, row.get::<_, String>(1)?, row.get::<_, Option<String>>(2)?)),
         );
-        Ok(row.optional()?.and_then(|(next, validators)| {
+        Ok(row.optional()?.and_then(|(next, validators, epochs)| {
             let next = Epoch::new(u64::try_from(next).ok()?);
-            Some(Checked { next, validators: serde_json::from_str(&validators).ok()? })
+            let unsearched = epochs.and_then(|epochs| serde_json::from_str(&epochs).ok()).unwrap_or_default();
+            Some(Checked { next, validators: serde_json::from_str(&validators).ok()?, unsearched })
         }))
     }
 
     pub(crate) fn set_checked(&self, cluster: LockHash, checked: &Checked) -> rusqlite::Result<()> {
-        let validators = serde_json::to_string(&checked.validators)
-            .map_err(|error| rusqlite::Error::ToSqlConversionFailure(Box::new(error)))?;
+        let unwritable = |error| rusqlite::Error::ToSqlConversionFailure(Box::new(error));
+        let validators = serde_json::to_string(&checked.validators).map_err(unwritable)?;
+        let epochs = serde_json::to_string(&checked.unsearched).map_err(unwritable)?;
+        let row = params![cluster.as_bytes().as_slice(), epochs];
+        self.connection.execute("INSERT OR REPLACE INTO unsearched (cluster, epochs) VALUES (?1, ?2)", row)?;
         let row = params![cluster.as_bytes().as_slice(), number(checked.next.get()), validators];
         self.connection
             .execute("INSERT OR REPLACE INTO checked (cluster, next, validators) VALUES (?1, ?2, ?3)", row)?;
@@ -172,12 +179,21 @@ mod tests {
     fn checked_epoch_survives_a_restart() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("history.sqlite");
-        let checked = |next| Checked { next: Epoch::new(next), validators: vec![ValidatorIndex::new(7)] };
+        let checked = |next| Checked {
+            next: Epoch::new(next),
+            validators: vec![ValidatorIndex::new(7)],
+            unsearched: [(Epoch::new(next - 1), vec![ValidatorIndex::new(7)])].into(),
+        };
         let store = Store::open(&path).unwrap();
         assert_eq!(store.checked(CLUSTER).unwrap(), None);
         store.set_checked(CLUSTER, &checked(8)).unwrap();
         store.set_checked(CLUSTER, &checked(9)).unwrap();
         drop(store);
-        assert_eq!(Store::open(&path).unwrap().checked(CLUSTER).unwrap(), Some(checked(9)));
+        let store = Store::open(&path).unwrap();
+        assert_eq!(store.checked(CLUSTER).unwrap(), Some(checked(9)));
+        store.connection.execute_batch("DROP TABLE unsearched").unwrap();
+        drop(store);
+        let of_earlier_version = Checked { unsearched: BTreeMap::new(), ..checked(9) };
+        assert_eq!(Store::open(&path).unwrap().checked(CLUSTER).unwrap(), Some(of_earlier_version));
     }
 }

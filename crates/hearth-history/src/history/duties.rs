@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_api::duty::{DutyRecord, Mark};
+use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::performance::VoteSums;
 use hearth_types::DutyKind;
 use rusqlite::{OptionalExtension as _, Transaction, params};
@@ -17,11 +17,10 @@ pub(super) const KEPT_HOURS: u64 = 31 * 24;
 impl Store {
     /// Stores or replaces a duty.
     pub(crate) fn keep(&mut self, record: &DutyRecord) -> rusqlite::Result<()> {
-        let missed = match record.mark() {
-            Mark::Waiting => return Ok(()),
-            Mark::Done | Mark::Late => false,
-            Mark::Missed => true,
-        };
+        if record.outcome == DutyOutcome::Waiting {
+            return Ok(());
+        }
+        let missed = record.mark() == Mark::Missed;
         let hour = record.due_ms / HOUR_MS;
         let (cluster, slot, kind) =
             (record.cluster.as_bytes().as_slice(), number(record.slot.get()), records::column(record.kind));

@@ -17,7 +17,7 @@ use super::store::{HOUR_MS, Store, clamp, number};
 /// A row of `earnings` ends in `hour`. It begins in `since`, which is earlier only if the node was off.
 ///
 /// The index finds missed blocks. Earlier versions keep it up to date.
-pub(super) const TABLES: &str = "
+const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS earnings (
         cluster BLOB NOT NULL, hour INTEGER NOT NULL, since INTEGER NOT NULL,
         earned INTEGER NOT NULL, withdrawn INTEGER NOT NULL, deposited INTEGER NOT NULL, unknown INTEGER NOT NULL,
@@ -27,6 +27,15 @@ pub(super) const TABLES: &str = "
         balances TEXT NOT NULL) WITHOUT ROWID;
     CREATE INDEX IF NOT EXISTS missed_duties ON duties (cluster, kind, hour) WHERE missed > 0;
 ";
+
+/// Creates the tables. Earlier versions do not have the column `moved`, and can still use a table with it.
+pub(super) fn create(connection: &rusqlite::Connection) -> rusqlite::Result<()> {
+    connection.execute_batch(TABLES)?;
+    if connection.prepare("SELECT moved FROM earnings").is_err() {
+        connection.execute_batch("ALTER TABLE earnings ADD COLUMN moved INTEGER NOT NULL DEFAULT 0")?;
+    }
+    Ok(())
+}
 
 /// Balances of a cluster's validators in the state of a slot.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -83,12 +92,12 @@ impl Store {
             let from_ms = u64::try_from(last).unwrap_or_default();
             // An epoch counts for the hour in which it ends.
             let since = if at_ms.saturating_sub(from_ms) < HOUR_MS { hour } else { from_ms / HOUR_MS };
-            let Settlement { earned, withdrawn, deposited } = result.unwrap_or_default();
+            let Settlement { earned, withdrawn, moved, deposited } = result.unwrap_or_default();
             transaction.execute(
-                "INSERT INTO earnings (cluster, hour, since, earned, withdrawn, deposited, unknown)
-                 VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+                "INSERT INTO earnings (cluster, hour, since, earned, withdrawn, deposited, unknown, moved)
+                 VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)
                  ON CONFLICT DO UPDATE SET earned = earned + ?4, withdrawn = withdrawn + ?5,
-                     deposited = deposited + ?6, unknown = unknown + ?7",
+                     deposited = deposited + ?6, unknown = unknown + ?7, moved = moved + ?8",
                 params![
                     cluster,
                     number(hour),
@@ -96,7 +105,8 @@ impl Store {
                     earned,
                     number(withdrawn.get()),
                     number(deposited.get()),
-                    result.is_none()
+                    result.is_none(),
+                    number(moved.get())
                 ],
             )?;
         }
@@ -144,7 +154,8 @@ impl Store {
     /// Earnings since the start of an hour.
     fn earned_since(&self, cluster: LockHash, from: u64) -> rusqlite::Result<Earned> {
         let range = params![cluster.as_bytes().as_slice(), number(from)];
-        let sums = "SELECT coalesce(sum(earned), 0), coalesce(sum(withdrawn), 0), coalesce(sum(deposited), 0)
+        let sums = "SELECT coalesce(sum(earned), 0), coalesce(sum(withdrawn), 0), coalesce(sum(deposited), 0),
+             coalesce(sum(moved), 0)
              FROM earnings WHERE cluster = ?1 AND hour >= ?2 AND since >= ?2";
         // A row that begins before the period is known only as a whole.
         let unknown = "SELECT coalesce(sum(hour - max(since, ?2) + 1), 0) FROM earnings
@@ -153,7 +164,7 @@ impl Store {
         let gwei = |amount: i64| Gwei::new(u64::try_from(amount).unwrap_or_default());
         self.connection.query_row(sums, range, |row| {
             let (withdrawn, deposited) = (gwei(row.get(1)?), gwei(row.get(2)?));
-            Ok(Earned { gwei: row.get(0)?, withdrawn, deposited, unknown_hours })
+            Ok(Earned { gwei: row.get(0)?, withdrawn, moved: gwei(row.get(3)?), deposited, unknown_hours })
         })
     }
 
@@ -179,8 +190,12 @@ mod tests {
         let validators = validators.map(|(index, balance)| (ValidatorIndex::new(index), Gwei::new(balance)));
         let (validators, miss) = (validators.into(), Some(MissCost::default()));
         let balances = Balances { at_ms, validators, stakes: BTreeMap::new(), miss };
-        let result =
-            earned.map(|earned| Settlement { earned, withdrawn: Gwei::new(5), deposited: Gwei::new(3) });
+        let result = earned.map(|earned| Settlement {
+            earned,
+            withdrawn: Gwei::new(5),
+            moved: Gwei::new(2),
+            deposited: Gwei::new(3),
+        });
         BalanceUpdate { balances, from_ms, result }
     }
 
@@ -213,6 +228,20 @@ mod tests {
         assert_eq!((sums(view.day), sums(view.week)), ((100, 5, 3), (100, 5, 3)));
         // The node was off for four weeks. What was earned in the last of them is not known.
         assert_eq!((view.day.unknown_hours, view.week.unknown_hours, view.total.unknown_hours), (24, 168, 0));
+    }
+
+    #[test]
+    fn earnings_from_before_the_column_for_consolidations_are_kept() {
+        let (folder, mut store) = store();
+        for at_ms in [DAY, DAY + EPOCH_MS] {
+            store.store_balances(CLUSTER, &update(DAY, at_ms, Some(100))).unwrap();
+        }
+        store.connection.execute_batch("ALTER TABLE earnings DROP COLUMN moved").unwrap();
+        drop(store);
+        let mut store = Store::open(&folder.path().join("history.sqlite")).unwrap();
+        store.store_balances(CLUSTER, &update(DAY + EPOCH_MS, DAY + 2 * EPOCH_MS, Some(100))).unwrap();
+        let total = store.earnings(CLUSTER, DAY + 2 * EPOCH_MS).unwrap().total;
+        assert_eq!((total.gwei, total.withdrawn.get(), total.moved.get()), (200, 10, 2));
     }
 
     #[test]

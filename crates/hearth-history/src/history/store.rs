@@ -133,7 +133,7 @@ impl Store {
         connection.execute_batch(absence::TABLES)?;
         connection.execute_batch(nicknames::TABLE)?;
         connection.execute_batch(alerts::TABLE)?;
-        connection.execute_batch(earnings::TABLES)?;
+        earnings::create(&connection)?;
         connection.execute_batch(compared::TABLE)?;
         connection.execute_batch(watched::TABLE)?;
         hour_totals::create(&connection)?;

@@ -3,6 +3,7 @@
 use hearth_api::beacons::{BeaconState, FindBeaconsReply, FindBeaconsRequest, FoundBeacon};
 use hearth_api::error::UiError;
 use hearth_beacon::{FoundNode, NodeUrl, Timeouts, USUAL_PORTS, check_nodes};
+use hearth_duties::STALLED_SLOTS;
 use hearth_obol::cluster::Networks;
 use hearth_setup::url_remedy;
 use hearth_text::text;
@@ -33,8 +34,9 @@ pub(super) fn found(node: FoundNode) -> FoundBeacon {
     let network = node.network.and_then(|version| known.by_fork_version(version));
     let state = match (node.network, node.syncing) {
         (None, _) | (_, None) => BeaconState::Silent,
-        (_, Some(syncing)) if syncing.is_syncing || syncing.is_optimistic => BeaconState::Syncing,
         (_, Some(syncing)) if syncing.el_offline => BeaconState::NoExecution,
+        (_, Some(syncing)) if syncing.is_syncing || syncing.is_optimistic => BeaconState::Syncing,
+        (_, Some(syncing)) if syncing.sync_distance >= STALLED_SLOTS => BeaconState::Stalled,
         _ => BeaconState::Ready,
     };
     FoundBeacon {

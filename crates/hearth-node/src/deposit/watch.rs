@@ -1,13 +1,14 @@
 //! Watches a cluster's stake on the chain, for the next deposit step and for wrong withdrawal addresses.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_api::deposit::{DepositQueue, DepositStep};
 use hearth_beacon::{BeaconNodes, PendingDeposits};
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
-use hearth_types::{ChainSpec, Gwei, UnixMillis};
+use hearth_types::{ChainSpec, Gwei, UnixMillis, ValidatorPubkey};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -20,14 +21,25 @@ const EPOCHS_WHEN_COMPLETE: u32 = 8;
 /// time.
 const LONGEST_WAIT_MS: u64 = 10 * 365 * 86_400_000;
 
+/// Most validators that are named for the next deposit, as many as the app shows.
+const MOST_NAMED: usize = 10;
+
+/// Link between the watch and the requests about the deposit.
+#[derive(Default)]
+pub(crate) struct StakeLink {
+    /// Signals that a user opened the deposit page, so data older than a slot must be refreshed.
+    pub(super) wanted: Notify,
+    /// Amount of the next deposit, and all validators that need it.
+    pub(super) needed: Mutex<Option<(Gwei, BTreeSet<ValidatorPubkey>)>>,
+}
+
 /// Checks the stake repeatedly. Failed requests do not lower the rating of a beacon node.
 pub(crate) struct StakeWatch {
     pub(crate) plan: StakePlan,
     pub(crate) beacon: Arc<BeaconNodes>,
     pub(crate) spec: Arc<ChainSpec>,
     pub(crate) status: ClusterStatusSender,
-    /// Signals that a user opened the deposit page, so data older than a slot must be refreshed.
-    pub(crate) wanted: Arc<Notify>,
+    pub(crate) link: Arc<StakeLink>,
 }
 
 impl StakeWatch {
@@ -39,7 +51,14 @@ impl StakeWatch {
         loop {
             let polled = Instant::now();
             let pause = match self.poll().await {
-                Ok(StakeState { step, least, validators, start }) => {
+                Ok(StakeState { step, least, mut validators, start }) => {
+                    *self.link.needed.lock().unwrap_or_else(PoisonError::into_inner) = match step {
+                        DepositStep::First { amount, .. } | DepositStep::Rest { amount, .. } => {
+                            Some((amount, validators.iter().copied().collect()))
+                        }
+                        _ => None,
+                    };
+                    validators.truncate(MOST_NAMED);
                     let pause = match step {
                         DepositStep::Complete => epoch.saturating_mul(EPOCHS_WHEN_COMPLETE),
                         _ => epoch,
@@ -59,7 +78,7 @@ impl StakeWatch {
             };
             tokio::select! {
                 () = sleep(pause) => {}
-                () = self.wanted.notified() => sleep_until(polled + slot).await,
+                () = self.link.wanted.notified() => sleep_until(polled + slot).await,
             }
         }
     }

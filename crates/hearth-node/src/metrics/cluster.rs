@@ -6,10 +6,10 @@ mod on_chain;
 mod operators;
 mod signing;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use hearth_types::{OperatorIndex, Slot};
+use hearth_types::{Duty, OperatorIndex};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -92,8 +92,8 @@ pub(crate) struct Metrics {
     /// Operators that have connected or signed, including this one.
     operators: Arc<Mutex<BTreeSet<u8>>>,
     on_chain: Family<ChainLabel, Counter>,
-    /// Slots of submitted proposals. The chain decides whether they succeeded, as in Charon.
-    proposed: Arc<Mutex<BTreeSet<Slot>>>,
+    /// Duties whose result the chain decides, with the code of their failure on this node.
+    awaited: Arc<Mutex<BTreeMap<Duty, Option<&'static str>>>>,
     votes: Family<WhoseLabel, Counter>,
     votes_on_time: Family<WhoseLabel, Counter>,
     vote_gwei: Family<AmountLabel, Counter>,
@@ -129,7 +129,7 @@ impl Metrics {
             missing_signatures: Family::default(),
             operators: Arc::default(),
             on_chain: Family::default(),
-            proposed: Arc::default(),
+            awaited: Arc::default(),
             votes: Family::default(),
             votes_on_time: Family::default(),
             vote_gwei: Family::default(),

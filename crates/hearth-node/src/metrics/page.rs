@@ -1,4 +1,4 @@
-//! HTTP page with all metrics.
+//! HTTP page with all metrics, and the health checks for containers.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -6,8 +6,13 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::State;
+use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
+use hearth_api::health::HealthState;
+use hearth_api::view::NodeView;
+use hearth_status::Publisher;
+use hearth_text::text;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
@@ -25,16 +30,36 @@ impl Registered {
         encoded(&lock(&self.registry))
     }
 
-    /// Serves `/metrics` until `stop`. Errors: the address is not available.
-    pub(crate) async fn serve(&self, address: SocketAddr, stop: CancellationToken) -> std::io::Result<()> {
+    /// Serves `/metrics`, `/livez` and `/readyz` until `stop`. Errors: the address is not available.
+    pub(crate) async fn serve(
+        &self,
+        address: SocketAddr,
+        view: Publisher,
+        stop: CancellationToken,
+    ) -> std::io::Result<()> {
         let listener = tokio::net::TcpListener::bind(address).await?;
         let page = Arc::new(Page { registry: Arc::clone(&self.registry), turn: Arc::default() });
         let router = Router::new().route("/metrics", get(read_page)).with_state(page);
+        let router = router.route("/livez", get(|| async { "ok" }));
+        let router = router.route("/readyz", get(|| async move { readiness(&view.current()) }));
         if !address.ip().is_loopback() {
             tracing::warn!("metrics are readable from the network");
         }
         tokio::spawn(http_server::serve(listener, router, BOUNDS, stop));
         Ok(())
+    }
+}
+
+/// Whether the node can perform its duties, or the reason why it cannot.
+fn readiness(view: &NodeView) -> (StatusCode, String) {
+    let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() == Some(true));
+    let signs = view.clusters.iter().all(|cluster| cluster.refuses.is_none());
+    match view.health.flame {
+        HealthState::Lit | HealthState::Low | HealthState::NeedsYou if signs => match has_beacon_node {
+            true => (StatusCode::OK, "ok".to_owned()),
+            false => (StatusCode::SERVICE_UNAVAILABLE, text!("alert.noBeaconNode.title")),
+        },
+        _ => (StatusCode::SERVICE_UNAVAILABLE, view.health.sentence.clone()),
     }
 }
 
@@ -80,6 +105,25 @@ mod tests {
         fn encode(&self, _: DescriptorEncoder<'_>) -> Result<(), std::fmt::Error> {
             let longest = Duration::from_secs(30);
             self.0.lock().unwrap().recv_timeout(longest).map_err(|_| std::fmt::Error)
+        }
+    }
+
+    #[test]
+    fn node_is_ready_only_while_it_can_sign() {
+        use hearth_api::beacons::{BeaconState, BeaconView};
+        for (flame, state, refuses, status) in [
+            (HealthState::Lit, BeaconState::Ready, None, 200),
+            (HealthState::Low, BeaconState::Ready, None, 200),
+            (HealthState::NeedsYou, BeaconState::Ready, None, 200),
+            (HealthState::NeedsYou, BeaconState::Ready, Some("its disk is full"), 503),
+            (HealthState::Lit, BeaconState::Stalled, None, 503),
+            (HealthState::Working, BeaconState::Ready, None, 503),
+            (HealthState::Dark, BeaconState::Ready, None, 503),
+        ] {
+            let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
+            (view.health.flame, view.clusters[0].refuses) = (flame, refuses.map(str::to_owned));
+            view.beacons.push(BeaconView { state, ..BeaconView::default() });
+            assert_eq!(readiness(&view).0, status, "{flame:?} {state:?} {refuses:?}");
         }
     }
 

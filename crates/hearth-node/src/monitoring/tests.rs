@@ -47,8 +47,11 @@ async fn registered() -> Registered {
         after_ms: None,
         other_chain: false,
     });
-    cluster
-        .on_chain(duty, &OnChain { delays: vec![Some(1), None], best: Some(1), settled: true, network: None });
+    cluster.on_chain(
+        duty,
+        &OnChain { delays: vec![Some(1), None], best: Some(1), settled: true, network: None },
+        None,
+    );
     cluster.month(&month());
 
     let alert = json!({"kind": {"code": "other_chain"}, "cluster": null, "severity": "critical", "since_ms": 1,
@@ -164,7 +167,7 @@ async fn prometheus_answers_each_query_of_the_dashboard() {
         return;
     }
     let stop = CancellationToken::new();
-    registered().await.serve(metrics, stop.clone()).await.unwrap();
+    registered().await.serve(metrics, Publisher::new(judge(NodeView::default())), stop.clone()).await.unwrap();
     let mut prometheus = Command::new("prometheus");
     prometheus.args(["--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=error"]);
     prometheus.arg(format!("--web.listen-address={server}")).current_dir(folder.path()).kill_on_drop(true);

@@ -126,6 +126,22 @@ impl ClusterSet<'_> {
             return Err(self.first_error());
         }
 
+        let mut registered = Registered::default();
+        registered.ssv(&status.ssv_runway);
+        registered.diversity(status.publisher());
+        registered.status(&status.metrics);
+        // Ends with this attempt, because the next one needs the address again.
+        let serving = stop.child_token();
+        let _ends = serving.clone().drop_guard();
+        // Before the beacon nodes, so that a health check does not end a node that waits for them.
+        if let Some(address) = self.settings.metrics {
+            let failed = |source| RunError::System { what: format!("serving metrics on {address}"), source };
+            if let Err(error) = registered.serve(address, status.publisher(), serving).await.map_err(failed) {
+                return Err(self.give_up(&opened, error));
+            }
+            tracing::info!(%address, path = "/metrics", "serving metrics");
+        }
+
         events.send(StatusEvent::Starting(StartStep::BeaconNode));
         let fits = |spec: &ChainSpec| opened.iter().all(|cluster| cluster.check_network(spec).is_ok());
         let known = KnownChain::read(self.home.path(), fits);
@@ -142,13 +158,6 @@ impl ClusterSet<'_> {
         let Some(Connection { beacon, spec, is_confirmed }) = connected else { return Ok(Ended::Stopped) };
         let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
         let mut ready = Vec::new();
-        let mut registered = Registered::default();
-        registered.ssv(&status.ssv_runway);
-        registered.diversity(status.publisher());
-        registered.status(&status.metrics);
-        // Ends with this attempt, because the next one needs the address again.
-        let serving = stop.child_token();
-        let _ends = serving.clone().drop_guard();
         for cluster in opened {
             match cluster.check_network(&spec) {
                 Ok(()) => ready.push((registered.cluster(cluster.id(), cluster.name()), cluster)),
@@ -157,14 +166,6 @@ impl ClusterSet<'_> {
                     self.leave_out(cluster.path(), error);
                 }
             }
-        }
-        if let Some(address) = self.settings.metrics {
-            let failed = |source| RunError::System { what: format!("serving metrics on {address}"), source };
-            if let Err(error) = registered.serve(address, serving.clone()).await.map_err(failed) {
-                let opened: Vec<_> = ready.into_iter().map(|(_, cluster)| cluster).collect();
-                return Err(self.give_up(&opened, error));
-            }
-            tracing::info!(%address, path = "/metrics", "serving metrics");
         }
         let (chain, receivers) = ((Arc::clone(&beacon), Arc::clone(&spec)), ClusterReceivers::default());
         let shared = Shared { chain, observer, registered, receivers: receivers.clone() };
@@ -208,6 +209,7 @@ impl ClusterSet<'_> {
                 finds.clusters.send(|| {
                     TaskResult::Input(match event {
                         ChainEvent::BlockCame(slot) => Input::HeadReceived(slot),
+                        ChainEvent::Head(slot, root) => Input::Head(slot, root),
                         ChainEvent::ProposersChanged => Input::Reorganised,
                     })
                 });

@@ -242,3 +242,32 @@ async fn execution_client_that_is_behind_or_lies_changes_nothing() {
     assert!(node.stopped_after_resume().await.is_empty(), "the removal counts");
     node.stop().await;
 }
+
+#[tokio::test]
+async fn events_without_counts_keep_guarding_until_a_new_read_is_complete() {
+    let home = Home::new();
+    let node = home.start().await;
+    home.register(0);
+    home.change(|contract| contract.advance_days(1));
+    node.watch.check().await.unwrap();
+    // As an earlier version wrote it.
+    let path = home.folder.path().join(EVENTS);
+    let mut saved: serde_json::Map<_, _> = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+    saved.retain(|field, _| !["operator_count", "cluster_counts", "compared"].contains(&field.as_str()));
+    std::fs::write(&path, serde_json::to_vec(&saved).unwrap()).unwrap();
+    home.change(|contract| contract.lost.extend(contract.logs.last().map(|log| log.block.number)));
+
+    home.register(1);
+    assert!(node.watch.check().await.unwrap_err().is_of_history());
+    assert_eq!(node.stopped_after_resume().await.len(), 2);
+    home.change(|contract| contract.lost.extend(contract.logs.first().map(|log| log.block.number)));
+    assert!(node.watch.read_again().await.unwrap_err().is_of_history());
+    assert_eq!(node.stopped_after_resume().await.len(), 2, "a read with a gap removes none");
+
+    home.change(|contract| contract.lost.clear());
+    home.remove(0);
+    node.watch.read_again().await.unwrap();
+    node.watch.check().await.unwrap();
+    assert_eq!(node.stopped_after_resume().await, [home.validator(1)].into());
+    node.stop().await;
+}

@@ -1,12 +1,15 @@
-//! Attestations without a result on this node: missed duties, or the cost of its absence.
+//! Attestations without a result on this node, because it was off or had no beacon node. They count as unknown
+//! until the chain shows their results.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
+use hearth_api::duty::DutyRecord;
 use hearth_api::view::NodeState;
 use hearth_history::Missing;
 use hearth_history::chain_search::{EpochsQuery, EpochsResult};
 use hearth_status::Absence;
-use hearth_types::{ChainSpec, Duty, Epoch, LockHash, UnixMillis};
+use hearth_types::{ChainSpec, Epoch, LockHash, UnixMillis, ValidatorIndex};
 
 use super::epochs::{Pause, Unchecked};
 use super::{Followed, StatusTask};
@@ -30,41 +33,27 @@ impl StatusTask {
             if state.drop_false_pause(now) {
                 self.alerts.drop_absence();
             }
+            for (epoch, validators) in state.epochs().take_interrupted() {
+                chain_search.search_epochs(EpochsQuery { cluster: *id, epochs: epoch..=epoch, validators });
+            }
             let before = state.epochs().checked();
             for Unchecked { epochs, validators, away } in state.unchecked_epochs(spec, now) {
                 let (first, last) = epochs.into_inner();
-                let query = |first, stands_for| EpochsQuery {
-                    cluster: *id,
-                    epochs: first..=last,
-                    validators: validators.clone(),
-                    stands_for,
-                };
-                let Some(pause) = away else {
-                    let (record, listed) = state.miss_unknown(spec, first, validators.clone());
-                    tracing::warn!(epoch = %first, validators = validators.len(), "attester duties unknown");
-                    self.alerts.duty(&record);
-                    if let Some(cluster) = self.view.clusters.iter_mut().find(|cluster| cluster.id == *id) {
-                        cluster.strip = state.duty_log().strip();
-                    }
-                    let stands_for = Duty { slot: record.slot, kind: record.kind };
-                    if listed {
-                        if let Some(history) = &self.history {
-                            history.keep(record);
-                        }
-                        chain_search.search_epochs(query(first, Some(stands_for)));
-                    } else if let Some(history) = &self.history {
-                        let missed = validators.iter().map(|validator| (*validator, false)).collect();
-                        history.settle_absence((*id, record.due_ms / HOUR_MS), 0, missed);
-                    }
-                    continue;
-                };
                 let counted = spec.slot_at(now.saturating_sub(COUNTED_MS)).unwrap_or_default();
                 let first = first.max(spec.epoch_of(counted));
                 if let Some(history) = &self.history {
                     history.add_absence((*id, state.number()), by_hour(spec, (first, last), validators.len()));
                 }
                 let searched_from = first.max(last.saturating_sub(MOST_SEARCHED - 1));
-                let is_requested = chain_search.search_epochs(query(searched_from, None));
+                let is_requested = chain_search.search_epochs(EpochsQuery {
+                    cluster: *id,
+                    epochs: searched_from..=last,
+                    validators: validators.clone(),
+                });
+                let Some(pause) = away else {
+                    tracing::warn!(epoch = %first, validators = validators.len(), "attester duties unknown");
+                    continue;
+                };
                 let attestations = |first: Epoch, end: Epoch| {
                     let epochs = usize::try_from(end.get().saturating_sub(first.get())).unwrap_or(usize::MAX);
                     u32::try_from(epochs.saturating_mul(validators.len())).unwrap_or(u32::MAX)
@@ -91,9 +80,40 @@ impl StatusTask {
         }
     }
 
+    /// Moves attestations that have got their own record out of the unknown ones.
+    pub(super) fn settle_unseen(&mut self, record: &DutyRecord) {
+        let Some(Followed { spec, .. }) = &self.followed else { return };
+        let epoch = spec.epoch_of(record.slot);
+        let absence = self.states.get_mut(&record.cluster).and_then(|state| state.absence_mut());
+        if let Some(absence) = absence.filter(|absence| absence.open > 0) {
+            let missed = (0..record.validators.len()).filter(|at| record.was_done(*at) == Some(false));
+            absence.open = absence.open.saturating_sub(record.validator_count);
+            absence.missed = absence.missed.saturating_add(u32::try_from(missed.count()).unwrap_or(u32::MAX));
+        }
+        if let Some(history) = &self.history {
+            let hour = hour_of(spec, epoch);
+            history.settle_absence((record.cluster, hour), record.validator_count, BTreeMap::new());
+        }
+        self.end_search(record.cluster, &(epoch..=epoch), Some(&record.validators));
+    }
+
+    fn end_search(
+        &mut self,
+        cluster: LockHash,
+        epochs: &RangeInclusive<Epoch>,
+        validators: Option<&[ValidatorIndex]>,
+    ) {
+        let Some(check) = self.states.get_mut(&cluster).map(|state| state.epochs()) else { return };
+        check.searched(epochs, validators);
+        if let (Some(history), Some(checked)) = (&self.history, check.checked()) {
+            history.set_checked(cluster, checked);
+        }
+    }
+
     /// Handles the result of an absence on the chain.
     pub(super) fn handle_attested(&mut self, cluster: LockHash, attested: EpochsResult) {
         let EpochsResult { epochs, asked, results } = attested;
+        self.end_search(cluster, &epochs, None);
         let Some(Followed { spec, .. }) = &self.followed else { return };
         if let Some(absence) = self.states.get_mut(&cluster).and_then(|state| state.absence_mut()) {
             let (first, last) = (epochs.start().get(), epochs.end().get());

@@ -49,6 +49,11 @@ impl AlertTracker {
         self.engine.duty(duty);
     }
 
+    /// Records the operators that signed a duty.
+    pub(super) fn signers(&mut self, duty: &DutyRecord) {
+        self.engine.signers(duty);
+    }
+
     /// Records why the signer refused an attestation.
     pub(super) fn refused(&mut self, cluster: LockHash, reason: &str) {
         self.engine.refused(cluster, reason);

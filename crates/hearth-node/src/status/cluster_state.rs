@@ -21,10 +21,9 @@ use hearth_p2p::PortMappingState;
 use hearth_slashing::SigningReadiness;
 use hearth_status::Absence;
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorIndex,
-    ValidatorPubkey, operators_needed,
+    ChainSpec, Duty, DutyKind, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    operators_needed,
 };
-use tokio::time::Instant;
 
 use super::absence;
 use super::dependencies::DependencyFacts;
@@ -35,7 +34,7 @@ use super::event::{ClusterEvent, SigningObstacle};
 use super::membership::Membership;
 use super::peers::{away, connected, contradicted, peer_info, ping};
 use super::reported::node_condition;
-use validators::{exit, exiting_validators, stage, update_validators};
+use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
 
 /// Data of a cluster that its view does not contain.
 pub(super) struct ClusterState {
@@ -64,10 +63,6 @@ pub(super) struct ClusterState {
     balances: Option<Option<Balances>>,
     /// Last absence of this node while validators had duties.
     absence: Option<Absence>,
-    /// Last error of the request for duties.
-    duties_error: Option<String>,
-    /// Time since which a working beacon node has not reported the state of the validators.
-    unread_since: Option<Instant>,
     /// Whether the owner has decided which facts about this node the other operators see.
     disclosure_decided: bool,
     me: OperatorIndex,
@@ -94,8 +89,6 @@ impl ClusterState {
             epochs: EpochCheck::default(),
             balances: None,
             absence: None,
-            duties_error: None,
-            unread_since: None,
             disclosure_decided: true,
             deposit: DepositFacts::default(),
             dependencies: DependencyFacts::default(),
@@ -107,8 +100,8 @@ impl ClusterState {
         self.me.share().get()
     }
 
-    pub(super) const fn epochs(&self) -> &EpochCheck {
-        &self.epochs
+    pub(super) const fn epochs(&mut self) -> &mut EpochCheck {
+        &mut self.epochs
     }
 
     /// Validators without a result in past epochs.
@@ -134,15 +127,9 @@ impl ClusterState {
         stopped.filter_map(|validator| validator.index).collect()
     }
 
-    /// Adds missed duties that this node did not know: see [`DutyLog::miss_unknown`].
-    pub(super) fn miss_unknown(
-        &mut self,
-        spec: &ChainSpec,
-        epoch: Epoch,
-        validators: Vec<ValidatorIndex>,
-    ) -> (DutyRecord, bool) {
-        let detail = self.duties_error.take().unwrap_or_default();
-        self.duty_log.miss_unknown(spec, epoch, validators, &detail)
+    /// Takes the results for the alerts: see [`DutyLog::take_results`].
+    pub(super) fn take_results(&mut self, spec: &ChainSpec, now: UnixMillis) -> Vec<&DutyRecord> {
+        self.duty_log.take_results(spec, spec.slot_at(now).unwrap_or_default())
     }
 
     pub(super) const fn absence(&self) -> Option<Absence> {
@@ -156,6 +143,7 @@ impl ClusterState {
     /// Absence of this pause, created if it is new.
     pub(super) fn absence_of(&mut self, pause: Pause) -> &mut Absence {
         let new = absence::begun(pause);
+        self.duty_log.away_until = Some(pause.until);
         self.absence.take_if(|known| known.from_ms != new.from_ms);
         self.absence.get_or_insert(new)
     }
@@ -291,19 +279,13 @@ impl ClusterState {
                 {
                     cluster.absences.signed = Some(duty.slot);
                 }
-                if let DutyEvent::Leaving { validator, signers, stage } = &report {
-                    let mut validators = self.facts.validators.iter_mut();
-                    if let Some(known) = validators.find(|known| known.pubkey == *validator) {
-                        known.exit = Some(exit(signers, *stage));
-                    }
+                if follow_exits(&mut self.facts, &report) {
+                    cluster.leaving = exiting_validators(&self.facts);
                 }
                 if let DutyEvent::Finished { duty, other_chain, .. } = &report
                     && duty.kind == DutyKind::Attester
                 {
                     cluster.other_chain = if *other_chain { cluster.other_chain.saturating_add(1) } else { 0 };
-                }
-                if let DutyEvent::ChainTrouble { about: "attester duties" | "validators", failure } = &report {
-                    self.duties_error = Some(failure.to_string());
                 }
                 let result = self.duty_log.apply(spec?, &report, &cluster.seats);
                 if let Some(DutyResult::Finished(duty)) = &result {
@@ -314,6 +296,11 @@ impl ClusterState {
             }
             ClusterEvent::OnChain(duty, on_chain) => {
                 let result = self.duty_log.on_chain(duty, on_chain);
+                cluster.strip = self.duty_log.strip();
+                return result;
+            }
+            ClusterEvent::Unseen(duty, validators, on_chain) => {
+                let result = self.duty_log.unseen(spec?, (duty, validators), on_chain);
                 cluster.strip = self.duty_log.strip();
                 return result;
             }
@@ -331,10 +318,11 @@ impl ClusterState {
                 cluster.slashed = u32::try_from(slashed).unwrap_or(u32::MAX);
                 if let Some(spec) = spec {
                     cluster.stage = stage(self.facts.validators.len(), &records, (spec, now));
-                    cluster.leaving = exiting_validators(&records, spec);
+                    cluster.needed_until_ms = needed_until(self.facts.validators.len(), &records, spec);
                     self.epochs.set_validators(spec.epoch_of(spec.slot_at(now).unwrap_or_default()), &records);
                 }
                 update_validators(&mut self.facts, &records, spec);
+                cluster.leaving = exiting_validators(&self.facts);
             }
             ClusterEvent::Rejected(operator) => drop(self.rejecting.insert(operator)),
             ClusterEvent::Connected(operator, address) => {
@@ -387,7 +375,7 @@ mod tests {
     use hearth_api::view::ClusterStage;
     use hearth_slashing::HistoryGap;
     use hearth_testkit::chain_spec;
-    use hearth_types::{ForkName, Slot};
+    use hearth_types::{Epoch, ForkName, Slot};
 
     use super::super::membership::tests::{cluster, facts, operator};
     use super::*;
@@ -472,6 +460,8 @@ mod tests {
             index: Some(ValidatorIndex::new(key.into())),
             stage: ValidatorStage::Active,
             activation_ms: None,
+            exit_ms: None,
+            paid_out: false,
             fee_recipient: String::new(),
             withdrawal_address: String::new(),
             exit: None,

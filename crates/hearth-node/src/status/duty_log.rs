@@ -1,13 +1,16 @@
 //! Log of the latest duties, built from their events.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::commands::MOST_DUTIES;
-use hearth_api::duty::{DUTY_UNKNOWN, DutyMark, DutyOutcome, DutyRecord, DutyStage, OnChain, Trace};
+use hearth_api::duty::{
+    DUTY_UNKNOWN, DutyMark, DutyOutcome, DutyRecord, DutyStage, Mark, OnChain, PLANNED_PAUSE, Trace,
+    is_judged_by_chain,
+};
 use hearth_api::view::{OperatorStatus, STRIP_DUTIES};
 use hearth_duties::{DutyEvent, Stage};
 use hearth_status::Miss;
-use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ChainSpec, Duty, DutyKind, LockHash, Slot, UnixMillis, ValidatorIndex};
 
 use super::membership::Membership;
 
@@ -16,7 +19,9 @@ use super::membership::Membership;
 const KEPT: usize = 1_024;
 /// Epochs in which the chain can have a new result of a duty, also if a day's absence is searched first. Older
 /// duties stay only while there are no more than a request returns.
-const SEARCHED_EPOCHS: u64 = 12;
+pub(super) const SEARCHED_EPOCHS: u64 = 12;
+/// Epochs for which an alert waits for the chain's result of a duty that failed on this node.
+const AWAITED_EPOCHS: u64 = 2;
 
 /// Result of a duty to store in the history.
 pub(super) enum DutyResult {
@@ -24,6 +29,8 @@ pub(super) enum DutyResult {
     Finished(DutyRecord),
     /// The result has changed, because of a late submission or data from the chain.
     Corrected(DutyRecord),
+    /// The chain has shown a duty in which this node took no part.
+    Unseen(DutyRecord),
 }
 
 /// Latest duties of a cluster.
@@ -33,11 +40,24 @@ pub(super) struct DutyLog {
     needed: u8,
     /// Boxed, because about half of the space in the nodes of a map is free.
     records: BTreeMap<Duty, Box<DutyRecord>>,
+    /// Duties with a result that the alerts do not know.
+    unreported: BTreeSet<Duty>,
+    /// Latest time at which the cluster paused as planned.
+    pub(super) paused_until: Option<UnixMillis>,
+    /// End of the last absence of this node.
+    pub(super) away_until: Option<UnixMillis>,
 }
 
 impl DutyLog {
     pub(super) fn new(membership: &Membership) -> Self {
-        Self { cluster: membership.facts.cluster, needed: membership.facts.needed, records: BTreeMap::new() }
+        Self {
+            cluster: membership.facts.cluster,
+            needed: membership.facts.needed,
+            records: BTreeMap::new(),
+            unreported: BTreeSet::new(),
+            paused_until: None,
+            away_until: None,
+        }
     }
 
     /// Adds duties from before this start, in any order.
@@ -86,6 +106,8 @@ impl DutyLog {
             }
             DutyEvent::Finished { duty, validators, failure, signers, fetched_ms, after_ms, .. } => {
                 let needed = self.needed;
+                let is_planned = Some(spec.due(*duty)) <= self.paused_until;
+                self.unreported.insert(*duty);
                 let record = self.record(spec, *duty)?;
                 record.validator_count = count(&validators.len());
                 record.validators.clone_from(validators);
@@ -97,7 +119,7 @@ impl DutyLog {
                     None => DutyOutcome::Sent,
                     Some(failure) => Miss {
                         stage: stage(failure.stage),
-                        code: failure.code,
+                        code: if is_planned { PLANNED_PAUSE } else { failure.code },
                         detail: &failure.detail,
                         needed,
                         arrived: u8::try_from(signers.len()).unwrap_or(u8::MAX),
@@ -119,46 +141,62 @@ impl DutyLog {
         None
     }
 
-    /// Adds a missed duty of validators whose slot in an epoch is unknown. It gets a slot without another duty.
-    /// `false`: there is none, and the log does not list it.
-    pub(super) fn miss_unknown(
+    /// Adds a duty in which this node took no part, with its result on the chain.
+    pub(super) fn unseen(
         &mut self,
         spec: &ChainSpec,
-        epoch: Epoch,
-        validators: Vec<ValidatorIndex>,
-        detail: &str,
-    ) -> (DutyRecord, bool) {
-        let (first, end) = (spec.first_slot(epoch).get(), spec.first_slot(epoch.next()).get());
-        let last = Duty::attester(Slot::new(end.saturating_sub(1)));
-        let free = (first..end).rev().map(|slot| Duty::attester(Slot::new(slot)));
-        let free = free.into_iter().find(|duty| !self.records.contains_key(duty));
-        let miss = Miss {
-            stage: DutyStage::Fetch,
-            code: DUTY_UNKNOWN,
-            detail,
-            needed: self.needed,
-            arrived: 0,
-            missing: &[],
-        };
-        let count = u32::try_from(validators.len()).unwrap_or(u32::MAX);
-        let outcome = miss.outcome();
-        let listed = free.and_then(|duty| self.record(spec, duty));
-        if let Some(record) = listed {
-            (record.validator_count, record.validators, record.outcome) = (count, validators, outcome);
-            return (record.clone(), true);
+        (duty, validators): (Duty, Vec<ValidatorIndex>),
+        on_chain: OnChain,
+    ) -> Option<DutyResult> {
+        if self.records.get(&duty).is_some_and(|known| known.outcome != DutyOutcome::Waiting) {
+            return self.on_chain(duty, on_chain);
         }
-        let begun = begun(self.cluster, spec, last);
-        (DutyRecord { validator_count: count, validators, outcome, ..begun }, false)
+        let code = if Some(spec.due(duty)) <= self.paused_until { PLANNED_PAUSE } else { DUTY_UNKNOWN };
+        let miss =
+            Miss { stage: DutyStage::Fetch, code, detail: "", needed: self.needed, arrived: 0, missing: &[] };
+        let record = DutyRecord {
+            validator_count: u32::try_from(validators.len()).unwrap_or(u32::MAX),
+            validators,
+            outcome: miss.outcome(),
+            on_chain: Some(on_chain),
+            ..begun(self.cluster, spec, duty)
+        };
+        // The log may have no room for so old a duty.
+        self.record(spec, duty).into_iter().for_each(|listed| listed.clone_from(&record));
+        // The alert about an absence explains its missed votes, but no lost block.
+        let is_explained = duty.kind != DutyKind::Proposer && Some(spec.due(duty)) <= self.away_until;
+        self.unreported.extend((!is_explained && record.mark() == Mark::Missed).then_some(duty));
+        Some(DutyResult::Unseen(record))
     }
 
     /// Adds the result of a duty on the chain.
     pub(super) fn on_chain(&mut self, duty: Duty, on_chain: OnChain) -> Option<DutyResult> {
         let record = &mut **self.records.get_mut(&duty)?;
-        if record.validators.len() != on_chain.delays.len() || record.on_chain.as_ref() == Some(&on_chain) {
+        let is_old = |known: &OnChain| *known == on_chain || (known.settled && !on_chain.settled);
+        if record.validators.len() != on_chain.delays.len() || record.on_chain.as_ref().is_some_and(is_old) {
             return None;
         }
+        let was_missed = record.mark() == Mark::Missed;
         record.on_chain = Some(on_chain);
+        if record.mark() == Mark::Missed && !was_missed {
+            tracing::warn!(%duty, validators = record.validator_count, "duty not on the chain");
+            self.unreported.insert(duty);
+        }
         Some(DutyResult::Corrected(record.clone()))
+    }
+
+    /// Takes the results for the alerts. A duty that failed on this node waits for the chain, because the other
+    /// operators may have done it.
+    pub(super) fn take_results(&mut self, spec: &ChainSpec, now: Slot) -> Vec<&DutyRecord> {
+        let awaited_from = now.saturating_sub(AWAITED_EPOCHS.saturating_mul(spec.slots_per_epoch()));
+        let waits = |record: &DutyRecord| {
+            let is_open = record.outcome != DutyOutcome::Sent && record.on_chain.is_none();
+            is_open && is_judged_by_chain(record.kind) && record.slot >= awaited_from
+        };
+        let records = &self.records;
+        let taken =
+            self.unreported.extract_if(.., |duty| !records.get(duty).is_some_and(|record| waits(record)));
+        taken.filter_map(|duty| records.get(&duty)).map(|record| &**record).collect()
     }
 
     /// Duties without a result, newest first.
@@ -211,13 +249,14 @@ fn begun(cluster: LockHash, spec: &ChainSpec, duty: Duty) -> DutyRecord {
     }
 }
 
-/// Whether the chain may have a newer result of a duty.
-pub(super) fn is_unsettled(record: &DutyRecord) -> bool {
-    // Its slot is made up.
+/// Whether the chain may have a newer result of a duty. `unfinalized`: first slot that it has probably not finalized.
+pub(super) fn is_unsettled(record: &DutyRecord, unfinalized: Slot) -> bool {
+    let is_settled = record.slot < unfinalized && record.on_chain.as_ref().is_some_and(|found| found.settled);
+    // Earlier versions made up the slot of an unknown duty.
     !record.was_unknown()
-        && matches!(record.kind, DutyKind::Attester | DutyKind::Proposer)
+        && is_judged_by_chain(record.kind)
         && record.outcome != DutyOutcome::Waiting
-        && !record.on_chain.as_ref().is_some_and(|on_chain| on_chain.settled)
+        && !is_settled
 }
 
 /// Names of the operators whose partial signature is missing.
@@ -245,7 +284,14 @@ mod tests {
     #[test]
     fn submitted_exit_is_not_pending() {
         let spec = chain_spec(ForkName::Fulu, 32);
-        let mut duty_log = DutyLog { cluster: LockHash::new([1; 32]), needed: 3, records: BTreeMap::new() };
+        let mut duty_log = DutyLog {
+            cluster: LockHash::new([1; 32]),
+            needed: 3,
+            records: BTreeMap::new(),
+            unreported: BTreeSet::new(),
+            paused_until: None,
+            away_until: None,
+        };
         let taken = |kind| DutyEvent::Submitted {
             duty: Duty { slot: Slot::new(64), kind },
             validators: 2,
@@ -276,7 +322,14 @@ mod tests {
                 KEPT,
             ),
         ] {
-            let mut duty_log = DutyLog { cluster: LockHash::new([1; 32]), needed: 3, records: BTreeMap::new() };
+            let mut duty_log = DutyLog {
+                cluster: LockHash::new([1; 32]),
+                needed: 3,
+                records: BTreeMap::new(),
+                unreported: BTreeSet::new(),
+                paused_until: None,
+                away_until: None,
+            };
             for slot in (0..1_500).map(|number| Slot::new(number * slots_between)) {
                 for kind in kinds {
                     let duty = Duty { slot, kind: *kind };

@@ -9,6 +9,7 @@ use std::ops::RangeInclusive;
 use hearth_api::duty::{DutyOutcome, DutyRecord};
 use hearth_duties::ValidatorRecord;
 use hearth_history::Checked;
+use hearth_history::chain_search::DETAILED_EPOCHS;
 use hearth_types::{ChainSpec, DutyKind, Epoch, UnixMillis, ValidatorIndex};
 
 use crate::clock::SLEPT_MS;
@@ -47,6 +48,8 @@ pub(super) struct EpochCheck {
     left: BTreeMap<ValidatorIndex, Epoch>,
     /// Validators with a result, by epoch.
     with_result: BTreeMap<Epoch, BTreeSet<ValidatorIndex>>,
+    /// Validators without a result in the latest checked epochs, until the chain shows it.
+    unsearched: BTreeMap<Epoch, Vec<ValidatorIndex>>,
     /// Due time of the last duty with a result.
     last_result: Option<UnixMillis>,
     polled: Option<UnixMillis>,
@@ -63,6 +66,22 @@ impl EpochCheck {
     /// Sets the checked epochs from before this start.
     pub(super) fn restore(&mut self, before: Option<Checked>) {
         self.before.get_or_insert(before);
+    }
+
+    /// Takes the searches that a restart has interrupted.
+    pub(super) fn take_interrupted(&mut self) -> BTreeMap<Epoch, Vec<ValidatorIndex>> {
+        let before = self.before.as_mut().and_then(Option::as_mut);
+        let interrupted = before.map(|before| std::mem::take(&mut before.unsearched)).unwrap_or_default();
+        self.unsearched.extend(interrupted.clone());
+        interrupted
+    }
+
+    /// Ends the search for these validators in these epochs. `None`: for all.
+    pub(super) fn searched(&mut self, epochs: &RangeInclusive<Epoch>, validators: Option<&[ValidatorIndex]>) {
+        self.unsearched.retain(|epoch, open| {
+            open.retain(|one| !epochs.contains(epoch) || validators.is_some_and(|found| !found.contains(one)));
+            !open.is_empty()
+        });
     }
 
     /// Adds the state of the validators on the chain.
@@ -114,7 +133,7 @@ impl EpochCheck {
                 let before = self.before.as_mut().and_then(Option::take);
                 let checked = before.filter(|checked| checked.next <= current);
                 let next = checked.as_ref().map_or_else(|| current.next(), |checked| checked.next);
-                if let Some(Checked { next, validators }) = checked {
+                if let Some(Checked { next, validators, .. }) = checked {
                     self.active.entry(next).or_insert_with(|| validators.into_iter().collect());
                 }
                 let last_sign = self.last_result.max(Some(spec.slot_start(spec.first_slot(next))));
@@ -136,6 +155,8 @@ impl EpochCheck {
         let mut epoch = next;
         while epoch < current && is_over(epoch) {
             let validators = self.without_result(epoch);
+            self.unsearched.extend((!validators.is_empty()).then(|| (epoch, validators.clone())));
+            self.unsearched = self.unsearched.split_off(&current.saturating_sub(DETAILED_EPOCHS));
             let away = self.pause.filter(|pause| spec.slot_start(spec.first_slot(epoch)) < pause.until);
             match found.last_mut() {
                 Some(last)
@@ -163,7 +184,7 @@ impl EpochCheck {
     pub(super) fn checked(&self) -> Option<Checked> {
         let next = self.next?;
         let validators = self.active_in(next).into_iter().flatten().copied().collect();
-        Some(Checked { next, validators })
+        Some(Checked { next, validators, unsearched: self.unsearched.clone() })
     }
 
     fn active_in(&self, epoch: Epoch) -> Option<&BTreeSet<ValidatorIndex>> {
@@ -202,6 +223,7 @@ mod tests {
             slashed: false,
             waiting: None,
             leaves: leaves.map(Epoch::new),
+            paid_out: false,
         }
     }
 
@@ -303,8 +325,31 @@ mod tests {
     }
 
     #[test]
+    fn searches_without_a_result_continue_after_a_restart() {
+        let both = [1, 2].map(ValidatorIndex::new);
+        let mut check = EpochCheck::default();
+        check.restore(Some(Checked {
+            next: Epoch::new(17),
+            validators: both.into(),
+            unsearched: BTreeMap::new(),
+        }));
+        let _found = simulate(&mut check, 20 * EPOCH_MS, 20 * EPOCH_MS + 60_000);
+        check.searched(&(Epoch::new(19)..=Epoch::new(19)), None);
+        check.searched(&(Epoch::new(18)..=Epoch::new(18)), Some(&both[..1]));
+        let mut restarted = EpochCheck::default();
+        restarted.restore(check.checked());
+        let expected = [(Epoch::new(17), both.to_vec()), (Epoch::new(18), both[1..].to_vec())];
+        assert_eq!(restarted.take_interrupted(), expected.into());
+        assert_eq!(restarted.take_interrupted(), BTreeMap::new());
+    }
+
+    #[test]
     fn restarted_node_continues_after_the_last_checked_epoch() {
-        let checked = |next: u64| Checked { next: Epoch::new(next), validators: vec![ValidatorIndex::new(1)] };
+        let checked = |next: u64| Checked {
+            next: Epoch::new(next),
+            validators: vec![ValidatorIndex::new(1)],
+            unsearched: BTreeMap::new(),
+        };
         let now = 20 * EPOCH_MS + 1_000;
         for (name, before, expected) in [
             ("never checked", None, vec![]),

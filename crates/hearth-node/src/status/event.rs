@@ -30,7 +30,8 @@ use hearth_slashing::SigningReadiness;
 use hearth_status::{Machine, SsvStatus};
 use hearth_text::text;
 use hearth_types::{
-    ChainSpec, Duty, ExecutionAddress, Gwei, LockHash, OperatorIndex, UnixMillis, ValidatorPubkey,
+    ChainSpec, Duty, ExecutionAddress, Gwei, LockHash, OperatorIndex, UnixMillis, ValidatorIndex,
+    ValidatorPubkey,
 };
 use tokio::sync::{mpsc, watch};
 
@@ -158,6 +159,8 @@ pub(crate) enum ClusterEvent {
     Duty(DutyEvent),
     /// Result of a duty on the chain.
     OnChain(Duty, OnChain),
+    /// The same for a duty of these validators in which this node took no part.
+    Unseen(Duty, Vec<ValidatorIndex>, OnChain),
     /// Next duty and next block, with their times.
     Next { duty: Option<(Duty, UnixMillis)>, block: Option<(Duty, UnixMillis)> },
     /// State of the validators on the chain.

@@ -64,6 +64,8 @@ impl Membership {
             router: RouterState::Unknown,
             diversity: hearth_api::diversity::DiversityView::default(),
             health: hearth_api::health::Health::default(),
+            needed_until_ms: None,
+            pause: None,
         }
     }
 }

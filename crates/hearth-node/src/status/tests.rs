@@ -6,12 +6,14 @@ use hearth_api::alerts::Alert;
 use hearth_api::beacons::BeaconState;
 use hearth_api::history::HistoryRequest;
 use hearth_api::view::{ClusterStage, OperatorState, StartStep};
-use hearth_duties::{BeaconFailure, DutyEvent, ValidatorRecord};
+use hearth_duties::{DutyEvent, ValidatorRecord};
 use hearth_history::Balances;
 use hearth_history::chain_search::{ChainSearch, EpochsResult, SearchRequest};
 use hearth_status::Settlement;
 use hearth_testkit::chain_spec;
 use hearth_types::{Duty, ForkName, Gwei, ShareIndex, Slot, ValidatorIndex, ValidatorPubkey};
+
+use hearth_api::duty::{Mark, OnChain};
 
 use super::*;
 
@@ -36,6 +38,8 @@ fn beacon(url: &str) -> NodeStatus {
         tells_of_forks: false,
         unknown_from: Epoch::FAR_FUTURE,
         execution_online: true,
+        stalled: false,
+        refusing: false,
         slow: false,
         dissents: false,
         head_slot: None,
@@ -117,6 +121,7 @@ impl TestNode {
                     slashed: false,
                     waiting: None,
                     leaves: None,
+                    paid_out: false,
                 };
                 self.task.handle_cluster(ID, ClusterEvent::Validators(vec![record]), now);
             }
@@ -211,16 +216,31 @@ async fn new_earnings_are_shown_at_once() {
 }
 
 #[tokio::test]
-async fn unknown_duties_count_as_missed_and_raise_an_alert() {
-    let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1")]);
-    node.simulate(10 * SLOTS..20 * SLOTS, true);
-    assert_eq!(node.raised, [""; 0]);
-    node.simulate(20 * SLOTS..24 * SLOTS, false);
-    assert_eq!(node.raised_kinds(), ["duties_missed"], "after the third epoch");
-    let strip = &node.task.view.clusters[0].strip;
-    assert_eq!(strip.iter().filter(|duty| duty.mark == hearth_api::duty::Mark::Missed).count(), 3);
-    node.simulate(24 * SLOTS..30 * SLOTS, true);
-    assert!(node.task.view.alerts.is_empty(), "{:?}", node.task.view.alerts);
+async fn chain_decides_about_duties_that_this_node_did_not_know() {
+    for (delay, mark, alerts) in [(Some(1), Mark::Done, &[][..]), (None, Mark::Missed, &["duties_missed"])] {
+        let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1")]);
+        node.simulate(10 * SLOTS..20 * SLOTS, true);
+        node.simulate(20 * SLOTS..24 * SLOTS, false);
+        assert_eq!(node.raised, [""; 0], "the chain is queried first");
+        let asked = std::iter::from_fn(|| node.wanted.try_recv().ok()).filter_map(|wanted| match wanted {
+            SearchRequest::Epochs(query) => Some(query.epochs.start().get()),
+            _ => None,
+        });
+        let asked: Vec<u64> = asked.collect();
+        assert_eq!(asked, [20, 21, 22]);
+        for epoch in asked {
+            let on_chain = OnChain { delays: vec![delay], best: Some(1), settled: true, network: None };
+            let duty = Duty::attester(Slot::new(epoch * SLOTS));
+            let unseen = ClusterEvent::Unseen(duty, vec![ValidatorIndex::new(7)], on_chain);
+            node.task.handle_cluster(ID, unseen, UnixMillis::new(24 * SLOTS * SLOT_MS));
+        }
+        let strip = &node.task.view.clusters[0].strip;
+        assert_eq!(strip.iter().rev().take(3).map(|duty| duty.mark).collect::<Vec<_>>(), [mark; 3]);
+        node.simulate(24 * SLOTS..24 * SLOTS + 1, true);
+        assert_eq!(node.raised_kinds(), alerts);
+        node.simulate(24 * SLOTS + 1..30 * SLOTS, true);
+        assert!(node.task.view.alerts.is_empty(), "{:?}", node.task.view.alerts);
+    }
 }
 
 #[tokio::test]
@@ -262,25 +282,29 @@ async fn alert_about_a_network_upgrade_outlives_an_outage_of_the_beacon_node() {
     assert_eq!(node.raised_kinds(), ["new_rules", "no_beacon_node"]);
 }
 
-#[tokio::test(start_paused = true)]
-async fn node_that_never_learns_the_state_of_its_validators_has_an_alert() {
-    let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1")]);
-    let failure = BeaconFailure::Unreachable("too slow".into());
-    for minute in 0..=12 {
-        let now = UnixMillis::new(minute * 60_000);
-        let trouble = DutyEvent::ChainTrouble { about: "validators", failure: failure.clone() };
-        node.task.handle_cluster(ID, ClusterEvent::Duty(trouble), now);
-        for seat in &mut node.task.view.clusters[0].seats {
-            (seat.state, seat.last_seen_ms) = (OperatorState::Here, Some(now.get()));
-        }
-        node.task.show(now);
-        let reasons = node.task.view.alerts.iter().filter(|alert| alert.kind.code() == "not_signing");
-        let named = reasons.filter(|alert| alert.text.contains("too slow")).count();
-        assert_eq!(named, usize::from(minute >= 10), "minute {minute}: {:?}", node.task.view.alerts);
-        tokio::time::advance(Duration::from_secs(60)).await;
+#[tokio::test]
+async fn each_state_of_the_only_beacon_node_has_its_own_advice() {
+    type Change = fn(&mut NodeStatus);
+    let cases: [(Change, BeaconState, &str); 5] = [
+        (|status| status.stalled = true, BeaconState::Stalled, "that it has peers"),
+        (|status| status.refusing = true, BeaconState::Refusing, "validator routes"),
+        (|status| status.synced = false, BeaconState::Syncing, "until it has synced"),
+        (|status| status.execution_online = false, BeaconState::NoExecution, "Start its execution client"),
+        (
+            |status| (status.synced, status.execution_online) = (false, false),
+            BeaconState::NoExecution,
+            "Start its execution client",
+        ),
+    ];
+    for (change, state, advice) in cases {
+        let mut status = NodeStatus { head_slot: Some(Slot::new(1)), ..beacon("http://127.0.0.1:1") };
+        change(&mut status);
+        let mut node = TestNode::new(None, vec![status]);
+        node.simulate(10 * SLOTS..11 * SLOTS, true);
+        assert_eq!(node.task.view.beacons[0].state, state);
+        let [alert] = &node.task.view.alerts[..] else { panic!("{state:?}: {:?}", node.task.view.alerts) };
+        assert!(alert.action.as_ref().unwrap().contains(advice), "{alert:?}");
     }
-    node.simulate(10 * SLOTS..13 * SLOTS, true);
-    assert_eq!(node.task.view.clusters[0].refuses, None);
 }
 
 #[tokio::test]

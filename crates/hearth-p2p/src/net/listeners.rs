@@ -5,7 +5,7 @@
 
 use std::error::Error;
 use std::io::ErrorKind;
-use std::net::{IpAddr, UdpSocket};
+use std::net::{IpAddr, TcpListener, UdpSocket};
 use std::time::Duration;
 
 use libp2p::{Multiaddr, multiaddr::Protocol as Part};
@@ -83,6 +83,19 @@ impl Listeners {
         listen_on_related(&open, &[], self.quic, &mut listen);
         self.next_try = (!self.missing.is_empty()).then_some(now + RETRY);
     }
+}
+
+/// Fails if another program listens on one of the TCP ports. The transport opens them with `SO_REUSEPORT`, so the
+/// system would give each program some of the connections.
+pub(crate) fn refuse_taken(asked: &[(String, Multiaddr)]) -> Result<(), StartError> {
+    for (text, address) in asked {
+        if let Some(Err(error)) = address::tcp_socket(address).map(TcpListener::bind)
+            && error.kind() == ErrorKind::AddrInUse
+        {
+            return Err(StartError::Listen { address: text.clone(), reason: error.to_string() });
+        }
+    }
+    Ok(())
 }
 
 /// Listens on IPv6 and for QUIC at the same ports, if possible.

@@ -15,6 +15,19 @@ use hearth_p2p::{
 use hearth_testkit::vector_json;
 use tokio_util::sync::CancellationToken;
 
+/// Another program with libp2p opens its port so that the system would share it.
+#[cfg(unix)]
+#[tokio::test]
+async fn port_that_another_program_would_share_is_refused() {
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.set_reuseport(true).unwrap();
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let other = socket.listen(1).unwrap();
+    let mut config = config(0, vec![peer(1, &[])]);
+    config.listen = vec![other.local_addr().unwrap().to_string()];
+    assert!(matches!(start(config, CancellationToken::new()).await, Err(StartError::Listen { .. })));
+}
+
 #[tokio::test]
 async fn wrong_configuration_is_an_error_that_names_the_cause() {
     let with = |change: fn(&mut HostConfig)| {

@@ -336,7 +336,7 @@ fn is_of_keystore(name: &str) -> bool {
 /// read, but the owner should know about them, because each opens a key share.
 pub fn left_alone(folder: &Path) -> Vec<String> {
     let left = sorted(folder).map(|sorted| sorted.left_alone).unwrap_or_default();
-    left.into_iter().filter(|name| name.to_lowercase().contains("keystore")).collect()
+    left.into_iter().filter(|name| name.to_lowercase().contains("keystore") && !names::is_lock(name)).collect()
 }
 
 /// Stem and number of a keystore file with this ending; `None` for any other name.

@@ -49,6 +49,8 @@ pub(super) struct Service {
     contributions: BTreeSet<(Slot, ValidatorIndex, u64)>,
     /// First epoch without duties of each exiting validator.
     exits: BTreeMap<ValidatorIndex, Epoch>,
+    /// Validator with a pending partial withdrawal.
+    withdrawing: Option<ValidatorIndex>,
 }
 
 /// Assigned and performed duties of a slot.
@@ -178,14 +180,14 @@ impl Chain {
         randao_reveal: &SignatureBytes,
         builders: bool,
     ) -> Result<Proposal, Rejection> {
-        self.produce_with(slot, randao_reveal, builders, Root::new([0; 32]))
+        self.produce_with((slot, slot.saturating_sub(1)), randao_reveal, builders, Root::new([0; 32]))
     }
 
-    /// Same as [`Self::produce`], with the state root of one beacon node. Each beacon node selects other
+    /// Same as [`Self::produce`], on the head in `parent`, with the state root of one beacon node. Each beacon node selects other
     /// transactions.
     pub(crate) fn produce_with(
         &self,
-        slot: Slot,
+        (slot, parent): (Slot, Slot),
         randao_reveal: &SignatureBytes,
         builders: bool,
         state_root: Root,
@@ -196,7 +198,7 @@ impl Chain {
         let header = BlockHeader {
             slot,
             proposer_index: validator_index,
-            parent_root: self.root_at(slot.saturating_sub(1)),
+            parent_root: self.root_at(parent),
             state_root,
             body_root: Root::new([0; 32]),
         };
@@ -231,6 +233,11 @@ impl Chain {
         }
         self.service.proposals.entry(slot).or_insert(proposal.fee_recipient);
         Ok(())
+    }
+
+    /// Removes an accepted block, as a reorg does.
+    pub fn orphan(&mut self, slot: Slot) {
+        self.service.proposals.remove(&slot);
     }
 
     /// Fee recipient of the accepted block in `slot`.
@@ -393,9 +400,21 @@ impl Chain {
         if epoch > self.spec.epoch_of(self.head) {
             return Err(Rejection::OutOfTime(self.spec.first_slot(epoch)));
         }
-        let leaves = self.spec.epoch_of(self.head).saturating_add(EXIT_DELAY);
-        self.service.exits.entry(validator_index).or_insert(leaves);
+        if self.service.withdrawing == Some(validator_index) {
+            return Err(Rejection::PendingWithdrawal(validator_index));
+        }
+        self.exit_by_request(validator_index);
         Ok(())
+    }
+
+    /// Exits a validator without its key, as its withdrawal address can.
+    pub fn exit_by_request(&mut self, validator: ValidatorIndex) {
+        self.service.exits.entry(validator).or_insert(self.spec.epoch_of(self.head).saturating_add(EXIT_DELAY));
+    }
+
+    /// Begins or ends a partial withdrawal. While one is pending, the chain rejects the validator's exit.
+    pub fn set_pending_withdrawal(&mut self, validator: Option<ValidatorIndex>) {
+        self.service.withdrawing = validator;
     }
 
     /// First epoch without duties, if the validator exits.

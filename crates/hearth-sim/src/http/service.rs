@@ -30,7 +30,22 @@ pub(super) fn router() -> Router<SharedChain> {
         .route("/eth/v1/validator/register_validator", post(register))
         // There is no network here, so subscriptions have no effect.
         .route("/eth/v1/validator/beacon_committee_subscriptions", post(|| async { StatusCode::OK }))
-        .route("/eth/v1/validator/sync_committee_subscriptions", post(|| async { StatusCode::OK }))
+        .route("/eth/v1/validator/sync_committee_subscriptions", post(subscribe_members))
+}
+
+#[derive(Deserialize)]
+struct Member {
+    validator_index: ValidatorIndex,
+}
+
+/// Refuses the whole list for one member that has exited, as Prysm does.
+async fn subscribe_members(State(chain): State<SharedChain>, Json(members): Json<Vec<Member>>) -> Response {
+    let chain = chain.lock();
+    let now = chain.spec().epoch_of(chain.head());
+    if members.iter().filter_map(|member| chain.leaves(member.validator_index)).any(|epoch| epoch <= now) {
+        return refuse(StatusCode::BAD_REQUEST, "a validator is not active or exiting");
+    }
+    StatusCode::OK.into_response()
 }
 
 async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -> Response {
@@ -50,7 +65,13 @@ async fn produce(
     Path(slot): Path<Slot>,
     Query(BlockQuery { randao_reveal, builder_boost_factor }): Query<BlockQuery>,
 ) -> Response {
-    match chain.lock().produce(slot, &randao_reveal, builder_boost_factor > 0) {
+    let parent = chain.own_head().min(slot.saturating_sub(1));
+    match chain.lock().produce_with(
+        (slot, parent),
+        &randao_reveal,
+        builder_boost_factor > 0,
+        Root::new([0; 32]),
+    ) {
         Ok(Proposal { fork, blinded, bytes, .. }) => (
             [
                 ("content-type", "application/octet-stream"),

@@ -24,6 +24,7 @@ impl World {
                         slashed: self.chain.is_slashed(index),
                         waiting: None,
                         leaves: self.chain.leaves(index),
+                        paid_out: false,
                     })
                 };
                 BeaconResponse::Validators(Ok(pubkeys.iter().filter_map(record).collect()))
@@ -72,8 +73,10 @@ impl World {
             BeaconRequest::Block { slot, randao_reveal, builders_until, .. } => {
                 let state_root = Root::new([node.number; 32]);
                 let builders = builders_until.is_some();
-                let proposal =
-                    self.chain.produce_with(slot, &randao_reveal, builders, state_root).map(Arc::new);
+                let proposal = self
+                    .chain
+                    .produce_with((slot, slot.saturating_sub(1)), &randao_reveal, builders, state_root)
+                    .map(Arc::new);
                 let proposal = proposal.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Block { slot, proposal }
             }

@@ -15,6 +15,8 @@ pub struct SsvNetwork {
     pub views: ExecutionAddress,
     /// Block of the first event.
     pub first_block: u64,
+    /// Whether its operators are numbered from 1 without gaps, so that a missing number shows missing events.
+    pub has_all_numbers: bool,
 }
 
 /// Source: ssv-network.md 1, ssv-keyshares.md 5.2.
@@ -33,6 +35,7 @@ const NETWORKS: [SsvNetwork; 2] = [
             0xfe, 0x6a, 0x66, 0xe4,
         ]),
         first_block: 17_507_487,
+        has_all_numbers: true,
     },
     SsvNetwork {
         name: "hoodi",
@@ -48,6 +51,7 @@ const NETWORKS: [SsvNetwork; 2] = [
             0x32, 0x83, 0x68, 0xfe,
         ]),
         first_block: 1_065,
+        has_all_numbers: true,
     },
 ];
 

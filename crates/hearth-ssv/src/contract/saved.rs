@@ -9,7 +9,7 @@ use super::cluster::{ClusterId, ClusterSnapshot};
 use super::network::SsvNetwork;
 use super::scope::Scope;
 use super::state::NetworkState;
-use super::tables::{IgnoredBecause, Owner, RegisteredOperator, Registration, Removal, Tables};
+use super::tables::{Count, IgnoredBecause, Owner, RegisteredOperator, Registration, Removal, Tables};
 use crate::operators::{OperatorId, OperatorSet};
 use crate::owner::{OwnerAddress, OwnerNonce};
 
@@ -36,6 +36,12 @@ struct Saved {
     ignored: Vec<(ValidatorPubkey, ExecutionAddress, IgnoredBecause)>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     removed: Vec<SavedRemoval>,
+    /// Earlier versions have no counts. That is found as a gap, so the events are read again.
+    #[serde(default)]
+    operator_count: Count,
+    #[serde(default)]
+    cluster_counts: Vec<(ExecutionAddress, Vec<OperatorId>, Count)>,
+    compared: Option<u64>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -69,8 +75,17 @@ impl SavedRemoval {
 impl NetworkState {
     /// State to save, up to the newest block that the chain will not replace. `None`: there is none yet.
     pub fn to_json(&self, network: &SsvNetwork) -> Option<String> {
-        let Self { position, tables, scope, .. } = self.settled();
-        let Tables { operators, owners, clusters, validators, ignored, removed } = tables;
+        let Self { position, tables, scope, compared, .. } = self.settled();
+        let Tables {
+            operators,
+            owners,
+            clusters,
+            validators,
+            ignored,
+            removed,
+            operator_count,
+            cluster_counts,
+        } = tables;
         let (watched, followed) = match scope {
             Scope::All => (None, None),
             Scope::Validators(validators) => (Some(validators), None),
@@ -103,6 +118,11 @@ impl NetworkState {
                 .map(|((validator, owner), because)| (validator, *owner.account(), because))
                 .collect(),
             removed: removed.into_iter().map(SavedRemoval::new).collect(),
+            operator_count,
+            compared,
+            cluster_counts: (cluster_counts.into_iter())
+                .map(|(id, count)| (*id.owner.account(), id.operators.ids().to_vec(), count))
+                .collect(),
         };
         serde_json::to_string(&saved).ok()
     }
@@ -113,7 +133,11 @@ impl NetworkState {
         if (saved.version, saved.chain_id) != (VERSION, network.chain_id) {
             return None;
         }
-        let mut tables = Tables::default();
+        let mut tables = Tables { operator_count: saved.operator_count, ..Tables::default() };
+        for (owner, operators, count) in saved.cluster_counts {
+            let (owner, operators) = (OwnerAddress::new(owner)?, OperatorSet::new(operators).ok()?);
+            tables.cluster_counts.insert(ClusterId { owner, operators }, count);
+        }
         for (id, owner, key) in saved.operators {
             tables.operators.insert(id, RegisteredOperator { owner, key });
         }
@@ -142,6 +166,8 @@ impl NetworkState {
             }
             (None, None) => Scope::All,
         };
-        Some(Self::restored(saved.position, tables, scope))
+        let mut state = Self::restored(saved.position, tables, scope);
+        state.compared = saved.compared;
+        Some(state)
     }
 }

@@ -13,7 +13,7 @@ use thiserror::Error;
 use super::cluster::{ClusterId, ClusterSnapshot};
 use super::event::{ClusterEvent, Event};
 use super::scope::{EventFilter, Scope};
-use super::tables::{Change, IgnoredBecause, Owner, RegisteredOperator, Registration, Removal, Tables};
+use super::tables::{Change, Count, IgnoredBecause, Owner, RegisteredOperator, Registration, Removal, Tables};
 use crate::operators::OperatorId;
 use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::SharesData;
@@ -33,6 +33,8 @@ pub struct NetworkState {
     pub(super) tables: Tables,
     /// Part of the network that it stores.
     pub(super) scope: Scope,
+    /// Block at which the counts of all operators last agreed with the contract.
+    pub compared: Option<u64>,
     /// Latest blocks, the newest last.
     undo: VecDeque<Undo>,
 }
@@ -79,7 +81,7 @@ impl NetworkState {
 
     /// State after this block, with these tables.
     pub(super) fn restored(position: BlockRef, tables: Tables, scope: Scope) -> Self {
-        Self { position: Some(position), tables, scope, undo: VecDeque::new() }
+        Self { position: Some(position), tables, scope, ..Self::default() }
     }
 
     /// State before the first event, for the same part of the network.
@@ -103,7 +105,7 @@ impl NetworkState {
             if self.position != Some(block) {
                 self.begin(block);
             }
-            for change in self.effects(event, content) {
+            for change in self.counted(&event).into_iter().chain(self.effects(event, content)) {
                 let inverse = self.tables.change(change);
                 if let Some(undo) = self.undo.back_mut() {
                     undo.changes.push(inverse);
@@ -234,6 +236,25 @@ impl NetworkState {
             CheckedEvent { block, event, content }
         };
         numbered.into_par_iter().map(check).collect()
+    }
+
+    /// Counts an event, whatever its content is.
+    fn counted(&self, event: &Event) -> Option<Change> {
+        let (cluster, step) = match event {
+            Event::OperatorAdded { operator, .. } => {
+                let Count { reported, seen } = self.tables.operator_count;
+                let count = Count { reported: reported.max(operator.get()), seen: seen.saturating_add(1) };
+                return Some(Change::OperatorCount(count));
+            }
+            Event::ValidatorAdded { cluster, .. } => (cluster, 1),
+            Event::ValidatorRemoved { cluster, .. } => (cluster, -1),
+            _ => return None,
+        };
+        let id = ClusterId::of_event(cluster.owner, &cluster.operators)?;
+        let seen =
+            self.tables.cluster_counts.get(&id).map_or(0, |count| count.seen).saturating_add_signed(step);
+        let count = Count { reported: cluster.snapshot.validators.into(), seen };
+        Some(Change::ClusterCount(id, (count != Count::default()).then_some(count)))
     }
 
     /// Changes by an event.

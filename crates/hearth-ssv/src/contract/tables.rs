@@ -68,6 +68,19 @@ pub(super) struct Owner {
     pub(super) fee_recipient: Option<ExecutionAddress>,
 }
 
+/// A number that the contract reports in its events, and the same number by counting the events.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+pub(super) struct Count {
+    pub(super) reported: u64,
+    pub(super) seen: u64,
+}
+
+impl Count {
+    pub(super) const fn is_short(self) -> bool {
+        self.seen < self.reported
+    }
+}
+
 /// Content of all events so far.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct Tables {
@@ -78,6 +91,10 @@ pub(super) struct Tables {
     pub(super) ignored: BTreeMap<(ValidatorPubkey, OwnerAddress), IgnoredBecause>,
     /// Validators that were removed and not registered again. Empty unless the state is that of some owners.
     pub(super) removed: BTreeMap<ValidatorPubkey, Removal>,
+    /// Operators that have ever registered.
+    pub(super) operator_count: Count,
+    /// Validators in each cluster that has any, including ignored ones.
+    pub(super) cluster_counts: BTreeMap<ClusterId, Count>,
 }
 
 /// New entry of a table; `None` removes it.
@@ -89,6 +106,8 @@ pub(super) enum Change {
     Validator(ValidatorPubkey, Option<Registration>),
     Ignored((ValidatorPubkey, OwnerAddress), Option<IgnoredBecause>),
     Removed(ValidatorPubkey, Option<Removal>),
+    OperatorCount(Count),
+    ClusterCount(ClusterId, Option<Count>),
 }
 
 impl Tables {
@@ -104,14 +123,21 @@ impl Tables {
             Change::Validator(key, entry) => Change::Validator(key, set(&mut self.validators, key, entry)),
             Change::Ignored(key, entry) => Change::Ignored(key, set(&mut self.ignored, key, entry)),
             Change::Removed(key, entry) => Change::Removed(key, set(&mut self.removed, key, entry)),
+            Change::OperatorCount(count) => {
+                Change::OperatorCount(std::mem::replace(&mut self.operator_count, count))
+            }
+            Change::ClusterCount(id, entry) => {
+                let before = set(&mut self.cluster_counts, id.clone(), entry);
+                Change::ClusterCount(id, before)
+            }
         }
     }
 
     /// Number of all entries.
     pub(super) fn len(&self) -> usize {
-        let Self { operators, owners, clusters, validators, ignored, removed } = self;
+        let Self { operators, owners, clusters, validators, ignored, removed, cluster_counts, .. } = self;
         let registrations = validators.len() + ignored.len() + removed.len();
-        operators.len() + owners.len() + clusters.len() + registrations
+        operators.len() + owners.len() + clusters.len() + cluster_counts.len() + registrations
     }
 }
 

@@ -97,6 +97,15 @@ impl SsvNetwork {
         View { call, decode }
     }
 
+    /// Number of validators that pay an operator. `None`: the operator has never registered.
+    pub fn validators_of(&self, operator: OperatorId) -> View<Option<u64>> {
+        let decode = |data: Encoded<'_>| {
+            let exists = data.word(0)?.iter().any(|byte| *byte != 0);
+            Some(exists.then_some(data.number(2)?))
+        };
+        View { call: self.operator(operator).call, decode }
+    }
+
     /// Fee that an operator has announced. `None`: it has announced none.
     ///
     /// Releases of the contract differ. Most return a flag before the fee and its two times.

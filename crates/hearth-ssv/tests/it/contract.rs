@@ -393,6 +393,13 @@ fn saved_state_is_read_again() {
     }
 }
 
+#[test]
+fn missing_operator_numbers_are_a_gap_only_in_a_network_that_has_all() {
+    let (state, known) = (after(four_operators()), network());
+    assert_eq!(state.gap(&known), Some(hearth_ssv::contract::Gap::Operators { numbered: 223, seen: 4 }));
+    assert_eq!(state.gap(&SsvNetwork { has_all_numbers: false, ..known }), None);
+}
+
 /// Source: ssv-keyshares.md 5.1, 5.2.
 #[test]
 fn calls_have_the_published_selectors() {

@@ -4,7 +4,7 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::charter::VoteBudget;
 use hearth_api::view::ClusterView;
 
-use super::engine::{AT_ONCE, Cause, Finding, Verdict};
+use super::engine::{AT_ONCE, Cause, DAY, Finding, Verdict};
 
 /// Votes within a day that start an alert, if they are a quarter of the month's budget.
 pub(super) const BUDGET_VOTES: u64 = 8;
@@ -12,15 +12,17 @@ pub(super) const BUDGET_VOTES: u64 = 8;
 const VOTE: u64 = 1_000;
 
 /// Finding for the last 24 hours. `explained`: another alert explains the missing votes.
-pub(super) fn finding(cluster: &ClusterView, explained: bool) -> Finding {
+pub(super) fn finding(cluster: &ClusterView, epoch_ms: u64, explained: bool) -> Finding {
     let day = cluster.budget.map(|budget| budget.day).unwrap_or_default();
+    // A stopped validator misses its vote of each epoch on purpose.
+    let intended = u64::from(cluster.signed_elsewhere).saturating_mul(DAY / epoch_ms.max(1) * VOTE);
     let votes = |thousandths: u64| u32::try_from(thousandths / VOTE).unwrap_or(u32::MAX);
     Finding {
         cause: Cause::BudgetUsed(cluster.id),
         cluster: Some(cluster.id),
         kind: AlertKind::BudgetUsed { used: votes(day.used), allowed: votes(day.allowed) },
         severity: Severity::Warning,
-        verdict: verdict(day),
+        verdict: verdict(VoteBudget { used: day.used.saturating_sub(intended), ..day }),
         delays: AT_ONCE,
         explained,
     }

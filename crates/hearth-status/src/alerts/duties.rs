@@ -62,12 +62,14 @@ pub(super) struct DutyWatch {
     streaks: BTreeMap<Option<ValidatorIndex>, Streak>,
     /// Due time of each duty, and whether it was done.
     latest: VecDeque<(u64, bool)>,
+    /// Due time of the latest lost block. One is enough for an alert.
+    lost_block_ms: Option<u64>,
     /// Misses since the problem started.
     missed: u32,
     /// Successful duties in a row.
     good: u32,
     /// Misses that another problem may explain, if it lasts long enough for an alert.
-    waiting: Vec<(u64, Vec<ValidatorIndex>)>,
+    waiting: Vec<(u64, DutyKind, Vec<ValidatorIndex>)>,
     /// End of a planned pause. Misses up to then do not count, also if their results arrive later.
     excused_until_ms: Option<u64>,
     /// Validators that miss their duties on purpose.
@@ -75,9 +77,12 @@ pub(super) struct DutyWatch {
 }
 
 impl DutyWatch {
-    pub(super) fn take(&mut self, due_ms: u64, validators: &[ValidatorIndex], done: bool) {
+    pub(super) fn take(&mut self, due_ms: u64, kind: DutyKind, validators: &[ValidatorIndex], done: bool) {
         if !done && self.excused_until_ms.is_some_and(|until| due_ms <= until) {
             return;
+        }
+        if !done && kind == DutyKind::Proposer {
+            self.lost_block_ms = self.lost_block_ms.max(Some(due_ms));
         }
         if self.latest.len() == MOST_KEPT {
             self.latest.pop_front();
@@ -127,9 +132,10 @@ impl DutyWatch {
     /// One missing signature is enough for a missed duty, so a stopped validator explains it for all validators
     /// of the duty. But it does not keep their attestations from being decided or submitted.
     pub(super) fn unintended(&self, duty: &DutyRecord, stage: DutyStage) -> Option<Vec<ValidatorIndex>> {
-        let others = duty.validators.iter().filter(|validator| !self.stopped.contains(validator));
-        let others: Vec<_> = others.copied().collect();
-        let has_stopped = others.len() < duty.validators.len();
+        let missed = duty.validators.iter().enumerate().filter(|(at, _)| duty.was_done(*at) == Some(false));
+        let (stopped, others): (Vec<_>, Vec<_>) =
+            missed.map(|(_, validator)| *validator).partition(|validator| self.stopped.contains(validator));
+        let has_stopped = !stopped.is_empty();
         let needs_signatures =
             duty.kind != DutyKind::Attester || matches!(stage, DutyStage::Sign | DutyStage::Collect);
         let is_intended = has_stopped && (others.is_empty() || needs_signatures);
@@ -137,9 +143,9 @@ impl DutyWatch {
     }
 
     /// Adds a miss that another problem may explain.
-    pub(super) fn wait_with(&mut self, due_ms: u64, validators: &[ValidatorIndex]) {
+    pub(super) fn wait_with(&mut self, due_ms: u64, kind: DutyKind, validators: &[ValidatorIndex]) {
         if self.waiting.len() < MOST_KEPT {
-            self.waiting.push((due_ms, validators.to_vec()));
+            self.waiting.push((due_ms, kind, validators.to_vec()));
         }
     }
 
@@ -150,8 +156,8 @@ impl DutyWatch {
 
     /// Counts these misses, because the other problem ended without an alert.
     pub(super) fn count_waiting(&mut self) {
-        for (due_ms, validators) in std::mem::take(&mut self.waiting) {
-            self.take(due_ms, &validators, false);
+        for (due_ms, kind, validators) in std::mem::take(&mut self.waiting) {
+            self.take(due_ms, kind, &validators, false);
         }
     }
 
@@ -182,7 +188,11 @@ impl DutyWatch {
         let (all, missed) = (self.latest.len(), self.latest.iter().filter(|(_, done)| !done).count());
         let good_of_a_hundred = (all - missed).saturating_mul(100).checked_div(all).unwrap_or(100);
         let in_a_row = self.streaks.values().any(|streak| streak.is_bad);
-        let verdict = if in_a_row || (missed >= LEAST_MISSES && good_of_a_hundred < TOO_FEW) {
+        self.lost_block_ms.take_if(|due| due.saturating_add(window_ms) < latest_ms);
+        let verdict = if in_a_row
+            || self.lost_block_ms.is_some()
+            || (missed >= LEAST_MISSES && good_of_a_hundred < TOO_FEW)
+        {
             Verdict::Bad
         } else if all == 0 {
             Verdict::Unknown

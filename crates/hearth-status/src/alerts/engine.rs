@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hearth_api::alerts::{Alert, AlertKind, MOST_CAUSE_BYTES, SetCauseRequest, Severity};
 use hearth_api::beacons::{BeaconState, BeaconView};
-use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage};
+use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::text::plain;
 use hearth_api::view::{
     ClusterStage, ClusterView, NodeState, NodeView, OperatorState, OperatorStatus, StartStep,
@@ -158,25 +158,26 @@ pub struct AlertEngine {
 }
 
 impl AlertEngine {
-    /// Adds a duty. Ignores one that is still in progress.
-    pub fn duty(&mut self, duty: &DutyRecord) {
-        let missed_at = match duty.outcome {
-            DutyOutcome::Waiting => return,
-            DutyOutcome::Sent => None,
-            DutyOutcome::Missed { stage, .. } => Some(stage),
-        };
+    /// Adds the operators whose partial signatures of a duty have arrived.
+    pub fn signers(&mut self, duty: &DutyRecord) {
         self.signatures.entry(duty.cluster).or_default().take(duty);
+    }
+
+    /// Adds the result of a duty. Ignores one that is not known.
+    pub fn duty(&mut self, duty: &DutyRecord) {
         let watch = self.duties.entry(duty.cluster).or_default();
-        let Some(stage) = missed_at else {
-            watch.take(duty.due_ms, &duty.validators, true);
-            return;
+        let stage = match (duty.mark(), &duty.outcome) {
+            (Mark::Waiting, _) => return,
+            (Mark::Done | Mark::Late, _) => return watch.take(duty.due_ms, duty.kind, &duty.validators, true),
+            (Mark::Missed, DutyOutcome::Missed { stage, .. }) => *stage,
+            (Mark::Missed, _) => DutyStage::Submit,
         };
         let Some(validators) = watch.unintended(duty, stage) else { return };
         self.stages.entry(duty.cluster).or_default().add(stage);
         if self.excused.contains(&duty.cluster) {
-            watch.wait_with(duty.due_ms, &validators);
+            watch.wait_with(duty.due_ms, duty.kind, &validators);
         } else {
-            watch.take(duty.due_ms, &validators, false);
+            watch.take(duty.due_ms, duty.kind, &validators, false);
         }
     }
 
@@ -352,9 +353,8 @@ impl AlertEngine {
             }
             watch.excuse(now_ms, is_pausing);
             self.duties_missed(now_ms, cluster, epoch_ms, may_be_explained, &mut findings);
-            // A stopped validator uses the budget on purpose.
-            findings.push(budget::finding(cluster, may_be_explained || cluster.signed_elsewhere > 0));
-            findings.push(other_chain_finding(cluster));
+            findings.push(budget::finding(cluster, epoch_ms, may_be_explained));
+            findings.push(other_chain_finding(cluster, blind));
             findings.extend(self.ssv.unread(cluster.id));
             findings.push(leaving_finding(now_ms, cluster));
             findings.push(fees_finding(cluster));
@@ -396,6 +396,7 @@ impl AlertEngine {
             kind: AlertKind::NoBeaconNode {
                 known: count(&mut beacons.iter()),
                 outdated: count(&mut beacons.iter().filter(|beacon| is_outdated(beacon))),
+                state: beacons.first().map(|beacon| beacon.state).unwrap_or_default(),
             },
             severity: Severity::Critical,
             verdict: Verdict::bad_if(no_beacon_node(beacons)),
@@ -409,7 +410,11 @@ impl AlertEngine {
             findings.push(Finding {
                 cause: Cause::BeaconNodeDown(url.clone()),
                 cluster: None,
-                kind: AlertKind::BeaconNodeDown { url: url.clone(), outdated: is_outdated(beacon) },
+                kind: AlertKind::BeaconNodeDown {
+                    url: url.clone(),
+                    outdated: is_outdated(beacon),
+                    state: beacon.state,
+                },
                 severity: Severity::Warning,
                 verdict: Verdict::bad_if(usable(beacon).map(|usable| !usable)),
                 delays: BEACON_DOWN,

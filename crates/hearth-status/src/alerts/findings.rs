@@ -74,8 +74,9 @@ pub(super) fn withdrawal_finding(cluster: &ClusterView) -> Finding {
     }
 }
 
-/// Finding for operators that follow another chain than this node's beacon nodes.
-pub(super) fn other_chain_finding(cluster: &ClusterView) -> Finding {
+/// Finding for operators that follow another chain than this node's beacon nodes. `explained`: none of
+/// them works, so their chain is only old.
+pub(super) fn other_chain_finding(cluster: &ClusterView, explained: bool) -> Finding {
     Finding {
         cause: Cause::OtherChain(cluster.id),
         cluster: Some(cluster.id),
@@ -87,20 +88,20 @@ pub(super) fn other_chain_finding(cluster: &ClusterView) -> Finding {
             _ => Verdict::Between,
         },
         delays: AT_ONCE,
-        explained: false,
+        explained,
     }
 }
 
-/// Finding for exiting validators.
+/// Finding for exiting validators. An exit that no operator signed may show a stolen withdrawal key.
 pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
-    let (validators, until_ms) =
-        cluster.leaving.map_or((0, 0), |leaving| (leaving.validators, leaving.until_ms));
+    let (validators, until_ms, unsigned) =
+        cluster.leaving.map_or((0, 0, 0), |leaving| (leaving.validators, leaving.until_ms, leaving.unsigned));
     let days = u32::try_from(until_ms.saturating_sub(now_ms) / DAY).unwrap_or(u32::MAX);
     Finding {
         cause: Cause::Leaving(cluster.id),
         cluster: Some(cluster.id),
-        kind: AlertKind::Leaving { validators, days },
-        severity: Severity::Info,
+        kind: AlertKind::Leaving { validators, days, unsigned },
+        severity: if unsigned > 0 { Severity::Warning } else { Severity::Info },
         verdict: in_stage(cluster, validators > 0),
         delays: AT_ONCE,
         explained: false,

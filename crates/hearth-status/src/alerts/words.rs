@@ -1,9 +1,11 @@
 //! Texts of the alerts.
 
 use hearth_api::alerts::AlertKind;
+use hearth_api::beacons::BeaconState;
 use hearth_text::{capitalized, text};
 
 use super::upgrades::{date, new_rules_action, not_ready_text};
+use crate::checks::{beacon_remedy, beacon_state};
 
 /// Effect of the next operator that goes offline.
 fn outlook(here: u8, needed: u8) -> String {
@@ -40,7 +42,7 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
         ),
         AlertKind::DutiesMissed { missed } => (
             text!("alert.dutiesMissed.title"),
-            text!("alert.dutiesMissed.text", missed, cost = cost_of_misses()),
+            text!("alert.dutiesMissed.text", n = missed, cost = cost_of_misses()),
             Some(text!("alert.dutiesMissed.action")),
         ),
         AlertKind::BudgetUsed { used, allowed } => (
@@ -81,21 +83,29 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.noBeaconNode.outdated"),
             Some(text!("alert.noBeaconNode.outdatedAction")),
         ),
-        AlertKind::NoBeaconNode { .. } => (
+        AlertKind::NoBeaconNode { state: BeaconState::Unknown | BeaconState::Silent, .. } => (
             text!("alert.noBeaconNode.title"),
             text!("alert.noBeaconNode.text"),
             Some(text!("alert.noBeaconNode.action")),
         ),
-        AlertKind::BeaconNodeDown { url, outdated: true } => (
+        AlertKind::NoBeaconNode { state, .. } => (
+            text!("alert.noBeaconNode.title"),
+            text!("alert.noBeaconNode.state", state = beacon_state(*state)),
+            Some(beacon_remedy(*state)),
+        ),
+        AlertKind::BeaconNodeDown { url, outdated: true, .. } => (
             text!("alert.beaconNodeOutdated.title"),
             text!("alert.beaconNodeOutdated.text", url),
             Some(text!("alert.beaconNodeOutdated.action")),
         ),
-        AlertKind::BeaconNodeDown { url, .. } => (
-            text!("alert.beaconNodeDown.title"),
-            text!("alert.beaconNodeDown.text", url),
-            Some(text!("alert.beaconNodeDown.action")),
-        ),
+        AlertKind::BeaconNodeDown { url, state, .. } => {
+            let state = if *state == BeaconState::Unknown { BeaconState::Silent } else { *state };
+            (
+                text!("alert.beaconNodeDown.title"),
+                text!("alert.beaconNodeDown.text", url, state = beacon_state(state)),
+                Some(beacon_remedy(state)),
+            )
+        }
         AlertKind::BeaconNodeSlow { url, limit_ms } => {
             (text!("alert.beaconNodeSlow.title"), text!("alert.beaconNodeSlow.text", url, limit_ms), None)
         }
@@ -158,16 +168,16 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.chainSplit.text"),
             Some(text!("alert.chainSplit.action")),
         ),
-        AlertKind::Leaving { validators, days } => {
+        AlertKind::Leaving { validators, days, unsigned } => {
             let time = match days {
                 0 => text!("alert.exiting.today"),
                 days => text!("alert.exiting.days", n = days),
             };
-            (
-                text!("alert.exiting.title", n = validators, time),
-                text!("alert.exiting.text"),
-                Some(text!("alert.exiting.action")),
-            )
+            let (text, action) = match unsigned {
+                0 => (text!("alert.exiting.text"), text!("alert.exiting.action")),
+                n => (text!("alert.exiting.unsigned", n), text!("alert.exiting.findRequester")),
+            };
+            (text!("alert.exiting.title", n = validators, time), text, Some(action))
         }
         AlertKind::FeesWanted { fee_recipient, names, needed } => (
             text!("alert.feeRecipientProposed.title"),

@@ -151,7 +151,8 @@ fn beacon_node_stops_the_work_only_without_another_one() {
         (vec![Silent], vec![Grade::Red]),
         (vec![Syncing], vec![Grade::Red]),
         (vec![Ready, Silent], vec![Grade::Good, Grade::Amber]),
-        (vec![Syncing, NoExecution], vec![Grade::Amber, Grade::Amber]),
+        (vec![Syncing, NoExecution], vec![Grade::Red, Grade::Red]),
+        (vec![BeaconState::Stalled, Ready], vec![Grade::Amber, Grade::Good]),
         (vec![Outdated, Silent], vec![Grade::Red, Grade::Red]),
         (vec![Silent, Unknown], vec![Grade::Amber, Grade::Unknown]),
     ] {

@@ -26,7 +26,7 @@ pub(super) fn of(measured: &Measured) -> Words {
             title: text!("check.beaconNode.title"),
             found: beacon(url.as_deref(), *state, *latency_ms, *head_delay_ms),
             why: text!("check.beaconNode.why"),
-            remedy: Some(beacon_remedy(url.is_some(), *state)),
+            remedy: Some(if url.is_some() { beacon_remedy(*state) } else { text!("check.beaconNode.choose") }),
         },
         Measured::Reachability { dialed_in, direct, relayed, others, router } => Words {
             title: text!("check.reachability.title"),
@@ -84,23 +84,32 @@ fn clock(offset_ms: Option<i64>, source: ClockSource) -> String {
 
 fn beacon(url: Option<&str>, state: BeaconState, latency: Option<u64>, head_delay: Option<u64>) -> String {
     let Some(url) = url else { return text!("check.beaconNode.none") };
-    let state = match state {
-        BeaconState::Unknown => text!("check.beaconNode.unknown"),
-        BeaconState::Ready => text!("check.beaconNode.ready"),
-        BeaconState::NoExecution => text!("check.beaconNode.noExecution"),
-        BeaconState::Syncing => text!("check.beaconNode.syncing"),
-        BeaconState::OtherNetwork => text!("check.beaconNode.otherNetwork"),
-        BeaconState::Outdated => text!("check.beaconNode.outdated"),
-        BeaconState::Silent => text!("check.beaconNode.silent"),
-    };
+    let state = beacon_state(state);
     let latency = latency.map(|ms| text!("check.beaconNode.latency", ms)).unwrap_or_default();
     let head = head_delay.map(|ms| text!("check.beaconNode.headDelay", time = seconds(ms))).unwrap_or_default();
     text!("check.beaconNode.found", url, state, latency, head)
 }
 
-fn beacon_remedy(is_set: bool, state: BeaconState) -> String {
+/// Completes a sentence that begins with the address of a beacon node.
+pub(crate) fn beacon_state(state: BeaconState) -> String {
     match state {
-        _ if !is_set => text!("check.beaconNode.choose"),
+        BeaconState::Unknown => text!("check.beaconNode.unknown"),
+        BeaconState::Ready => text!("check.beaconNode.ready"),
+        BeaconState::NoExecution => text!("check.beaconNode.noExecution"),
+        BeaconState::Stalled => text!("check.beaconNode.stalled"),
+        BeaconState::Refusing => text!("check.beaconNode.refusing"),
+        BeaconState::Syncing => text!("check.beaconNode.syncing"),
+        BeaconState::OtherNetwork => text!("check.beaconNode.otherNetwork"),
+        BeaconState::Outdated => text!("check.beaconNode.outdated"),
+        BeaconState::Silent => text!("check.beaconNode.silent"),
+    }
+}
+
+/// Advice for a beacon node in this state.
+pub(crate) fn beacon_remedy(state: BeaconState) -> String {
+    match state {
+        BeaconState::Stalled => text!("check.beaconNode.findBlocks"),
+        BeaconState::Refusing => text!("check.beaconNode.seeError"),
         BeaconState::Outdated => text!("check.beaconNode.update"),
         BeaconState::Syncing => text!("check.beaconNode.wait"),
         BeaconState::OtherNetwork => text!("check.beaconNode.chooseOther"),

@@ -69,7 +69,7 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
     let compounding = |balance| Account { credentials: 2, ..account(balance) };
     let exited = |balance| Account { earns: false, ..account(balance) };
     let slashed = |balance| Account { slashed: true, ..account(balance) };
-    // The last three columns are earnings, withdrawals and deposits.
+    // The last three columns are earnings, stake that left, and deposits.
     for (name, before, after, (withdrawn, proposed), expected) in [
         ("withdrawal", STAKE + 16_000_000, account(STAKE + 9_099), (16_000_000, false), (9_099, 16_000_000, 0)),
         ("block", OTHER, account(OTHER + 47_000_000), (0, true), (47_000_000, 0, 0)),
@@ -81,6 +81,7 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
             (47_009_099, 63_000_000, 0),
         ),
         ("exit", OTHER, exited(0), (OTHER, false), (0, OTHER, 0)),
+        ("last reward", OTHER, exited(OTHER + 3_600_000), (0, false), (3_600_000, 0, 0)),
         ("deposit before the activation", ETHER, exited(STAKE), (0, false), (0, 0, 31 * ETHER)),
         ("deposit later", OTHER, compounding(OTHER + ETHER + 9_000), (0, false), (9_099, 0, ETHER - 99)),
         ("deposit and block", OTHER, compounding(OTHER + ETHER), (0, true), (47_399_724, 0, 952_600_276)),
@@ -104,8 +105,9 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
     ] {
         let blocks = InBlocks { withdrawn: Gwei::new(withdrawn), proposed };
         let settled = rates.settle(Gwei::new(before), &after, epoch(Some(0)), Some(&blocks)).unwrap();
-        let Settlement { earned, withdrawn, deposited } = settled;
-        assert_eq!((earned, withdrawn.get(), deposited.get()), expected, "{name}");
+        let Settlement { earned, withdrawn, moved, deposited } = settled;
+        assert_eq!((earned, withdrawn.get() + moved.get(), deposited.get()), expected, "{name}");
+        assert_eq!(withdrawn, blocks.withdrawn, "{name}: only blocks pay");
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) fn examples() -> Vec<AlertKind> {
         AlertKind::NotSigning { here, needed, missing: Vec::new(), reason: Some(reason.clone()) },
         AlertKind::Slashed { validators },
         AlertKind::SignedElsewhere { validators },
-        AlertKind::NoBeaconNode { known: 1, outdated: 0 },
+        AlertKind::NoBeaconNode { known: 1, outdated: 0, state: hearth_api::beacons::BeaconState::Silent },
         AlertKind::DutiesMissed { missed: 3 },
         AlertKind::BudgetUsed { used: 17, allowed: 67 },
         AlertKind::LeftOut { folder: "clusters/family".into(), reason: reason.clone() },
@@ -43,7 +43,11 @@ pub(super) fn examples() -> Vec<AlertKind> {
     ];
     let url = || "http://127.0.0.1:5052".to_owned();
     let computer = [
-        AlertKind::BeaconNodeDown { url: url(), outdated: false },
+        AlertKind::BeaconNodeDown {
+            url: url(),
+            outdated: false,
+            state: hearth_api::beacons::BeaconState::Silent,
+        },
         AlertKind::BeaconNodeSlow { url: url(), limit_ms: 1_000 },
         AlertKind::DiskLow { free_mib: 900, full_in_days: None },
         AlertKind::OnBattery { minutes_left: None },
@@ -68,7 +72,7 @@ pub(super) fn examples() -> Vec<AlertKind> {
             proposes: true,
         },
         AlertKind::NoBuilders { from_ms: 1_800_000_000_000 },
-        AlertKind::Leaving { validators, days: 1 },
+        AlertKind::Leaving { validators, days: 1, unsigned: 1 },
         AlertKind::SsvLiquidated { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvBalanceLow { owner: owner(), operators: operators_of(), days: 20 },
         AlertKind::SsvOperatorLeft { operator: 12, too_few: false },

@@ -64,9 +64,34 @@ pub fn items<T: AsRef<str>>(texts: impl IntoIterator<Item = T>) -> Vec<String> {
     found
 }
 
+/// Address to listen on. As in programs written in Go, `:3620` means all interfaces.
+pub fn parse_socket(text: &str) -> Option<std::net::SocketAddr> {
+    let (host, port) = bare(text).rsplit_once(':')?;
+    let host = match host {
+        "" => "0.0.0.0",
+        host if host.eq_ignore_ascii_case("localhost") => "127.0.0.1",
+        host => host,
+    };
+    format!("{host}:{port}").parse().ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn listen_address_is_read_as_compose_files_spell_it() {
+        for (text, address) in [
+            ("0.0.0.0:3620", Some("0.0.0.0:3620")),
+            (":3620", Some("0.0.0.0:3620")),
+            ("\"localhost:3620\"", Some("127.0.0.1:3620")),
+            ("[::]:3620\r", Some("[::]:3620")),
+            ("3620", None),
+            ("charon:3620", None),
+        ] {
+            assert_eq!(parse_socket(text).map(|found| found.to_string()).as_deref(), address, "{text}");
+        }
+    }
 
     #[test]
     fn value_is_read_without_surrounding_characters() {

@@ -19,6 +19,7 @@ export function earningsOf(cluster: FakeCluster, network: NetworkView | null, no
   const earned = (hours: number, withdrawn = 0): Earned => ({
     gwei: cluster.validators.length * hours * HOURLY,
     withdrawn: String(withdrawn),
+    moved: "0",
     deposited: "0",
     unknown_hours: 0,
   });

@@ -48,7 +48,8 @@ export class FakeExits {
 export function signExit(cluster: FakeCluster, index: string, operator: number): void {
   const before = cluster.exits.get(index)?.operators ?? [];
   const operators = [...new Set([...before, operator])].sort((a, b) => a - b);
-  cluster.exits.set(index, { operators, stage: operators.length < cluster.needed ? "agreeing" : "released" });
+  const stage = operators.length < cluster.needed ? "agreeing" : "released";
+  cluster.exits.set(index, { operators, stage, refusal: null });
 }
 
 function refusal(remedy: string): Failure {

@@ -73,7 +73,7 @@ export const SCENARIOS = {
       last_error: "connection refused",
     });
     world.alerts.push(
-      alert({ code: "beacon_node_down", url: "http://nas.local:5052", outdated: false }, "warning", null, START_MS - 51 * MINUTE),
+      alert({ code: "beacon_node_down", url: "http://nas.local:5052", outdated: false, state: "silent" }, "warning", null, START_MS - 51 * MINUTE),
     );
     world.alerts.push(alert({ code: "relay_only", seat: 3, name: "Priya" }, "info", first(world), START_MS - 95 * MINUTE));
   },
@@ -231,7 +231,7 @@ export const SCENARIOS = {
       cluster.validators.push("1284312", "1284313");
       for (const operator of [1, 4]) signExit(cluster, "1284311", operator);
       for (const operator of [1, 2, 4]) signExit(cluster, "1284312", operator);
-      cluster.exits.set("1284313", { operators: [1, 2, 3], stage: "on_chain" });
+      cluster.exits.set("1284313", { operators: [1, 2, 3], stage: "on_chain", refusal: null });
     }
   },
   fees: (world: World) => {
@@ -347,6 +347,6 @@ function past(world: World): void {
   });
   world.past = [
     over({ code: "operator_dark", seat: 4, name: "Tomás", here: 3, needed: 3 }, 26 * 60, 6),
-    over({ code: "beacon_node_down", url: "http://127.0.0.1:5052", outdated: false }, 9 * 24 * 60, 41),
+    over({ code: "beacon_node_down", url: "http://127.0.0.1:5052", outdated: false, state: "silent" }, 9 * 24 * 60, 41),
   ];
 }

@@ -199,6 +199,8 @@ export class World {
     const duties = book?.until(nowMs) ?? [];
     const view: ClusterView = {
       id: cluster.id,
+      pause: null,
+      needed_until_ms: null,
       name: cluster.name,
       stage: cluster.stage,
       refuses: cluster.refuses ?? null,
@@ -357,6 +359,8 @@ export function facts(cluster: FakeCluster): ClusterReply {
     })),
     validators: cluster.validators.map((index) => ({
       pubkey: pubkeyOf(index),
+      exit_ms: null,
+      paid_out: false,
       index,
       stage: cluster.stage === "unknown" || (cluster.stage === "queued" && cluster.deposited !== true) ? "not_deposited" : cluster.stage === "queued" ? "pending" : "active",
       activation_ms: cluster.stage === "queued" && cluster.deposited === true ? START_MS + 31 * 3_600_000 : null,

@@ -34,6 +34,7 @@
       { term: t("earnings.since", { when: when(since_ms, node.minuteMs) }), value: change(total.gwei, network.coin) },
     ];
     if (week.withdrawn !== "0") list.push({ term: t("earnings.withdrawn"), value: amount(week.withdrawn, network.coin) });
+    if (Number(week.moved) > 0) list.push({ term: t("earnings.moved"), value: amount(week.moved, network.coin) });
     if (total.unknown_hours > 0) list.push({ term: t("earnings.notKnown"), value: count("time.hours", total.unknown_hours) });
     list.push({ term: t("earnings.block"), value: block }, { term: t("earnings.committee"), value: committee });
     return list;

@@ -19,7 +19,7 @@
   import ClusterWords from "../cluster/ClusterWords.svelte";
   import { lastSix } from "../forming/plan";
   import ChainChecks from "./ChainChecks.svelte";
-  import { fileFor, hasOthers, isSame, neededDeposits, totalOf } from "./deposit";
+  import { fileFor, isSame, neededDeposits, totalOf } from "./deposit";
   import ValidatorName from "../validators/ValidatorName.svelte";
   import MakeDeposit from "./MakeDeposit.svelte";
   import MoreDeposits from "./MoreDeposits.svelte";
@@ -45,8 +45,10 @@
     void keys.ask({ cluster: id });
     void facts.ask({ cluster: id });
   }
+  /** The file depends on the validators that need the deposit. */
+  const due = $derived(JSON.stringify([cluster?.deposit.step, cluster?.deposit.validators]));
   $effect(() => {
-    if (!node.stale && id !== null) ask();
+    if (due !== "" && !node.stale && id !== null) ask();
   });
 
   let typed = $state("");
@@ -125,9 +127,9 @@
           {/each}
         </ul>
         {#if step.validators > needed.length}<p class="muted">{count("deposit.more", step.validators - needed.length)}</p>{/if}
-        {#if hasOthers(step, file)}
+        {#if step.kind === "rest" && step.validators < cluster.validators}
           <p><strong>{count("deposit.someRest", step.validators)}</strong></p>
-        {:else if step.validators < file.deposits.length}
+        {:else if step.validators < cluster.validators}
           <p>{count("deposit.some", step.validators)}</p>
         {/if}
         <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>

@@ -21,7 +21,8 @@
 
   const word = $derived.by(() => {
     if (outcome.kind === "waiting") return t("outcome.waiting");
-    if (outcome.kind === "missed") return t("outcome.missed", { stage: stageWord(outcome.stage) });
+    if (outcome.kind === "missed" && mark === "missed") return t("outcome.missed", { stage: stageWord(outcome.stage) });
+    if (mark === "waiting") return t("outcome.unsent");
     if (mark === "missed") return chain.kind === "absent" ? t("outcome.absent") : t("outcome.partly");
     if (chain.kind === "included") return chain.late ? t("outcome.late") : t("outcome.onChain");
     return t("outcome.sent");
@@ -29,7 +30,7 @@
   const onChain = $derived.by(() => {
     switch (chain.kind) {
       case "unknown":
-        return duty.kind === "attester" || proposes ? t("chain.notYet") : t("chain.notSought");
+        return duty.kind === "attester" || duty.kind === "sync_message" || proposes ? t("chain.notYet") : t("chain.notSought");
       case "awaited":
         return t("chain.awaited");
       case "absent":

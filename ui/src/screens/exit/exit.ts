@@ -1,6 +1,6 @@
 import type { ClusterView, ExitDetail, OperatorStatus, ValidatorDetail } from "$api";
 
-import { short } from "../../lib/format";
+import { short, when } from "../../lib/format";
 import { count, t } from "../../lib/messages";
 import { operatorName } from "../../model/words";
 
@@ -15,8 +15,8 @@ export function nameOf({ index, pubkey }: ValidatorDetail): string {
 }
 
 /** Whether this operator can sign the exit: the validator is active, and signatures are still missing. */
-export function isOpen({ stage, exit }: ValidatorDetail, seats: Seats): boolean {
-  return stage === "active" && (exit === null || (exit.stage === "agreeing" && !isMine(exit, seats)));
+export function isOpen({ stage, exit, exit_ms }: ValidatorDetail, seats: Seats): boolean {
+  return stage === "active" && !hasDate(exit_ms) && (exit === null || (exit.stage === "agreeing" && !isMine(exit, seats)));
 }
 
 /** Whether others have signed the exit and this operator has not. */
@@ -39,9 +39,12 @@ export function phraseFor(validators: Validators): string {
 }
 
 /** State of the exit, or of the validator if there is none. */
-export function exitState({ stage, exit }: ValidatorDetail, { seats, needed }: Signers): string {
+export function exitState({ stage, exit, exit_ms, paid_out }: ValidatorDetail, { seats, needed }: Signers): string {
+  if (paid_out) return t("exit.paidOut");
+  if (stage === "active" && hasDate(exit_ms)) return t("exit.until", { when: when(exit_ms, Date.now()) });
   if (exit === null || stage === "inactive" || stage === "slashed") return t(`validator.stage.${stage}`);
   if (exit.stage === "agreeing") return t("exit.agreeing", { n: exit.operators.length, needed, names: signerNames(exit, seats) });
+  if (typeof exit.refusal === "string") return t("exit.refused", { reason: exit.refusal });
   return exit.stage === "released" ? t("exit.released") : t("exit.onChain");
 }
 
@@ -49,10 +52,15 @@ export function exitState({ stage, exit }: ValidatorDetail, { seats, needed }: S
 export function summary(validators: Validators, seats: Seats): string {
   const awaited = validators.filter((one) => isAwaited(one, seats)).length;
   if (awaited > 0) return count("exit.awaited", awaited);
-  const wanted = validators.filter(({ stage, exit }) => exit !== null && stage !== "inactive" && stage !== "slashed");
-  const leaving = wanted.filter(({ exit }) => exit?.stage !== "agreeing").length;
+  const wanted = validators.filter(({ stage, exit, exit_ms }) => (exit !== null || hasDate(exit_ms)) && stage !== "inactive" && stage !== "slashed");
+  const leaving = wanted.filter(({ exit, exit_ms }) => hasDate(exit_ms) || exit?.stage !== "agreeing").length;
   if (leaving > 0) return count("exit.exiting", leaving);
   return wanted.length > 0 ? count("exit.waiting", wanted.length) : t("exit.noneExiting");
+}
+
+/** Whether the chain has an exit. Nodes of earlier versions do not report it. */
+function hasDate(exitMs: number | null | undefined): exitMs is number {
+  return typeof exitMs === "number";
 }
 
 function isMine(exit: ExitDetail, seats: Seats): boolean {

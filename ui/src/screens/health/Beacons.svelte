@@ -16,10 +16,12 @@
       case "ready":
         return "full";
       case "no_execution":
+      case "stalled":
       case "syncing":
         return "half";
       case "other_network":
       case "outdated":
+      case "refusing":
       case "silent":
         return "hollow";
       case "unknown":

@@ -50,12 +50,17 @@
     if (searches && hasNone && untrack(() => search.answer.kind === "idle")) look([]);
   });
 
+  /** The latest move. A click while it is saved applies to its result. */
+  let moving: Promise<unknown> = Promise.resolve();
+
   /** Removes a beacon node, or moves it in the order. */
-  function move(index: number, by: number | null): void {
-    const order = chosen.filter((_, at) => at !== index);
-    const moved = chosen[index];
-    if (by !== null && moved !== undefined) order.splice(index + by, 0, moved);
-    void settings.change({ beacon_nodes: order });
+  function move(one: string, by: number | null): void {
+    moving = moving.then(() => {
+      const index = chosen.indexOf(one);
+      const order = chosen.filter((other) => other !== one);
+      if (by !== null && index >= 0) order.splice(Math.max(index + by, 0), 0, one);
+      return settings.change({ beacon_nodes: order });
+    });
   }
 </script>
 
@@ -72,11 +77,11 @@
             <span class="number">{one}</span>
             <span class="muted small">{index === 0 ? t("beaconChoice.first") : t("beaconChoice.spare")}</span>
             {#if index > 0}
-              <Button small label={t("beaconChoice.earlierLabel", { url: one })} disabled={settings.busy} onclick={() => { move(index, -1); }}>
+              <Button small label={t("beaconChoice.earlierLabel", { url: one })} onclick={() => { move(one, -1); }}>
                 {t("beaconChoice.earlier")}
               </Button>
             {/if}
-            <Button small label={t("beaconChoice.removeLabel", { url: one })} disabled={settings.busy} onclick={() => { move(index, null); }}>
+            <Button small label={t("beaconChoice.removeLabel", { url: one })} disabled={settings.busy} onclick={() => { move(one, null); }}>
               {t("beaconChoice.remove")}
             </Button>
           </li>

@@ -181,19 +181,19 @@ pub(super) fn text(known: &Known, now_ms: u64) -> String {
     match own(cluster) {
         Some(word) if word.made => lines.push(format!("  Announced  {SENT}")),
         Some(_) => lines.push("  Announced  You announced this deposit. If you sent it, run: hearth deposit done. Otherwise, run: hearth deposit undo".into()),
-        None if obstacles(known).is_empty() => lines.push("Ready. One operator runs: hearth deposit start".into()),
+        None if obstacles(known).is_empty() && cluster.deposit.said.is_empty() => lines.push("Ready. One operator runs: hearth deposit start".into()),
         None => {}
     }
     lines.join("\n")
 }
 
-/// Names the validators that need the next deposit, if the file also has others. Those would be paid twice.
-fn only_some(cluster: &ClusterView, file: &DepositFile) -> Option<String> {
+/// Names the validators that need the next deposit, if the cluster also has others. Those would be paid twice.
+fn only_some(cluster: &ClusterView) -> Option<String> {
     let (DepositStep::First { validators, .. } | DepositStep::Rest { validators, .. }) = &cluster.deposit.step
     else {
         return None;
     };
-    let (needed, all) = (usize::try_from(*validators).unwrap_or(usize::MAX), file.deposits.len());
+    let (needed, all) = (*validators, cluster.validators);
     if needed >= all {
         return None;
     }
@@ -204,7 +204,7 @@ fn only_some(cluster: &ClusterView, file: &DepositFile) -> Option<String> {
             "Only {needed} of the {all} validators still lack this deposit. Pay for no others.\n"
         ));
     }
-    let more = match needed.saturating_sub(named.len()) {
+    let more = match usize::try_from(needed).unwrap_or(usize::MAX).saturating_sub(named.len()) {
         0 => String::new(),
         more => format!("\n  and {more} more"),
     };
@@ -239,7 +239,14 @@ pub(super) fn instructions(Known { cluster, reply, .. }: &Known) -> anyhow::Resu
         ),
         (Some(_), None) => format!("Deposit with this file ({} each):\n  {}\n{then}", money(amount), file.path),
     };
-    Ok((file, only_some(cluster, file).unwrap_or_default() + &text))
+    let surplus = rest.filter(|missing| *missing < amount).map(|missing| {
+        let surplus = money(Gwei::new(amount.get() - missing.get()));
+        format!(
+            "\nThe file pays {surplus} more than each validator needs. That belongs to the withdrawal address \
+             afterwards, and does not return to the wallet."
+        )
+    });
+    Ok((file, only_some(cluster).unwrap_or_default() + &text + &surplus.unwrap_or_default()))
 }
 
 pub(super) fn signed(SignDepositsReply { deposits }: &SignDepositsReply) -> String {
@@ -349,8 +356,8 @@ mod tests {
         known.cluster.deposit.validators = vec![next];
         let said = |known: &Known| instructions(known).unwrap().1;
         assert!(!said(&known).contains("Only these"), "it is the only one");
-        let deposits = &mut known.reply.files[1].deposits;
-        deposits.push(DepositDetail { pubkey: next, ..deposits[0].clone() });
+        assert!(said(&known).contains("The file pays 1 ETH more"));
+        known.cluster.validators = 2;
         let text = said(&known);
         assert!(text.contains(&next.to_string()) && !text.contains(&paid.to_string()), "{text}");
         known.cluster.deposit.validators.clear();

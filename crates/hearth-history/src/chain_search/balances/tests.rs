@@ -49,6 +49,7 @@ fn block(slot: u64, withdrawals: Option<&[(ValidatorIndex, u64)]>) -> Block {
         parent_root: Root::new([0; 32]),
         attestations: Vec::new(),
         withdrawals: withdrawals.map(|all| all.iter().map(withdrawal).collect()),
+        sync_bits: None,
     }
 }
 

@@ -2,12 +2,14 @@
 
 use std::sync::PoisonError;
 
-use hearth_api::duty::DUTY_UNKNOWN;
-use hearth_duties::DutyEvent;
-use hearth_history::chain_search::EpochsQuery;
+use hearth_api::duty::{DUTY_UNKNOWN, is_judged_by_chain};
+use hearth_duties::{DutyEvent, Stage};
 use hearth_types::DutyKind;
 
 use super::{ContributionLabel, DutyLabel, FailureLabel, Metrics, peer};
+
+/// Most duties that wait for their result on the chain.
+const MOST_AWAITED: usize = 4_096;
 
 impl Metrics {
     pub(crate) fn duty(&self, report: &DutyEvent) {
@@ -31,10 +33,18 @@ impl Metrics {
                     self.signed_by(signers);
                 }
                 self.expected.get_or_create(&DutyLabel { duty: duty.kind.name() }).inc();
-                if failure.is_none() && duty.kind == DutyKind::Proposer {
-                    self.proposed.lock().unwrap_or_else(PoisonError::into_inner).insert(duty.slot);
-                } else {
-                    self.ended(duty.kind, failure.as_ref().map(|failure| failure.code));
+                // Other operators may have done it, and an accepted block may still be lost.
+                let code = failure.as_ref().map(|failure| failure.code);
+                if duty.kind == DutyKind::Proposer || (code.is_some() && is_judged_by_chain(duty.kind)) {
+                    let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
+                    awaited.insert(*duty, code);
+                    if awaited.len() > MOST_AWAITED {
+                        awaited.pop_first();
+                    }
+                } else if duty.kind == DutyKind::Payload
+                    || failure.as_ref().is_none_or(|failure| failure.stage != Stage::Submit)
+                {
+                    self.ended(duty.kind, code);
                 }
             }
             DutyEvent::Refused { .. } => {
@@ -63,13 +73,10 @@ impl Metrics {
         };
     }
 
-    /// Counts epochs with unknown duties, or during an absence of this node.
-    pub(crate) fn without_result(&self, query: &EpochsQuery) {
-        let (first, last) = (query.epochs.start().get(), query.epochs.end().get());
-        let (duty, epochs) = (DutyKind::Attester.name(), last.saturating_sub(first).saturating_add(1));
-        let reason = if query.stands_for.is_some() { DUTY_UNKNOWN } else { "node_away" };
-        self.expected.get_or_create(&DutyLabel { duty }).inc_by(epochs);
-        self.failed.get_or_create(&FailureLabel { duty, reason }).inc_by(epochs);
+    /// Counts a duty in which this node took no part.
+    pub(crate) fn unseen(&self, kind: DutyKind, is_missed: bool) {
+        self.expected.get_or_create(&DutyLabel { duty: kind.name() }).inc();
+        self.ended(kind, is_missed.then_some(DUTY_UNKNOWN));
     }
 }
 

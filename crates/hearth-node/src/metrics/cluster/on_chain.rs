@@ -4,17 +4,25 @@ use std::sync::PoisonError;
 
 use hearth_api::duty::OnChain;
 use hearth_api::performance::VoteSums;
-use hearth_types::{Duty, DutyKind};
+use hearth_types::Duty;
 
 use super::{AmountLabel, ChainLabel, Metrics, WhoseLabel};
 
 impl Metrics {
-    /// Counts the result of a duty on the chain.
-    pub(crate) fn on_chain(&self, duty: Duty, found: &OnChain) {
-        let awaited = duty.kind == DutyKind::Proposer && found.settled;
-        if awaited && self.proposed.lock().unwrap_or_else(PoisonError::into_inner).remove(&duty.slot) {
-            let is_there = found.delays.iter().all(Option::is_some);
-            self.ended(duty.kind, (!is_there).then_some("not_included_onchain"));
+    /// Counts the result of a duty on the chain. `replaced`: its result before a reorg. A counter cannot fall, so
+    /// only a loss is added then.
+    pub(crate) fn on_chain(&self, duty: Duty, found: &OnChain, replaced: Option<&OnChain>) {
+        const NOT_INCLUDED: &str = "not_included_onchain";
+        let is_there = |found: &OnChain| found.delays.iter().all(Option::is_some);
+        if let Some(replaced) = replaced {
+            if is_there(replaced) && !is_there(found) {
+                self.ended(duty.kind, Some(NOT_INCLUDED));
+            }
+            return;
+        }
+        let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(code) = found.settled.then(|| awaited.remove(&duty)).flatten() {
+            self.ended(duty.kind, (!is_there(found)).then(|| code.unwrap_or(NOT_INCLUDED)));
         }
         for delay in found.delays.iter().filter(|_| found.settled) {
             let included = if delay.is_some() { "yes" } else { "no" };
@@ -46,7 +54,7 @@ impl Metrics {
 mod tests {
     use hearth_api::duty::NetworkVotes;
     use hearth_duties::{DutyEvent, Failure, Stage};
-    use hearth_types::Slot;
+    use hearth_types::{DutyKind, Slot};
     use prometheus_client::registry::Registry;
 
     use super::super::{DutyLabel, FailureLabel};
@@ -63,8 +71,8 @@ mod tests {
             network,
         };
         let duty = Duty::attester(Slot::new(5));
-        metrics.on_chain(duty, &found(&[Some(1), None], false));
-        metrics.on_chain(duty, &found(&[Some(1), Some(2)], true));
+        metrics.on_chain(duty, &found(&[Some(1), None], false), None);
+        metrics.on_chain(duty, &found(&[Some(1), Some(2)], true), None);
         let shown = ["cluster", "network"].map(|whose| {
             let label = WhoseLabel { whose };
             (metrics.votes_on_time.get_or_create(&label).get(), metrics.votes.get_or_create(&label).get())
@@ -88,7 +96,8 @@ mod tests {
             (None, included(true, Some(0)), 1, None),
             (None, included(true, None), 0, Some("not_included_onchain")),
             (None, included(false, None), 0, None),
-            (Some(refused), included(true, Some(0)), 0, Some("broadcast_bn_error")),
+            (Some(refused.clone()), included(true, Some(0)), 1, None),
+            (Some(refused), included(true, None), 0, Some("broadcast_bn_error")),
         ] {
             let metrics = Metrics::register(&mut Registry::default());
             let duty = Duty { slot: Slot::new(5), kind: DutyKind::Proposer };
@@ -104,8 +113,8 @@ mod tests {
                 other_chain: false,
             });
             // The search repeats after an outage of the beacon nodes.
-            metrics.on_chain(duty, &found);
-            metrics.on_chain(duty, &found);
+            metrics.on_chain(duty, &found, None);
+            metrics.on_chain(duty, &found, None);
             let duty = duty.kind.name();
             assert_eq!(metrics.success.get_or_create(&DutyLabel { duty }).get(), successes, "{name}");
             for code in ["not_included_onchain", "broadcast_bn_error"] {

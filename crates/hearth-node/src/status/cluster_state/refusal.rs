@@ -1,14 +1,10 @@
 //! Reason why this node does not sign for a cluster.
 
-use std::time::Duration;
-
-use hearth_api::deposit::ChainCheck;
-use hearth_api::view::{ClusterStage, ClusterView};
+use hearth_api::view::ClusterStage;
 use hearth_cluster::LONGEST_SWITCH_MS;
 use hearth_slashing::{HistoryGap, SigningReadiness};
 use hearth_text::{listed, text};
 use hearth_types::{ChainSpec, Epoch, UnixMillis};
-use tokio::time::Instant;
 
 use super::{ClusterState, SigningObstacle};
 
@@ -17,8 +13,6 @@ const GRACE_MS: u64 = 20_000;
 /// Time by which a planned pause can take longer, because a node can restart shortly before the epoch in which its
 /// old key shares stop.
 const EARLY_RESTART_MS: u64 = 30_000;
-/// Longest usual time until a working beacon node reports the state of the validators.
-const FIRST_REPORT: Duration = Duration::from_secs(600);
 
 impl ClusterState {
     /// Reason for not signing, if any. Before the cluster has duties, only a duplicate instance and an empty
@@ -71,20 +65,11 @@ impl ClusterState {
         }
     }
 
-    /// Reason for not signing if the beacon nodes work, but do not report the state of the validators. Without it,
-    /// this node knows no duties. Needed at each update. `own_chain`: state of the beacon nodes.
-    pub(in crate::status) fn unread_validators(
-        &mut self,
-        cluster: &ClusterView,
-        own_chain: ChainCheck,
-    ) -> Option<String> {
-        if cluster.stage != ClusterStage::Unknown || own_chain != ChainCheck::Following {
-            self.unread_since = None;
-            return None;
-        }
-        let is_late = self.unread_since.get_or_insert_with(Instant::now).elapsed() >= FIRST_REPORT;
-        let error = self.duties_error.as_ref().filter(|_| is_late)?;
-        Some(text!("refuses.validators", error))
+    /// Sentence about a planned pause of the cluster. Needed at each update, for the reason of its missed duties.
+    pub(in crate::status) fn pause(&mut self, now: UnixMillis) -> Option<String> {
+        let end = self.planned_start.filter(|_| self.pauses_as_planned(now))?;
+        self.duty_log.paused_until = Some(now);
+        Some(text!("health.plannedPause", time = crate::clock::time_of_day(end, now)))
     }
 
     /// Whether this node signs nothing only because the operators switch to new key shares, and not for longer than

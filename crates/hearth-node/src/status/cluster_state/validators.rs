@@ -3,16 +3,42 @@
 use hearth_api::cluster::{ClusterReply, ValidatorStage};
 use hearth_api::exit::ExitDetail;
 use hearth_api::view::{ClusterStage, ExitingValidators};
-use hearth_duties::{ExitStage, ValidatorRecord, Waiting};
-use hearth_types::{ChainSpec, Epoch, ShareIndex, UnixMillis};
+use hearth_duties::{DutyEvent, ExitStage, ValidatorRecord, Waiting};
+use hearth_types::{ChainSpec, DutyKind, Epoch, ShareIndex, UnixMillis};
 
-pub(super) fn exit(signers: &[ShareIndex], stage: ExitStage) -> ExitDetail {
+/// Most bytes of a beacon node's reason.
+const REFUSAL_BYTES: usize = 300;
+
+/// Applies an event about voluntary exits. Returns whether it was one.
+pub(super) fn follow_exits(facts: &mut ClusterReply, event: &DutyEvent) -> bool {
+    let mut validators = facts.validators.iter_mut();
+    let refusal = match event {
+        DutyEvent::Leaving { validator, signers, stage } => {
+            if let Some(known) = validators.find(|known| known.pubkey == *validator) {
+                known.exit = Some(exit(signers, *stage));
+            }
+            return true;
+        }
+        DutyEvent::ChainTrouble { about: "voluntary exit", failure } => {
+            Some(hearth_api::text::plain(&failure.to_string(), REFUSAL_BYTES))
+        }
+        DutyEvent::Submitted { duty, .. } if duty.kind == DutyKind::Exit => None,
+        _ => return false,
+    };
+    let signed = validators.filter_map(|validator| validator.exit.as_mut());
+    signed.filter(|exit| exit.stage == hearth_api::exit::ExitStage::Released).for_each(|exit| {
+        exit.refusal.clone_from(&refusal);
+    });
+    true
+}
+
+fn exit(signers: &[ShareIndex], stage: ExitStage) -> ExitDetail {
     let stage = match stage {
         ExitStage::Agreeing => hearth_api::exit::ExitStage::Agreeing,
         ExitStage::Released => hearth_api::exit::ExitStage::Released,
         ExitStage::OnChain => hearth_api::exit::ExitStage::OnChain,
     };
-    ExitDetail { operators: signers.iter().map(|share| share.get()).collect(), stage }
+    ExitDetail { operators: signers.iter().map(|share| share.get()).collect(), stage, refusal: None }
 }
 
 /// Common stage of a cluster's validators. Validators without a deposit have no records.
@@ -34,12 +60,23 @@ pub(super) fn stage(
     }
 }
 
-pub(super) fn exiting_validators(records: &[ValidatorRecord], spec: &ChainSpec) -> Option<ExitingValidators> {
-    let leaving = records.iter().filter(|record| record.active && !record.slashed);
-    let until: Vec<Epoch> = leaving.filter_map(|record| record.leaves).collect();
-    let last = until.iter().max()?;
-    let validators = u32::try_from(until.len()).unwrap_or(u32::MAX);
-    Some(ExitingValidators { validators, until_ms: spec.slot_start(spec.first_slot(*last)).get() })
+/// Validators that have an exit on the chain, and still have duties.
+pub(super) fn exiting_validators(facts: &ClusterReply) -> Option<ExitingValidators> {
+    let active = facts.validators.iter().filter(|validator| validator.stage == ValidatorStage::Active);
+    let exiting: Vec<_> = active.filter(|validator| validator.exit_ms.is_some()).collect();
+    let until_ms = exiting.iter().filter_map(|validator| validator.exit_ms).max()?;
+    // Fewer signatures are no exit, and one operator must not silence the warning.
+    let has_enough = |exit: &ExitDetail| exit.operators.len() >= usize::from(facts.needed);
+    let unsigned = exiting.iter().filter(|validator| !validator.exit.as_ref().is_some_and(has_enough)).count();
+    let count = |validators: usize| u32::try_from(validators).unwrap_or(u32::MAX);
+    Some(ExitingValidators { validators: count(exiting.len()), until_ms, unsigned: count(unsigned) })
+}
+
+/// End of the last possible duty, if all validators have an exit. Members of a sync committee serve after it.
+pub(super) fn needed_until(validators: usize, records: &[ValidatorRecord], spec: &ChainSpec) -> Option<u64> {
+    let exits: Option<Vec<Epoch>> = records.iter().map(|record| record.leaves).collect();
+    let last = exits.filter(|exits| exits.len() == validators)?.into_iter().max()?;
+    Some(spec.slot_start(spec.first_slot(spec.serves_until(last))).get())
 }
 
 /// Adds the state of the validators on the chain. A validator without a record has no deposit.
@@ -53,6 +90,7 @@ pub(super) fn update_validators(
         match records.iter().find(|record| record.pubkey == validator.pubkey) {
             Some(record) => {
                 validator.index = Some(record.index);
+                (validator.exit_ms, validator.paid_out) = (record.leaves.and_then(start), record.paid_out);
                 validator.activation_ms = match record.waiting {
                     Some(Waiting::Until(epoch)) => start(epoch),
                     Some(Waiting::Queued) | None => None,
@@ -78,7 +116,15 @@ mod tests {
 
     fn record(active: bool, waiting: Option<Waiting>, leaves: Option<u64>) -> ValidatorRecord {
         let (pubkey, index) = (ValidatorPubkey::new([1; 48]), ValidatorIndex::new(1));
-        ValidatorRecord { pubkey, index, active, slashed: false, waiting, leaves: leaves.map(Epoch::new) }
+        ValidatorRecord {
+            pubkey,
+            index,
+            active,
+            slashed: false,
+            waiting,
+            leaves: leaves.map(Epoch::new),
+            paid_out: false,
+        }
     }
 
     #[test]
@@ -106,11 +152,28 @@ mod tests {
 
     #[test]
     fn exit_lasts_until_the_last_validator_has_exited() {
-        let spec = spec();
-        let (works, gone) = (record(true, None, None), record(false, None, Some(2)));
-        assert_eq!(exiting_validators(&[works, gone], &spec), None);
-        let leaving = [record(true, None, Some(9)), works, record(true, None, Some(7)), gone];
-        let until_ms = 9 * 32 * 12_000;
-        assert_eq!(exiting_validators(&leaving, &spec), Some(ExitingValidators { validators: 2, until_ms }));
+        let validator = |stage, exit_ms, operators: &[u8]| hearth_api::cluster::ValidatorDetail {
+            pubkey: ValidatorPubkey::new([1; 48]),
+            index: None,
+            stage,
+            activation_ms: None,
+            exit_ms,
+            paid_out: false,
+            fee_recipient: String::new(),
+            withdrawal_address: String::new(),
+            exit: Some(ExitDetail { operators: operators.to_vec(), ..exit(&[], ExitStage::OnChain) }),
+        };
+        let mut facts = ClusterReply { needed: 3, ..crate::status::membership::tests::facts() };
+        facts.validators = vec![
+            validator(ValidatorStage::Active, None, &[]),
+            validator(ValidatorStage::Inactive, Some(2), &[]),
+        ];
+        assert_eq!(exiting_validators(&facts), None);
+        facts.validators.push(validator(ValidatorStage::Active, Some(9), &[1, 2, 3]));
+        facts.validators.push(validator(ValidatorStage::Active, Some(7), &[4]));
+        assert_eq!(
+            exiting_validators(&facts),
+            Some(ExitingValidators { validators: 2, until_ms: 9, unsigned: 1 })
+        );
     }
 }

@@ -1,0 +1,93 @@
+//! Output for which no duty waits. A terminal can be paused, and a pipe can be full.
+
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{self, SyncSender};
+use std::time::Duration;
+
+/// Most lines that wait for a reader. Further ones are dropped.
+const MOST_LINES: usize = 8_192;
+/// Longest wait for a reader before the program ends.
+const LAST_WAIT: Duration = Duration::from_secs(2);
+
+enum Order {
+    Write(Vec<u8>),
+    Confirm(SyncSender<()>),
+}
+
+/// Lines that a separate thread writes.
+#[derive(Clone)]
+pub(crate) struct LineQueue {
+    orders: SyncSender<Order>,
+    dropped: Arc<AtomicU64>,
+}
+
+impl LineQueue {
+    pub(crate) fn to(mut output: impl Write + Send + 'static) -> Self {
+        let (orders, waiting) = mpsc::sync_channel(MOST_LINES);
+        let dropped = Arc::new(AtomicU64::new(0));
+        let counted = Arc::clone(&dropped);
+        std::thread::spawn(move || {
+            while let Ok(first) = waiting.recv() {
+                for order in std::iter::once(first).chain(waiting.try_iter()) {
+                    match order {
+                        // A closed output is no reason to stop.
+                        Order::Write(line) => drop(output.write_all(&line)),
+                        Order::Confirm(written) => _ = written.try_send(()),
+                    }
+                }
+                let lines = counted.swap(0, Ordering::Relaxed);
+                if lines > 0 {
+                    tracing::warn!(lines, "output was not read, lines dropped");
+                }
+            }
+        });
+        Self { orders, dropped }
+    }
+
+    /// Adds a line with its line end. Never waits.
+    pub(crate) fn push(&self, line: Vec<u8>) {
+        if self.orders.try_send(Order::Write(line)).is_err() {
+            self.dropped.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Waits until the lines are written, unless nobody reads them.
+    pub(crate) fn finish(&self) {
+        let (confirm, written) = mpsc::sync_channel(1);
+        if self.orders.try_send(Order::Confirm(confirm)).is_ok() {
+            let _unread = written.recv_timeout(LAST_WAIT);
+        }
+    }
+}
+
+impl Write for LineQueue {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        self.push(line.to_vec());
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader};
+
+    use super::*;
+
+    #[test]
+    fn lines_that_nobody_reads_do_not_block_and_the_first_ones_are_kept() {
+        let (reader, writer) = io::pipe().unwrap();
+        let queue = LineQueue::to(writer);
+        (0..10 * MOST_LINES).for_each(|number| queue.push(format!("{number:0100}\n").into_bytes()));
+        drop(queue);
+        let read: Vec<usize> =
+            BufReader::new(reader).lines().map(|line| line.unwrap().parse().unwrap()).collect();
+        assert!(read.iter().copied().take(MOST_LINES).eq(0..MOST_LINES));
+        assert!(read.is_sorted() && read.len() < 2 * MOST_LINES, "{} lines", read.len());
+    }
+}

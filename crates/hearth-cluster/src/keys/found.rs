@@ -1,0 +1,187 @@
+//! Finds the keystores in a folder, and names each file that may be a key and is not used.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use hearth_files::{Sorted, names, read_json};
+use hearth_signer::keystore::KeystoreError;
+use serde::de::IgnoredAny;
+
+use super::encrypted::Encrypted;
+use super::{KeyOrder, KeysError, LARGEST_FILE, MOST_FILES};
+
+/// Largest depth of subfolders that are searched.
+const DEPTH: usize = 8;
+
+/// Files found in a folder.
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) files: Vec<File>,
+    pub(super) left_out: Vec<String>,
+}
+
+#[derive(Clone, Eq, Ord, PartialEq, PartialOrd)]
+pub(super) struct File {
+    pub(super) path: PathBuf,
+    /// Whether the name marks it as a copy of another file in the folder.
+    pub(super) is_copy: bool,
+}
+
+/// Last part of a path, normalized.
+pub(super) fn name_of(path: &Path) -> String {
+    names::plain(&path.file_name().unwrap_or_default().to_string_lossy())
+}
+
+impl File {
+    fn is_json(&self) -> bool {
+        name_of(&self.path).ends_with(".json")
+    }
+
+    fn is_named_keystore(&self) -> bool {
+        name_of(&self.path).contains("keystore")
+    }
+
+    fn folder(&self) -> String {
+        self.path.parent().map(name_of).unwrap_or_default()
+    }
+
+    /// Whether it is a text file, or has no ending and is named like a password or lies in a folder that is.
+    pub(super) fn is_password(&self) -> bool {
+        let is_named = |name: &String| name.contains("password") || name.contains("secret");
+        let name = name_of(&self.path);
+        self.path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("txt"))
+            || (!name.contains('.') && (is_named(&name) || is_named(&self.folder())))
+    }
+
+    /// Reason why the file has no key to split, although it belongs to a validator.
+    fn other_purpose(&self) -> Option<&'static str> {
+        let name = name_of(&self.path);
+        let is_remote = name == "remote_keystore.json"
+            || self.folder() == "remotekeys"
+            || self.path.parent().is_some_and(|folder| folder.ends_with("key-manager/remote"));
+        if is_remote {
+            return Some("names a key that a remote signer holds");
+        }
+        (name == "withdrawal-keystore.json").then_some("is a withdrawal key, not the key of a validator")
+    }
+
+    fn parse(&self) -> Result<Encrypted, KeysError> {
+        let unreadable = |source| KeysError::Unreadable { path: self.path.clone(), source };
+        let json = read_json(&self.path, LARGEST_FILE).map_err(|error| unreadable(error.into()))?;
+        let damaged = |source: KeystoreError| KeysError::Keystore { path: self.path.clone(), source };
+        Encrypted::parse(&name_of(&self.path), &json).map_err(damaged)
+    }
+
+    /// Whether it is JSON without encrypted content, such as deposit data or a lock, or too large for a keystore.
+    fn is_other_json(&self) -> bool {
+        match read_json(&self.path, LARGEST_FILE) {
+            Ok(json) => {
+                let members = serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(&json).unwrap_or_default();
+                serde_json::from_slice::<IgnoredAny>(&json).is_ok() && !members.contains_key("crypto")
+            }
+            Err(error) => matches!(error, hearth_files::ReadError::TooLarge { .. }),
+        }
+    }
+}
+
+impl Found {
+    pub(super) fn in_folder(folder: &Path, order: KeyOrder) -> Result<Self, KeysError> {
+        let mut found = Self::default();
+        found.collect(folder, if order == KeyOrder::Any { DEPTH } else { 0 }, false)?;
+        if found.files.len() > MOST_FILES {
+            return Err(KeysError::TooMany(folder.to_owned()));
+        }
+        found.files.sort();
+        Ok(found)
+    }
+
+    /// Collects files. `in_copy`: the folder itself is a copy.
+    fn collect(&mut self, folder: &Path, depth: usize, in_copy: bool) -> Result<(), KeysError> {
+        let unreadable = |source| KeysError::Unreadable { path: folder.to_owned(), source };
+        // Names that are not valid text keep their path.
+        let mut paths = BTreeMap::new();
+        for entry in fs::read_dir(folder).map_err(unreadable)?.take(MOST_FILES + 1) {
+            let entry = entry.map_err(unreadable)?;
+            paths.insert(entry.file_name().to_string_lossy().into_owned(), entry.path());
+        }
+        let Sorted { left_alone, .. } = names::sort(paths.keys().cloned());
+        for (name, path) in paths {
+            // Lodestar's cache has the keys of its keystores again.
+            if names::is_lock(&name) || name == "local_keystores.cache" {
+                continue;
+            }
+            let is_of_system = names::is_of_system(&name);
+            let is_copy = in_copy || (left_alone.contains(&name) && !is_of_system);
+            // Hidden folders are searched, because Charon uses one. Trash folders are not.
+            if !is_of_system || (path.is_dir() && !names::is_trash(&name)) {
+                self.add(File { path, is_copy }, depth)?;
+            } else if name.to_lowercase().contains("keystore") {
+                self.left_out.push(format!("{} belongs to another program", path.display()));
+            }
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, file: File, depth: usize) -> Result<(), KeysError> {
+        let is_link = file.path.is_symlink();
+        match fs::metadata(&file.path) {
+            // Links to folders can form a loop.
+            Ok(found) if found.is_dir() && is_link => {
+                self.left_out
+                    .push(format!("{} is a link to a folder. Use that folder directly", file.path.display()));
+            }
+            Ok(found) if found.is_dir() && depth > 0 => {
+                self.collect(&file.path, depth - 1, file.is_copy)?;
+            }
+            Ok(found) if found.is_dir() => {
+                self.left_out.push(format!("{} was not searched", file.path.display()))
+            }
+            Ok(found) if found.is_file() && self.files.len() <= MOST_FILES => self.files.push(file),
+            Err(source) if file.is_named_keystore() => {
+                return Err(KeysError::Unreadable { path: file.path, source });
+            }
+            Ok(_) | Err(_) => {}
+        }
+        Ok(())
+    }
+
+    pub(super) fn any(&mut self) -> Result<Vec<(File, Encrypted)>, KeysError> {
+        let mut keystores = Vec::new();
+        for file in &self.files {
+            if let Some(purpose) = file.other_purpose() {
+                self.left_out.push(format!("{} {purpose}", file.path.display()));
+                continue;
+            }
+            if !file.is_json() && !file.is_named_keystore() {
+                continue;
+            }
+            match file.parse() {
+                Ok(keystore) => keystores.push((file.clone(), keystore)),
+                Err(_) if !file.is_json() && file.is_password() => {}
+                // A file named like a keystore must be valid. A skipped validator would stop attesting.
+                Err(error) if file.is_named_keystore() && file.is_json() && !file.is_copy => return Err(error),
+                Err(_) if !file.is_named_keystore() && file.is_other_json() => {}
+                Err(error) => self.left_out.push(error.to_string()),
+            }
+        }
+        Ok(keystores)
+    }
+
+    pub(super) fn numbered(&mut self, folder: &Path) -> Result<Vec<(File, Encrypted)>, KeysError> {
+        let mut by_name = BTreeMap::new();
+        for (file, keystore) in self.any()? {
+            if !file.is_copy && file.is_json() && name_of(&file.path).starts_with("keystore") {
+                by_name.insert(name_of(&file.path), (file, keystore));
+            } else {
+                self.left_out.push(format!("{} has no number", file.path.display()));
+            }
+        }
+        let keystores = by_name.len();
+        let numbered = |number| {
+            let name = format!("keystore-{number}.json");
+            by_name.remove(&name).ok_or_else(|| KeysError::NotNumbered { path: folder.join(&name), keystores })
+        };
+        (0..keystores).map(numbered).collect()
+    }
+}

@@ -1,0 +1,285 @@
+//! Folders as people and validator clients leave them.
+
+use std::fs;
+
+use hearth_signer::keystore::seal_text;
+use hearth_signer::keystore::{Cost, Password, encrypt};
+
+use super::*;
+
+fn put(folder: &Path, name: &str, key: &SecretKey, password: &Password) {
+    let json = encrypt(key, password, Cost::Insecure, &mut rand::rng()).unwrap();
+    fs::write(folder.join(name), json).unwrap();
+}
+
+#[test]
+fn keystores_open_with_any_password_in_the_folder() {
+    let home = tempfile::tempdir().unwrap();
+    let below = home.path().join("more");
+    fs::create_dir(&below).unwrap();
+    let (first, second) = (SecretKey::generate(&mut rand::rng()), SecretKey::generate(&mut rand::rng()));
+    put(home.path(), "keystore-0.json", &first, &Password::new("one"));
+    put(&below, "keystore-1.json", &second, &Password::new("two"));
+    fs::write(home.path().join("keystore-0.txt"), "one\n").unwrap();
+    fs::write(home.path().join("passwords.txt"), "two").unwrap();
+    fs::write(home.path().join("deposit-data.json"), "[]").unwrap();
+    let keys = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).unwrap().keys;
+    let public: Vec<_> = keys.iter().map(SecretKey::public_key).collect();
+    assert_eq!(public, [first.public_key(), second.public_key()]);
+}
+
+#[test]
+fn typed_password_needs_no_file() {
+    let home = tempfile::tempdir().unwrap();
+    for (name, password) in [("keystore-0.json", "one"), ("keystore-1", "two")] {
+        put(home.path(), name, &SecretKey::generate(&mut rand::rng()), &Password::new(password));
+    }
+    fs::write(home.path().join("keystore-0.txt"), "one").unwrap();
+    let read = |typed: Option<&Secret>| read_keys_with(typed, home.path(), KeyOrder::Any, &mut |_, _| true);
+    assert_eq!(read(Some(&Secret::from("two"))).unwrap().keys.len(), 2);
+    for typed in [None, Some(&Secret::from("three"))] {
+        assert!(matches!(read(typed), Err(KeysError::NoPassword { .. })));
+    }
+}
+
+#[test]
+fn missing_keystores_and_passwords_are_reported() {
+    let home = tempfile::tempdir().unwrap();
+    let any = |folder: &Path| read_keys(folder, KeyOrder::Any, &mut |_, _| true);
+    assert!(matches!(any(home.path()), Err(KeysError::None(_))));
+    assert!(matches!(any(&home.path().join("absent")), Err(KeysError::Unreadable { .. })));
+    put(home.path(), "keystore-0.json", &SecretKey::generate(&mut rand::rng()), &Password::new("one"));
+    fs::write(home.path().join("keystore-0.txt"), "other").unwrap();
+    assert!(matches!(any(home.path()), Err(KeysError::NoPassword { .. })));
+    fs::write(home.path().join("keystore-0.json"), "{").unwrap();
+    assert!(matches!(any(home.path()), Err(KeysError::Keystore { .. })), "a damaged keystore is not skipped");
+}
+
+#[test]
+fn numbered_keystores_are_read_in_numeric_order() {
+    let home = tempfile::tempdir().unwrap();
+    let keys: Vec<_> = (0..12).map(|_| SecretKey::generate(&mut rand::rng())).collect();
+    for (number, key) in keys.iter().enumerate() {
+        put(home.path(), &format!("keystore-{number}.json"), key, &Password::new("all"));
+    }
+    fs::write(home.path().join("all.txt"), "all").unwrap();
+    let in_order = || read_keys(home.path(), KeyOrder::Numbered, &mut |_, _| true);
+    let public = |keys: &[SecretKey]| keys.iter().map(SecretKey::public_key).collect::<Vec<_>>();
+    assert_eq!(public(&in_order().unwrap().keys), public(&keys), "ten comes after nine");
+
+    fs::rename(home.path().join("keystore-3.json"), home.path().join("keystore-30.json")).unwrap();
+    let gap = in_order().unwrap_err();
+    assert!(matches!(&gap, KeysError::NotNumbered { keystores: 12, .. }), "{gap}");
+    assert!(gap.to_string().contains("keystore-3.json is missing"), "{gap}");
+}
+
+#[test]
+fn keystore_names_are_flexible_and_copies_are_skipped() {
+    let keys: Vec<_> = (0..3).map(|_| SecretKey::generate(&mut rand::rng())).collect();
+    type Change = fn(&Path);
+    let cases: [(&str, Change, usize, &str); 11] = [
+        ("as programs write it", |_| {}, 2, ""),
+        ("capitals", |f| moved(f, "KEYSTORE-1.JSON"), 2, ""),
+        ("a second ending", |f| moved(f, "keystore-1.json.txt"), 2, ""),
+        ("a name without an ending", |f| moved(f, "keystore-1"), 2, ""),
+        (
+            "a copy of the same key",
+            |f| copied(f, "keystore-1.json", "keystore-1 (1).json"),
+            2,
+            "keystore-1 (1).json",
+        ),
+        ("a copy by name of another key", |f| copied(f, "third", "keystore-1 (1).json"), 3, ""),
+        ("half a copy", |f| fs::write(f.join("keystore-1.json~"), "{").unwrap(), 2, "keystore-1.json~"),
+        ("a file of macOS", |f| fs::write(f.join("._keystore-1.json"), "Mac").unwrap(), 2, "._keystore-1.json"),
+        (
+            "a damaged one with another ending",
+            |f| fs::write(f.join("keystore-2.old"), "{").unwrap(),
+            2,
+            "keystore-2.old",
+        ),
+        ("a file in the trash", |f| add_trash(f), 2, ""),
+        (
+            "a text in UTF-16",
+            |f| {
+                let text = fs::read_to_string(f.join("keystore-1.json")).unwrap();
+                let units =
+                    format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>();
+                fs::write(f.join("keystore-1.json"), units).unwrap();
+            },
+            2,
+            "",
+        ),
+    ];
+    for (name, change, count, left_out) in cases {
+        let home = tempfile::tempdir().unwrap();
+        for (file, key) in ["keystore-0.json", "keystore-1.json", "third"].into_iter().zip(&keys) {
+            put(home.path(), file, key, &Password::new("all"));
+        }
+        fs::write(home.path().join("all.txt"), "all").unwrap();
+        change(home.path());
+        let read = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).unwrap();
+        assert_eq!(read.keys.len(), count, "{name}: {:?}", read.left_out);
+        assert_eq!(read.left_out.len(), usize::from(!left_out.is_empty()), "{name}: {:?}", read.left_out);
+        assert!(read.left_out.concat().contains(left_out), "{name}: {:?}", read.left_out);
+    }
+}
+
+fn moved(folder: &Path, name: &str) {
+    fs::rename(folder.join("keystore-1.json"), folder.join(name)).unwrap();
+}
+
+fn copied(folder: &Path, from: &str, to: &str) {
+    fs::copy(folder.join(from), folder.join(to)).unwrap();
+}
+
+fn add_trash(folder: &Path) {
+    fs::create_dir(folder.join(".Trash-1000")).unwrap();
+    copied(folder, "third", ".Trash-1000/keystore-7.json");
+}
+
+#[cfg(unix)]
+#[test]
+fn links_are_followed_and_broken_links_are_reported() {
+    let home = tempfile::tempdir().unwrap();
+    let folder = home.path().join("keys");
+    fs::create_dir(&folder).unwrap();
+    put(home.path(), "elsewhere", &SecretKey::generate(&mut rand::rng()), &Password::new("one"));
+    fs::write(folder.join("password.txt"), "one").unwrap();
+    std::os::unix::fs::symlink("../elsewhere", folder.join("keystore-0.json")).unwrap();
+    std::os::unix::fs::symlink("..", folder.join("up")).unwrap();
+    let read = read_keys(&folder, KeyOrder::Any, &mut |_, _| true).unwrap();
+    assert_eq!((read.keys.len(), read.left_out.len()), (1, 1), "{:?}", read.left_out);
+    std::os::unix::fs::symlink("nowhere", folder.join("keystore-1.json")).unwrap();
+    let refused = read_keys(&folder, KeyOrder::Any, &mut |_, _| true).unwrap_err();
+    assert!(refused.to_string().contains("keystore-1.json"), "{refused}");
+}
+
+#[test]
+fn opening_can_be_stopped() {
+    let home = tempfile::tempdir().unwrap();
+    put(home.path(), "keystore-0.json", &SecretKey::generate(&mut rand::rng()), &Password::new("one"));
+    fs::write(home.path().join("keystore-0.txt"), "one").unwrap();
+    let stopped = read_keys(home.path(), KeyOrder::Any, &mut |_, _| false);
+    assert!(matches!(stopped, Err(KeysError::Interrupted)));
+}
+
+/// Writes two keys in the layout of a client. `{}` in a path stands for the number of the key.
+fn lay_out(home: &Path, keys: &[SecretKey], (keystore, password): (&str, &str), others: &[(&str, &str)]) {
+    for (number, key) in keys.iter().enumerate() {
+        let words = format!("it's word {number}");
+        let json = encrypt(key, &Password::new(&words), Cost::Insecure, &mut rand::rng()).unwrap();
+        for (path, text) in [(keystore, json.as_str()), (password, &words)].iter().chain(others) {
+            if !path.is_empty() {
+                let path = home.join(path.replace("{}", &number.to_string()));
+                fs::create_dir_all(path.parent().unwrap()).unwrap();
+                fs::write(path, text).unwrap();
+            }
+        }
+    }
+}
+
+#[test]
+fn folders_of_validator_clients_open_as_they_are() {
+    let keys: Vec<_> = (0..2).map(|_| SecretKey::generate(&mut rand::rng())).collect();
+    let definitions = "---\n- enabled: true\n  type: local_keystore\n  voting_keystore_path: /old/validators/0x0/keystore-m.json\n  \
+        voting_keystore_password: 'it''s word 0'\n- voting_keystore_password: it's word 1\r\n  \
+        voting_keystore_path: \"C:\\\\old\\\\0x1\\\\keystore-m.json\"\n- type: web3signer\n";
+    let lighthouse = ("validators/0x{}/voting-keystore.json", "secrets/0x{}");
+    let teku = ("keys/validator_{}.json", "passwords/validator_{}.txt");
+    type Case<'a> = (&'a str, (&'a str, &'a str), &'a [(&'a str, &'a str)], &'a str);
+    let cases: [Case<'_>; 9] = [
+        (
+            "Lighthouse, one keystore elsewhere",
+            lighthouse,
+            &[(
+                "validators/validator_definitions.yml",
+                "---\n- voting_keystore_path: /media/stick/keystore.json\n",
+            )],
+            "another folder: /media/stick/keystore.json",
+        ),
+        ("Lighthouse", lighthouse, &[("validators/0x{}/voting-keystore.json.lock", "")], ""),
+        (
+            "Lighthouse, with a withdrawal key",
+            lighthouse,
+            &[("validators/0x0/withdrawal-keystore.json", "{}")],
+            "withdrawal",
+        ),
+        (
+            "Lighthouse, imported",
+            ("validators/0x{}/keystore-m.json", ""),
+            &[("validators/validator_definitions.yml", definitions)],
+            "remote signer",
+        ),
+        ("Teku", teku, &[("keys/validator_{}.json.lock", "")], ""),
+        ("Teku, one cut off", teku, &[("keys/validator_7.json", "{\"cry")], "validator_7.json"),
+        (
+            "Nimbus",
+            ("validators/0x{}/keystore.json", "secrets/0x{}"),
+            &[("validators/0x9/remote_keystore.json", "{}")],
+            "remote signer",
+        ),
+        (
+            "Lodestar",
+            ("keystores/0x{}/voting-keystore.json", "secrets/0x{}"),
+            &[("cache/local_keystores.cache", "{}")],
+            "",
+        ),
+        ("too deep", teku, &[("1/2/3/4/5/6/7/8/9/keystore.json", "")], "not searched"),
+    ];
+    for (client, layout, others, left_out) in cases {
+        let home = tempfile::tempdir().unwrap();
+        lay_out(home.path(), &keys, layout, others);
+        let read = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).expect(client);
+        assert!(
+            read.keys.iter().map(SecretKey::public_key).eq(keys.iter().map(SecretKey::public_key)),
+            "{client}"
+        );
+        assert_eq!(read.left_out.len(), usize::from(!left_out.is_empty()), "{client}: {:?}", read.left_out);
+        assert!(read.left_out.concat().contains(left_out), "{client}: {:?}", read.left_out);
+
+        let found = Found::in_folder(home.path(), KeyOrder::Any).unwrap();
+        let passwords = Passwords::read(&found.files, Some(&Secret::from("typed")), &mut Vec::new());
+        let second = home.path().join(layout.0.replace("{}", "1"));
+        assert_eq!(
+            passwords.for_keystore(&second).next().unwrap().reveal(),
+            "it's word 1",
+            "{client}: first try"
+        );
+    }
+}
+
+#[test]
+fn damaged_keystore_of_any_client_is_an_error() {
+    for name in ["voting-keystore.json", "keystore.json", "all-accounts.keystore.json"] {
+        let home = tempfile::tempdir().unwrap();
+        lay_out(
+            home.path(),
+            &[SecretKey::generate(&mut rand::rng())],
+            ("a.json", "a.txt"),
+            &[(name, "{\"cry")],
+        );
+        let refused = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).unwrap_err();
+        assert!(refused.to_string().contains(name), "{refused}");
+    }
+}
+
+#[test]
+fn wallet_of_prysm_gives_all_its_keys() {
+    let (home, one) = (tempfile::tempdir().unwrap(), format!("{}AAE=", "A".repeat(40)));
+    let content =
+        serde_json::json!({ "private_keys": [one, one.replace("E=", "I=")], "public_keys": [] }).to_string();
+    let crypto =
+        seal_text(content.as_bytes(), &Password::new("wallet"), Cost::Insecure, &mut rand::rng()).unwrap();
+    fs::write(
+        home.path().join("all-accounts.keystore.json"),
+        serde_json::json!({ "crypto": crypto }).to_string(),
+    )
+    .unwrap();
+    let key =
+        |last: u8| SecretKey::from_bytes(&std::array::from_fn(|at| if at == 31 { last } else { 0 })).unwrap();
+    // The wallet was made from this one.
+    put(home.path(), "keystore-m.json", &key(2), &Password::new("wallet"));
+    let read =
+        read_keys_with(Some(&Secret::from("wallet")), home.path(), KeyOrder::Any, &mut |_, _| true).unwrap();
+    assert!(read.keys.iter().map(SecretKey::public_key).eq([1, 2].map(|last| key(last).public_key())));
+}

@@ -1,0 +1,69 @@
+//! Heads that our beacon nodes had, to tell whether a proposal builds on an old one.
+//!
+//! A root that they never had is not judged: it may be newer than ours, or on a branch that wins.
+
+use std::collections::BTreeMap;
+
+use hearth_types::{ChainSpec, Root, Slot, UnixMillis};
+
+/// Slots without a new head from which on a beacon node counts as stalled. So many empty slots in a row are rare.
+pub const STALLED_SLOTS: u64 = 5;
+/// Heads that are kept: most of an hour on mainnet.
+const KEPT: usize = 256;
+/// Part of a slot by which a block must precede the attestations, so that every working beacon node has it by then.
+const MARGIN_PARTS: u64 = 12;
+
+/// Latest heads of our beacon nodes.
+#[derive(Debug, Default)]
+pub(crate) struct Heads {
+    /// Root of each head, and whether it arrived early enough to get the votes of its slot.
+    seen: BTreeMap<Slot, (Root, bool)>,
+    /// Our head at the last decision, if the operators decided on one that our beacon nodes lack.
+    left_behind: Option<Root>,
+}
+
+impl Heads {
+    /// Adds a head that arrived at `now`. Ignores one of a slot that has not begun.
+    pub(crate) fn add(&mut self, spec: &ChainSpec, now: UnixMillis, slot: Slot, root: Root) {
+        let is_known = self.seen.get(&slot).is_some_and(|(known, _)| *known == root);
+        if is_known || spec.slot_at(now).is_none_or(|current| slot > current.next()) {
+            return;
+        }
+        let is_early = now.saturating_add(spec.slot_ms() / MARGIN_PARTS) < spec.attestation_due(slot);
+        self.seen.insert(slot, (root, is_early));
+        if self.seen.len() > KEPT {
+            self.seen.pop_first();
+        }
+    }
+
+    /// Slot of our head, if it is clearly newer than `root`. Only heads before `end` count.
+    ///
+    /// An honest proposer may replace one block that came late, and an honest attester may lack it.
+    ///
+    /// Source: consensus-specs, phase0/fork-choice.md, `get_proposer_head`.
+    pub(crate) fn newer_than(&self, root: Root, end: Slot) -> Option<Slot> {
+        let slot = self.slot_of(root)?;
+        let later: Vec<_> = self.seen.range(slot..).skip(1).take_while(|(slot, _)| **slot < end).collect();
+        match later.as_slice() {
+            [] | [(_, (_, false))] => None,
+            [.., (newest, _)] => Some(**newest),
+        }
+    }
+
+    /// Compares our head with the one in the decision of a duty. Only heads before `end` belong to that duty.
+    pub(crate) fn note_decision(&mut self, own: Root, decided: Root, end: Slot) {
+        let is_current = self.seen.contains_key(&end.saturating_sub(1));
+        let lacks_it = own != decided && !is_current && self.slot_of(decided).is_none();
+        self.left_behind = lacks_it.then_some(own);
+    }
+
+    /// Whether our beacon nodes still have the head that the other operators have left behind, or are stalled.
+    pub(crate) fn is_behind(&self, own: Root, now: Slot) -> bool {
+        self.left_behind == Some(own)
+            || self.slot_of(own).is_some_and(|slot| slot.saturating_add(STALLED_SLOTS) < now)
+    }
+
+    fn slot_of(&self, root: Root) -> Option<Slot> {
+        self.seen.iter().rev().find(|(_, (known, _))| *known == root).map(|(slot, _)| *slot)
+    }
+}

@@ -1,0 +1,152 @@
+//! Result of one duty, from one block after the other. Pure.
+//!
+//! The first block after a slot also shows how many validators of the whole network attested on time.
+
+use hearth_api::duty::{NetworkVotes, OnChain};
+use hearth_beacon::{Block, Committee, Places};
+use hearth_types::{ChainSpec, Duty, DutyKind, Slot, SyncDuty, ValidatorIndex};
+
+use super::search::Question;
+use crate::chain_search::FoundAttestation;
+
+/// Duty and its result so far.
+pub(super) struct Inquiry {
+    duty: Duty,
+    pub(super) validators: Vec<ValidatorIndex>,
+    pub(super) found: OnChain,
+    /// Slot of the next block to read.
+    pub(super) next: Slot,
+    /// Places of attesters in their committees.
+    places: Option<Places>,
+    /// Places of each validator in the sync committee.
+    sync_places: Option<Vec<Vec<u64>>>,
+}
+
+impl Inquiry {
+    pub(super) fn new(duty: Duty, validators: Vec<ValidatorIndex>) -> Self {
+        let (found, next) = (OnChain::default(), duty.slot);
+        let mut inquiry = Self { duty, validators, found, next, places: None, sync_places: None };
+        inquiry.restart();
+        inquiry
+    }
+
+    /// Forgets the blocks that were read.
+    pub(super) fn restart(&mut self) {
+        self.found = OnChain { delays: vec![None; self.validators.len()], ..OnChain::default() };
+        self.next = if self.duty.kind == DutyKind::Proposer { self.duty.slot } else { self.duty.slot.next() };
+    }
+
+    /// Next request. `None`: the result is settled.
+    pub(super) fn question(&self, spec: &ChainSpec) -> Option<Question> {
+        (!self.found.settled).then(|| match self.duty.kind {
+            DutyKind::Attester if self.places.is_none() => Question::Committees(self.duty.slot),
+            DutyKind::SyncMessage if self.sync_places.is_none() => {
+                Question::SyncCommittee(spec.epoch_of(self.next))
+            }
+            _ => Question::Block(self.next),
+        })
+    }
+
+    pub(super) fn set_committees(&mut self, committees: &[Committee]) {
+        self.places = Some(Places::of(committees, |validator| self.validators.contains(&validator)));
+    }
+
+    pub(super) fn set_members(&mut self, members: &[SyncDuty]) {
+        let places = |validator: &ValidatorIndex| {
+            let own = members.iter().filter(|member| member.validator_index == *validator);
+            own.flat_map(|member| member.places.iter().copied()).collect()
+        };
+        self.sync_places = Some(self.validators.iter().map(places).collect());
+    }
+
+    /// Reads the next block. `None`: its slot is empty. Calls `see` for each attestation of our validators.
+    pub(super) fn read(
+        &mut self,
+        spec: &ChainSpec,
+        block: Option<&Block>,
+        see: &mut impl FnMut(FoundAttestation),
+    ) {
+        let slot = self.next;
+        self.next = slot.next();
+        match (self.duty.kind, block) {
+            (DutyKind::Proposer, _) => {
+                let is_own =
+                    |proposer: &ValidatorIndex| block.is_some_and(|block| block.proposer_index == *proposer);
+                self.settle(0, self.validators.iter().map(is_own).collect());
+            }
+            (DutyKind::SyncMessage, Some(Block { sync_bits: Some(bits), .. })) => {
+                let is_set = |place: &u64| {
+                    let byte = usize::try_from(place / 8).ok().and_then(|at| bits.get(at));
+                    byte.is_some_and(|byte| byte >> (place % 8) & 1 == 1)
+                };
+                let each = self.sync_places.iter().flatten();
+                self.settle(1, each.map(|places| places.iter().any(is_set)).collect());
+            }
+            (DutyKind::SyncMessage, _) => {}
+            _ => {
+                block.into_iter().for_each(|block| self.read_attestations(block, see));
+                let has_all = self.found.delays.iter().all(Option::is_some);
+                self.found.settled = has_all || slot >= last_block_for(spec, self.duty.slot);
+            }
+        }
+    }
+
+    /// Settles a duty that only the block with this delay can have.
+    fn settle(&mut self, delay: u8, included: Vec<bool>) {
+        let delays = included.into_iter().map(|is_included| is_included.then_some(delay)).collect();
+        self.found = OnChain { delays, best: Some(delay), settled: true, network: None };
+    }
+
+    fn read_attestations(&mut self, block: &Block, see: &mut impl FnMut(FoundAttestation)) {
+        let (Some(places), voted) = (&self.places, self.duty.slot) else { return };
+        let delay = u8::try_from(block.slot.get().saturating_sub(voted.get())).unwrap_or(u8::MAX);
+        if self.found.best.is_none() {
+            self.found.best = Some(delay);
+            self.found.network = network_votes(places, block, voted);
+        }
+        for attestation in block.attestations.iter().filter(|attestation| attestation.data.slot == voted) {
+            let attesters = attestation.attesters(places).unwrap_or_else(|error| {
+                tracing::debug!(%error, block = %block.slot, "invalid attestation in block");
+                Vec::new()
+            });
+            for (validator, found) in self.validators.iter().zip(&mut self.found.delays) {
+                *found = found.or(attesters.contains(validator).then_some(delay));
+            }
+            if !attesters.is_empty() {
+                see(FoundAttestation { data: attestation.data, validators: attesters });
+            }
+        }
+    }
+}
+
+/// Result of a validator's attestation in the first block after its slot. Later blocks do not change whether it
+/// is on time.
+pub fn in_first_block(
+    validator: ValidatorIndex,
+    committees: &[Committee],
+    (voted, block): (Slot, &Block),
+) -> OnChain {
+    let mut inquiry = Inquiry::new(Duty::attester(voted), vec![validator]);
+    inquiry.set_committees(committees);
+    inquiry.read_attestations(block, &mut |_| {});
+    OnChain { settled: true, ..inquiry.found }
+}
+
+/// Attestations of the whole network for a slot, given the first block after it. `None`: the block and the
+/// committees do not fit, so a beacon node reported something wrong.
+fn network_votes(places: &Places, block: &Block, voted: Slot) -> Option<NetworkVotes> {
+    let on_time = places.attested_in(block, voted).inspect_err(|error| {
+        tracing::debug!(%error, block = %block.slot, "attestations do not fit the committees");
+    });
+    Some(NetworkVotes {
+        on_time: u32::try_from(on_time.ok()?).ok()?,
+        of: u32::try_from(places.members()).ok()?,
+    })
+}
+
+/// Last slot whose block may include an attestation of `slot`: the last one of the next epoch.
+///
+/// Source: consensus-specs, deneb/beacon-chain.md, `process_attestation` (EIP-7045).
+fn last_block_for(spec: &ChainSpec, slot: Slot) -> Slot {
+    spec.first_slot(spec.epoch_of(slot).saturating_add(2)).saturating_sub(1)
+}

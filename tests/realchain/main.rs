@@ -1,0 +1,21 @@
+//! The life of a cluster on a private chain of Geth and Prysm. Each part prints a table that compares what the nodes
+//! show with the chain. `cargo xtask realchain` runs it.
+
+#![allow(
+    clippy::indexing_slicing,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "helpers of a test fail and print as tests do"
+)]
+
+mod chain;
+mod compare;
+mod deposit;
+mod duties;
+mod genesis;
+mod http;
+mod life;
+mod link;
+mod renewal;
+mod stalled;
+mod wallet;

@@ -1,0 +1,81 @@
+//! `cargo xtask realchain`: the life of a cluster on a private chain of Geth and Prysm.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Context, Result};
+use clap::{Args, ValueEnum};
+
+use crate::prepare;
+use crate::steps::{self, Runner, cargo, print_line};
+
+const PROGRAMS: [&str; 4] = ["geth", "beacon-chain", "validator", "prysmctl"];
+
+/// Options of the task.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Folder with the programs geth, beacon-chain, validator and prysmctl.
+    #[arg(value_name = "FOLDER")]
+    programs: Option<PathBuf>,
+    /// Parts to run, each in under half an hour. Default: all
+    #[arg(long, value_delimiter = ',')]
+    part: Vec<Part>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Part {
+    /// From the key ceremony to the activation.
+    Deposit,
+    /// Duties, an outage, new key shares, consolidations and exits.
+    Duties,
+    /// The clients of one operator fail, with slots of 12 s.
+    Stalled,
+}
+
+impl Part {
+    const fn test(self) -> &'static str {
+        match self {
+            Self::Deposit => "deposit::",
+            Self::Duties => "duties::",
+            Self::Stalled => "stalled::",
+        }
+    }
+}
+
+pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
+    let Some(programs) = programs else {
+        print_line(&format!("Skipped: name a folder with the programs {}.", PROGRAMS.join(", ")));
+        return Ok(());
+    };
+    if let Some(missing) = PROGRAMS.iter().find(|name| !programs.join(name).is_file()) {
+        anyhow::bail!("{} has no program {missing}", programs.display());
+    }
+    let programs = programs.canonicalize().with_context(|| programs.display().to_string())?;
+    prepare::check(prepare::Need::Everything)?;
+    let parts = if part.is_empty() { Part::value_variants() } else { part };
+    let mut runner = Runner::new(2 + parts.len());
+    runner
+        .step("Building hearth as it is released", cargo(["build", "--release", "--package", "hearth-cli"]))?;
+    runner.step("Building the test", cargo(["build", "--workspace", "--test", "realchain"]))?;
+    for part in parts {
+        let test = cargo([
+            "test",
+            "--offline",
+            "--workspace",
+            "--test",
+            "realchain",
+            "--",
+            "--ignored",
+            "--nocapture",
+        ]);
+        // The clients have fixed ports, and must not reach the internet.
+        let mut command = Command::new("unshare");
+        command.args(["--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);
+        command.arg(test.get_program()).args(test.get_args()).arg(part.test()).current_dir(steps::root());
+        command.envs(test.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        command.env("HEARTH_CHAIN_PROGRAMS", &programs).env("HEARTH_PROGRAM", steps::released("hearth")?);
+        runner.step(&format!("The part {}", part.test().trim_end_matches(':')), command)?;
+    }
+    runner.finish("The nodes show what the chain has.");
+    Ok(())
+}
