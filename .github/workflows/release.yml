@@ -24,8 +24,13 @@ jobs:
       - run: cargo test --locked --package hearth-signer --package hearth-slashing --package hearth-cluster --package hearth-setup --package hearth-history --package hearth-node --package hearth-app
   linux:
     needs: tests
+    strategy:
+      matrix:
+        include:
+          - { processor: x86_64, runner: ubuntu-latest }
+          - { processor: aarch64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     # The oldest Debian that is supported: what is built here runs on everything newer.
-    runs-on: ubuntu-latest
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v4
@@ -41,11 +46,11 @@ jobs:
           cargo install --locked --git "https://github.com/${{ github.repository }}" --rev "${{ github.sha }}" --root /tmp/outside hearth-cli
           cd / && /tmp/outside/bin/hearth demo --slots 8 --json
       - run: |
-          mkdir -p release/linux-x86_64
-          cp target/packages/*.deb target/packages/*.rpm target/release/hearth target/release/hearth-app release/linux-x86_64/
+          mkdir -p release/linux-${{ matrix.processor }}
+          cp target/packages/*.deb target/packages/*.rpm target/release/hearth target/release/hearth-app release/linux-${{ matrix.processor }}/
       - uses: actions/upload-artifact@v4
         with:
-          name: linux
+          name: linux-${{ matrix.processor }}
           path: release
           if-no-files-found: error
   windows:
@@ -129,7 +134,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with:
-          pattern: "{linux,windows,macos}"
+          pattern: "{linux-*,windows,macos}"
           path: packages
           merge-multiple: true
       # The signers check and sign this artifact on their own computers.

@@ -108,6 +108,8 @@ case $what in
   <key>EnvironmentVariables</key>
   <dict><key>HOME</key><string>$home</string></dict>
   <key>Umask</key><integer>63</integer>
+  <!-- Without a type, the system throttles processor and disk. -->
+  <key>ProcessType</key><string>Interactive</string>
   <key>RunAtLoad</key><true/>
   <key>KeepAlive</key><dict><key>SuccessfulExit</key><false/></dict>
   <key>ThrottleInterval</key><integer>5</integer>

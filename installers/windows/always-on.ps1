@@ -53,7 +53,7 @@ $action = New-ScheduledTaskAction -Execute powershell.exe -Argument $asUser
 $trigger = New-ScheduledTaskTrigger -AtStartup
 $principal = New-ScheduledTaskPrincipal -UserId USER -LogonType S4U -RunLevel Limited
 $again = @{ RestartCount = 255; RestartInterval = New-TimeSpan -Minutes 1; ExecutionTimeLimit = [TimeSpan]::Zero; MultipleInstances = 'IgnoreNew' }
-$settings = New-ScheduledTaskSettingsSet -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries -StartWhenAvailable @again
+$settings = New-ScheduledTaskSettingsSet -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries -StartWhenAvailable -Priority 4 @again
 $null = Register-ScheduledTask -TaskName 'Hearth node' -Action $action -Trigger $trigger -Principal $principal -Settings $settings -Force
 Start-ScheduledTask -TaskName 'Hearth node'
 '@
