@@ -162,8 +162,9 @@ impl Chain {
         let line = format!(
             "beacon-chain {PRYSM} --datadir beacon{pair} --genesis-state genesis.ssz --contract-deployment-block 0 \
              --execution-endpoint http://127.0.0.1:{engine} --jwt-secret jwt.hex --no-discovery --bootstrap-node= \
-             --disable-quic --p2p-local-ip 127.0.0.1 --p2p-tcp-port {peers} --p2p-static-id --min-sync-peers {pair} \
-             --minimum-peers-per-subnet 0 --subscribe-all-subnets --supernode --http-port {http} --rpc-port {grpc}{}",
+             --disable-quic --p2p-local-ip 127.0.0.1 --p2p-tcp-port {peers} --disable-peer-scorer --min-sync-peers {pair} \
+             --p2p-colocation-whitelist 127.0.0.0/8 --minimum-peers-per-subnet 0 \
+             --subscribe-all-subnets --supernode --http-port {http} --rpc-port {grpc}{}",
             peer.unwrap_or_default()
         );
         self.run(format!("beacon{pair}"), &line, || request(http, "/eth/v1/beacon/genesis", None).is_some());

@@ -60,7 +60,7 @@ async fn deposit_to_activation() {
         (matches!(step, DepositStep::Rest { validators: 2, missing, .. } if missing.get() == 31 * ETHER), step)
     })
     .await;
-    let told = life.ask(0, "deposit start");
+    let told = life.ask(0, "deposit start --yes");
     life.row("the surplus of the file is named", told.contains("1 ETH more"), &told);
 
     let rest = offered(&mut life, 32).await;

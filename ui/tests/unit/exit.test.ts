@@ -9,7 +9,7 @@ const cluster = friends();
 const [known] = facts(cluster).validators;
 if (known === undefined) throw new Error("the fake has validators");
 
-const by = (operators: number[], stage: ExitDetail["stage"] = "agreeing"): ExitDetail => ({ operators, stage });
+const by = (operators: number[], stage: ExitDetail["stage"] = "agreeing"): ExitDetail => ({ operators, stage, refusal: null });
 const validator = (stage: ValidatorStage, exit: ExitDetail | null): ValidatorDetail => ({ ...known, stage, exit });
 
 describe("the state of an exit", () => {

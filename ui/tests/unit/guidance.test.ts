@@ -13,7 +13,7 @@ import { UnsavedForms } from "../../src/model/unsaved";
 import { silentOperators } from "../../src/screens/forming/words";
 import { fixFor } from "../../src/screens/health/fix";
 
-const SLOW = alert({ code: "beacon_node_down", url: "http://nas.local:5052", outdated: false }, "warning", null, START_MS);
+const SLOW = alert({ code: "beacon_node_down", url: "http://nas.local:5052", outdated: false, state: "silent" }, "warning", null, START_MS);
 
 /** Cluster of four operators, with the alerts of its node. */
 function clusterWith(...acts: (keyof typeof ACTS)[]): { cluster: ClusterView; alerts: Alert[] } {
@@ -53,7 +53,7 @@ describe("a cluster in the list", () => {
 
 test("alerts that began together have different keys", () => {
   const tooFew = { code: "not_signing" as const, here: 1, needed: 3, missing: ["Maya"], reason: null };
-  const spare = alert({ code: "beacon_node_down", url: "http://nas.local:5053", outdated: false }, "warning", null, START_MS);
+  const spare = alert({ code: "beacon_node_down", url: "http://nas.local:5053", outdated: false, state: "silent" }, "warning", null, START_MS);
   const together = [SLOW, spare, ...["0x1", "0x2"].map((cluster) => alert(tooFew, "critical", cluster, START_MS))];
   expect(new Set(together.map(({ title }) => title)).size).toBe(2);
   expect(new Set(together.map(alertId)).size).toBe(4);
