@@ -1,4 +1,4 @@
-//! What real clients and the withdrawal address do to a running cluster, on the simulated chain.
+//! Stalled beacon nodes, reorgs and requests of the withdrawal address, next to real nodes on the simulated chain.
 
 #![allow(clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 

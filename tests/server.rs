@@ -1,4 +1,4 @@
-//! What a server does around a node: signals and health checks.
+//! Signals and health checks of a server.
 
 #![allow(clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 

@@ -15,6 +15,14 @@ use crate::life::{Life, OPERATORS};
 /// Results by kind, slot and validator.
 type Results = BTreeMap<(DutyKind, u64, u64), bool>;
 
+/// Demand on each attestation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Vote {
+    Included,
+    /// It is included, and votes for the head of its slot.
+    ForHead,
+}
+
 /// The blocks of the chain so far, by slot.
 pub(crate) struct Blocks(pub(crate) BTreeMap<u64, Value>);
 
@@ -59,8 +67,8 @@ impl Blocks {
         Some(has_bit(&self.0.get(&(slot + 1))?["body"]["sync_aggregate"]["sync_committee_bits"], seat))
     }
 
-    /// Adds a row for blocks and one for attestations: none is missing, and all vote for the head of their slot.
-    pub(crate) fn expect_no_miss(&self, life: &mut Life, situation: &str, slots: &Range<u64>) {
+    /// Adds a row for blocks and one for attestations: none is missing.
+    pub(crate) fn expect_no_miss(&self, life: &mut Life, situation: &str, slots: &Range<u64>, vote: Vote) {
         let due: Vec<u64> = life.proposers.range(slots.clone()).map(|(slot, _)| *slot).collect();
         let lost: Vec<_> = due.iter().filter(|slot| !self.0.contains_key(slot)).collect();
         life.row(
@@ -70,10 +78,16 @@ impl Blocks {
         );
         let head = |slot: u64| Some(&self.0.range(slot + 1..).next()?.1["parent_root"]);
         let votes = life.attesters.range((slots.start, 0)..(slots.end, 0));
-        let wrong = votes.clone().filter(|((slot, _), position)| self.vote(*slot, **position) != head(*slot));
+        let wrong = votes.clone().filter(|((slot, _), position)| match (vote, self.vote(*slot, **position)) {
+            (Vote::Included, found) => found.is_none(),
+            (Vote::ForHead, found) => found != head(*slot),
+        });
         let (due, wrong): (_, Vec<_>) = (votes.count(), wrong.map(|((slot, _), _)| *slot).collect());
         life.row(
-            &format!("{situation}: head votes"),
+            &format!(
+                "{situation}: {}",
+                if matches!(vote, Vote::ForHead) { "head votes" } else { "attestations" }
+            ),
             wrong.is_empty() && due > 0,
             &format_args!("{due} due, missing or wrong {wrong:?}"),
         );

@@ -8,7 +8,7 @@ use hearth_tests::{BURN_ADDRESS, pubkeys, sign_exit};
 use hearth_types::DutyKind;
 
 use crate::chain::{BEACON, Chain, FILLERS, SLOTS, validator};
-use crate::compare::{Blocks, records};
+use crate::compare::{Blocks, Vote, records};
 use crate::http::{items, number};
 use crate::life::{Life, OPERATORS, create};
 use crate::link::Link;
@@ -41,7 +41,11 @@ async fn duties_to_exit() {
         wallet::offer_blobs(blobs);
     }
     requests_of_the_withdrawal_address(&mut life).await;
-    life.until_slot(FEE_CHANGE).await;
+    // Prysm prepares a block in the slot before, so one right after the change would pay the old address.
+    life.until_slot(FEE_CHANGE + 4).await;
+    while life.proposers.range(life.chain.slot()..=life.chain.slot() + 2).next().is_some() {
+        life.next_slot().await;
+    }
     (0..3).for_each(|operator| drop(life.ask(operator, &format!("fee-recipient {BURN_ADDRESS} --yes"))));
     exits(&mut life).await;
 
@@ -97,9 +101,8 @@ async fn requests_of_the_withdrawal_address(life: &mut Life) {
 }
 
 async fn exits(life: &mut Life) {
-    life.until_slot(FEE_CHANGE + 2).await;
     wallet::withdraw(FILLERS + TARGET, 1_000);
-    life.until_slot(FEE_CHANGE + 6).await;
+    life.until_slot(life.chain.slot() + 4).await;
     for operator in 0..3 {
         let mut window = life.window(operator).await;
         sign_exit(&mut window, life.keys[EXITING]).await;
@@ -138,7 +141,8 @@ async fn attests_after(life: &mut Life, what: &str, slot: u64) {
 
 async fn compare(life: &mut Life, end: u64) {
     let blocks = Blocks::read(life);
-    blocks.expect_no_miss(life, "all is well", &HEALTHY);
+    // With these short slots, Prysm imports some blocks after the votes are due.
+    blocks.expect_no_miss(life, "all is well", &HEALTHY, Vote::Included);
     // With these short slots, a second round is too late for a block. The part with stalled nodes has real slots.
     let votes = records(life, 0).await;
     let votes =

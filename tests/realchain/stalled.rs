@@ -6,7 +6,7 @@ use hearth_api::beacons::BeaconState;
 use hearth_tests::pubkeys;
 
 use crate::chain::{BEACON, Chain};
-use crate::compare::Blocks;
+use crate::compare::{Blocks, Vote};
 use crate::life::{Life, create};
 
 /// A situation, its slots, the states that describe it, and how it begins and ends.
@@ -81,13 +81,14 @@ async fn stalled_beacon_nodes() {
     life.until_slot(124).await;
     let blocks = Blocks::read(&life);
     for (name, slots, ..) in TROUBLES {
-        blocks.expect_no_miss(&mut life, name, &slots);
+        blocks.expect_no_miss(&mut life, name, &slots, Vote::ForHead);
     }
     // The rule of Obol's protocol gives operator 4 the first round in these slots.
     let is_led = |slot: &u64| slot % 4 == 1 && TROUBLES.iter().any(|(_, slots, ..)| slots.contains(slot));
     let led: Vec<u64> = life.proposers.keys().copied().filter(is_led).collect();
     life.row("blocks that operator 4 had to lead in its troubles", !led.is_empty(), &led);
-    blocks.expect_no_miss(&mut life, "the whole time", &(8..116));
-    blocks.expect_same_results(&mut life, &(8..116)).await;
+    blocks.expect_no_miss(&mut life, "the whole time", &(8..116), Vote::ForHead);
+    // Duties that a node did not know are looked up two epochs later. The part with the outage waits for that.
+    blocks.expect_same_results(&mut life, &(8..96)).await;
     life.end("stalled");
 }

@@ -53,7 +53,7 @@ impl LineQueue {
         }
     }
 
-    /// Waits until the lines are written, unless nobody reads them.
+    /// Waits until the lines are written, unless no program reads them.
     pub(crate) fn finish(&self) {
         let (confirm, written) = mpsc::sync_channel(1);
         if self.orders.try_send(Order::Confirm(confirm)).is_ok() {
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_that_nobody_reads_do_not_block_and_the_first_ones_are_kept() {
+    fn unread_lines_do_not_block_and_the_first_ones_are_kept() {
         let (reader, writer) = io::pipe().unwrap();
         let queue = LineQueue::to(writer);
         (0..10 * MOST_LINES).for_each(|number| queue.push(format!("{number:0100}\n").into_bytes()));

@@ -32,7 +32,7 @@ fn ends_round(operator: &Operator, outputs: &[Output]) -> bool {
     alarms(outputs).into_iter().any(|(alarm, at)| matches!(alarm, Alarm::RoundEnd(..)) && at == operator.now)
 }
 
-/// Whether the proposal has our PREPARE. Without it, the round must end at once, and nobody is blamed.
+/// Whether the proposal has our PREPARE. Without it, the round must end at once, and no operator is blamed.
 fn is_supported(operator: &Operator, outputs: &[Output]) -> bool {
     assert!(misbehaved(outputs).is_empty());
     let is_supported = sent_kinds(outputs) == [MessageKind::Prepare];

@@ -342,7 +342,10 @@ impl ChainFacts {
         }
         let has_withdrawals = self.blocks_between(between).all(Option::is_some);
         let settled = has_withdrawals.then(|| sum(Some(&read))).flatten();
-        settled.map_or(Progress::Unknown, Progress::Known)
+        // After a start, the sync committee is read an epoch after the balances.
+        let lacks_committee = !self.committees.contains_key(&self.sync_period(self.spec.epoch_of(slot)));
+        let waits = has_withdrawals && lacks_committee && !is_too_long(between);
+        settled.map_or(if waits { Progress::Waits } else { Progress::Unknown }, Progress::Known)
     }
 
     /// Blocks that were read, after `from` and up to `to`.

@@ -34,7 +34,7 @@ impl Store {
                       WHERE instr(alert, ?1) > 0";
         transaction.execute(alerts, params![old.to_string(), new.to_string()])?;
         let (old, new) = (old.as_bytes().as_slice(), new.as_bytes().as_slice());
-        for table in ["validators", "hours", "checked", "earnings", "balances"] {
+        for table in ["validators", "hours", "checked", "unsearched", "earnings", "balances"] {
             let update = format!("UPDATE OR IGNORE {table} SET cluster = ?2 WHERE cluster = ?1");
             transaction.execute(&update, params![old, new])?;
         }
@@ -126,10 +126,15 @@ mod tests {
             .into_iter()
             .for_each(|(number, name)| store.set_nickname(old, number, name).unwrap());
 
+        let unsearched = [(hearth_types::Epoch::new(8), vec![ValidatorIndex::new(7)])].into();
+        let checked = crate::Checked { next: hearth_types::Epoch::new(9), validators: Vec::new(), unsearched };
+        store.set_checked(old, &checked).unwrap();
+
         // Operator 2 has left, and operator 3 has its number.
         let replacement = ClusterReplacement { old, new, numbers: BTreeMap::from([(1, 1), (3, 2)]) };
         store.follow(&replacement).unwrap();
         store.follow(&replacement).unwrap();
+        assert_eq!(store.checked(new).unwrap(), Some(checked));
         assert_eq!(store.nicknames(new).unwrap(), BTreeMap::from([(1, "Maya".into()), (2, "Ana".into())]));
         let duties = |cluster| {
             let request = DutiesRequest { cluster: Some(cluster), limit: Some(1), ..DutiesRequest::default() };

@@ -126,7 +126,7 @@ fn earnings_are_unknown_rather_than_wrong() {
     let empty: Read = |search| (5..=8).for_each(|slot| search.block(Slot::new(slot), None));
     for (name, slot, gwei, blocks, updated) in [
         ("payloads are separate from blocks", 8, STAKE, separate, true),
-        ("no sync committee is known", 8, STAKE + 300_000_000, empty, true),
+        ("no sync committee is known", 8, STAKE + 300_000_000, empty, false),
         ("the node was off for long", 4 + MOST_BLOCKS + 4, STAKE, empty, true),
         ("blocks were not read", 8, STAKE, unread, false),
     ] {
@@ -136,6 +136,17 @@ fn earnings_are_unknown_rather_than_wrong() {
         let update = read(&mut search, slot, gwei);
         assert_eq!(update.map(|update| update.result), updated.then_some(None), "{name}");
     }
+}
+
+#[test]
+fn large_change_after_a_start_is_settled_once_the_sync_committee_is_known() {
+    let mut search = new_search();
+    let _first = read(&mut search, 4, STAKE).unwrap();
+    (5..=8).for_each(|slot| search.block(Slot::new(slot), None));
+    assert_eq!(read(&mut search, 8, 2 * STAKE), None);
+    search.sync_committee(Epoch::new(3), &[]);
+    let settled = search.take_updates().remove(0).1.result.unwrap();
+    assert_eq!(settled.deposited.get().saturating_add_signed(settled.earned), STAKE);
 }
 
 #[test]
