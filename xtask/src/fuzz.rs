@@ -1,14 +1,20 @@
 //! Fuzzing of parsers. Inputs that reach new code are kept.
 
 use std::fs::{self, File};
+use std::io::{Cursor, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
 use clap::ValueEnum;
+use zip::write::SimpleFileOptions;
+use zip::{ZipArchive, ZipWriter};
 
 use crate::prepare;
 use crate::steps::{Runner, cargo, root};
+
+/// File in the corpus of a target with the inputs that libFuzzer found.
+const ARCHIVE: &str = "found.zip";
 
 /// Parser of untrusted data. A program of `hearth-fuzz`, a corpus and a dictionary have the same name.
 #[derive(Clone, Copy, Eq, PartialEq, ValueEnum)]
@@ -210,6 +216,8 @@ struct Campaign {
     program: PathBuf,
     /// Corpus in the repository.
     corpus: PathBuf,
+    /// The same with its archive unpacked.
+    unpacked: PathBuf,
     /// New inputs. They stay after an interruption, and the next run continues with them.
     new: PathBuf,
     /// Merged corpus.
@@ -227,13 +235,22 @@ impl Campaign {
             target,
             program: target_folder().join(host).join("fuzz").join(name),
             corpus: root().join("tests/fuzz/corpus").join(name),
+            unpacked: work.join("unpacked"),
             new: work.join("new"),
             merged: work.join("merged"),
             findings: work.join("findings"),
             log: work.join("log.txt"),
         };
-        for folder in [&campaign.corpus, &campaign.new, &campaign.findings] {
+        let _absent = fs::remove_dir_all(&campaign.unpacked);
+        for folder in [&campaign.corpus, &campaign.unpacked, &campaign.new, &campaign.findings] {
             fs::create_dir_all(folder).with_context(|| format!("{}", folder.display()))?;
+        }
+        for file in files(&campaign.corpus)? {
+            if file.ends_with(ARCHIVE) {
+                ZipArchive::new(File::open(file)?)?.extract(&campaign.unpacked)?;
+            } else {
+                copy_into(&file, &campaign.unpacked)?;
+            }
         }
         Ok(campaign)
     }
@@ -258,7 +275,7 @@ impl Campaign {
             "-dict={}",
             root().join("tests/fuzz/dictionaries").join(format!("{}.dict", self.target.name())).display()
         ));
-        command.args([&self.new, &self.corpus]).stdout(Stdio::null()).stderr(log);
+        command.args([&self.new, &self.unpacked]).stdout(Stdio::null()).stderr(log);
         Ok(command)
     }
 
@@ -269,24 +286,27 @@ impl Campaign {
             fs::remove_dir_all(&self.merged)?;
         }
         fs::create_dir_all(&self.merged)?;
-        for file in files(&self.corpus)?.iter().filter(|file| !named_by_libfuzzer(file)) {
+        for file in files(&self.unpacked)?.iter().filter(|file| !named_by_libfuzzer(file)) {
             copy_into(file, &self.merged)?;
         }
         let mut command = self.libfuzzer();
-        command.args(["-merge=1", "-use_counters=0"]).args([&self.merged, &self.corpus, &self.new]);
+        command.args(["-merge=1", "-use_counters=0"]).args([&self.merged, &self.unpacked, &self.new]);
         command.stdout(Stdio::null()).stderr(Stdio::null());
         Ok(command)
     }
 
-    /// Copies the merged corpus to the repository. Returns the number of files.
+    /// Packs the merged inputs of libFuzzer into the repository. Returns the number of all files.
     fn keep(&self) -> Result<usize> {
-        for old in files(&self.corpus)?.iter().filter(|file| named_by_libfuzzer(file)) {
-            fs::remove_file(old)?;
+        let (mut merged, mut archive) = (files(&self.merged)?, ZipWriter::new(Cursor::new(Vec::new())));
+        merged.sort();
+        for file in merged.iter().filter(|file| named_by_libfuzzer(file)) {
+            archive.start_file(
+                file.file_name().unwrap_or_default().to_string_lossy(),
+                SimpleFileOptions::default(),
+            )?;
+            archive.write_all(&fs::read(file)?)?;
         }
-        let merged = files(&self.merged)?;
-        for file in &merged {
-            copy_into(file, &self.corpus)?;
-        }
+        fs::write(self.corpus.join(ARCHIVE), archive.finish()?.into_inner())?;
         fs::remove_dir_all(&self.new)?;
         Ok(merged.len())
     }

@@ -3,6 +3,7 @@
 #![allow(clippy::panic, clippy::unwrap_used, reason = "a test may fail")]
 
 use std::collections::BTreeSet;
+use std::io::Read as _;
 use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
 
@@ -13,15 +14,25 @@ fn corpus_files_break_no_guarantee() {
     for (name, target) in TARGETS {
         let files = files(&folder("corpus").join(name));
         assert!(!files.is_empty(), "the corpus of {name} is empty");
-        for file in files {
-            let input = std::fs::read(&file).unwrap();
-            assert!(
-                catch_unwind(|| check(target, &input)).is_ok(),
-                "{name} breaks a guarantee: {}",
-                file.display()
-            );
+        for (file, input) in files.iter().flat_map(|file| inputs_in(file)) {
+            assert!(catch_unwind(|| check(target, &input)).is_ok(), "{name} breaks a guarantee: {file}");
         }
     }
+}
+
+/// A file, or all files of an archive, with their names.
+fn inputs_in(file: &Path) -> Vec<(String, Vec<u8>)> {
+    if !file.ends_with("found.zip") {
+        return vec![(file.display().to_string(), std::fs::read(file).unwrap())];
+    }
+    let mut archive = zip::ZipArchive::new(std::fs::File::open(file).unwrap()).unwrap();
+    let count = archive.len();
+    let entry = |position| {
+        let (mut entry, mut input) = (archive.by_index(position).unwrap(), Vec::new());
+        entry.read_to_end(&mut input).unwrap();
+        (entry.name().to_owned(), input)
+    };
+    (0..count).map(entry).collect()
 }
 
 #[test]
