@@ -21,6 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use hearth_crypto::k1::NodePublicKey;
+use hearth_files::read_stored;
 use hearth_files::write::{parent, replace_private, sync_folder};
 use hearth_obol::change::{ChangePlan, PLANNED_PAUSE, PLANNED_SWITCH, Role, Switch};
 use hearth_obol::enr::Enr;
@@ -216,9 +217,21 @@ impl PreviousCluster {
         }
     }
 
-    /// Reads the description from the folder of a new cluster. `None`: the cluster was never changed.
+    /// Reads the description from the folder of a new cluster. `None`: there is no usable one.
     pub fn read(folder: &Path) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(folder.join(PREVIOUS)).ok()?).ok()
+    }
+
+    /// The same for a cluster that is about to sign. `None`: it was never changed.
+    ///
+    /// Errors: the file is unreadable or damaged. Without it, nothing shows whether old key shares still sign.
+    pub fn of_running(folder: &Path) -> io::Result<Option<Self>> {
+        let Some(text) = read_stored(&folder.join(PREVIOUS))?.filter(|text| text != CONFIRMED) else {
+            return Ok(None);
+        };
+        let previous =
+            Some(serde_json::from_slice::<Self>(&text)?).filter(|previous| previous.switch().is_some());
+        previous.map(Some).ok_or_else(|| io::ErrorKind::InvalidData.into())
     }
 
     /// Writes the description to the folder of the new cluster.

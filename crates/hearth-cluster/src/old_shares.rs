@@ -7,6 +7,7 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use hearth_api::keys::DestroyOldSharesReply;
+use hearth_files::read_stored;
 use hearth_files::write::{replace_private, sync_folder};
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_text::text;
@@ -76,25 +77,26 @@ pub enum DestroyError {
 /// Remembers a backup. If this fails, the owner must delete it without this program.
 pub(crate) fn remember_backup(folder: &Path, path: &Path, bytes: u64) {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-    let mut places = places(folder);
-    places.retain(|known| known.path != path);
-    let start = start_of(&path).unwrap_or_default();
-    places.push(KnownBackup { path, bytes, start });
-    let first = places.len().saturating_sub(MOST_PLACES);
-    let text = serde_json::to_vec(&places.split_off(first)).map_err(io::Error::other);
-    if let Err(error) = text.and_then(|text| replace_private(&folder.join(PLACES), &text)) {
+    let stored = places(folder).and_then(|mut places| {
+        places.retain(|known| known.path != path);
+        places.push(KnownBackup { start: start_of(&path).unwrap_or_default(), path, bytes });
+        let first = places.len().saturating_sub(MOST_PLACES);
+        replace_private(&folder.join(PLACES), &serde_json::to_vec(&places.split_off(first))?)
+    });
+    if let Err(error) = stored {
         tracing::warn!(%error, "cannot store the place of the backup");
     }
 }
 
-fn places(folder: &Path) -> Vec<KnownBackup> {
-    let text = fs::read(folder.join(PLACES)).unwrap_or_default();
-    serde_json::from_slice(&text).unwrap_or_default()
+fn places(folder: &Path) -> io::Result<Vec<KnownBackup>> {
+    Ok(read_stored(&folder.join(PLACES))?
+        .and_then(|text| serde_json::from_slice(&text).ok())
+        .unwrap_or_default())
 }
 
 /// Backups of a folder that still exist where they were made.
 pub fn known_backups(folder: &Path) -> Vec<PathBuf> {
-    places(folder).into_iter().filter(KnownBackup::exists).map(|known| known.path).collect()
+    places(folder).into_iter().flatten().filter(KnownBackup::exists).map(|known| known.path).collect()
 }
 
 /// Deletes the replaced key shares in `folder` with their passwords, and their known backups. May be called
@@ -116,7 +118,8 @@ pub fn destroy_key_shares(
     for entry in entries.filter(|entry| has_key_shares(&entry.file_name().to_string_lossy())) {
         wipe(&entry.path()).map_err(failed(&entry.path()))?;
     }
-    for backup in known_backups(folder) {
+    let places = places(folder).map_err(failed(&folder.join(PLACES)))?;
+    for KnownBackup { path: backup, .. } in places.into_iter().filter(KnownBackup::exists) {
         let list = if wipe(&backup).is_ok() { &mut reply.backups } else { &mut reply.left };
         list.push(backup.display().to_string());
     }
@@ -134,10 +137,7 @@ pub fn discard_changes(home: &Path, cluster: LockHash) -> io::Result<()> {
     let replaced = replaced_clusters(home);
     for folder in folders_in(&home.join(CHANGES)) {
         // An error of the disk says nothing about the folder, which may belong to another cluster.
-        let description = match fs::read(folder.join(PREVIOUS)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            read => Some(read?),
-        };
+        let description = read_stored(&folder.join(PREVIOUS))?;
         let Some(description) = description.filter(|description| description != CONFIRMED) else {
             destroy_change(&folder)?;
             continue;
@@ -241,6 +241,10 @@ mod tests {
             destroyed: false,
         };
         replacement.store(&folder, &installation).unwrap();
+        let (places, aside) = (folder.join(PLACES), folder.join("aside"));
+        fs::rename(&places, &aside).and_then(|()| fs::create_dir(&places)).unwrap();
+        assert!(destroy_key_shares(&folder, &installation, &mut destroyed).is_err(), "the list is unreadable");
+        fs::remove_dir(&places).and_then(|()| fs::rename(&aside, &places)).unwrap();
         destroy_key_shares(&folder, &installation, &mut destroyed).unwrap();
         assert_eq!(
             destroyed,

@@ -6,12 +6,12 @@
 //! passphrase  normalizes the passphrase of a backup, typed or saved
 //! names       sorts file names: owner's files, copies, system files
 //! read        reads whole files up to a size limit
+//! stored      tells a missing file from an unreadable one
 //! write       creates files atomically on every file system
 //! data_format tells an older program that a data folder is newer
 //! ```
 //!
-//! Callers parse the content. `text`, `json` and `passphrase` do no IO. Files that only Hearth uses do not need
-//! this crate.
+//! Callers parse the content. `text`, `json` and `passphrase` do no IO.
 //!
 //! Invariants: A clean file and its usual variants give the same text. An ambiguous file is rejected with the
 //! reason. Only `write::replace_private` replaces a file, and always completely.
@@ -21,10 +21,12 @@ pub mod json;
 pub mod names;
 pub mod passphrase;
 pub mod read;
+mod stored;
 pub mod text;
 pub mod write;
 
 pub use json::without_final_commas;
 pub use names::{Sorted, sort};
 pub use read::{ReadError, read, read_json, read_text};
+pub use stored::read_stored;
 pub use text::{NotText, decode};

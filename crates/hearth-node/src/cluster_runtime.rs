@@ -24,6 +24,7 @@ use hearth_obol::wire::{
 use hearth_p2p::{Events, Host, HostConfig, Pattern, PeerConfig, Protocol};
 use hearth_setup::{KeysHandle, RelayQuery, SettingsHandle, check_settings, find_relays};
 use hearth_signer_process::{Chain, OpenHistory, OpenShares, PublicShares, Registrations};
+use hearth_text::text;
 use hearth_types::{ChainSpec, LockHash, OperatorIndex, ValidatorPubkey, operators_needed};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -112,6 +113,10 @@ impl OpenCluster {
             let member = ClusterMember::without_shares(&folder, &settings.verify_options(), warn)?;
             let share = member.cluster.me.share();
             refuse_replaced(&path, Replacement::on_computer(&installation, member.lock_hash, share))?;
+            PreviousCluster::of_running(&path).map_err(|source| RunError::System {
+                what: text!("start.readingPrevious", folder = path.display()),
+                source,
+            })?;
             let peers = peers(&member, &settings)?;
             let unreachable = unreachable_operators(&peers, &settings);
             if !unreachable.is_empty() {

@@ -10,6 +10,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use hearth_files::read_stored;
 use hearth_text::text;
 use semver::Version;
 
@@ -90,20 +91,24 @@ impl ProgramFiles {
     /// Reads the record, without the replacement of another installation that uses the same data folder. A
     /// missing or damaged record counts as empty.
     pub fn load(&self) -> Memory {
-        let mut memory = self.read();
+        let mut memory = self.read().unwrap_or_default();
         memory.replacement = memory.replacement.filter(|it| it.program == self.node);
         memory
     }
 
-    fn read(&self) -> Memory {
-        std::fs::read(&self.record).ok().and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+    fn read(&self) -> io::Result<Memory> {
+        Ok(read_stored(&self.record)?.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
     }
 
-    /// Writes the record. It keeps the replacement of another installation until this one has its own.
+    /// Writes the record, unless the stored one is unreadable. It keeps the replacement of another installation until
+    /// this one has its own. Counters never fall under one certificate, also if the record was unreadable before.
     pub fn save(&self, memory: &Memory) -> io::Result<()> {
-        let mut memory = memory.clone();
-        if memory.replacement.is_none() {
-            memory.replacement = self.read().replacement.filter(|it| it.program != self.node);
+        let (mut memory, stored) = (memory.clone(), self.read()?);
+        memory.replacement = memory.replacement.or(stored.replacement.filter(|it| it.program != self.node));
+        memory.certificate = memory.certificate.or(stored.certificate.clone());
+        if memory.certificate == stored.certificate {
+            memory.counter = memory.counter.max(stored.counter);
+            memory.preview_counter = memory.preview_counter.max(stored.preview_counter);
         }
         self.disk.save(&self.record, &serde_json::to_vec(&memory)?)
     }

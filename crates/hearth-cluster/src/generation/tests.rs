@@ -206,3 +206,16 @@ fn operators_keep_their_place_in_the_switch() {
     assert_eq!(switch.switch().awaited().count(), 4);
     assert!(PreviousCluster { threshold: 1, ..previous }.switch().is_none(), "damaged");
 }
+
+#[test]
+fn unusable_description_of_the_old_cluster_is_not_a_missing_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let (read, path) = (|| PreviousCluster::of_running(folder.path()), folder.path().join(PREVIOUS));
+    assert_eq!(read().unwrap(), None);
+    for damaged in ["", "{\"lock\":", "\0\0\0"] {
+        std::fs::write(&path, damaged).unwrap();
+        assert!(read().is_err(), "{damaged:?}");
+    }
+    std::fs::remove_file(&path).and_then(|()| std::fs::create_dir(&path)).unwrap();
+    assert!(read().is_err(), "it is unreadable");
+}

@@ -33,13 +33,12 @@ use hearth_types::{
     ChainSpec, Duty, ExecutionAddress, Gwei, LockHash, OperatorIndex, UnixMillis, ValidatorIndex,
     ValidatorPubkey,
 };
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::dependencies::Descriptions;
 use super::membership::Membership;
 
-/// Capacity of the event channel. The receiver only writes to memory, so that the channel is full only on a
-/// frozen machine.
+/// Waiting events from which on dispensable ones are dropped.
 const EVENT_CAPACITY: usize = 4_096;
 
 /// Event of the node.
@@ -213,19 +212,36 @@ impl SigningObstacle {
     }
 }
 
+impl ClusterEvent {
+    /// Whether the next one of its kind says the same, or only the log and the metrics need it.
+    const fn is_dispensable(&self) -> bool {
+        matches!(
+            self,
+            Self::Ping(..)
+                | Self::PeerInfo(..)
+                | Self::ConnectionsRejected(_)
+                | Self::Duty(DutyEvent::Misbehaved { .. } | DutyEvent::PrepareWithheld { .. })
+        )
+    }
+}
+
 /// Sends events to the status view. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct StatusSender(mpsc::Sender<StatusEvent>);
 
 impl StatusSender {
     pub(crate) fn new() -> (Self, mpsc::Receiver<StatusEvent>) {
-        let (sender, receiver) = mpsc::channel(EVENT_CAPACITY);
+        // The queue takes memory only for what waits in it.
+        let (sender, receiver) = mpsc::channel(Semaphore::MAX_PERMITS);
         (Self(sender), receiver)
     }
 
-    /// Never waits. An event is dropped if the channel is full. The next periodic update corrects the view.
+    /// Never waits. While the queue is long, it drops what other computers can cause in any number.
     pub(crate) fn send(&self, event: StatusEvent) {
-        let _not_shown = self.0.try_send(event);
+        let is_long = self.0.max_capacity() - self.0.capacity() >= EVENT_CAPACITY;
+        if !(is_long && matches!(&event, StatusEvent::Cluster(_, event) if event.is_dispensable())) {
+            let _stopping = self.0.try_send(event);
+        }
     }
 
     /// Sender for events of a cluster.
@@ -250,5 +266,23 @@ impl ClusterStatusSender {
     /// Sender for events of the node.
     pub(crate) const fn node(&self) -> &StatusSender {
         &self.node
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flood_of_events_displaces_no_fact() {
+        let (sender, mut received) = StatusSender::new();
+        let cluster = sender.of(LockHash::new([1; 32]));
+        for _ in 0..2 * EVENT_CAPACITY {
+            cluster.send(ClusterEvent::Ping(hearth_testkit::operator(1), Duration::ZERO, false));
+        }
+        cluster.send(ClusterEvent::SignedElsewhere(BTreeSet::new()));
+        let all: Vec<_> = std::iter::from_fn(|| received.try_recv().ok()).collect();
+        assert_eq!(all.len(), EVENT_CAPACITY + 1);
+        assert!(matches!(all.last(), Some(StatusEvent::Cluster(_, ClusterEvent::SignedElsewhere(_)))));
     }
 }

@@ -481,3 +481,15 @@ fn version_that_crashes_or_fails_to_run_goes_back() {
     assert_eq!(fails.files.end(&NEW, Some("no such table")).unwrap(), Next::RunAgain);
     assert!(fails.has_only(&OLD) && fails.files.load().problem.unwrap().contains("no such table"));
 }
+
+#[test]
+fn record_that_was_unreadable_keeps_its_counter() {
+    let installation = Installation::new(Disk::default());
+    let known = Memory { certificate: Some("a".into()), counter: 9, ..Memory::default() };
+    installation.files.save(&known).unwrap();
+    installation.files.save(&Memory::default()).unwrap();
+    assert_eq!(installation.files.load(), known);
+    let renewed = Memory { certificate: Some("b".into()), counter: 1, ..Memory::default() };
+    installation.files.save(&renewed).unwrap();
+    assert_eq!(installation.files.load(), renewed);
+}
