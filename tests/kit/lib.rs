@@ -78,6 +78,18 @@ pub fn command_in(folder: &Path, program: impl AsRef<OsStr>) -> Command {
     command
 }
 
+/// Fails unless a page of the repository has this text. With `UPDATE=1`, writes it first.
+pub fn assert_generated(page: &str, text: &str) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(page);
+    let text =
+        format!("<!-- Made from the program. To refresh: UPDATE=1 cargo test manual_lists -->\n\n{text}");
+    if std::env::var_os("UPDATE").is_some() {
+        std::fs::write(&path, &text).expect("the repository is writable");
+    }
+    let saved = std::fs::read_to_string(path).unwrap_or_default().replace('\r', "");
+    assert!(saved == text, "{page} is stale. Refresh it: UPDATE=1 cargo test manual_lists");
+}
+
 /// Writes a program that the test runs.
 ///
 /// Another process does it. The system runs no file that is open for writing, and each process that another test

@@ -41,7 +41,7 @@ pub(crate) struct CreateArguments {
     /// New backup file, such as maya.hearthbackup.
     #[arg(value_parser = path())]
     file: PathBuf,
-    /// Data folder of the node. Default: hearth
+    /// Data folder of the node. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     #[command(flatten)]
@@ -56,7 +56,7 @@ pub(crate) struct TestArguments {
     /// Backup file.
     #[arg(value_parser = path())]
     file: PathBuf,
-    /// Data folder of the node, which notes the test because a deposit needs it. Default: hearth
+    /// Data folder of the node, which notes the test because a deposit needs it. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     #[command(flatten)]

@@ -58,7 +58,7 @@ pub(crate) struct ExportArguments {
     /// New .charon folder, absent or empty.
     #[arg(value_parser = path())]
     folder: PathBuf,
-    /// Data folder of the node, which must not be running. Default: hearth
+    /// Data folder of the node, which must not be running. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Do not ask before writing passwords in plain text.

@@ -29,7 +29,7 @@ pub(crate) enum Command {
 /// Options of `hearth cluster verify`.
 #[derive(Args)]
 pub(crate) struct FileArguments {
-    /// The file cluster-definition.json or cluster-lock.json, or a data folder. Default: hearth
+    /// The file cluster-definition.json or cluster-lock.json, or a data folder. Default: hearth, or that of the app if there is none here
     #[arg(value_parser = path())]
     file: Option<PathBuf>,
     #[command(flatten)]

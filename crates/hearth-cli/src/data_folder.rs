@@ -1,7 +1,7 @@
 //! Default data folder of all commands: `hearth` in the current folder.
 //!
 //! Earlier versions used Charon's `.charon` in most commands. If such a folder is in use, the command keeps it
-//! and prints a message. Commands for a running node find that of the app from any other folder.
+//! and prints a message. Commands that need an existing folder find that of the app from any other one.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -35,14 +35,14 @@ const VARIABLES: [&str; 3] = ["CHARON_LOCK_FILE", "CHARON_PRIVATE_KEY_FILE", "CH
 /// Data folder, with a message if the choice needs one.
 type Choice = (PathBuf, Option<String>);
 
-/// Returns the given folder, or the default one. Prints a message once if the choice needs one.
-pub(crate) fn data_folder(given: Option<&Path>) -> PathBuf {
+/// Returns the given folder, or the default one, for commands that may create it. Prints a message once if the choice needs one.
+pub(crate) fn new_folder(given: Option<&Path>) -> PathBuf {
     given.map_or_else(|| announced(default_folder()), Path::to_owned)
 }
 
-/// Same as [`data_folder`], for commands that ask a running node. If there is no data folder here, they ask the
-/// node of the app. With `--yes` they do not, because a script in the wrong folder could stop that node.
-pub(crate) fn node_folder(given: Option<&Path>) -> PathBuf {
+/// Same as [`new_folder`], for commands that need an existing one. If there is no data folder here, they use that
+/// of the app. With `--yes` they do not, because a script in the wrong folder could stop that node.
+pub(crate) fn data_folder(given: Option<&Path>) -> PathBuf {
     let choose = || {
         let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
         let app = System::THIS.folder_of_app(variable, std::env::home_dir());

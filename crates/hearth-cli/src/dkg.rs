@@ -35,7 +35,7 @@ pub(crate) struct Arguments {
     /// Default: cluster-definition.json in the data folder
     #[arg(long, visible_alias = "definition-file", value_name = "FILE|URL")]
     definition: Option<String>,
-    /// Data folder with the node key of this operator, and without a cluster. Default: hearth
+    /// Data folder with the node key of this operator, and without a cluster. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Time limit for each step after all operators have connected: seconds, or a time such as 2m.

@@ -60,9 +60,9 @@ pub(crate) fn start_for_node(arguments: &LogArguments) -> anyhow::Result<()> {
     start_with(arguments, Some(RecentLog::default()))
 }
 
-/// Lines of the log that are not written yet. `None`: this command has no log.
-pub(crate) fn queue() -> Option<&'static LineQueue> {
-    QUEUE.get()
+/// Writes the lines of the log that still wait.
+pub(crate) fn finish() {
+    QUEUE.get().into_iter().for_each(LineQueue::finish);
 }
 
 /// Makes the next line go to a file with the given name again.

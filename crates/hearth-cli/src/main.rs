@@ -14,6 +14,7 @@ mod dkg;
 mod edit;
 mod exit_by_file;
 mod given;
+mod help;
 mod installation;
 mod keychain;
 mod line_queue;
@@ -39,7 +40,7 @@ mod verify_options;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 /// Run Ethereum validators together with other operators. No operator has a full key.
 ///
@@ -251,7 +252,8 @@ enum Command {
 
 fn main() -> ExitCode {
     let variable = |name: &str| std::env::var_os(name);
-    let arguments = match charon_options::translate(&Cli::command(), std::env::args_os(), variable) {
+    let program = help::in_groups(Cli::command());
+    let arguments = match charon_options::translate(&program, std::env::args_os(), variable) {
         Ok(translated) => {
             translated.notices.iter().for_each(output::stderr_line);
             translated.arguments
@@ -261,7 +263,7 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let cli = Cli::parse_from(arguments);
+    let cli = Cli::from_arg_matches(&program.get_matches_from(arguments)).unwrap_or_else(|error| error.exit());
     process::harden();
     let outcome = match cli.command {
         Command::Run(arguments) => run::run(&arguments),
@@ -314,6 +316,7 @@ fn main() -> ExitCode {
         Command::Demo(arguments) => demo::run(arguments),
     };
     output::finish();
+    logging::finish();
     output::exit_code(outcome.unwrap_or_else(|error| {
         output::error(&error);
         ExitCode::FAILURE

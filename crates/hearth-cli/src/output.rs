@@ -16,9 +16,9 @@ pub(crate) fn never_wait() {
     QUEUED.get_or_init(|| LineQueue::to(io::stdout()));
 }
 
-/// Writes the lines that still wait, including those of the log.
+/// Writes the lines that still wait.
 pub(crate) fn finish() {
-    QUEUED.get().into_iter().chain(crate::logging::queue()).for_each(LineQueue::finish);
+    QUEUED.get().into_iter().for_each(LineQueue::finish);
 }
 
 /// Prints one line of the result.

@@ -15,7 +15,7 @@ use crate::output;
 /// Options of `hearth report-exit`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the ended node. Default: hearth
+    /// Data folder of the ended node. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Result as systemd names it: success, exit-code, signal, oom-kill, watchdog or timeout. With unknown, the

@@ -19,7 +19,7 @@ use hearth_types::{LockHash, UnixMillis};
 use hearth_update::Next;
 use tokio_util::sync::CancellationToken;
 
-use crate::data_folder::data_folder;
+use crate::data_folder::{data_folder, new_folder};
 use crate::given::{FreeText, path, socket};
 use crate::installation::{after_sudo, installation};
 use crate::keychain::place_secret;
@@ -34,7 +34,7 @@ use crate::verify_options::VerifyArguments;
 /// Options of `hearth run`. They override `settings.toml` in the data folder.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the node. Default: hearth
+    /// Data folder of the node. Default: hearth, or that of the app if there is none here
     ///
     /// Each folder in clusters/ in it holds another cluster of this node. Set the addresses of such a cluster
     /// in its own settings.toml, not with --p2p-tcp-address, --peer or --validator-api-address.
@@ -130,7 +130,8 @@ enum IfLeaderDiffers {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     logging::start_for_node(&arguments.log)?;
-    let data_dir = data_folder(arguments.data_dir.as_deref());
+    let data_dir =
+        if arguments.wait_for_cluster { new_folder } else { data_folder }(arguments.data_dir.as_deref());
     let updates = this_program(path_of_this_program(), &data_dir, arguments.no_updates);
     with_updates(updates, |control| run_node(arguments, &data_dir, control))
 }

@@ -44,6 +44,7 @@ pub(crate) fn run_again(updates: &Updates) -> anyhow::Result<ExitCode> {
 
 fn same_command(program: &Path) -> Command {
     crate::output::finish();
+    crate::logging::finish();
     let mut command = Command::new(program);
     command.args(std::env::args_os().skip(1));
     command

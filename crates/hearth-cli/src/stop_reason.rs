@@ -13,7 +13,7 @@ use crate::output;
 /// Options of `hearth stop-reason`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Data folder of the stopped node. Default: hearth
+    /// Data folder of the stopped node. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
 }

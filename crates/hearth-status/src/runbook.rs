@@ -20,6 +20,8 @@ use hearth_types::ClockAccuracy;
 
 use crate::alerts::action;
 use crate::checks::{DISK_LOW_MIB, beacon_remedy};
+#[cfg(test)]
+pub(crate) use examples::examples;
 pub use examples::is_alert_code;
 pub use handbook::handbook;
 

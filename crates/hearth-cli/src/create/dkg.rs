@@ -7,7 +7,7 @@ use clap::Args;
 use hearth_cluster::{Planned, create_definition};
 
 use super::cluster_options::{AlgorithmArgument, ClusterOptionArguments};
-use crate::data_folder::data_folder;
+use crate::data_folder::new_folder;
 use crate::given::path;
 use crate::installation::warn_after_sudo;
 use crate::output;
@@ -35,7 +35,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let Arguments { output_dir, operator_enrs, num_validators, algorithm, options } = arguments;
     let options = options.cluster_options(algorithm.dkg_algorithm)?;
     let validators = usize::try_from(num_validators)?;
-    let output_dir = data_folder(output_dir.as_deref());
+    let output_dir = new_folder(output_dir.as_deref());
     warn_after_sudo(&output_dir);
     let Planned { path, operators, threshold, definition_hash, words, warnings } =
         create_definition(&output_dir, &options, validators, &operator_enrs)?;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use clap::Args;
 use hearth_cluster::{Identity, create_identity, read_identity};
 
-use crate::data_folder::{cluster_folder, data_folder};
+use crate::data_folder::{cluster_folder, data_folder, new_folder};
 use crate::given::path;
 use crate::installation::warn_after_sudo;
 use crate::output;
@@ -22,7 +22,7 @@ pub(crate) struct Arguments {
 /// Options of `hearth enr`.
 #[derive(Args)]
 pub(crate) struct ShowArguments {
-    /// Data folder of the node. Default: hearth
+    /// Data folder of the node. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
     /// Also show the public key.
@@ -31,7 +31,7 @@ pub(crate) struct ShowArguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let folder = data_folder(arguments.data_dir.as_deref());
+    let folder = new_folder(arguments.data_dir.as_deref());
     warn_after_sudo(&folder);
     let Identity { path, enr, .. } = create_identity(&folder)?;
     output::line(&enr);

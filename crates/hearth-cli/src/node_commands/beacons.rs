@@ -62,7 +62,7 @@ async fn search_home(node: &mut Client, reply: &mut FindBeaconsReply) -> Result<
 fn text(reply: &FindBeaconsReply, Arguments { urls, home, .. }: &Arguments) -> String {
     if reply.found.is_empty() {
         let next = if *home {
-            "\nA beacon node on another computer must accept connections from others (docs/beacon-node.md)."
+            "\nA beacon node on another computer must accept connections from others (docs/install.md)."
         } else if urls.is_empty() {
             "\nTo search the home network as well, run: hearth beacons --home"
         } else {

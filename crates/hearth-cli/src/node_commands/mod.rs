@@ -48,7 +48,7 @@ use hearth_api::message::Role;
 use hearth_cluster::settings::Settings;
 use hearth_types::ValidatorPubkey;
 
-use crate::data_folder::node_folder;
+use crate::data_folder::data_folder;
 use crate::given::path;
 use crate::output;
 
@@ -97,7 +97,7 @@ impl NodeArguments {
     }
 
     fn folder(&self) -> PathBuf {
-        node_folder(self.data_dir.as_deref())
+        data_folder(self.data_dir.as_deref())
     }
 
     /// Returns a command of `hearth` with the option that selects the same node as the current command.

@@ -121,3 +121,30 @@ mod tests {
         ));
     }
 }
+
+#[cfg(test)]
+mod manual {
+    use std::collections::BTreeSet;
+
+    use hearth_text::capitalized;
+
+    use super::condition;
+    use crate::alerts::words;
+
+    #[test]
+    fn manual_lists_every_alert() {
+        let mut page = String::from(
+            "# Alerts\n\nNames and numbers are examples. `hearth alerts fix CODE` shows the steps against an alert.\n\n\
+             | Alert | Code | Condition | What to do |\n| --- | --- | --- | --- |\n",
+        );
+        let mut listed = BTreeSet::new();
+        for kind in crate::runbook::examples() {
+            let (title, _, action) = words::of(&kind);
+            let (condition, action) = (capitalized(&condition(&kind)), action.unwrap_or_default());
+            if listed.insert(title.clone()) {
+                page += &format!("| {title} | `{}` | {condition}. | {action} |\n", kind.code());
+            }
+        }
+        hearth_testkit::assert_generated("docs/alert-list.md", &page);
+    }
+}

@@ -15,7 +15,7 @@ pub fn is_alert_code(code: &str) -> bool {
 
 /// One alert of each kind, the most severe kinds first. Names and values are placeholders. `NotSigning` has two
 /// runbooks.
-pub(super) fn examples() -> Vec<AlertKind> {
+pub(crate) fn examples() -> Vec<AlertKind> {
     let (name, reason) = (text!("runbook.anOperator"), text!("runbook.aReason"));
     let (seat, here, needed, validators) = (1, HERE, NEEDED, 1);
     let stopped = [
