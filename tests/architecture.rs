@@ -190,6 +190,33 @@ fn crates_use_only_allowed_hearth_crates() {
     }
 }
 
+/// Arrows of the drawing in ARCHITECTURE.md, by the names of their crates.
+fn drawn() -> BTreeMap<String, BTreeSet<String>> {
+    let drawing = include_str!("../ARCHITECTURE.md").split("```").find(|block| block.contains("cli ──►"));
+    let groups = drawing.expect("a drawing of the crates").lines().flat_map(|line| line.split("  "));
+    let name = |short: &str| format!("hearth-{}", short.trim());
+    let arrows = groups.filter_map(|group| group.split_once("──►"));
+    arrows.map(|(from, to)| (name(from), to.split(',').map(name).collect())).collect()
+}
+
+#[test]
+fn drawing_has_only_real_dependencies_and_a_path_for_each() {
+    let (workspace, drawn) = (workspace(), drawn());
+    let of_tests = ["hearth-tests", "hearth-testkit", "hearth-soak", "hearth-fuzz"];
+    let is_drawn = |name: &String| name.starts_with("hearth-") && !of_tests.contains(&name.as_str());
+    for package in workspace.workspace_packages().into_iter().filter(|package| is_drawn(&package.name)) {
+        let real: BTreeSet<String> = shipped(package).into_iter().filter(is_drawn).collect();
+        let mut reached = drawn.get(package.name.as_str()).cloned().unwrap_or_default();
+        assert!(reached.is_subset(&real), "{}: {reached:?}", package.name);
+        for _ in 0..drawn.len() {
+            reached.extend(
+                reached.iter().filter_map(|name| drawn.get(name)).flatten().cloned().collect::<Vec<_>>(),
+            );
+        }
+        assert!(real.is_subset(&reached), "{}: {:?}", package.name, real.difference(&reached));
+    }
+}
+
 #[test]
 fn libraries_are_used_only_by_their_crates() {
     for package in workspace().workspace_packages() {

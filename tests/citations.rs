@@ -8,7 +8,7 @@ use hearth_tests::workspace;
 /// Folders with sources.
 const SOURCES: [&str; 5] = ["crates", "src-tauri/src", "tests", "ui/src", "xtask/src"];
 /// Folders of pages that are cited by name alone.
-const PAGES: [&str; 3] = ["", "docs", "docs/protocol"];
+const PAGES: [&str; 4] = ["", "docs", "docs/internals", "docs/protocol"];
 
 /// Cited page and chapters.
 #[derive(Debug, Eq, PartialEq)]

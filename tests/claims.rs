@@ -11,7 +11,9 @@ use hearth_api::slashings::known_slashings;
 
 /// Pages with claims.
 const PAGES: [&str; 4] =
-    ["SECURITY.md", "docs/fault-tolerance.md", "docs/slashing-protection.md", "docs/who-can-do-what.md"];
+    ["SECURITY.md", "docs/internals/fault-tolerance.md", SLASHING_PROTECTION, WHO_CAN_DO_WHAT];
+const SLASHING_PROTECTION: &str = "docs/internals/slashing-protection.md";
+const WHO_CAN_DO_WHAT: &str = "docs/internals/who-can-do-what.md";
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the tests are in a folder of the project")
@@ -94,8 +96,7 @@ fn program_warns_of_real_money_as_long_as_the_readme_does() {
 
 #[test]
 fn page_on_slashing_protection_has_exactly_the_known_slashings() {
-    let page =
-        std::fs::read_to_string(root().join("docs/slashing-protection.md")).expect("a page of the project");
+    let page = std::fs::read_to_string(root().join(SLASHING_PROTECTION)).expect("a page of the project");
     let listed: Vec<&str> = page.lines().filter(|line| line.contains("| [report](https")).collect();
     let rows = known_slashings().iter().map(|known| {
         let texts = format!("{} | {} | {}", known.network, known.validators, known.cause);
@@ -106,18 +107,20 @@ fn page_on_slashing_protection_has_exactly_the_known_slashings() {
 
 // Shows: usual-thresholds
 #[test]
-fn page_on_who_can_do_what_has_the_thresholds_of_the_program() {
-    let page = std::fs::read_to_string(root().join("docs/who-can-do-what.md")).expect("a page of the project");
-    for operators in [3_u8, 4, 7, 10] {
-        let needed = hearth_types::Threshold::default_for(operators).count();
-        let row = format!("| {operators} | {needed} | {} |", usize::from(operators) - needed);
-        assert!(page.contains(&row), "{row}");
+fn pages_have_the_thresholds_of_the_program() {
+    for name in [WHO_CAN_DO_WHAT, "docs/how-it-works.md"] {
+        let page = std::fs::read_to_string(root().join(name)).expect("a page of the project");
+        for operators in [3_u8, 4, 7, 10] {
+            let needed = hearth_types::Threshold::default_for(operators).count();
+            let row = format!("| {operators} | {needed} | {} |", usize::from(operators) - needed);
+            assert!(page.contains(&row), "{name}: {row}");
+        }
     }
 }
 
 #[test]
 fn page_on_who_can_do_what_states_nothing_outside_its_tables() {
-    let page = std::fs::read_to_string(root().join("docs/who-can-do-what.md")).expect("a page of the project");
+    let page = std::fs::read_to_string(root().join(WHO_CAN_DO_WHAT)).expect("a page of the project");
     let text: Vec<&str> = page.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
     // Two lines explain the page. Each table has two lines of heading.
     assert_eq!(text.len(), 2 + 2 * page.matches("| test |").count() + claims(&page).len());

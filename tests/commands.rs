@@ -545,7 +545,8 @@ fn monitoring_files_and_handbook_need_no_node() {
 #[test]
 fn documented_commands_have_valid_options() {
     let (work, mut count) = (WorkingFolder::new(), 0);
-    for entry in fs::read_dir(workspace().join("docs")).unwrap() {
+    let folders = ["docs", "docs/internals"].map(|folder| fs::read_dir(workspace().join(folder)).unwrap());
+    for entry in folders.into_iter().flatten() {
         let path = entry.unwrap().path();
         if path.extension().is_none_or(|end| end != "md") {
             continue;

@@ -190,14 +190,13 @@ mod linux {
 
     #[test]
     fn documented_steps_add_the_service_for_a_program_of_cargo() {
-        let page = fs::read_to_string(workspace().join("docs/install.md")).unwrap();
+        let page = fs::read_to_string(workspace().join("docs/servers.md")).unwrap();
         assert!(page.contains("sudo install ~/.cargo/bin/hearth /usr/local/bin/\n"));
         let step = page.lines().find(|line| line.trim_start().starts_with("sed ")).unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let step = step
-            .replace("hearth-source", workspace().to_str().unwrap())
-            .replace("sudo tee /etc/systemd/system", &format!("tee {}", folder.path().display()));
-        assert!(Command::new("sh").args(["-c", &step]).output().unwrap().status.success(), "{step}");
+        let step = step.replace("sudo tee /etc/systemd/system", &format!("tee {}", folder.path().display()));
+        let output = Command::new("sh").args(["-c", &step]).current_dir(workspace()).output().unwrap();
+        assert!(output.status.success(), "{step}");
         let service = fs::read_to_string(folder.path().join("hearth@.service")).unwrap();
         assert_eq!(service.matches("/usr/local/bin/hearth ").count(), 3, "{service}");
         assert!(!service.contains("/usr/bin/"), "{service}");

@@ -1,4 +1,4 @@
-//! Compares the limits in docs/limits.md with the code.
+//! Compares the limits in docs/internals/limits.md with the code.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test may fail")]
 
@@ -42,7 +42,7 @@ impl Linked<'_> {
 
     fn in_code(&self) -> u64 {
         let (path, name) = self.constant.split_once('#').unwrap();
-        let source = fs::read_to_string(workspace().join("docs").join(path))
+        let source = fs::read_to_string(workspace().join("docs/internals").join(path))
             .unwrap_or_else(|_| panic!("no file {path}"));
         value_of(&source, name).unwrap_or_else(|| panic!("{path} has no number {name}"))
     }
@@ -101,7 +101,7 @@ fn evaluate(source: &str, expression: &str) -> Option<u64> {
 }
 
 fn page() -> String {
-    fs::read_to_string(workspace().join("docs/limits.md")).unwrap()
+    fs::read_to_string(workspace().join("docs/internals/limits.md")).unwrap()
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn limits_on_the_page_match_the_code() {
     let wrong: Vec<String> = wrong
         .map(|it| format!("{}: {} on the page, {} in the code", it.constant, it.text, it.in_code()))
         .collect();
-    assert!(wrong.is_empty(), "docs/limits.md: {wrong:#?}");
+    assert!(wrong.is_empty(), "docs/internals/limits.md: {wrong:#?}");
 }
 
 #[test]
@@ -144,18 +144,18 @@ fn every_protocol_and_local_service_is_on_the_page() {
         let path = file.strip_prefix(workspace()).unwrap().to_str().unwrap().replace('\\', "/");
         for limit in LIMIT.captures_iter(&source) {
             let constant = limit.name("message").map_or("connections", |name| name.as_str());
-            let link = format!("](../{path}#{constant})");
+            let link = format!("](../../{path}#{constant})");
             count += 1;
             missing.extend((!page.contains(&link)).then_some(link));
         }
     }
     assert!(count > 12, "{count} limits");
-    assert!(missing.is_empty(), "docs/limits.md: {missing:#?}");
+    assert!(missing.is_empty(), "docs/internals/limits.md: {missing:#?}");
 }
 
 #[test]
 fn connections_from_outside_leave_open_files_for_signing() {
-    let in_code = |constant: &str| Linked { text: "", constant: &format!("../{constant}") }.in_code();
+    let in_code = |constant: &str| Linked { text: "", constant: &format!("../../{constant}") }.in_code();
     let of_each_cluster = in_code("crates/hearth-p2p/src/config.rs#handshakes")
         + in_code("crates/hearth-node/src/validator_api.rs#connections");
     let held = of_each_cluster
@@ -164,14 +164,14 @@ fn connections_from_outside_leave_open_files_for_signing() {
     assert!(held < FEWEST_FILES, "{held}");
     for text in [format!("at most {held} connections"), format!("Each further cluster adds {of_each_cluster}.")]
     {
-        assert!(page().contains(&text), "docs/limits.md: {text}");
+        assert!(page().contains(&text), "docs/internals/limits.md: {text}");
     }
 }
 
 #[test]
 fn memory_of_a_peer_is_enough_for_two_of_the_longest_messages() {
     let in_code = |constant: &str| {
-        let constant = &format!("../crates/hearth-obol/src/wire/{constant}");
+        let constant = &format!("../../crates/hearth-obol/src/wire/{constant}");
         Linked { text: "", constant }.in_code()
     };
     let (block, entry) =
@@ -180,6 +180,6 @@ fn memory_of_a_peer_is_enough_for_two_of_the_longest_messages() {
         format!("two of the longest messages: {} MiB plus {} KiB for each validator", 2 * block, 2 * entry),
         format!("Partial signatures: {entry} KiB more for each validator"),
     ] {
-        assert!(page().contains(&text), "docs/limits.md: {text}");
+        assert!(page().contains(&text), "docs/internals/limits.md: {text}");
     }
 }

@@ -1,4 +1,4 @@
-# Programs and packages for each system, as artifacts that a person looks at and publishes. docs/release-manifest.md explains the keys and
+# Programs and packages for each system, as artifacts that a person looks at and publishes. docs/internals/release-manifest.md explains the keys and
 # variables. Without a certificate of Microsoft or Apple, the systems warn about the packages: see installers/README.md.
 name: release
 on:

@@ -63,7 +63,7 @@ pub(crate) fn open_minimized(app: &AppHandle) -> tauri::Result<()> {
 }
 
 /// Turns off hardware acceleration if there is no graphics card, as on many small servers. Otherwise, the web
-/// engine would redraw the whole window for each number that changes, at twice the cost (docs/performance.md).
+/// engine would redraw the whole window for each number that changes, at twice the cost (docs/internals/performance.md).
 #[cfg(target_os = "linux")]
 fn draw_without_a_graphics_card(window: &tauri::WebviewWindow) {
     use webkit2gtk::{HardwareAccelerationPolicy, SettingsExt, WebViewExt};

@@ -108,7 +108,7 @@ fn disturb_chain(world: &mut World, roles: &Roles, rng: &mut ChaCha20Rng) {
     }
 }
 
-/// Removes signing history within the assumptions of `docs/slashing-protection.md`: at most one operator does
+/// Removes signing history within the assumptions of `docs/internals/slashing-protection.md`: at most one operator does
 /// not notice its loss, and all that signed with it are online. Returns whether there is such an operator.
 fn forget(world: &mut World, roles: &Roles, rng: &mut ChaCha20Rng) -> bool {
     let Some(number) = roles.hearths.first().copied() else { return false };

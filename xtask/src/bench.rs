@@ -21,7 +21,7 @@ const PACKAGES: &[&str] = &[
     "hearth-ssv",
 ];
 
-/// Expected medians on one core in microseconds, by path. Source: docs/performance.md.
+/// Expected medians on one core in microseconds, by path. docs/internals/performance.md explains them.
 const LIMITS: &[(&str, f64)] = &[
     ("crypto/sign", 300.0),
     ("crypto/verify_one", 900.0),

@@ -157,14 +157,14 @@ enum Task {
         #[arg(value_name = "FILE")]
         other: Option<std::path::PathBuf>,
     },
-    /// Build the tool for the publisher's keys, or run it with arguments. docs/release-manifest.md has the steps.
+    /// Build the tool for the publisher's keys, or run it with arguments. See docs/internals/release-manifest.md.
     #[command(disable_help_flag = true)]
     ReleaseManifest {
         /// Arguments of the tool. --help lists them.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Save pictures of all screens in both themes to docs/screens.
+    /// Save pictures of all screens in both themes to ui/screens.
     Screens,
     /// Run a cluster with two nodes of the oldest compatible version and two of this one.
     ///

@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
     #[arg(default_value = "target/packages")]
     folder: PathBuf,
     /// Options that sign a test release, after `--`. A real key belongs on a computer without cargo:
-    /// docs/release-manifest.md. Default: no signature
+    /// docs/internals/release-manifest.md. Default: no signature
     #[arg(last = true)]
     signing: Vec<OsString>,
 }
@@ -123,7 +123,7 @@ pub(crate) fn run(Arguments { folder, signing }: &Arguments) -> Result<()> {
     fs::write(folder.join(CHECKSUMS), &sums)?;
     print_line(&sums);
     if signing.is_empty() {
-        print_line("Not signed. To sign a release, see docs/release-manifest.md.");
+        print_line("Not signed. To sign a release, see docs/internals/release-manifest.md.");
         return Ok(());
     }
     let files: [&OsStr; 3] = ["sign".as_ref(), "--files".as_ref(), folder.as_os_str()];

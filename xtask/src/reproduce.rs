@@ -55,7 +55,7 @@ pub(crate) fn run(other: Option<&Path>) -> Result<()> {
         ensure!(
             own == expected,
             "The other program has the hash {expected}. Do not sign it. Both builds need the same commit, compilers and \
-             HEARTH_ variables: docs/release-manifest.md."
+             HEARTH_ variables: docs/internals/release-manifest.md."
         );
         print_line("Both programs have the same bytes.");
     }

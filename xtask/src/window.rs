@@ -93,7 +93,7 @@ fn build_to_reload() -> Result<(Command, Option<Background>)> {
 pub(crate) fn screens() -> Result<()> {
     prepare::check(prepare::Need::Everything)?;
     Runner::new(1).step("Pictures of every screen", in_ui("npm ci && npm run screens"))?;
-    print_line("The pictures are in docs/screens. Look at them before you commit them.");
+    print_line("The pictures are in ui/screens. Copy those that a page shows to docs/screens.");
     Ok(())
 }
 

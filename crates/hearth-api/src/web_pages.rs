@@ -64,7 +64,7 @@ pub const EXPLORERS: [Explorer; 2] = [
     },
 ];
 
-/// Guides to a beacon node with its execution client, by system. `docs/beacon-node.md` has the same.
+/// Guides to a beacon node with its execution client, by system. `docs/install.md` has the same.
 pub const GUIDES: [(&str, &str); 4] = [
     ("windows", "https://prysm.offchainlabs.com/docs/get-started/quickstart/"),
     ("macos", "https://prysm.offchainlabs.com/docs/get-started/quickstart/"),

@@ -2,7 +2,7 @@
 //! of their replies.
 //!
 //! Used by nodes and by simulations. [`hearth_slashing::StartupCheck`] decides when signing
-//! resumes, by the rules of `docs/slashing-protection.md`.
+//! resumes, by the rules of `docs/internals/slashing-protection.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

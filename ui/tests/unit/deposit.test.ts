@@ -96,6 +96,6 @@ describe("the search in the home network", () => {
 });
 
 test("the document has the same guides to a beacon node", () => {
-  const text = readFileSync("../docs/beacon-node.md", "utf8");
+  const text = readFileSync("../docs/install.md", "utf8");
   expect(GUIDES.filter(({ url }) => !text.includes(url))).toEqual([]);
 });

@@ -1,4 +1,4 @@
-//! Creates the publisher's keys, and signs releases. `docs/release-manifest.md` explains the steps.
+//! Creates the publisher's keys, and signs releases. See `docs/internals/release-manifest.md`.
 
 #![allow(clippy::print_stdout, reason = "a tool for the publisher")]
 
