@@ -17,8 +17,11 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-duties", &["types", "crypto", "qbft"]),
     ("hearth-slashing", &["types", "text", "crypto", "files"]),
     ("hearth-signer", &["types", "crypto", "files", "slashing"]),
+    // The signer uses it.
+    ("hearth-home", &["types", "text", "files", "slashing", "signer"]),
+    ("hearth-runtime", &["text", "files", "api", "home"]),
     // No network and no messages of other operators.
-    ("hearth-signer-process", &["types", "text", "crypto", "slashing", "signer", "api", "cluster"]),
+    ("hearth-signer-process", &["types", "text", "crypto", "slashing", "signer", "home", "api", "cluster"]),
     ("hearth-dkg", &["types", "crypto"]),
     ("hearth-obol", &["types", "text", "crypto", "qbft", "dkg", "duties"]),
     ("hearth-lobby", &["types", "text", "crypto", "obol"]),
@@ -34,11 +37,17 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-ssv-client", &["types", "ssv"]),
     (
         "hearth-cluster",
-        &["types", "text", "files", "crypto", "duties", "slashing", "signer", "obol", "beacon", "api", "ssv"],
+        &[
+            "types", "text", "files", "crypto", "duties", "slashing", "signer", "home", "obol", "beacon",
+            "api", "ssv",
+        ],
     ),
     (
         "hearth-setup",
-        &["types", "text", "files", "crypto", "signer", "obol", "lobby", "p2p", "beacon", "api", "cluster"],
+        &[
+            "types", "text", "files", "crypto", "signer", "obol", "lobby", "p2p", "beacon", "api", "home",
+            "runtime", "cluster",
+        ],
     ),
     (
         "hearth-node",
@@ -58,6 +67,8 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "status",
             "channels",
             "history",
+            "home",
+            "runtime",
             "cluster",
             "setup",
             "ssv",
@@ -74,10 +85,22 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ),
     (
         "hearth-cli",
-        &["types", "files", "api", "cluster", "setup", "signer-process", "node", "sim", "ssv-client", "update"],
+        &[
+            "types",
+            "files",
+            "api",
+            "home",
+            "cluster",
+            "setup",
+            "signer-process",
+            "node",
+            "sim",
+            "ssv-client",
+            "update",
+        ],
     ),
     // The app uses the node only through its socket, so that no process has both keys and a web engine.
-    ("hearth-app", &["api", "text"]),
+    ("hearth-app", &["types", "api", "text"]),
     // Only for tests.
     ("hearth-testkit", &["types", "api"]),
     ("hearth-soak", &[]),
@@ -148,8 +171,14 @@ const PURE: &[&str] = &[
     "hearth-ssv",
 ];
 /// Crates whose functions block. An async runtime would call them from its tasks.
-const BLOCKING: &[&str] =
-    &["hearth-files", "hearth-slashing", "hearth-signer", "hearth-signer-process", "hearth-cluster"];
+const BLOCKING: &[&str] = &[
+    "hearth-files",
+    "hearth-slashing",
+    "hearth-signer",
+    "hearth-home",
+    "hearth-signer-process",
+    "hearth-cluster",
+];
 /// Crates that choose messages to sign, and sign them.
 const SIGNING: &[&str] = &["hearth-qbft", "hearth-duties", "hearth-slashing", "hearth-signer"];
 /// Paths by which code reaches notes of operators: their exchange, their kinds, and what is made from them.

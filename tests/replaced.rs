@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-use hearth_cluster::{Installation, Replacement, stated_lock_hash};
+use hearth_cluster::{Replacement, stated_lock_hash};
+use hearth_home::Installation;
 use hearth_tests::{GENESIS_FORK_VERSION, create_cluster, hearth, output_text};
 use hearth_types::{Epoch, LockHash, ShareIndex};
 

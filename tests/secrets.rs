@@ -4,7 +4,7 @@ use std::fs;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-use hearth_cluster::Installation;
+use hearth_home::Installation;
 use hearth_signer::keystore::{Keystore, Password};
 use hearth_testkit::NEVER_REPEAT;
 use hearth_tests::{free_ports, webhook};

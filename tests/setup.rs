@@ -125,8 +125,8 @@ async fn added_channel_is_tested_and_survives_a_restart() {
 #[cfg(unix)]
 #[test]
 fn import_keeps_the_sealing_key_outside_the_data_folder() {
-    use hearth_api::system::System;
     use hearth_tests::{GENESIS_FORK_VERSION, create_cluster};
+    use hearth_types::system::System;
 
     let home = tempfile::tempdir().expect("a temporary folder");
     let charon = home.path().join("charon");

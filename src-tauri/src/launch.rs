@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::system::{FOLDER_VARIABLE, System};
+use hearth_types::system::{FOLDER_VARIABLE, System};
 
 use crate::program::{detached, helper};
 

@@ -2,7 +2,7 @@
 
 use auto_launch::{AutoLaunch, AutoLaunchBuilder};
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::system::System;
+use hearth_types::system::System;
 
 /// Argument that starts the app without a window, only with the tray.
 pub(crate) const HIDDEN: &str = "--hidden";

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::alerts::{AlertChange, AlertDiff, QuietPolicy, Severity};
 use hearth_api::duty::Mark;
-use hearth_api::system::System;
 use hearth_api::view::{ClusterStage, NodeView, STALE_MS};
 use hearth_text::text;
+use hearth_types::system::System;
 
 /// Identifier of the app. Under it, the system lists the app's notifications, and the owner can mute them.
 #[cfg(any(test, not(target_os = "linux")))]

@@ -114,7 +114,6 @@ pub mod slashing;
 pub mod slashings;
 pub mod socket_path;
 pub mod ssv;
-pub mod system;
 pub mod text;
 #[cfg(test)]
 mod typescript;

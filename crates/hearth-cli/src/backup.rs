@@ -6,17 +6,16 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
-use hearth_cluster::folder::cluster_folders;
 use hearth_cluster::{BackupFacts, BackupNotes, back_up, restore, stated_lock_hash, test_backup};
+use hearth_home::folder::cluster_folders;
 
 use crate::data_folder::{cluster_folder, data_folder};
 use crate::given::path;
 use crate::installation::{installation, warn_after_sudo};
 use crate::node_commands::now_ms;
-use crate::output;
 use crate::progress::work;
-use crate::secret;
 use crate::verify_options::VerifyArguments;
+use crate::{output, secret};
 
 /// Subcommands of `hearth backup`.
 #[derive(Subcommand)]

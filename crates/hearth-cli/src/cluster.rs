@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use hearth_api::earnings::Coin;
-use hearth_cluster::folder::LOCK;
 use hearth_cluster::{
     ClusterFacts, DEFINITION, FileCheck, FileKind, Replacement, show, verify_file, verify_folder,
 };
+use hearth_home::folder::LOCK;
 
 use crate::data_folder::{data_folder, only_cluster};
 use crate::given::path;

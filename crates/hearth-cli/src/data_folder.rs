@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 
 use anyhow::bail;
-use hearth_api::system::System;
-use hearth_cluster::folder::{LOCK, cluster_folders};
 use hearth_cluster::{VerifyOptions, show};
+use hearth_home::folder::{LOCK, cluster_folders};
+use hearth_types::system::System;
 
 use crate::output;
 

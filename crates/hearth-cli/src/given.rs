@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::builder::{PathBufValueParser, StringValueParser, TypedValueParser};
 use clap::error::ErrorKind;
 use clap::{Arg, Command, Error};
-use hearth_cluster::resolve_path;
+use hearth_home::resolve_path;
 use hearth_types::typed::{AddressError, PayeeAddress};
 
 use crate::output;

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use hearth_api::system::System;
-use hearth_cluster::{Installation, Keychain, resolve_path};
+use hearth_home::{Installation, Keychain, resolve_path};
+use hearth_types::system::System;
 
 use crate::keychain::{SystemKeychain, use_file};
 use crate::output;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use hearth_cluster::{Installation, InstallationError, Keychain, KeychainError, NodeStart, clock};
+use hearth_home::{Installation, InstallationError, Keychain, KeychainError, NodeStart, clock};
 use keyring::Entry;
 use zeroize::Zeroizing;
 

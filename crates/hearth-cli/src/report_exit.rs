@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_cluster::folder::FolderError;
+use hearth_home::folder::FolderError;
 use hearth_node::{ExitReport, report_exit};
 
 use crate::data_folder::data_folder;

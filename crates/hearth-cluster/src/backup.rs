@@ -16,6 +16,9 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::secret::Secret;
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
 use hearth_files::write::replace_private;
+use hearth_home::Installation;
+use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
+use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED};
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, LoadError, Passwords, WriteError};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
@@ -24,13 +27,9 @@ use thiserror::Error;
 use zeroize::Zeroizing;
 
 use crate::cluster_folder::{OpenClusterError, store_identity};
-use crate::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
-use crate::folder::{BACKUP_MARK, LOCK, RESTORED};
 use crate::generation::{PREVIOUS, SWITCH_STEPS};
-use crate::installation::Installation;
-use crate::old_shares;
-use crate::settings;
 use crate::verify::VerifyOptions;
+use crate::{old_shares, settings};
 use document::{CheckedDocument, Document, gather};
 
 /// Size limit of a backup. 3,000 validators need 6 MiB.
@@ -86,7 +85,7 @@ pub enum BackupError {
     Unwritable(#[from] Unwritable),
     /// The target folder is not empty.
     #[error("{}", text!("backupError.occupied", path = .0.path.display(), found = .0.found))]
-    Occupied(crate::Occupied),
+    Occupied(hearth_home::draft::Occupied),
     /// The caller stopped the command.
     #[error("{}", text!("command.stopped"))]
     Interrupted,
@@ -342,13 +341,13 @@ impl From<BackupError> for UiError {
 mod tests {
     use std::fs;
 
+    use hearth_home::folder::DataFolder;
     use hearth_obol::change::{Change, SwitchStep};
     use hearth_signer::identity;
     use hearth_types::{Epoch, ForkVersion};
 
     use super::*;
     use crate::cluster_member::ClusterMember;
-    use crate::folder::DataFolder;
     use crate::settings::Settings;
     use crate::{Creation, Keys, OldGeneration, PreviousCluster, create_cluster, plan_change};
 

@@ -6,23 +6,22 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hearth_crypto::k1::NodeKey;
+use hearth_home::folder::LOCK;
+use hearth_home::key_shares::KeyShareFolder;
+use hearth_home::{Installation, InstallationError};
+pub use hearth_obol::change::{
+    Change, ChangeMember, ChangePlan, ChangeRefusal, NewValidators, Participant, Removal, Role,
+};
 use hearth_signer::folder::{FOLDER_NAME, LoadError, load};
 use hearth_signer::identity::{self, IdentityError};
 use hearth_text::text;
 use hearth_types::{LockHash, ShareIndex};
 use thiserror::Error;
 
-use crate::cluster_folder::KeyShareFolder;
 use crate::cluster_member::locked_validators;
-use crate::folder::LOCK;
 use crate::generation::Replacement;
-use crate::installation::{Installation, InstallationError};
 use crate::old_generation::is_being_replaced;
 use crate::verify::{ClusterFileError, VerifyOptions};
-
-pub use hearth_obol::change::{
-    Change, ChangeMember, ChangePlan, ChangeRefusal, NewValidators, Participant, Removal, Role,
-};
 
 /// Reason why an operator cannot begin a change.
 #[derive(Debug, Error)]
@@ -117,11 +116,12 @@ fn refuse_replaced(
 
 #[cfg(test)]
 mod tests {
+    use hearth_home::folder::CHANGES;
     use hearth_obol::change::SwitchStep;
     use hearth_types::{Epoch, ForkVersion, OperatorIndex};
 
     use super::*;
-    use crate::generation::{CHANGES, PreviousCluster, SWITCH_STEPS};
+    use crate::generation::{PreviousCluster, SWITCH_STEPS};
     use crate::settings::Settings;
     use crate::{Creation, Keys, create_cluster, create_identity};
 

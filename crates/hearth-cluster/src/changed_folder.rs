@@ -11,15 +11,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::parent;
+use hearth_home::draft::{Draft, Unwritable, put, refuse_occupied};
+use hearth_home::folder::{CHANGED_MARK, LOCK, RESTORED, SIGNING_HISTORY};
 use hearth_obol::ceremony::CeremonyOutput;
-use hearth_obol::cluster::{Network, OVERRIDES_FILE};
+use hearth_obol::cluster::OVERRIDES_FILE;
 use hearth_signer::identity;
 use hearth_slashing::SlashingDb;
+use hearth_types::Network;
 
 use crate::charon::{copy_files, is_deposit_file};
 use crate::copied_history::{HistoryError, copy_history};
-use crate::draft::{Draft, Unwritable, put, refuse_occupied};
-use crate::folder::{CHANGED_MARK, LOCK, RESTORED, SIGNING_HISTORY};
 use crate::formed::{Keystores, SaveError, bytes_for, bytes_of, refuse_full, write_files};
 use crate::generation::{confirm, copy_decisions};
 use crate::settings::{self, testnet_described_in};

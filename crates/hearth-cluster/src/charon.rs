@@ -5,10 +5,9 @@ use std::io;
 use std::path::Path;
 
 use hearth_files::{ReadError, names, read_json};
+use hearth_home::draft::{CopyError, put};
+use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{KEY_LOCK_FILE, MAX_FILE_BYTES, OVERRIDES_FILE};
-
-use crate::draft::{CopyError, put};
-use crate::folder::LOCK;
 
 /// Signing history for the validator client next to Charon, as written by `export charon`.
 pub(super) const HISTORY: &str = "slashing-protection.json";

@@ -4,16 +4,15 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::error::ErrorCode;
 use hearth_crypto::k1::NodeKey;
+use hearth_home::folder::{DataFolder, FolderError, LOCK};
+use hearth_home::key_shares::KeyShareFolder;
+use hearth_home::{Installation, InstallationError};
 use hearth_obol::cluster::UsableLock;
-use hearth_signer::SealingKey;
-use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, Passwords, is_sealed};
 use hearth_signer::identity::{self, IdentityError};
 use hearth_text::text;
 use hearth_types::OperatorIndex;
 use thiserror::Error;
 
-use crate::folder::{DataFolder, FolderError, LOCK};
-use crate::installation::{Installation, InstallationError};
 use crate::verify::{ClusterFileError, VerifyOptions};
 
 /// Error in the files that every folder of a cluster has.
@@ -97,28 +96,6 @@ impl ClusterFolder {
     /// Finds the key shares, and the key that opens their passwords.
     pub(crate) fn key_shares(&self, installation: &Installation) -> Result<KeyShareFolder, OpenClusterError> {
         Ok(KeyShareFolder::of(&self.path, installation)?)
-    }
-}
-
-/// Folder of key shares, still encrypted.
-pub(crate) struct KeyShareFolder {
-    path: PathBuf,
-    /// `None`: the passwords are in text files.
-    sealing_key: Option<SealingKey>,
-}
-
-impl KeyShareFolder {
-    /// Finds the key shares of a cluster's folder, and the key that opens their passwords.
-    pub(crate) fn of(cluster: &Path, installation: &Installation) -> Result<Self, InstallationError> {
-        let path = cluster.join(FOLDER_NAME);
-        let sealing_key = is_sealed(&path).then(|| installation.opening_key()).transpose()?;
-        Ok(Self { path, sealing_key })
-    }
-
-    /// The keystores with their passwords.
-    pub(crate) fn keystores(&self) -> KeystoreFolder<'_> {
-        let passwords = self.sealing_key.as_ref().map_or(Passwords::TextFiles, Passwords::Sealed);
-        KeystoreFolder { folder: &self.path, passwords }
     }
 }
 

@@ -6,24 +6,22 @@ use std::sync::Arc;
 use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
 use hearth_crypto::k1::{NodeKey, NodePublicKey, checksum_address};
 use hearth_duties::{Cluster, ClusterValidator};
+use hearth_home::Installation;
+use hearth_home::damage::{self, DamagedFile};
+use hearth_home::folder::DataFolder;
+use hearth_home::key_shares::{KeyShareFolder, copies_in};
 use hearth_obol::cluster::{Operator, UsableLock, cluster_words, matching_words};
 use hearth_signer::Keyring;
-use hearth_signer::folder::{LoadError, LockedValidator, left_alone, load_keyring};
+use hearth_signer::folder::{LoadError, LockedValidator, load_keyring};
 use hearth_text::text;
 use hearth_types::{ForkVersion, LockHash, ShareIndex, ValidatorPubkey};
 use thiserror::Error;
 
-use crate::cluster_folder::{ClusterFolder, KeyShareFolder, OpenClusterError};
+use crate::cluster_folder::{ClusterFolder, OpenClusterError};
 use crate::cluster_keys::ClusterKeys;
-use crate::damage::{self, DamagedFile};
-use crate::folder::DataFolder;
-use crate::installation::Installation;
 use crate::registrations::{RegistrationFile, RegistrationFileError};
 use crate::stake_plan::StakePlan;
 use crate::verify::VerifyOptions;
-
-/// Most keystore copies named in a message.
-const COPIES_NAMED: usize = 5;
 
 /// Error in the files that make a node a member of a cluster.
 #[derive(Debug, Error)]
@@ -152,17 +150,6 @@ pub fn open_key_shares(
         Ok((load_keyring(keystores, validators, own, |_| {})?, copies))
     };
     open().map_err(|error| damage::find(cluster).map_or(error, ClusterMemberError::Damaged))
-}
-
-/// Warning about copies of key shares that other programs left in a folder.
-pub(crate) fn copies_in(keys: &Path) -> Option<String> {
-    let copies = left_alone(keys);
-    let names = copies.iter().take(COPIES_NAMED).cloned().collect::<Vec<_>>().join(", ");
-    match copies.len().saturating_sub(COPIES_NAMED) {
-        0 if copies.is_empty() => None,
-        0 => Some(text!("import.copies", names)),
-        more => Some(text!("import.moreCopies", names, more)),
-    }
 }
 
 /// Details of the cluster from its lock. Data from the chain is added later.

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use hearth_crypto::threshold::recombine_secret;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_files::names;
+use hearth_home::draft::{Draft, Unwritable};
 use hearth_obol::cluster::UsableLock;
 use hearth_signer::folder::{self, FOLDER_NAME, LoadError, LoadedShare, is_sealed, load};
 use hearth_signer::keystore::Cost;
@@ -14,7 +15,6 @@ use hearth_types::{ShareIndex, Threshold, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_member::locked_validators;
-use crate::draft::{Draft, Unwritable};
 use crate::verify::{ClusterFileError, VerifyOptions};
 
 /// Input of [`combine`].
@@ -95,7 +95,7 @@ pub enum CombineError {
     },
     /// The output folder is not empty.
     #[error("{0}, or replace its keystores with --force")]
-    Occupied(crate::Occupied),
+    Occupied(hearth_home::draft::Occupied),
     /// The output folder contains the key shares of a node.
     #[error("{} contains the key shares of a node (next to cluster-lock.json). Choose another folder", .0.display())]
     Shares(PathBuf),
@@ -123,7 +123,7 @@ pub fn combine(
         return Err(CombineError::Shares(output.clone()));
     }
     if !force {
-        crate::draft::refuse_occupied(output).map_err(CombineError::Occupied)?;
+        hearth_home::draft::refuse_occupied(output).map_err(CombineError::Occupied)?;
     }
     let folders = operators(cluster)?;
     let (lock, warnings) = common_lock(&folders, options)?;

@@ -3,10 +3,9 @@
 
 use std::path::Path;
 
+use hearth_home::folder::SIGNING_HISTORY;
 use hearth_slashing::{Form, ImportOptions, OpenError, SlashingDb, StorageError};
 use thiserror::Error;
-
-use crate::folder::SIGNING_HISTORY;
 
 /// Error while a signing history is copied.
 #[derive(Debug, Error)]

@@ -4,17 +4,16 @@ use std::path::{Path, PathBuf};
 
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{PublicKey, SecretKey};
+use hearth_home::clock;
+use hearth_home::draft::{Draft, Unwritable, put};
 use hearth_obol::cluster::{
-    Definition, DkgAlgorithm, Network, NewCluster, OperatorEntry, PlanError, deal, deal_definition,
-    threshold_warning,
+    Definition, DkgAlgorithm, NewCluster, OperatorEntry, PlanError, deal, deal_definition, threshold_warning,
 };
 use hearth_signer::keystore::Cost;
 use hearth_signer::{folder, identity};
-use hearth_types::{ForkVersion, LockHash, Threshold};
+use hearth_types::{ForkVersion, LockHash, Network, Threshold};
 use thiserror::Error;
 
-use crate::clock;
-use crate::draft::{Draft, Unwritable, put};
 use crate::plan::ClusterOptions;
 use crate::settings;
 use crate::testnet::Testnet;
@@ -280,10 +279,11 @@ fn write_nodes(
 mod tests {
     use std::fs;
 
+    use hearth_home::Installation;
+    use hearth_home::folder::DataFolder;
+
     use super::*;
     use crate::cluster_member::{ClusterMember, ClusterMemberError};
-    use crate::folder::DataFolder;
-    use crate::installation::Installation;
     use crate::settings::Settings;
 
     fn open_member(folder: &Path) -> Result<ClusterMember, ClusterMemberError> {

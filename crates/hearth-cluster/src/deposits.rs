@@ -9,16 +9,14 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::web_pages::LAUNCHPADS;
 use hearth_files::write::replace_private;
 use hearth_files::{names, read_json};
-use hearth_obol::cluster::{
-    Deposit, DepositFileError, Lock, Network, deposit_files, file_name, read_deposit_file,
-};
+use hearth_home::folder::LOCK;
+use hearth_obol::cluster::{Deposit, DepositFileError, Lock, deposit_files, file_name, read_deposit_file};
 use hearth_text::text;
-use hearth_types::{DepositMessage, Gwei, ValidatorPubkey};
+use hearth_types::{DepositMessage, Gwei, Network, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
 use crate::charon::{file_names, is_deposit_file};
-use crate::folder::LOCK;
 use crate::stake_plan::{Credentials, StakePlan, credentials_of};
 use crate::verify::{VerifyOptions, read_bounded};
 

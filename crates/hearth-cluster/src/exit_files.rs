@@ -13,6 +13,8 @@ use hearth_crypto::threshold::recombine;
 use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::{BeaconRequest, BeaconResponse, Cluster, Deadlined, SignedDuty};
 use hearth_files::read::read_json;
+use hearth_home::folder::{CHANGES, CLUSTERS, LOCK, folders_in, home_of};
+use hearth_home::{Installation, clock};
 use hearth_signer::NonSlashableMessage;
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_types::{
@@ -22,12 +24,9 @@ use hearth_types::{
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::clock;
 use crate::cluster_folder::ClusterFolder;
 use crate::cluster_member::{locked_validators, open_key_shares};
-use crate::folder::{CLUSTERS, LOCK};
-use crate::generation::{CHANGES, REPLACED_LOCK, folders_in, home_of};
-use crate::installation::Installation;
+use crate::generation::REPLACED_LOCK;
 use crate::verify::VerifyOptions;
 
 /// Epoch in all exits. It has passed on every chain.

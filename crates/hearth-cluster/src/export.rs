@@ -2,6 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use hearth_home::Installation;
+use hearth_home::draft::{CopyError, Draft, Unwritable, put};
+use hearth_home::folder::{DataFolder, LIFETIME, LOCK, node_above};
 use hearth_obol::cluster::UsableLock;
 use hearth_signer::Progress;
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, TransferError, transfer};
@@ -13,10 +16,7 @@ use crate::charon::{HISTORY, copy_open_files};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
 use crate::cluster_keys::ClusterKeys;
 use crate::cluster_member::locked_validators;
-use crate::draft::{CopyError, Draft, Unwritable, put};
-use crate::folder::{DataFolder, LIFETIME, LOCK};
-use crate::generation::{gap_before_first_start, node_above};
-use crate::installation::Installation;
+use crate::generation::gap_before_first_start;
 use crate::verify::VerifyOptions;
 
 /// Result of [`export_charon`].
@@ -39,7 +39,7 @@ pub struct Exported {
 pub enum ExportError {
     /// The target folder is not empty.
     #[error(transparent)]
-    Occupied(#[from] crate::Occupied),
+    Occupied(#[from] hearth_home::draft::Occupied),
     /// The data directory is not usable, or a node runs on it.
     #[error(transparent)]
     Open(#[from] OpenClusterError),
@@ -89,7 +89,7 @@ pub fn export_charon(
     installation: &Installation,
     progress: &mut dyn FnMut(u64, u64) -> bool,
 ) -> Result<Exported, ExportError> {
-    crate::draft::refuse_occupied(to)?;
+    hearth_home::draft::refuse_occupied(to)?;
     // A node that runs without this cluster tries to start it later.
     let above = node_above(from).filter(|node| node.join(LIFETIME).exists());
     let _stopped = above.map(|node| DataFolder::open(&node)).transpose().map_err(OpenClusterError::from)?;
@@ -162,15 +162,15 @@ mod tests {
     use std::fs;
 
     use hearth_crypto::SecretKey;
+    use hearth_home::InstallationError;
+    use hearth_home::folder::{BACKUP_MARK, CHANGED_MARK, CLUSTERS, FolderError, RESTORED};
     use hearth_obol::cluster::KEY_LOCK_FILE;
     use hearth_slashing::{ImportOptions, Interchange, SignedAttestation, SignedBlock, SigningHistory};
     use hearth_types::{Epoch, ForkVersion, Root, Slot, ValidatorPubkey};
 
     use super::*;
     use crate::cluster_member::ClusterMember;
-    use crate::folder::{BACKUP_MARK, CHANGED_MARK, CLUSTERS, FolderError, RESTORED};
     use crate::generation::PreviousCluster;
-    use crate::installation::InstallationError;
     use crate::settings::Settings;
     use crate::{ClientHistory, Creation, DepositsError, ImportError, Keys, create_cluster, import_charon};
 

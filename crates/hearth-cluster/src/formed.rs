@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use hearth_home::draft::{CopyError, Draft, Unwritable, put};
+use hearth_home::folder::{LOCK, SIGNING_HISTORY};
 use hearth_obol::ceremony::CeremonyOutput;
-use hearth_obol::cluster::Network;
 use hearth_signer::SealingKey;
 use hearth_signer::folder::{
     self, FOLDER_NAME, KeystoreFolder, LockedValidator, Passwords, WriteError, is_sealed, load,
@@ -13,13 +14,11 @@ use hearth_signer::folder::{
 use hearth_signer::identity::IdentityError;
 use hearth_signer::keystore::Cost;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{Network, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::backup::BackupNotes;
 use crate::copied_history::HistoryError;
-use crate::draft::{CopyError, Draft, Unwritable, put};
-use crate::folder::{LOCK, SIGNING_HISTORY};
 use crate::settings;
 use crate::testnet::Testnet;
 
@@ -47,7 +46,7 @@ pub enum SaveError {
     Taken(PathBuf),
     /// The folder for a changed cluster is not empty.
     #[error(transparent)]
-    Occupied(#[from] crate::Occupied),
+    Occupied(#[from] hearth_home::draft::Occupied),
     /// A file of the old cluster cannot be copied.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
     Unreadable {

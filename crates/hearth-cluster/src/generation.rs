@@ -23,6 +23,11 @@ use std::time::{Duration, Instant};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_files::read_stored;
 use hearth_files::write::{parent, replace_private, sync_folder};
+use hearth_home::draft::{CopyError, Unwritable, copy_private};
+use hearth_home::folder::{
+    CHANGED_MARK, CHANGES, CLUSTERS, LOCK, RESTORED, SIGNING_HISTORY, folders_in, home_of,
+};
+use hearth_home::{Installation, clock};
 use hearth_obol::change::{ChangePlan, PLANNED_PAUSE, PLANNED_SWITCH, Role, Switch};
 use hearth_obol::enr::Enr;
 use hearth_obol::wire::switch::{OldCluster, SignedSwitch};
@@ -31,18 +36,12 @@ use hearth_slashing::{HistoryGap, OpenError, SlashingDb};
 use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, Threshold, UnixMillis};
 use serde::{Deserialize, Serialize};
 
-use crate::clock;
 use crate::copied_history::{HistoryError, copy_history};
 use crate::descriptions::{DESCRIPTIONS, renumber};
 use crate::disclosure;
-use crate::draft::{CopyError, Unwritable, copy_private};
-use crate::folder::{CHANGED_MARK, CLUSTERS, LIFETIME, LOCK, RESTORED, SIGNING_HISTORY};
-use crate::installation::Installation;
 use rival::give_way_to_rival;
 pub use rival::{joined_earlier, rival_of};
 
-/// Subfolder of a data directory for changed clusters before the switch.
-pub const CHANGES: &str = "changes";
 /// Signed steps of a switch, in the folder of the new cluster.
 pub const SWITCH_STEPS: &str = "switch.signed";
 /// Longest planned time of a switch to new key shares. A longer one shows that a clock is or was wrong, or that an
@@ -360,26 +359,6 @@ pub fn changes_of(folder: &Path, lock: LockHash) -> Vec<StoredChange> {
     all.into_iter().chain(waiting).collect()
 }
 
-/// Data directory of the node that runs the cluster in this folder. It can itself be in a folder with the name
-/// `clusters`, so its contents decide first.
-pub(crate) fn home_of(folder: &Path) -> &Path {
-    let has_clusters = [CLUSTERS, CHANGES].iter().any(|name| !folders_in(&folder.join(name)).is_empty());
-    let above = parent(folder);
-    let is_one_of_several = above.file_name().is_some_and(|name| name == CLUSTERS || name == CHANGES);
-    let home = parent(above);
-    let has_run = |folder: &Path| folder.join(LIFETIME).exists();
-    let is_home = !is_one_of_several || has_clusters || (has_run(folder) && !has_run(home));
-    if is_home { folder } else { home }
-}
-
-/// Data directory of the node whose `clusters/` has this folder. `None`: the folder is itself a data directory.
-pub fn node_above(cluster: &Path) -> Option<PathBuf> {
-    // The path can be `.`.
-    let cluster = std::path::absolute(cluster).ok()?;
-    let home = home_of(&cluster);
-    (home != cluster).then(|| home.to_owned())
-}
-
 /// Latest change of this cluster that waits for the switch.
 pub fn waiting_change_of(folder: &Path, lock: LockHash) -> Option<StoredChange> {
     changes_of(folder, lock).pop().filter(|change| !change.is_set_aside)
@@ -411,14 +390,6 @@ pub(crate) fn replaced_clusters(home: &Path) -> Vec<(PathBuf, Replacement)> {
     };
     let all = std::iter::once(home.to_owned()).chain(folders_in(&home.join(CLUSTERS)));
     all.filter_map(read).collect()
-}
-
-/// Subfolders, by name.
-pub(crate) fn folders_in(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut folders: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    folders.sort();
-    folders
 }
 
 /// Moves all changed clusters whose old key shares have stopped to the clusters of the node. Call this while no

@@ -4,24 +4,25 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_obol::cluster::{Claimant, KEY_LOCK_FILE, Network};
+use hearth_home::Installation;
+use hearth_home::draft::{CopyError, Draft, Unwritable, put, refuse_occupied};
+use hearth_home::folder::{DataFolder, LOCK, SIGNING_HISTORY};
+use hearth_home::key_shares::copies_in;
+use hearth_obol::cluster::{Claimant, KEY_LOCK_FILE};
 use hearth_signer::Progress;
 use hearth_signer::folder::{
     EncryptedKeystores, FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_sealed, transfer,
 };
 use hearth_slashing::{Form, ImportOptions, Interchange, OpenError, SlashingDb, StorageError};
 use hearth_text::text;
-use hearth_types::{LockHash, OperatorIndex};
+use hearth_types::{LockHash, Network, OperatorIndex};
 use thiserror::Error;
 
 use crate::charon::{HISTORY, copy_open_files};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
 use crate::cluster_keys::ClusterKeys;
-use crate::cluster_member::{copies_in, locked_validators};
+use crate::cluster_member::locked_validators;
 use crate::deposits::{self, DepositsError};
-use crate::draft::{CopyError, Draft, Unwritable, put, refuse_occupied};
-use crate::folder::{DataFolder, LOCK, SIGNING_HISTORY};
-use crate::installation::Installation;
 use crate::key_guard::{KeyGuardError, refuse_if_used};
 use crate::settings;
 use crate::slashing_data::{SlashingDataError, check_chain, check_reach, first_in_the_future_of, read_file};
@@ -71,7 +72,7 @@ impl<'a> From<&'a Path> for ClientHistory<'a> {
 pub enum ImportError {
     /// The target folder is not empty.
     #[error(transparent)]
-    Occupied(#[from] crate::Occupied),
+    Occupied(#[from] hearth_home::draft::Occupied),
     /// Node key, cluster lock or keystore passwords are not usable, or a Hearth node runs on the folder.
     #[error(transparent)]
     Open(#[from] OpenClusterError),

@@ -8,14 +8,13 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use hearth_home::clock;
 use hearth_obol::cluster::{
     Claimant, KEY_LOCK_FILE, KEY_LOCK_FRESH_MS, KEY_LOCK_REFRESH_MS, KeyInUse, KeyLock,
 };
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 use thiserror::Error;
-
-use crate::clock;
 
 /// Most bytes read of the file. A valid one has about 200.
 const MOST_BYTES: u64 = 64 << 10;

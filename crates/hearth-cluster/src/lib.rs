@@ -1,7 +1,6 @@
 //! The folder of a cluster: its files, and the commands on them that need no running node.
 //!
 //! ```text
-//! folder, installation   data folder of a node, and the folder of this computer's installation
 //! identity               node key and ENR
 //! plan, create           new clusters: a definition for a key ceremony, or all files from a trusted dealer
 //! keys, combine          validator keys: reading existing ones, combining key shares
@@ -28,7 +27,6 @@
 //! settings               the file settings.toml
 //! disclosure             decisions about the facts that the other operators see
 //! ssv                    key shares for operators of SSV Network
-//! draft                  atomic creation of folders
 //! ```
 //!
 //! All functions block. This crate has no async runtime and no connections to other operators.
@@ -41,26 +39,21 @@ mod change;
 mod changed_folder;
 mod charon;
 mod check;
-pub mod clock;
 mod cluster_folder;
 mod cluster_keys;
 mod cluster_member;
 mod combine;
 mod copied_history;
 mod create;
-mod damage;
 mod deposits;
 mod descriptions;
 pub mod disclosure;
-mod draft;
 mod exit_files;
 mod export;
-pub mod folder;
 mod formed;
 mod generation;
 mod identity;
 mod import;
-mod installation;
 mod key_guard;
 mod keys;
 mod old_generation;
@@ -68,7 +61,6 @@ mod old_shares;
 mod plan;
 mod registrations;
 mod report;
-mod resolve_path;
 pub mod settings;
 mod show;
 pub mod slashing_data;
@@ -77,6 +69,8 @@ mod stake_plan;
 mod stopped;
 mod testnet;
 mod verify;
+
+pub use hearth_obol::cluster::{Definition, DkgAlgorithm, Networks, cluster_words, threshold_warning};
 
 pub use activation::{ExpectedStart, QueueState};
 #[doc(hidden)]
@@ -96,27 +90,19 @@ pub use cluster_member::{ClusterMember, ClusterMemberError, open_key_shares};
 pub use combine::{Combination, CombineError, Combined, combine};
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
-pub use damage::DamagedFile;
 pub use deposits::{DepositsError, PlannedCredentials, add_deposits, checked_deposits, leave_out_funded};
 pub use descriptions::DESCRIPTIONS;
-pub use draft::{Occupied, Unwritable};
 pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};
 pub use export::{ExportError, Exported, export_charon};
 pub use formed::{CONFIRMED_OPERATORS, Keystores, SaveError, check_room, holds, save};
 pub use generation::{
-    AGREED_FEES, CHANGES, EARLIER_FEES, EXITS, LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster,
-    PreviousOperator, Replacement, SWITCH_STEPS, StoredChange, after_last_signer, changes_of, confirmed_change,
+    AGREED_FEES, EARLIER_FEES, EXITS, LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster, PreviousOperator,
+    Replacement, SWITCH_STEPS, StoredChange, after_last_signer, changes_of, confirmed_change,
     gap_before_first_start, hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers,
-    node_above, previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
-};
-pub use hearth_obol::cluster::{
-    Definition, DkgAlgorithm, IncompleteNetwork, Network, Networks, cluster_words, threshold_warning,
+    previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};
-pub use installation::{
-    DEMO_PREFIX, Installation, InstallationError, Keychain, KeychainError, NodeStart, STATE_VARIABLE,
-};
 pub use key_guard::{KeyGuard, KeyGuardError};
 pub use keys::{ExistingKeys, KeyOrder, KeysError, read_keys, read_keys_with};
 pub use old_generation::{OldGeneration, is_being_replaced};
@@ -128,7 +114,6 @@ pub use registrations::{FileState, RegistrationFile, RegistrationFileError};
 #[doc(hidden)]
 pub use report::read_any as read_any_report;
 pub use report::{ReportError, make_report, missing_notes, verify_report};
-pub use resolve_path::resolve_path;
 pub use show::{ClusterFacts, OperatorFacts, ValidatorFacts, fee_recipients, show, withdrawals};
 pub use stake_plan::{ChainStake, StakePlan, StakeState};
 pub use stopped::{StoppedNode, StoppedNodeError};

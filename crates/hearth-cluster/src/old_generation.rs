@@ -5,11 +5,12 @@
 
 use std::path::{Path, PathBuf};
 
+use hearth_home::folder::home_of;
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_types::LockHash;
 
 use crate::generation::{
-    PreviousCluster, Replacement, SWITCH_STEPS, home_of, replaced_clusters, stored_switch, waiting_change_of,
+    PreviousCluster, Replacement, SWITCH_STEPS, replaced_clusters, stored_switch, waiting_change_of,
 };
 
 /// Most generations that are counted.
@@ -66,14 +67,14 @@ pub fn is_being_replaced(folder: &Path, lock: LockHash) -> bool {
 #[cfg(test)]
 mod tests {
     use hearth_crypto::k1::NodeKey;
+    use hearth_home::Installation;
+    use hearth_home::folder::CLUSTERS;
     use hearth_obol::change::SwitchStep;
     use hearth_obol::enr::Enr;
     use hearth_types::{Epoch, OperatorIndex, ShareIndex};
 
     use super::*;
-    use crate::folder::CLUSTERS;
     use crate::generation::PreviousOperator;
-    use crate::installation::Installation;
 
     fn key(number: u8) -> NodeKey {
         NodeKey::from_bytes(&[number; 32]).unwrap()

@@ -9,18 +9,17 @@ use std::path::{Path, PathBuf};
 use hearth_api::keys::DestroyOldSharesReply;
 use hearth_files::read_stored;
 use hearth_files::write::{replace_private, sync_folder};
+use hearth_home::Installation;
+use hearth_home::folder::{CHANGES, LOCK, folders_in, home_of};
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_text::text;
 use hearth_types::LockHash;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::folder::LOCK;
 use crate::generation::{
-    CHANGES, CONFIRMED, PREVIOUS, PreviousCluster, Replacement, folders_in, hide_lock, home_of,
-    previous_clusters, replaced_clusters,
+    CONFIRMED, PREVIOUS, PreviousCluster, Replacement, hide_lock, previous_clusters, replaced_clusters,
 };
-use crate::installation::Installation;
 
 /// File in a cluster's folder with the places of its backups.
 const PLACES: &str = "backup-places.json";
@@ -206,10 +205,10 @@ fn wipe(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_home::folder::CLUSTERS;
     use hearth_types::{Epoch, ShareIndex};
 
     use super::*;
-    use crate::folder::CLUSTERS;
 
     #[test]
     fn only_replaced_key_shares_are_destroyed_and_their_backups_too() {

@@ -6,20 +6,19 @@ use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_beacon::{DownloadError, InvalidNodeUrl, NodeUrl, block_on, download};
 use hearth_files::NotText;
 use hearth_files::read::clean_json;
+use hearth_home::draft::{Unwritable, put_whole};
+use hearth_home::{clock, resolve_path};
 use hearth_obol::cluster::{
-    Definition, DkgAlgorithm, LONG_MATCHING_WORDS, Network, ParseError, Plan, PlanError, long_matching_words,
-    new_uuid, threshold_warning, timestamp_text,
+    Definition, DkgAlgorithm, LONG_MATCHING_WORDS, ParseError, Plan, PlanError, long_matching_words, new_uuid,
+    threshold_warning, timestamp_text,
 };
 use hearth_obol::enr::{Enr, EnrError};
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare};
-use hearth_types::{Gwei, Root, Threshold};
+use hearth_types::{Gwei, Network, Root, Threshold};
 use thiserror::Error;
 use zeroize::Zeroizing;
 
-use crate::clock;
-use crate::draft::{Unwritable, put_whole};
-use crate::resolve_path::resolve_path;
 use crate::verify::{ClusterFile, ClusterFileError, is_web_page};
 
 const GWEI_PER_ETH: u64 = 1_000_000_000;

@@ -10,12 +10,12 @@ use hearth_api::text::plain;
 use hearth_crypto::k1::NodePublicKey;
 use hearth_files::{ReadError, read_json};
 use hearth_obol::charter::{ClusterSize, MonthlyReport, OperatorMonth, monthly_report};
-use hearth_obol::cluster::{Network, UsableLock, matching_words};
+use hearth_obol::cluster::{UsableLock, matching_words};
 use hearth_obol::month::{DAY_HOURS, Month, date_of};
 use hearth_obol::wire::notes::{ExportedNote, Note, Notes};
 use hearth_obol::wire::seen_note::{SEEN_NOTE, seen_day};
 use hearth_text::text;
-use hearth_types::{OperatorIndex, ShareIndex, UnixMillis, operators_needed};
+use hearth_types::{Network, OperatorIndex, ShareIndex, UnixMillis, operators_needed};
 use thiserror::Error;
 
 use crate::verify::{ClusterFileError, VerifyOptions};

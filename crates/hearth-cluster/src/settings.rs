@@ -14,6 +14,7 @@ use hearth_duties::LeaderMismatchPolicy;
 use hearth_files::read::read_stream;
 use hearth_files::write::replace_private;
 use hearth_files::{ReadError, decode, names};
+use hearth_home::folder::{FolderError, refuse_newer};
 use hearth_obol::cluster::Networks;
 use hearth_ssv::OwnerAddress;
 use hearth_text::text;
@@ -22,13 +23,11 @@ use hearth_types::{Builder, ValidatorPubkey};
 use serde::Deserialize;
 use thiserror::Error;
 
-use crate::folder::{FolderError, refuse_newer};
 use crate::testnet::Testnet;
 use crate::verify::VerifyOptions;
 pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
 pub use proposals::{builders_at, check_gas_limit};
-pub use size::first_faults;
-pub use size::{TooLarge, check_size};
+pub use size::{TooLarge, check_size, first_faults};
 pub use values::line_of;
 
 /// Name of the file in the data directory.
@@ -460,6 +459,29 @@ mod tests {
             ("", vec![]),
         ] {
             assert_eq!(named(servers), expected);
+        }
+    }
+
+    // Shows: newer-data-folder
+    #[test]
+    fn older_program_refuses_a_newer_folder_and_leaves_it_unchanged() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = [
+            ("data-format", "1000 99.0.0\n"),
+            ("settings.toml", "nickname = 'Maya'\nof-a-later-version = true\n"),
+            ("slashing.sqlite", "tables of a later version"),
+        ];
+        for (name, content) in files {
+            std::fs::write(folder.path().join(name), content).unwrap();
+        }
+        let refused = hearth_home::folder::DataFolder::open(folder.path()).unwrap_err().to_string();
+        let settings = Settings::load(folder.path()).unwrap_err().to_string();
+        for sentence in [refused, settings] {
+            assert!(sentence.contains("99.0.0") && sentence.contains("Update Hearth"), "{sentence}");
+        }
+        assert_eq!(folder.path().read_dir().unwrap().count(), files.len(), "a file was added");
+        for (name, content) in files {
+            assert_eq!(std::fs::read_to_string(folder.path().join(name)).unwrap(), content, "{name}");
         }
     }
 }

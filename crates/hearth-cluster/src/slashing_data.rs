@@ -12,20 +12,20 @@ use hearth_api::slashing::{
     ImportedValidator, RecordKeys, RecordReach, RecordedValidator, SlashingExportReply, SlashingImportReply,
     SlashingReply,
 };
-use hearth_obol::cluster::{Network, Networks};
+use hearth_home::clock;
+use hearth_home::draft::{Unwritable, put_whole};
+use hearth_obol::cluster::Networks;
 use hearth_slashing::{
     EpochStart, Extent, Form, ImportOptions, Interchange, InterchangeError, SlashingDb, StorageError,
 };
 use hearth_text::text;
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
+    ChainSpec, Epoch, ForkName, ForkSchedule, Network, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::clock;
 use crate::cluster_keys::ClusterKeys;
-use crate::draft::{Unwritable, put_whole};
 
 /// Error of a summary, export or import. The signing history is unchanged.
 #[derive(Debug, Error)]

@@ -16,11 +16,23 @@ use std::path::{Path, PathBuf};
 use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
 use hearth_files::{ReadError, read, read_text};
+use hearth_home::draft::{Unwritable, put_whole};
+use hearth_home::{clock, resolve_path};
 use hearth_obol::cluster::AmountError;
 use hearth_signer::keystore::Password;
+pub use hearth_ssv::ceremony::{Change, Proofs, Terms};
 use hearth_ssv::ceremony::{InvalidTerms, ProofsError};
+pub use hearth_ssv::contract::{
+    ClusterSnapshot, ContractRefusal, Currency, DepositDue, Funding, OperatorFacts, RegistrationProblem,
+    USUAL_DAYS, ether, short_ether, yearly,
+};
+pub use hearth_ssv::keyshares::Registration;
 use hearth_ssv::keyshares::{KeysharesError, MOST_BYTES, OwnShareError, SplitError, split_keys};
 use hearth_ssv::{InvalidOperatorKey, OperatorPublicKey, SealedKeyError};
+pub use hearth_ssv::{
+    InvalidOperators, KeyShares, KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators,
+    OwnerAddress, OwnerNonce,
+};
 use hearth_types::typed::bare;
 use thiserror::Error;
 use zeroize::Zeroizing;
@@ -33,23 +45,9 @@ pub use choice::{TypedOperators, choice_warnings, parse_operators};
 pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
-pub use hearth_ssv::ceremony::{Change, Proofs, Terms};
-pub use hearth_ssv::contract::{
-    ClusterSnapshot, ContractRefusal, Currency, DepositDue, Funding, OperatorFacts, RegistrationProblem,
-    USUAL_DAYS, ether, short_ether, yearly,
-};
-pub use hearth_ssv::keyshares::Registration;
-pub use hearth_ssv::{
-    InvalidOperators, KeyShares, KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators,
-    OwnerAddress, OwnerNonce,
-};
 pub use registered::RegisteredValidators;
 pub use registration::{ChainCheck, Coverage, RegistrationPlan, check_on_chain, plan_registration};
 pub use report::{ClusterReport, OperatorReport, StatusReport, Subject, look_up, operators, status};
-
-use crate::clock;
-use crate::draft::{Unwritable, put_whole};
-use crate::resolve_path::resolve_path;
 
 /// Size limit of a file with an operator key. A sealed one has 4 KiB.
 const MOST_KEY_BYTES: u64 = 64 << 10;

@@ -5,13 +5,14 @@ use std::path::Path;
 use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
-use hearth_obol::cluster::{Network, Networks};
+use hearth_home::folder::DataFolder;
+use hearth_obol::cluster::Networks;
 use hearth_slashing::{OpenError, SlashingDb};
+use hearth_types::Network;
 use thiserror::Error;
 
 use crate::cluster_folder::{ClusterFolder, OpenClusterError};
 use crate::cluster_keys::ClusterKeys;
-use crate::folder::DataFolder;
 use crate::slashing_data::{self, SlashingDataError, first_in_the_future_of};
 use crate::verify::VerifyOptions;
 

@@ -1,7 +1,7 @@
 //! Description of a private test network.
 
-use hearth_obol::cluster::{Network, Networks};
-use hearth_types::ForkVersion;
+use hearth_obol::cluster::Networks;
+use hearth_types::{ForkVersion, Network};
 use serde::Deserialize;
 
 /// Private test network.

@@ -4,14 +4,14 @@ use std::path::{Path, PathBuf};
 
 use hearth_beacon::{BeaconError, ExecutionClient, InvalidNodeUrl, NoTrustRoots, NodeUrl, block_on};
 use hearth_files::{ReadError, read_json};
+use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{
-    ContractSignature, Definition, Lock, MAX_FILE_BYTES, Network, Networks, ParseError, Unusable, UsableLock,
+    ContractSignature, Definition, Lock, MAX_FILE_BYTES, Networks, ParseError, Unusable, UsableLock,
 };
 use hearth_text::text;
-use hearth_types::{ForkVersion, LockHash};
+use hearth_types::{ForkVersion, LockHash, Network};
 use thiserror::Error;
 
-use crate::folder::LOCK;
 use crate::testnet::Testnet;
 
 /// Options for verifying cluster files.

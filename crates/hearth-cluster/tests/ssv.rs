@@ -8,12 +8,12 @@ mod ssv_world;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use hearth_cluster::Installation;
 use hearth_cluster::ssv::{
     ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, Operators, OwnerNonce,
     StatusReport, Subject, check_on_chain, follow, look_up, operators, plan_registration,
     registered_validators, ssv_network, status,
 };
+use hearth_home::Installation;
 use hearth_ssv::contract::{ClusterId, ClusterSnapshot, FollowError, OwnerAction, RegistrationProblem};
 use hearth_types::{ExecutionAddress, ForkVersion};
 

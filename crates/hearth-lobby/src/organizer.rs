@@ -2,10 +2,10 @@
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_obol::change::Change;
-use hearth_obol::cluster::{Definition, Network, PlanError, timestamp_text};
+use hearth_obol::cluster::{Definition, PlanError, timestamp_text};
 use hearth_obol::enr::{Enr, EnrError};
 use hearth_text::text;
-use hearth_types::{LockHash, Root, UnixMillis};
+use hearth_types::{LockHash, Network, Root, UnixMillis};
 use minicbor::{Decode, Encode};
 use rand::CryptoRng;
 use thiserror::Error;

@@ -1,10 +1,10 @@
 //! Parameters of the future cluster.
 
 use hearth_crypto::k1::{NodePublicKey, checksum_address};
-use hearth_obol::cluster::{Addresses, Creator, Definition, DkgAlgorithm, Network, Plan, PlanError, Version};
+use hearth_obol::cluster::{Addresses, Creator, Definition, DkgAlgorithm, Plan, PlanError, Version};
 use hearth_obol::enr::Enr;
 use hearth_text::text;
-use hearth_types::{ExecutionAddress, ForkVersion};
+use hearth_types::{ExecutionAddress, ForkVersion, Network};
 use minicbor::{Decode, Encode};
 use thiserror::Error;
 

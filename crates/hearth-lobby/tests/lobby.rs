@@ -8,9 +8,9 @@ use hearth_lobby::{
     Field, Invite, InviteError, JoinError, LINK, Organizer, OrganizerReply, Participant, ParticipantStatus,
     Refusal, ReplyEffect, Report,
 };
-use hearth_obol::cluster::{Definition, Network, Networks, Version};
+use hearth_obol::cluster::{Definition, Networks, Version};
 use hearth_obol::enr::Enr;
-use hearth_types::{Gwei, LockHash, Root, UnixMillis};
+use hearth_types::{Gwei, LockHash, Network, Root, UnixMillis};
 use proptest::prelude::*;
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;

@@ -24,16 +24,16 @@ use hearth_api::publish::Watcher;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
 use hearth_beacon::BeaconNodes;
 use hearth_history::History;
+use hearth_home::clock;
 use hearth_obol::absence::{AbsencePlanner, AbsenceReason, AbsenceRequest, AbsenceStage, Output, Turn};
 use hearth_obol::wire::absence_note::permission_note;
-use hearth_setup::Mailbox;
+use hearth_runtime::Mailbox;
 use hearth_status::RESTART_MS;
 use hearth_text::text;
 use hearth_types::{ChainSpec, LockHash, OperatorIndex, UnixMillis};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep};
 
-use crate::clock;
 use crate::metrics::Metrics;
 use crate::peer_protocols::{OperatorNotes, PeerProtocolsHandle};
 use crate::status::{ClusterEvent, ClusterStatusSender};

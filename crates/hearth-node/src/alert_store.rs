@@ -9,11 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hearth_api::alerts::{Alert, Severity};
+use hearth_runtime::StoredFile;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::task::JoinHandle;
-
-use crate::stored_file::StoredFile;
 
 /// Name of the file in the data directory.
 const FILE_NAME: &str = "alerts.json";

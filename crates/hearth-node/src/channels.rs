@@ -23,8 +23,8 @@ use hearth_api::incidents::NodeIncidents;
 use hearth_api::publish::Watcher;
 use hearth_api::view::NodeView;
 use hearth_channels::{AlertMessage, AlertSender, DeliveryError, Digest, Moment, Outbox, Try, check, goes_to};
-use hearth_cluster::Installation;
-use hearth_setup::{Mailbox, run_blocking};
+use hearth_home::{Installation, clock};
+use hearth_runtime::{Mailbox, run_blocking};
 use hearth_status::is_alert_code;
 use hearth_text::text;
 use hearth_types::UnixMillis;
@@ -32,8 +32,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
 use crate::alert_store::AlertStore;
-use crate::clock;
 use crate::lifetime::{Lifetime, Record};
+use crate::local_time;
 use beat::Beat;
 pub(crate) use exit_message::send_exit_alert;
 pub use exit_message::{ExitReport, report_exit};
@@ -172,7 +172,7 @@ impl AlertDispatcher {
             pending: JoinSet::new(),
             telling: NotificationSettings::default(),
             digest: Digest::default(),
-            local: clock::local,
+            local: local_time::local,
             posted,
             questions,
         };

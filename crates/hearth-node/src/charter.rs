@@ -12,7 +12,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use self::view::ClusterCharter;
 use hearth_api::charter::{CharterChange, CharterForm, CharterReply, ReportReply, ReportRequest};
 use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
@@ -20,6 +19,7 @@ use hearth_api::text::plain;
 use hearth_api::view::NodeView;
 use hearth_duties::Cluster;
 use hearth_history::History;
+use hearth_home::clock;
 use hearth_obol::charter::{Charters, ClusterSize, with_known_signatures};
 use hearth_obol::month::Month;
 use hearth_obol::wire::CLIENT;
@@ -30,7 +30,7 @@ use hearth_obol::wire::charter_note::{
 use hearth_obol::wire::drill_note::DRILL_NOTE;
 use hearth_obol::wire::notes::{ExportedNote, Note};
 use hearth_obol::wire::seen_note::SEEN_NOTE;
-use hearth_setup::sentence;
+use hearth_runtime::sentence;
 use hearth_status::describe_charters;
 use hearth_text::text;
 use hearth_types::{
@@ -38,7 +38,7 @@ use hearth_types::{
 };
 use tokio::sync::Notify;
 
-use crate::clock;
+use self::view::ClusterCharter;
 use crate::metrics::Metrics;
 use crate::peer_protocols::PeerProtocolsHandle;
 use crate::status::{ClusterEvent, ClusterStatusSender};

@@ -14,14 +14,14 @@ mod trend;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use hearth_setup::Mailbox;
+use hearth_home::clock::now;
+use hearth_runtime::Mailbox;
 use hearth_status::Machine;
 use hearth_types::ClockAccuracy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::battery::Power;
-use crate::clock::now;
 use crate::status::{StatusEvent, StatusSender};
 pub(crate) use beacons::find_beacons;
 pub(crate) use clock::offset as clock_offset;

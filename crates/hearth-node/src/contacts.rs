@@ -16,15 +16,15 @@ use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{ClusterView, NodeState, NodeView, OperatorState, OperatorStatus};
 use hearth_channels::{AlertMessage, AlertMessageKind, Contact, DeliveryError};
+use hearth_home::clock;
 use hearth_obol::wire::about_note::WakeAddress;
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_text::{listed, text};
 use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis, faulty_tolerated};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::channels::ChannelsHandle;
-use crate::clock;
 use crate::peer_protocols::OperatorNotes;
 use crate::status::{ClusterEvent, ClusterStatusSender};
 use book::ContactBook;

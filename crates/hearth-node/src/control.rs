@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use hearth_cluster::folder::DataFolder;
+use hearth_home::folder::DataFolder;
 use hearth_update::{Disk, Manager, Next, ProgramFiles, Publisher, this_version};
 use tokio_util::sync::CancellationToken;
 

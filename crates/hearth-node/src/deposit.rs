@@ -14,13 +14,13 @@ use hearth_api::deposit::{
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_cluster::CONFIRMED_OPERATORS;
 use hearth_files::write::replace_private;
+use hearth_home::clock;
 use hearth_obol::wire::deposit_note::{self, DepositNote};
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::Gwei;
 use serde::{Deserialize, Serialize};
 
-use crate::clock;
 use crate::peer_protocols::PeerProtocolsHandle;
 use crate::status::{ClusterEvent, ClusterStatusSender};
 pub(crate) use watch::{StakeLink, StakeWatch};

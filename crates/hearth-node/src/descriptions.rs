@@ -9,7 +9,7 @@ use hearth_api::diversity::{Dependency, DescribeOperatorReply, DescribeOperatorR
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_cluster::DESCRIPTIONS;
 use hearth_files::write::replace_private;
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_status::typed_parts;
 use hearth_text::text;
 use hearth_types::BeaconClients;

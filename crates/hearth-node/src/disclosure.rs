@@ -21,7 +21,7 @@ use hearth_cluster::BackupNotes;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_obol::wire::about_note::MOST_WAKE_BYTES;
 use hearth_obol::wire::notes::Note;
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 use tokio::sync::{Notify, watch};

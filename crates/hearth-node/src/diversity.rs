@@ -7,8 +7,8 @@ use hearth_api::diversity::{DiversityReply, DiversityRequest, OfflineTogether, W
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::history::Period;
 use hearth_api::view::{ClusterView, NodeView};
-use hearth_cluster::clock::day;
 use hearth_history::History;
+use hearth_home::clock::day;
 use hearth_status::{offline_together, offline_without, typed_parts, what_if, with_other_part};
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};

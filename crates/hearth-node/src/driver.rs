@@ -20,14 +20,16 @@ use hearth_duties::{
     Alarm, BeaconResponse, Combination, ConsensusDraft, ConsensusMessage, Deadlined, DutyEvent, Input, Output,
     PartialSet, Workflow,
 };
+use hearth_home::clock;
 use hearth_obol::wire::notes::NoteContradiction;
-use hearth_obol::wire::partial;
 use hearth_obol::wire::priority::PRIORITY_PROTOCOL;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
 use hearth_obol::wire::{
-    CONSENSUS_PROTOCOL, DutyGater, NEW_PARTIALS_PROTOCOL, ObolProtocol, PARTIALS_PROTOCOL, partials_protocol,
+    CONSENSUS_PROTOCOL, DutyGater, NEW_PARTIALS_PROTOCOL, ObolProtocol, PARTIALS_PROTOCOL, partial,
+    partials_protocol,
 };
 use hearth_p2p::Event;
+use hearth_runtime::{LoopMonitor, TaskMonitor};
 use hearth_text::text;
 use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex};
 use tokio::sync::mpsc;
@@ -36,7 +38,6 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::alarms::Alarms;
-use crate::clock;
 use crate::driver_error::DriverError;
 use crate::event::{NodeEvent, Observer};
 use crate::evidence::EquivocationProof;
@@ -45,7 +46,6 @@ use crate::metrics::Metrics;
 use crate::peer_protocols::{Effect, NodeContext, PeerProtocol, PeerProtocols, ProtocolEvent};
 use crate::signing::SigningThread;
 use crate::status::{ClusterEvent, ClusterStatusSender, SigningObstacle, StatusEvent};
-use crate::task_monitor::{LoopMonitor, TaskMonitor};
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
 pub(crate) use consensus::Consensus;

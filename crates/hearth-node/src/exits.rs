@@ -14,7 +14,7 @@ use hearth_api::exit::{ExitReply, ExitRequest};
 use hearth_cluster::EXITS;
 use hearth_duties::Input;
 use hearth_files::write::replace_private;
-use hearth_setup::{not_stored, run_blocking};
+use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::{Approved, ValidatorPubkey};
 use serde::{Deserialize, Serialize};

@@ -7,10 +7,9 @@
 use std::time::Duration;
 
 use hearth_beacon::NodeStatus;
+use hearth_home::clock;
 use hearth_types::{ChainSpec, Epoch, OperatorIndex, UnixMillis};
 use tokio::sync::watch;
-
-use crate::clock;
 
 /// Epochs reserved for the restart of one operator.
 const EPOCHS_EACH: u64 = 2;

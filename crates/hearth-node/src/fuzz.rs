@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use hearth_crypto::SecretKey;
 use hearth_duties::{Cluster, ClusterValidator, ValidatorRecord};
+use hearth_runtime::http_server::answer_all;
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root, ScheduledFork, Threshold,
     UnixMillis, ValidatorIndex, ValidatorPubkey,
@@ -14,7 +15,6 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc;
 
 use crate::checks::clock_offset;
-use crate::http_server::answer_all;
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
 

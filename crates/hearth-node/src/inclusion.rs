@@ -18,10 +18,10 @@ use hearth_history::chain_search::{
     Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
 };
 use hearth_history::{History, Whose};
+use hearth_home::clock;
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, UnixMillis, ValidatorIndex};
 use tokio::sync::{mpsc, watch};
 
-use crate::clock;
 use crate::metrics::Metrics;
 use crate::status::{ClusterEvent, StatusSender};
 use crate::task_result::TaskResult;

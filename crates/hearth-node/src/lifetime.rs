@@ -13,12 +13,13 @@ use std::time::Duration;
 
 use hearth_api::incidents::{Downtime, NodeIncidents, UnexpectedExit};
 use hearth_api::view::Mode;
-use hearth_cluster::folder::LIFETIME;
 use hearth_files::write::replace_private;
+use hearth_home::clock;
+use hearth_home::folder::LIFETIME;
 use hearth_types::UnixMillis;
 use tokio::task::JoinHandle;
 
-use crate::clock;
+use crate::local_time;
 pub(crate) use record::Record;
 pub use stopped::{StopReason, allow_start, record_export, stop_reason};
 
@@ -111,7 +112,7 @@ impl Lifetime {
 
     /// Incidents for the status view.
     pub(crate) fn incidents(&self) -> NodeIncidents {
-        let at = |ms| clock::local(UnixMillis::new(ms)).clock();
+        let at = |ms| local_time::local(UnixMillis::new(ms)).clock();
         self.with(|record| {
             let exit = record.latest_exit().map(|(exit, times)| UnexpectedExit {
                 at_ms: exit.at_ms,

@@ -5,7 +5,7 @@
 mod dashboard;
 mod rules;
 
-use hearth_api::system::System;
+use hearth_types::system::System;
 
 pub use dashboard::dashboard;
 pub use rules::rules;

@@ -13,31 +13,28 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use hearth_cluster::Installation;
-use hearth_cluster::folder::DataFolder;
 use hearth_cluster::settings::Settings;
 use hearth_files::data_format;
+use hearth_home::folder::DataFolder;
+use hearth_home::{Installation, clock};
+use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::{FormingHandle, LobbyResources, settle_formed};
 use hearth_setup::{ClusterImporter, KeysHandle, SettingsHandle, check_settings};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::channels::{AlertDispatcher, send_exit_alert};
-use crate::clock;
 use crate::control::Control;
 use crate::driver_error::DriverError;
 use crate::event::Observer;
-use crate::heap;
-use crate::left_out;
 use crate::lifetime::{Lifetime, Record, StopReason};
 use crate::restart::{RestartHandle, RestartTask};
 pub use crate::run_error::RunError;
-use crate::service_manager;
 use crate::signing::SignerPlace;
 use crate::ssv_follow::SsvFollow;
 use crate::status_service::{SetupHandles, StatusService};
-use crate::task_monitor::TaskMonitor;
 use crate::updates::{UpdateTask, UpdatesHandle};
+use crate::{heap, left_out, service_manager};
 use attempts::NodeContext;
 use cluster_set::clusters_of;
 
@@ -54,7 +51,7 @@ pub async fn run(
 ) -> Result<(), RunError> {
     heap::limit();
     let control = control.into();
-    let tries = (&left_out::pause as _, TaskMonitor::new());
+    let tries = (&left_out::pause as _, TaskMonitor::default());
     tokio::select! {
         outcome = run_with((folder, settings, installation), observer, control, tries) => outcome,
         never = heap::keep_small() => match never {},

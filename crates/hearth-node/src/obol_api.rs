@@ -14,13 +14,14 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_beacon::{BeaconError, InvalidNodeUrl, NoTrustRoots, WebService};
-use hearth_cluster::folder::LOCK;
 use hearth_cluster::{RegistrationFile, StakePlan, VerifyOptions, read_bounded};
 use hearth_crypto::Signature;
 use hearth_crypto::k1::NodeKey;
 use hearth_duties::Cluster;
+use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{ObolRequest, ObolUser, Oversize, ParseError};
-use hearth_setup::{SettingsHandle, WeakMailbox};
+use hearth_runtime::WeakMailbox;
+use hearth_setup::SettingsHandle;
 use hearth_text::text;
 use hearth_types::{ChainSpec, DomainError, LockHash, NonSlashableMessage, ValidatorPubkey};
 use thiserror::Error;

@@ -22,22 +22,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::explain::OperatorAccount;
-use hearth_cluster::Installation;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_cluster::settings::Settings;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_duties::{Cluster, Input};
+use hearth_home::{Installation, clock};
 use hearth_obol::wire::fee_recipient::FeeRecipientVotes;
 use hearth_obol::wire::notes::{ExportedNote, Note, NoteContradiction, Notes};
 use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::{Bytes, Host, Pattern, Protocol, Reply};
-use hearth_setup::Mailbox;
+use hearth_runtime::Mailbox;
 use hearth_types::{ChainSpec, Duty, Epoch, LockHash, OperatorIndex};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
-use crate::clock;
 use crate::event::Observer;
 use crate::evidence::EquivocationProof;
 use crate::metrics::Metrics;

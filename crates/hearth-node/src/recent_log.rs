@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::{LogLevel, LogLine, LogsReply, LogsRequest};
 use hearth_api::text::plain;
+use hearth_home::clock;
 use hearth_text::text;
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id};
@@ -16,8 +17,6 @@ use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::LookupSpan;
-
-use crate::clock;
 
 /// Memory for the lines. The oldest ones make room.
 const MOST_BYTES: usize = 1 << 20;

@@ -7,16 +7,14 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::{Json, Router};
 use hearth_obol::enr::Enr;
+pub use hearth_p2p::RelayEvent;
 use hearth_p2p::{RelayBounds, RelayServer, StartError, public_key_of, serve_relay};
+use hearth_runtime::http_server::{self, Bounds};
 use hearth_signer::identity::{self, IdentityError};
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
-
-use crate::http_server::{self, Bounds};
-
-pub use hearth_p2p::RelayEvent;
 
 /// Name of the relay's key file.
 const KEY: &str = "relay-private-key";

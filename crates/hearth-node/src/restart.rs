@@ -8,7 +8,7 @@ use hearth_api::forming::FormingStage;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{NodeState, NodeView};
 use hearth_obol::absence::AbsenceReason;
-use hearth_setup::Mailbox;
+use hearth_runtime::Mailbox;
 use hearth_setup::forming::{FormingHandle, Order as FormingOrder};
 use hearth_status::without_this_node;
 use hearth_text::text;

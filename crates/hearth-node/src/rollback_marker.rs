@@ -4,8 +4,8 @@
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::Installation;
 use hearth_files::write::replace_private;
+use hearth_home::Installation;
 use hearth_slashing::RollbackMarker;
 use hearth_text::text;
 use hearth_types::{Epoch, LockHash, ShareIndex};

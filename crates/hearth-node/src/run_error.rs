@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use hearth_beacon::{ConnectError, InvalidNodeUrl};
-use hearth_cluster::folder::FolderError;
 use hearth_cluster::settings::SettingsError;
 use hearth_cluster::{ClusterMemberError, KeyGuardError};
+use hearth_home::folder::FolderError;
 use hearth_text::text;
 use hearth_types::ForkVersion;
 use thiserror::Error;

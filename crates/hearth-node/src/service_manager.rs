@@ -4,9 +4,8 @@
 use std::time::Duration;
 
 use hearth_api::publish::Watcher;
-
-use crate::clock;
-use crate::task_monitor::TaskMonitor;
+use hearth_home::clock;
+use hearth_runtime::TaskMonitor;
 
 /// A loop without progress for longer hangs.
 const HANGS: Duration = Duration::from_secs(30);

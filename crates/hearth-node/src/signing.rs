@@ -7,11 +7,12 @@ use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use hearth_cluster::Installation;
 use hearth_crypto::Signature;
 use hearth_duties::{
     CheckReply, CheckRequest, DutyMessage, Input, Objection, SignReply, SignRequest, Signable,
 };
+use hearth_home::Installation;
+use hearth_runtime::join_within;
 use hearth_signer::{NonSlashableMessage, Signer};
 use hearth_signer_process::{
     Check, Confinement, Decision, DutyMessages, EndEpoch, EpochEnd, HexBytes, Message, OpenHistory,
@@ -23,7 +24,6 @@ use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, SignatureBytes, ValidatorPu
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 
-use crate::blocking::join_within;
 use crate::driver_error::DriverError;
 use crate::peer_history;
 use crate::rollback_marker::RollbackMarkerFile;

@@ -10,13 +10,13 @@ use hearth_api::slashing::{
 };
 use hearth_cluster::ClusterKeys;
 use hearth_cluster::slashing_data::{check_chain, read, rename, write};
-use hearth_setup::{Mailbox, WeakMailbox, absolute, run_blocking};
+use hearth_home::clock;
+use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
 use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
 use hearth_text::text;
 use hearth_types::{ChainSpec, UnixMillis};
 use tokio::sync::{Mutex, mpsc, oneshot};
 
-use crate::clock;
 use crate::signing::Work;
 use crate::task_result::{GateEvent, TaskResult};
 
@@ -184,7 +184,7 @@ mod tests {
         let signer = hearth_signer::Signer::new(hearth_signer::Keyring::new([]), record);
         let (results, _none) = mpsc::channel(1);
         let driver = results.clone();
-        let installation = hearth_cluster::Installation::at(folder.path().join("state"));
+        let installation = hearth_home::Installation::at(folder.path().join("state"));
         let share = hearth_types::ShareIndex::new(1).unwrap();
         let marker = crate::rollback_marker::RollbackMarkerFile::of(
             &installation,

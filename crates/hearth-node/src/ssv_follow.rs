@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use hearth_cluster::folder::cluster_folders;
 use hearth_cluster::settings::Settings;
 use hearth_cluster::ssv::{
     ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, OwnerAddress, Progress,
     RegisteredValidators, follow, short_ether, yearly,
 };
+use hearth_home::clock;
+use hearth_home::folder::cluster_folders;
 use hearth_setup::SettingsHandle;
 use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
 use hearth_text::text;
 use hearth_types::UnixMillis;
 use tokio::time::sleep;
 
-use crate::clock;
 use crate::metrics::SsvRunway;
 use crate::ssv_reader::{PATIENCE, read_chain};
 use crate::status::{StatusEvent, StatusSender};

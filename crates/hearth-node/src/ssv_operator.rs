@@ -14,7 +14,9 @@ use axum::extract::{ConnectInfo, DefaultBodyLimit};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use hearth_home::clock;
 use hearth_p2p::home_network;
+use hearth_runtime::http_server::{self, Bounds};
 use hearth_ssv::ceremony::{CeremonyOperator, MOST_BODY_BYTES, Refusal, Route};
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use rustls::ServerConfig;
@@ -22,9 +24,6 @@ use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
-
-use crate::clock;
-use crate::http_server::{self, Bounds};
 
 const BOUNDS: Bounds =
     Bounds { connections: 64, idle: Duration::from_secs(30), answer: Duration::from_secs(60) };

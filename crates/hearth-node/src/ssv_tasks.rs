@@ -19,7 +19,7 @@ use hearth_api::ssv::{
     SsvChecked, SsvMade, SsvOperators, SsvProgress, SsvReply, SsvStartRequest, SsvStep, SsvTask, SsvTaskKind,
     SsvWatched,
 };
-use hearth_cluster::Installation;
+use hearth_home::Installation;
 use hearth_setup::SettingsHandle;
 use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;

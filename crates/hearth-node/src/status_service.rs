@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::publish::Watcher;
 use hearth_history::{ClusterReplacement, History};
+use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
 use hearth_status::Publisher;
@@ -24,7 +25,6 @@ use crate::metrics::{SsvRunway, StatusMetrics};
 use crate::restart::RestartHandle;
 use crate::ssv_tasks::SsvTasks;
 use crate::status::{DutyFinder, Membership, StatusEvent, StatusSender, StatusView};
-use crate::task_monitor::TaskMonitor;
 use crate::updates::{NodeHandles, UpdatesHandle};
 use crate::watch_list::WatchList;
 

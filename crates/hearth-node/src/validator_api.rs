@@ -29,13 +29,13 @@ use hearth_duties::{
     ClientSignature, ClientSigned, ClientWork, Cluster, DutyMessage, Input, OfferOutcome, Part,
     SignatureRequest, ValidatorRecord, may_wait,
 };
+use hearth_home::clock;
+use hearth_runtime::http_server::{self, Bounds, LARGEST_BODY};
 use hearth_types::{ChainSpec, Duty, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorPubkey};
 use serde_json::json;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::clock;
-use crate::http_server::{self, Bounds, LARGEST_BODY};
 use crate::task_result::TaskResult;
 
 /// Shortest silence that is reported. A client sends requests in every epoch, but less often if epochs are

@@ -7,11 +7,10 @@ use std::sync::Arc;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::performance::{MOST_WATCHED, WatchReply, WatchRequest};
 use hearth_history::History;
+use hearth_home::clock;
 use hearth_text::text;
 use hearth_types::ValidatorIndex;
 use tokio::sync::{Mutex, watch};
-
-use crate::clock;
 
 /// Highest number of validators on a chain.
 ///

@@ -25,13 +25,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_cluster::folder::DataFolder;
-use hearth_cluster::{Installation, KeyGuard, VerifyOptions, check_room};
+use hearth_cluster::{KeyGuard, VerifyOptions, check_room};
+use hearth_home::Installation;
+use hearth_home::folder::DataFolder;
 use hearth_obol::ceremony::Ceremony;
-use hearth_obol::cluster::{Definition, Network, Networks, check_all_addresses, weak_threshold};
+pub use hearth_obol::ceremony::Release;
+use hearth_obol::cluster::{Definition, Networks, check_all_addresses, weak_threshold};
 use hearth_signer::identity;
 use hearth_text::text;
-use hearth_types::{Approved, LockHash, OperatorIndex, Threshold};
+use hearth_types::{Approved, LockHash, Network, OperatorIndex, Threshold};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::sync::mpsc;
@@ -40,16 +42,14 @@ use zeroize::Zeroizing;
 
 use crate::Planned;
 use crate::relay_finder::RelayQuery;
-use connections::{Connections, host_config};
-use drive::Driver;
-use files::{ClusterFiles, Place};
-use journal::{About, Journal, Past};
-
 pub(crate) use change::peers_after;
 pub use change::{ChangeConfig, ConnectionKeys, peers_in_change, renewal_step_words, run_change};
+use connections::{Connections, host_config};
+use drive::Driver;
 pub use error::CeremonyError;
-pub use hearth_obol::ceremony::Release;
+use files::{ClusterFiles, Place};
 pub use journal::FILE_NAME as CEREMONY_FILE;
+use journal::{About, Journal, Past};
 pub(crate) use journal::{FILE_NAME as JOURNAL, forget};
 
 /// Protocol with which a restarted node asks its peers whether they are still in the ceremony. They then send

@@ -6,17 +6,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{ImportCharonRequest, NewClusterReply, RestoreBackupRequest};
-use hearth_cluster::folder::{CLUSTERS, DataFolder, FolderError, LOCK, cluster_folders};
 use hearth_cluster::settings::testnet_described_in;
 use hearth_cluster::{
-    BackupFacts, ClientHistory, ClusterFileError, ImportError, Imported, Installation, VerifyOptions,
-    has_usable_keys, hide_lock, import_charon, restore, stated_lock_hash, test_backup,
+    BackupFacts, ClientHistory, ClusterFileError, ImportError, Imported, VerifyOptions, has_usable_keys,
+    hide_lock, import_charon, restore, stated_lock_hash, test_backup,
 };
+use hearth_home::Installation;
+use hearth_home::folder::{CLUSTERS, DataFolder, FolderError, LOCK, cluster_folders};
+use hearth_runtime::{absolute, run_blocking};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
 use tokio::sync::{Mutex, Notify};
-
-use crate::blocking::{absolute, run_blocking};
 
 /// Imports clusters while the node performs its duties. Cheap to clone.
 #[derive(Clone, Debug)]

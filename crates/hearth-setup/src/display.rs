@@ -7,10 +7,10 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::text::plain;
 use hearth_api::web_pages::EXPLORERS;
 use hearth_cluster::settings::Settings;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use toml_edit::{DocumentMut, Item, Table, value};
 
-use crate::blocking::run_blocking;
 use crate::settings_file::{put, read, rewrite};
 
 /// Longest name of a validator, in bytes.

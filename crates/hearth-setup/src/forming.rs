@@ -30,21 +30,18 @@ use hearth_api::forming::{
     TakeSeatRequest,
 };
 use hearth_api::reach::SetReachRequest;
-use hearth_cluster::Installation;
-use hearth_cluster::clock;
+use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
 use hearth_obol::cluster::Networks;
+use hearth_runtime::{Mailbox, absolute, run_blocking, sentence};
 use hearth_text::text;
 use hearth_types::Root;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::blocking::{absolute, run_blocking};
 use crate::cluster_import::ClusterImporter;
-use crate::mailbox::Mailbox;
 use crate::obol_relays::relay_learns;
-use crate::sentence::sentence;
 use crate::settings_handle::SettingsHandle;
 use lobby::Lobby;
 

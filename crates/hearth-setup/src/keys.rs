@@ -10,17 +10,16 @@ use hearth_api::keys::{
     DestroyOldSharesRequest, KeyShare, KeysReply, TestBackupRequest,
 };
 use hearth_api::secret::Secret;
-use hearth_cluster::clock;
 use hearth_cluster::{
-    BackupFacts, BackupNotes, ClusterKeys, Installation, VerifyOptions, back_up, checked_deposits,
-    known_backups, test_backup,
+    BackupFacts, BackupNotes, ClusterKeys, VerifyOptions, back_up, checked_deposits, known_backups, test_backup,
 };
+use hearth_home::{Installation, clock};
+use hearth_runtime::{absolute, run_blocking};
 use hearth_signer::folder::{FOLDER_NAME, is_sealed};
 use hearth_text::text;
 use hearth_types::{LockHash, ValidatorPubkey};
 use tokio::sync::Mutex;
 
-use crate::blocking::{absolute, run_blocking};
 use crate::old_keys;
 
 /// Lists key shares and creates backups without delaying duties. Cheap to clone.

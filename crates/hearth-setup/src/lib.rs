@@ -9,7 +9,6 @@
 //! ceremony                          key ceremony with the other operators, and changes of a cluster
 //! relay_finder                      addresses of relays that are configured by URL
 //! obol_relays                       public relays of Obol, after the owner's consent
-//! mailbox, blocking, sentence       for all requests that arrive over the local socket
 //! ```
 //!
 //! The node calls these while it performs duties, so that none of them delays a task. This crate performs no
@@ -18,7 +17,6 @@
 //! Invariants: A node writes each message of a key ceremony to its journal before it acts on it. No reply to a
 //! request contains a secret.
 
-mod blocking;
 mod ceremony;
 mod cluster_import;
 mod display;
@@ -26,17 +24,14 @@ pub mod forming;
 #[doc(hidden)]
 pub mod fuzz;
 mod keys;
-mod mailbox;
 mod obol_relays;
 mod old_keys;
 mod planned;
 mod relay_finder;
-mod sentence;
 mod settings_check;
 mod settings_file;
 mod settings_handle;
 
-pub use blocking::{absolute, not_stored, run_blocking};
 pub use ceremony::{
     CEREMONY_FILE, CeremonyError, CeremonyOptions, ChangeConfig, ConnectionKeys, DkgConfig, DkgProgress,
     DkgResult, Release, StopSignals, peers_in_change, renewal_step_words, run_ceremony, run_change, step_words,
@@ -44,11 +39,9 @@ pub use ceremony::{
 pub use cluster_import::ClusterImporter;
 pub use display::DisplayHandle;
 pub use keys::KeysHandle;
-pub use mailbox::{Mailbox, WeakMailbox};
 pub use obol_relays::{OBOL_RELAYS, relay_learns};
 pub use planned::{PlanView, Planned, words_of};
 pub use relay_finder::{RelayQuery, find_relays};
-pub use sentence::sentence;
 pub use settings_check::check_settings;
 pub use settings_file::url_remedy;
 pub use settings_handle::SettingsHandle;

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{DestroyOldSharesReply, KeyGeneration, KeySwitch, OldKeyShare};
 use hearth_cluster::{
-    BackupNotes, Installation, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, StoredChange,
-    clock, destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
+    BackupNotes, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, StoredChange,
+    destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
 };
 use hearth_files::write::parent;
+use hearth_home::{Installation, clock};
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_text::text;
@@ -139,9 +140,9 @@ pub(crate) fn paths(paths: &[PathBuf]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::folder::LOCK;
-    use hearth_cluster::{CHANGES, PreviousCluster, Replacement, SWITCH_STEPS};
+    use hearth_cluster::{PreviousCluster, Replacement, SWITCH_STEPS};
     use hearth_crypto::k1::NodeKey;
+    use hearth_home::folder::{CHANGES, LOCK};
     use hearth_obol::enr::Enr;
     use hearth_types::Epoch;
 

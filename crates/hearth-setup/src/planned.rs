@@ -6,10 +6,10 @@ use std::sync::Arc;
 use hearth_api::forming::{AddressShare, ClusterPlan};
 use hearth_cluster::{ChangePlan, fee_recipients, withdrawals};
 use hearth_lobby::NAME_BYTES;
-use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, Network, long_matching_words, threshold_warning};
+use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, long_matching_words, threshold_warning};
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, lacks_checksum};
-use hearth_types::{Approvable, Root, Threshold};
+use hearth_types::{Approvable, Network, Root, Threshold};
 
 /// Most distinct withdrawal addresses that fit into a message to the app.
 pub(crate) const MOST_ADDRESSES: usize = 1_000;

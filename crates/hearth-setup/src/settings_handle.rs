@@ -8,10 +8,10 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{ChangeSettingsRequest, NodeSettings, PeerAddresses, SettingsReply};
 use hearth_cluster::disclosure::announcement;
 use hearth_cluster::settings::{FILE_NAME, Settings};
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use tokio::sync::Notify;
 
-use crate::blocking::run_blocking;
 use crate::obol_relays::{OBOL_RELAYS, relay_learns};
 use crate::settings_file::{change, read, without_secret};
 

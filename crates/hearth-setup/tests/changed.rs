@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_cluster::folder::{DataFolder, LOCK};
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{
     Blueprint, Change, ClusterMember, Combination, Creation, Keys, Networks, VerifyOptions, combine,
     create_cluster, create_identity, import_charon, plan_change,
 };
+use hearth_home::folder::{DataFolder, LOCK};
 use hearth_setup::{CeremonyOptions, ChangeConfig, Planned, StopSignals, run_change};
 use hearth_signer::folder::is_sealed;
 use hearth_types::{Approvable, ForkVersion};

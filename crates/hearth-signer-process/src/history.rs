@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use hearth_api::error::UiError;
 use hearth_api::slashing::{SlashingImportReply, SlashingReply};
-use hearth_cluster::folder::SIGNING_HISTORY;
 use hearth_cluster::slashing_data::{Foreign, export_history, first_in_the_future, summarize};
+use hearth_home::folder::SIGNING_HISTORY;
 use hearth_slashing::{
     Agreements, EpochStart, FenceUpdate, Interchange, RETENTION_EPOCHS, SigningHistory, SlashingDb,
     StorageError,

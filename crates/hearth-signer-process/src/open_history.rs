@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::folder::{RESTORED, SIGNING_HISTORY};
 use hearth_cluster::{after_last_signer, gap_before_first_start};
+use hearth_home::folder::{RESTORED, SIGNING_HISTORY};
 use hearth_slashing::{HistoryGap, OpenError, OpenedHistory, RollbackMarker, SlashingDb, StorageError};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root, ScheduledFork, Slot, UnixMillis,
@@ -192,7 +192,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use hearth_cluster::PreviousCluster;
-    use hearth_cluster::folder::{BACKUP_MARK, CHANGED_MARK};
+    use hearth_home::folder::{BACKUP_MARK, CHANGED_MARK};
     use hearth_slashing::{EpochStart, FenceUpdate};
     use hearth_testkit::chain_spec;
     use hearth_types::{LockHash, SigningRoot, UnsignedAttestation};

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use hearth_cluster::folder::SIGNING_HISTORY;
+use hearth_home::folder::SIGNING_HISTORY;
 
 use crate::{Confinement, Request, SignerClient, SignerError, SignerState};
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::mpsc::sync_channel;
 use std::thread;
 
-use hearth_cluster::Installation;
+use hearth_home::Installation;
 use serde::{Deserialize, Serialize};
 
 use crate::pipe::{receive, send, send_json};

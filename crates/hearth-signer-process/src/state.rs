@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::{Installation, PlannedCredentials};
+use hearth_cluster::PlannedCredentials;
+use hearth_home::Installation;
 use hearth_signer::{Keyring, NonSlashableMessage, Signer};
 use hearth_slashing::SlashingDb;
 use hearth_text::text;

@@ -13,10 +13,10 @@ use hearth_api::beacons::BeaconState;
 use hearth_api::checks::{Grade, Measured};
 use hearth_api::duty::DutyStage;
 use hearth_api::runbook::{RunbookStep, StepAction, StepPlace};
-use hearth_api::system::System;
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
 use hearth_text::text;
 use hearth_types::ClockAccuracy;
+use hearth_types::system::System;
 
 use crate::alerts::action;
 use crate::checks::{DISK_LOW_MIB, beacon_remedy};

@@ -20,12 +20,14 @@ mod cluster;
 mod containers;
 mod duty;
 mod execution;
+mod network;
 mod non_slashable;
 mod number;
 mod reward;
 mod shape;
 mod signing;
 mod spec;
+pub mod system;
 #[cfg(test)]
 mod testing;
 pub mod typed;
@@ -59,6 +61,7 @@ pub use containers::{
 };
 pub use duty::{Duty, DutyKind, UnknownDutyKind};
 pub use execution::{BlockRef, ContractCall, ContractLog, ExecutionBlock, SSV_LOW_DAYS, SSV_URGENT_DAYS};
+pub use network::{IncompleteNetwork, Network};
 pub use non_slashable::{
     DepositMessage, DomainError, KeyShareProof, NonSlashableMessage, ProposerPreferences,
     SignedProposerPreferences, ValidatorRegistration,

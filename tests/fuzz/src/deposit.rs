@@ -2,7 +2,8 @@
 
 use std::sync::LazyLock;
 
-use hearth_obol::cluster::{Network, Networks, deposit_files, read_deposit_file};
+use hearth_obol::cluster::{Networks, deposit_files, read_deposit_file};
+use hearth_types::Network;
 
 use crate::assert_is_a_line;
 

@@ -12,7 +12,7 @@ use std::fs;
 use std::process::Command;
 use std::thread::sleep;
 
-use hearth_cluster::Installation;
+use hearth_home::Installation;
 use hearth_obol::ceremony::sync::SYNC_PROTOCOL;
 use hearth_signer::SealingKey;
 use hearth_tests::{PAUSE, workspace};

@@ -2,9 +2,9 @@
 
 use anyhow::Context;
 use clap::Args;
-use clap::builder::PossibleValuesParser;
-use clap::builder::TypedValueParser as _;
-use hearth_cluster::{ClusterOptions, DkgAlgorithm, Network, Networks, Testnet};
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use hearth_cluster::{ClusterOptions, DkgAlgorithm, Networks, Testnet};
+use hearth_types::Network;
 use hearth_types::typed::items;
 
 use crate::given::FreeText;

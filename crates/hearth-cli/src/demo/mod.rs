@@ -125,7 +125,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     }
     let temporary = match &arguments.keep {
         Some(_) => None,
-        None => Some(tempfile::Builder::new().prefix(hearth_cluster::DEMO_PREFIX).tempdir()?),
+        None => Some(tempfile::Builder::new().prefix(hearth_home::DEMO_PREFIX).tempdir()?),
     };
     let folder = match (&arguments.keep, &temporary) {
         (Some(folder), _) => folder.clone(),

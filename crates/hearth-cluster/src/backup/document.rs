@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use hearth_crypto::k1::NodeKey;
+use hearth_home::Installation;
+use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{Networks, UsableLock};
 use hearth_signer::Progress;
 use hearth_signer::folder::{EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError};
@@ -17,9 +19,7 @@ use super::{BackupError, BackupFacts, Opened, malformed};
 use crate::charon::{file_names, is_open_file, read};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, operator_of};
 use crate::cluster_member::locked_validators;
-use crate::folder::LOCK;
 use crate::generation::{PREVIOUS, SWITCH_STEPS};
-use crate::installation::Installation;
 use crate::settings::{self, Settings};
 use crate::verify::VerifyOptions;
 

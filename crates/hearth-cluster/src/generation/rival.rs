@@ -5,11 +5,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::{parent, sync_folder};
+use hearth_home::Installation;
+use hearth_home::folder::CLUSTERS;
 use hearth_types::{Epoch, LockHash, OperatorIndex};
 
 use super::{CHANGES, StoredChange, folders_in, hide_lock, home_of, show_lock};
-use crate::folder::CLUSTERS;
-use crate::installation::Installation;
 
 /// Change in a folder, if this operator is new in it.
 fn joined(folder: PathBuf) -> Option<StoredChange> {
@@ -62,12 +62,12 @@ pub(super) fn give_way_to_rival(folder: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use hearth_crypto::k1::NodeKey;
+    use hearth_home::folder::{LOCK, cluster_folders};
     use hearth_obol::change::SwitchStep;
     use hearth_obol::enr::Enr;
     use hearth_testkit::operator;
 
     use super::*;
-    use crate::folder::{LOCK, cluster_folders};
     use crate::generation::{PreviousCluster, PreviousOperator, SWITCH_STEPS, start_changed_clusters};
 
     fn key(position: u8) -> NodeKey {

@@ -1,11 +1,11 @@
 //! Folders of a node during a change.
 
+use hearth_home::folder::{LIFETIME, cluster_folders, node_above};
 use hearth_obol::change::Change;
 use hearth_slashing::{Form, ImportOptions, Interchange, SignedAttestation, SigningHistory};
 use hearth_types::{ForkVersion, Root, ValidatorPubkey};
 
 use super::*;
-use crate::folder::cluster_folders;
 use crate::settings::Settings;
 use crate::{Creation, Keys, create_cluster, discard_changes, plan_change};
 

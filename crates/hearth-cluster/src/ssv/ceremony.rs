@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::write::create_folder;
 use hearth_files::{read, read_text};
+use hearth_home::clock;
+use hearth_home::draft::{Draft, Unwritable, put};
 use hearth_obol::cluster::{check_amounts, withdrawal_credentials};
 use hearth_ssv::ceremony::{CreatedValidator, Deposit, MOST_PROOFS_BYTES, Proofs, Terms};
 use hearth_ssv::{KeysharesFile, Operator, OwnerAddress, OwnerNonce};
@@ -11,8 +13,6 @@ use hearth_types::typed::bare;
 use hearth_types::{ExecutionAddress, ForkVersion, Gwei, UnixMillis};
 
 use super::{SsvError, parse_operator, unreadable};
-use crate::clock;
-use crate::draft::{Draft, Unwritable, put};
 
 /// Size limit of a list of operators. A line has about 700 characters.
 const MOST_LIST_BYTES: u64 = 64 << 10;

@@ -10,6 +10,7 @@ use hearth_beacon::{
 };
 use hearth_files::read;
 use hearth_files::write::{parent, replace_private};
+use hearth_home::{Installation, clock};
 use hearth_obol::cluster::Networks;
 use hearth_ssv::contract::{
     ContractRefusal, EventFilter, FollowError, Follower, Gap, MOST_STATE_BYTES, NetworkState,
@@ -21,8 +22,6 @@ use rand::seq::SliceRandom;
 use thiserror::Error;
 
 use super::registered::RegisteredValidators;
-use crate::clock;
-use crate::installation::Installation;
 
 /// Most blocks that are read again after a command or check. They take one request.
 const UNSAVED_BLOCKS: u64 = 1_000;

@@ -8,13 +8,13 @@ use hearth_beacon::{
     BeaconNodes, ConnectError, InvalidNodeUrl, NodeUrl, REWARDS_FINAL_AFTER, block_on, connect_within,
 };
 use hearth_duties::BeaconFailure;
+use hearth_home::clock;
 use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, ValidatorIndex, ValidatorPubkey};
 use thiserror::Error;
 
 use super::chain::ssv_network;
-use crate::clock;
 
 /// Reported epochs, about 50 minutes.
 const EPOCHS: u64 = 8;

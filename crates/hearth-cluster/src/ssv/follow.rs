@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use hearth_home::clock;
 use hearth_ssv::contract::{AnnouncedFee, ClusterId, NetworkState, OperatorFacts};
 use hearth_ssv::{OperatorId, OwnerAddress};
 
 use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
 use super::report::ClusterReport;
-use crate::clock;
 
 /// Maximum number of clusters in a report. Each takes several requests.
 const MOST_CLUSTERS: usize = 200;

@@ -8,6 +8,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_beacon::REWARDS_FINAL_AFTER;
+use hearth_home::clock;
+use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_slashing::Interchange;
 use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;
@@ -15,8 +17,6 @@ use hearth_types::{Epoch, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
 use super::duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
-use crate::clock;
-use crate::folder::{LOCK, cluster_folders};
 use crate::slashing_data::{SlashingDataError, check_chain, read_file};
 use crate::verify::{ClusterFileError, read_lock};
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use hearth_beacon::{BeaconError, CallOutcome, Problem};
+use hearth_home::draft::{Unwritable, put_whole};
 use hearth_ssv::contract::{
     ClusterId, ClusterSnapshot, ContractRefusal, Costs, Currency, Funding, OwnerAction, check_registration,
     first_transaction,
@@ -12,7 +13,6 @@ use hearth_types::ContractCall;
 use serde_json::json;
 
 use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
-use crate::draft::{Unwritable, put_whole};
 
 /// Comparison of a file with the chain.
 #[derive(Clone, Debug)]

@@ -9,11 +9,11 @@ use std::sync::{Arc, Mutex};
 
 use axum::Router;
 use axum::routing::post;
-use hearth_cluster::clock;
 use hearth_cluster::ssv::{
     KeysharesFile, Operators, OwnerAddress, OwnerNonce, Registration, parse_operator, split_for_ssv,
 };
 use hearth_crypto::SecretKey;
+use hearth_home::clock;
 use hearth_ssv::contract::ClusterSnapshot;
 use hearth_types::{BlockRef, ContractCall, ContractLog, ExecutionAddress};
 use serde_json::{Value, json};

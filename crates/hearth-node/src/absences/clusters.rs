@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_api::absence::AwayReply;
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_home::clock;
 use hearth_obol::absence::AbsenceReason;
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 
 use super::{AbsenceHandle, turned_off};
-use crate::clock;
 
 /// Longest announced absence.
 const MOST_MS: u64 = 72 * 3_600_000;

@@ -1,11 +1,10 @@
 //! Absences as the owner sees them.
 
 use hearth_api::absence::{AbsenceReason, OperatorAbsence, OwnAbsenceRequest};
+use hearth_home::clock;
 use hearth_obol::absence::{AbsenceBoard, AbsenceReason as Reason, Turn};
 use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, UnixMillis};
-
-use crate::clock;
 
 /// Reason for people and metrics. `None`: it is no absence.
 pub(super) const fn reason(reason: Reason) -> Option<AbsenceReason> {

@@ -118,8 +118,9 @@ fn which(each: &[ClusterHandle], wanted: Option<LockHash>) -> Result<Option<&Clu
 mod tests {
     use std::path::Path;
 
+    use hearth_cluster::VerifyOptions;
     use hearth_cluster::settings::Settings;
-    use hearth_cluster::{Installation, VerifyOptions};
+    use hearth_home::Installation;
 
     use super::*;
 

@@ -5,11 +5,11 @@ use hearth_api::error::UiError;
 use hearth_api::secret::Secret;
 use hearth_api::view::NodeView;
 use hearth_channels::{AlertSender, DeliveryError, Heartbeat, check, goes_to, withheld};
+use hearth_home::clock;
 use hearth_text::text;
 use tokio::task::JoinSet;
 
 use super::handle::Reply;
-use crate::clock;
 
 /// Monitoring service and its latest call.
 pub(super) struct Beat {

@@ -5,15 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_channels::{AlertMessage, AlertSender};
-use hearth_cluster::Installation;
-use hearth_cluster::folder::{DataFolder, FolderError};
-use hearth_setup::run_blocking;
+use hearth_home::folder::{DataFolder, FolderError};
+use hearth_home::{Installation, clock};
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use tokio::task::JoinSet;
 
 use super::deliver;
 use super::store::Store;
-use crate::clock;
 use crate::lifetime::Lifetime;
 
 /// Longest time that the process waits for its last message.

@@ -5,7 +5,7 @@ use hearth_api::channels::{
     SetHeartbeatRequest, SetQuietHoursRequest, TestChannelRequest,
 };
 use hearth_api::error::UiError;
-use hearth_setup::Mailbox;
+use hearth_runtime::Mailbox;
 use tokio::sync::oneshot;
 
 pub(super) type Reply = oneshot::Sender<Result<ChannelsReply, UiError>>;

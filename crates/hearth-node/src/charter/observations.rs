@@ -10,7 +10,7 @@ use hearth_obol::charter::{Budget, Charters, VoteTotals, monthly_report};
 use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
 use hearth_obol::wire::notes::ExportedNote;
 use hearth_obol::wire::seen_note::{MILLION, SEEN_NOTE, SeenHour, SeenNote, seen_day};
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_types::{OperatorIndex, UnixMillis};
 
 use super::{CharterHandle, by_author};

@@ -12,7 +12,7 @@ use hearth_files::write::replace_private;
 use hearth_obol::charter::ClusterSize;
 use hearth_obol::month::Month;
 use hearth_obol::wire::notes::ExportedNote;
-use hearth_setup::{run_blocking, sentence};
+use hearth_runtime::{run_blocking, sentence};
 use hearth_status::describe_report;
 use hearth_text::text;
 use hearth_types::UnixMillis;

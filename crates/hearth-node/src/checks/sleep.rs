@@ -1,8 +1,7 @@
 //! Sleep setting of the computer, read with the system's own tools.
 
 use hearth_api::checks::SleepSetting;
-
-use crate::tool::output_of;
+use hearth_runtime::output_of;
 
 /// Sleep setting of this computer.
 pub(super) async fn setting() -> SleepSetting {

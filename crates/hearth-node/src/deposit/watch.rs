@@ -8,11 +8,11 @@ use hearth_api::deposit::{DepositQueue, DepositStep};
 use hearth_beacon::{BeaconNodes, PendingDeposits};
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
+use hearth_home::clock;
 use hearth_types::{ChainSpec, Gwei, UnixMillis, ValidatorPubkey};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::clock;
 use crate::status::{ClusterEvent, ClusterStatusSender};
 
 /// Epochs between two checks once the planned stake is deposited.

@@ -7,13 +7,13 @@ use hearth_api::diversity::{Dependency, DependencySource};
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
 use hearth_cluster::BackupNotes;
 use hearth_cluster::disclosure::DisclosureSettings;
+use hearth_home::clock;
 use hearth_obol::wire::about_note::{AboutNote, WakeAddress};
 use hearth_obol::wire::notes::Note;
 use hearth_obol::wire::state_note::StateNote;
 use hearth_text::text;
 use hearth_types::{BeaconClients, LockHash, OperatorClients, OperatorIndex, ShareIndex, UnixMillis};
 
-use crate::clock;
 use crate::status::reported::{condition, title};
 
 /// Time without a message after which this node reports that it does not see an operator.

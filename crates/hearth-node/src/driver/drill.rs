@@ -1,11 +1,11 @@
 //! Live drill of this operator, and its end by the rules of [`Drill`].
 
 use hearth_duties::{Drill, DrillEnd, DutyEvent, Input};
+use hearth_home::clock;
 use hearth_types::{OperatorIndex, UnixMillis};
 use tokio::sync::watch;
 
 use super::Driver;
-use crate::clock;
 use crate::task_result::{DrillOrder, DrillProgress};
 
 /// Drill in progress.

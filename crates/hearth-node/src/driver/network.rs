@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use hearth_home::clock;
 use hearth_obol::wire::switch::SWITCH_PROTOCOL;
 use hearth_p2p::{Bytes, Event, Events, Host};
 use hearth_types::{OperatorIndex, Slot};
 
-use crate::clock;
 use crate::peer_penalty::{PeerPenalties, Penalty};
 
 /// Connections to the peers, with their penalties.

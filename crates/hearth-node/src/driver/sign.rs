@@ -1,12 +1,12 @@
 //! Selection of the signer, and reasons for not signing.
 
 use hearth_duties::{Input, SignReply, SignRequest};
+use hearth_home::clock;
 use hearth_text::text;
 use hearth_types::{Duty, DutyKind};
 use tokio::sync::mpsc::error::TrySendError;
 
 use super::Driver;
-use crate::clock;
 use crate::driver_error::DriverError;
 use crate::peer_protocols::runs_twice;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use hearth_beacon::NodeStatus;
 use hearth_history::chain_search::FoundAttestation;
+use hearth_home::clock;
 use hearth_signer_process::{CloseGap, Request, Resume, SeeOnChain};
 use hearth_slashing::{Activity, SigningReadiness};
 use hearth_types::{Duty, Epoch, UnsignedAttestation, ValidatorPubkey, unsigned_attestation};
@@ -14,7 +15,6 @@ use tokio::time::{Instant, Sleep, sleep_until};
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
-use crate::clock;
 use crate::signing::Work;
 use crate::startup_check::{Moment, POLL_MS, StartupCheckTask};
 use crate::status::{ClusterEvent, SigningObstacle};

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hearth_duties::PeerSignature;
+use hearth_home::clock;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
 use hearth_p2p::{Reply, SendError};
 use hearth_signer_process::{HexBytes, RecoverSignatures, StorePeerSignatures};
@@ -11,7 +12,6 @@ use hearth_types::{OperatorIndex, ShareIndex};
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
-use crate::clock;
 use crate::peer_history::{
     HistoryVerifier, VerifiedReply, proofs_to_store, read_answer, read_question, write_answer,
 };

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use hearth_runtime::output_of;
 use sysinfo::System;
-
-use crate::tool::output_of;
 
 /// Time after the start of a computer without systemd in which its services start.
 const BOOT: Duration = Duration::from_secs(600);

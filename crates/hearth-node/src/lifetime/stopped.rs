@@ -3,8 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use hearth_cluster::folder::{DataFolder, FolderError};
-use hearth_cluster::node_above;
+use hearth_home::folder::{DataFolder, FolderError, node_above};
 
 use super::{Lifetime, Record};
 
@@ -55,7 +54,7 @@ pub fn allow_start(folder: &Path) {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::folder::CLUSTERS;
+    use hearth_home::folder::CLUSTERS;
 
     use super::*;
 

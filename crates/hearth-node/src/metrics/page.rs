@@ -11,6 +11,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use hearth_api::health::HealthState;
 use hearth_api::view::NodeView;
+use hearth_runtime::http_server::{self, Bounds};
 use hearth_status::Publisher;
 use hearth_text::text;
 use prometheus_client::encoding::text::encode;
@@ -18,7 +19,6 @@ use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
 use super::{Registered, lock};
-use crate::http_server::{self, Bounds};
 
 /// Limits for the few programs that read metrics.
 const BOUNDS: Bounds =

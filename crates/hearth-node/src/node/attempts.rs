@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_cluster::folder::DataFolder;
 use hearth_cluster::{PreviousCluster, left_clusters, previous_clusters, start_changed_clusters};
 use hearth_history::ClusterReplacement;
+use hearth_home::folder::DataFolder;
 use hearth_setup::{ClusterImporter, SettingsHandle};
 use tokio_util::sync::CancellationToken;
 

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use hearth_beacon::{BeaconNodes, ChainEvent, NodeUrl, Progress, Proposals, Timeouts};
 use hearth_cluster::settings::Settings;
+use hearth_home::clock;
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 
-use crate::clock;
 use crate::known_chain::{self, KnownChain};
 use crate::run_error::RunError;
 use crate::status::{StatusEvent, StatusSender};

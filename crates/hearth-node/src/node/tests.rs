@@ -41,7 +41,7 @@ impl Broken {
             ..Settings::load(&home).unwrap()
         };
         let installation = Installation::at(folder.path().join("state"));
-        let (stop, task_monitor) = (CancellationToken::new(), TaskMonitor::new());
+        let (stop, task_monitor) = (CancellationToken::new(), TaskMonitor::default());
         let (stopped, watched, at) = (stop.clone(), task_monitor.clone(), home.clone());
         let node = tokio::spawn(async move {
             let observer = Arc::new(|_, _, _: &crate::NodeEvent| {});
@@ -129,7 +129,7 @@ async fn failed_cluster_starts_while_another_runs() {
         ..Settings::load(&home).unwrap()
     };
     let (started, mut starts) = mpsc::unbounded_channel();
-    let task_monitor = TaskMonitor::new();
+    let task_monitor = TaskMonitor::default();
     let loops = task_monitor.clone();
     let observer = Arc::new(move |_, cluster: LockHash, event: &crate::NodeEvent| {
         if matches!(event, crate::NodeEvent::Started { .. }) {

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::view::StartStep;
-use hearth_cluster::folder::FolderError;
 use hearth_history::chain_search::ChainSearch;
+use hearth_home::clock;
+use hearth_home::folder::FolderError;
 use hearth_setup::{ClusterImporter, SettingsHandle};
 use hearth_types::LockHash;
 use tokio_util::sync::CancellationToken;
 
 use super::beacon_connection::{Connection, connect, watch};
-use crate::clock;
 use crate::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
 use crate::lifetime::Lifetime;
 use crate::run_error::RunError;

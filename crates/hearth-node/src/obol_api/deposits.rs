@@ -10,7 +10,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_beacon::WebService;
 use hearth_cluster::add_deposits;
 use hearth_obol::cluster::{Collected, Deposit, read_collected_deposits};
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::{
     Approvable, Approved, DepositMessage, Gwei, NonSlashableMessage, SignedObject, ValidatorPubkey,

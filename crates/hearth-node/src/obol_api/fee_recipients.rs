@@ -8,15 +8,15 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_beacon::WebService;
 use hearth_cluster::RegistrationFile;
 use hearth_duties::ClusterValidator;
+use hearth_home::clock;
 use hearth_obol::cluster::{Collected, DEFAULT_GAS_LIMIT, read_collected_registrations};
-use hearth_setup::run_blocking;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::{
     Approved, ExecutionAddress, NonSlashableMessage, SignedObject, ValidatorPubkey, ValidatorRegistration,
 };
 
 use super::{ObolApi, ObolApiError, call};
-use crate::clock;
 
 /// Time between two requests.
 const PAUSE: Duration = Duration::from_secs(3_600);

@@ -178,7 +178,7 @@ mod tests {
     use hearth_api::view::NodeView;
     use hearth_cluster::settings::Settings;
     use hearth_p2p::Event;
-    use hearth_setup::Mailbox;
+    use hearth_runtime::Mailbox;
     use hearth_status::{Publisher, judge};
     use hearth_testkit::operator;
     use hearth_types::{LockHash, Slot};

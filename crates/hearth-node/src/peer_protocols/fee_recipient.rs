@@ -9,12 +9,13 @@ use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply};
 use hearth_cluster::{AGREED_FEES, EARLIER_FEES, OldGeneration, PreviousCluster};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::{Cluster, Input};
+use hearth_home::clock;
 use hearth_obol::wire::fee_recipient::{
     FEES_FRAME_BYTES, FEES_PROTOCOL, FeeRecipientVotes, NotWithdrawn, ProposedFeeRecipient,
 };
 use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::Reply;
-use hearth_setup::{not_stored, sentence};
+use hearth_runtime::{StoredFile, not_stored, sentence};
 use hearth_text::text;
 use hearth_types::typed::PayeeAddress;
 use hearth_types::{Approved, ExecutionAddress, OperatorIndex, UnixMillis};
@@ -22,9 +23,7 @@ use tokio::sync::oneshot;
 
 use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
-use crate::clock;
 use crate::status::ClusterEvent;
-use crate::stored_file::StoredFile;
 
 /// Sender for the reply to a proposal.
 type ProposalReply = oneshot::Sender<Result<SetFeeRecipientReply, UiError>>;

@@ -8,11 +8,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use hearth_api::error::UiError;
+use hearth_home::clock;
 use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote};
 use hearth_obol::wire::deposit_note::{DEPOSIT_NOTE, DepositNote};
 use hearth_obol::wire::notes::{ExportedNote, NOTES_FRAME_BYTES, NOTES_PROTOCOL, Note, Notes, ReceivedNotes};
 use hearth_obol::wire::state_note::{STATE_NOTE, StateNote};
 use hearth_p2p::{Bytes, Reply};
+use hearth_runtime::StoredFile;
 use hearth_types::OperatorIndex;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -20,9 +22,7 @@ use tokio::time::Instant;
 use super::operator_notes::OperatorNotes;
 use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
-use crate::clock;
 use crate::status::ClusterEvent;
-use crate::stored_file::StoredFile;
 use silence::has_notes_for_others;
 
 /// Name of the file in a cluster's folder.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
+use hearth_home::clock;
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId, PeerInstances, Presence};
 use hearth_obol::wire::{
     CLIENT, PEERINFO_FRAME_BYTES, PEERINFO_PROTOCOL, PeerInfo, PeerInfoRejection, announced_version,
@@ -15,7 +16,6 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 use super::peer_programs::PeerPrograms;
 use super::{Effect, NodeContext, PeerProtocol};
-use crate::clock;
 use crate::event::NodeEvent;
 use crate::evidence::EquivocationProof;
 use crate::status::{ClusterEvent, OwnChain};

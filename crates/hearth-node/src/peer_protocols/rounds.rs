@@ -33,7 +33,8 @@ impl Rounds {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::{AGREED_FEES, CHANGES, SWITCH_STEPS};
+    use hearth_cluster::{AGREED_FEES, SWITCH_STEPS};
+    use hearth_home::folder::CHANGES;
     use hearth_obol::change::SwitchStep;
     use hearth_obol::wire::fee_recipient::FEES_PROTOCOL;
     use hearth_obol::wire::notes::NOTES_PROTOCOL;

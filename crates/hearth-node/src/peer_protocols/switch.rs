@@ -18,25 +18,25 @@ use hearth_api::publish::Watcher;
 use hearth_api::updates::UpdateState;
 use hearth_api::view::NodeView;
 use hearth_beacon::BeaconNodes;
-use hearth_cluster::folder::LOCK;
-use hearth_cluster::{Installation, OldGeneration, Replacement};
+use hearth_cluster::{OldGeneration, Replacement};
 use hearth_crypto::k1::NodePublicKey;
+use hearth_home::folder::LOCK;
+use hearth_home::{Installation, clock};
 use hearth_obol::change::{Holding, Standing, SwitchAction, SwitchStep, next_action};
 use hearth_obol::wire::switch::{
     OldCluster, SWITCH_FRAME_BYTES, SWITCH_PROTOCOL, SignedSwitch, SwitchRejection, old_lock_in,
     switch_question,
 };
 use hearth_p2p::Reply;
+use hearth_runtime::UnwrittenContent;
 use hearth_types::{ChainSpec, Epoch, LockHash, OperatorIndex, UnixMillis};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
 use super::{Effect, NodeContext, PeerProtocol, ProtocolEvent};
-use crate::clock;
 use crate::startup_check::epoch_at;
 use crate::status::ClusterEvent;
-use crate::stored_file::UnwrittenContent;
 use steps::{Found, StoredSteps};
 
 /// Time between two checks of the disk.

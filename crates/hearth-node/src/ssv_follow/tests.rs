@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use hearth_cluster::folder::LOCK;
 use hearth_cluster::ssv::KeyShares;
+use hearth_home::folder::LOCK;
 use hearth_ssv::contract::{ClusterId, ClusterSnapshot, OwnerAction};
 use hearth_types::ContractCall;
 

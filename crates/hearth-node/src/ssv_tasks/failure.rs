@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_cluster::ssv::{ChainError, ContractRefusal, HandoverError, RegistrationProblem, SsvError};
-use hearth_setup::sentence;
+use hearth_runtime::sentence;
 use hearth_signer_process::SplitterError;
 use hearth_ssv_client::ClientError;
 use hearth_text::text;

@@ -8,12 +8,13 @@ use hearth_api::ssv::{
     SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvServer, SsvShares, SsvStep, SsvTerms, SsvValidator,
 };
 use hearth_beacon::block_on;
+use hearth_cluster::Networks;
 use hearth_cluster::ssv::{
     EarlierHistory, Handover, KeyShares, NewDeposit, Operators, OwnerAddress, OwnerNonce, Registration,
     SsvError, Terms, check_handover, check_output, folder_of_all, look_up, parse_operators, save_ceremony,
 };
-use hearth_cluster::{Networks, clock};
-use hearth_setup::{absolute, sentence};
+use hearth_home::clock;
+use hearth_runtime::{absolute, sentence};
 use hearth_signer_process::KeySplitter;
 use hearth_ssv::OperatorId;
 use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};

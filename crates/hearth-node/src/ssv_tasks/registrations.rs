@@ -4,13 +4,13 @@ use hearth_api::ssv::{
     SsvChecked, SsvCluster, SsvClusterState, SsvCoverage, SsvDuties, SsvOperator, SsvOperators, SsvShares,
     SsvStep, SsvTransaction, SsvValidatorState, SsvWatched,
 };
-use hearth_cluster::clock;
 use hearth_cluster::ssv::{
     ChainState, ClusterReport, Coverage, Currency, DepositDue, OperatorReport, Subject, USUAL_DAYS,
     ValidatorDuties, choice_warnings, ether, latest_duties, operators, plan_registration, read_keyshares,
     short_ether, status, yearly,
 };
-use hearth_setup::{absolute, sentence};
+use hearth_home::clock;
+use hearth_runtime::{absolute, sentence};
 use hearth_ssv::{OperatorId, OperatorSet};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;

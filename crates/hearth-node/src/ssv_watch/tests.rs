@@ -1,7 +1,7 @@
 //! Registrations of a cluster's validators, from the first check to their removal.
 
-use hearth_cluster::Installation;
 use hearth_cluster::ssv::KeysharesFile;
+use hearth_home::Installation;
 use hearth_signer_process::{Chain, Check, Message, OpenHistory, Resume};
 use hearth_ssv::contract::ClusterSnapshot;
 use hearth_testkit::chain_spec;

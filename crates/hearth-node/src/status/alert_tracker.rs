@@ -7,11 +7,11 @@ use hearth_api::commands::AlertsReply;
 use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
 use hearth_api::runbook::RunbookStep;
-use hearth_api::system::System;
 use hearth_api::view::{NodeView, StartStep};
 use hearth_p2p::Rejections;
 use hearth_status::{Absence, AlertEngine, Situation, SsvStatus, Transition, runbook, waiting};
 use hearth_text::text;
+use hearth_types::system::System;
 use hearth_types::{LockHash, ValidatorIndex};
 
 /// Longest snooze: a week.

@@ -9,9 +9,9 @@ use std::net::{IpAddr, SocketAddr};
 use hearth_api::beacons::BeaconView;
 use hearth_api::checks::RouterState;
 use hearth_api::diversity::{Dependency, DependencySource, KnownDependency};
-use hearth_api::system::System;
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_text::text;
+use hearth_types::system::System;
 use hearth_types::{BeaconClients, OperatorClients, client_name, is_public_address};
 use serde::{Deserialize, Serialize};
 

@@ -7,7 +7,7 @@ use hearth_api::publish::Watcher;
 use hearth_api::view::NodeView;
 use hearth_history::History;
 use hearth_obol::wire::duty_account::DutyAccount;
-use hearth_setup::Mailbox;
+use hearth_runtime::Mailbox;
 use hearth_types::{Duty, DutyKind, LockHash};
 
 use super::question::Question;

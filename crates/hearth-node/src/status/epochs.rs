@@ -10,9 +10,8 @@ use hearth_api::duty::{DutyOutcome, DutyRecord};
 use hearth_duties::ValidatorRecord;
 use hearth_history::Checked;
 use hearth_history::chain_search::DETAILED_EPOCHS;
+use hearth_home::clock::SLEPT_MS;
 use hearth_types::{ChainSpec, DutyKind, Epoch, UnixMillis, ValidatorIndex};
-
-use crate::clock::SLEPT_MS;
 
 /// Slots after the end of an epoch, or of a pause, until the results of its last duties are known.
 const LATE_SLOTS: u64 = 2;

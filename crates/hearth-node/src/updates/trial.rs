@@ -9,10 +9,9 @@ use hearth_api::beacons::BeaconState;
 use hearth_api::commands::{DutiesRequest, MOST_DUTIES};
 use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeView};
+use hearth_home::clock::SLEPT_MS;
 use hearth_types::{DutyKind, LockHash};
 use hearth_update::Before;
-
-use crate::clock::SLEPT_MS;
 
 /// Length of an epoch on a chain that is not known.
 const EPOCH_MS: u64 = 384_000;

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
-use hearth_setup::Mailbox;
+use hearth_home::clock;
+use hearth_runtime::Mailbox;
 use hearth_text::text;
 use hearth_types::{DutyKind, UnixMillis};
 use hearth_update::{ClusterPrograms, OperatorProgram, UpdateTurn, Updater, Version};
 use tokio::time::Instant;
 
 use super::trial;
-use crate::clock;
 use crate::status::Question;
 
 /// Time between two counts of duties.

@@ -146,7 +146,7 @@ async fn combined(handle: &ClientHandle, kind: DutyKind, partial: Vec<Selection>
     if let Some((_, reason)) = failures.first() {
         tracing::warn!(count = failures.len(), reason, "validator client sent invalid selection proofs");
     }
-    let now = handle.0.spec.slot_at(crate::clock::now()).unwrap_or_default();
+    let now = handle.0.spec.slot_at(hearth_home::clock::now()).unwrap_or_default();
     let _all = handle
         .find(now, |work| parts.iter().all(|part| work.group_signature(part).is_some()).then_some(()))
         .await;

@@ -52,10 +52,10 @@ fn password(login: &str) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use axum::routing::get;
+    use hearth_runtime::http_server::answer_all;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
 
     use super::*;
-    use crate::http_server::answer_all;
 
     const TOKEN: &str = "0123456789abcdef";
 

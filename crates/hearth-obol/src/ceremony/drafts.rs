@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use hearth_crypto::batch::{Claims, all_hold};
 use hearth_crypto::threshold::recombine;
 use hearth_crypto::{PublicKey, SecretKey, Signature};
-use hearth_types::{LockHash, OperatorIndex, ShareIndex, SigningRoot, ValidatorPubkey};
+use hearth_types::{LockHash, Network, OperatorIndex, ShareIndex, SigningRoot, ValidatorPubkey};
 use rayon::prelude::*;
 
 use super::failure::Reason;
 use super::signatures::{Purpose, SignatureRejection, decode_partials};
 use crate::cluster::unsigned::{amounts, deposit_root, registration_root, unsigned};
-use crate::cluster::{Definition, DistributedValidator, Lock, Network, PlanError, Registration};
+use crate::cluster::{Definition, DistributedValidator, Lock, PlanError, Registration};
 
 /// Validators whose signatures are verified in one batch.
 const BATCH: usize = 32;

@@ -7,14 +7,14 @@ use std::collections::BTreeSet;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_crypto::threshold::split;
 use hearth_crypto::{SecretKey, Signature};
-use hearth_types::{SigningRoot, Threshold};
+use hearth_types::{Network, SigningRoot, Threshold};
 use rand::CryptoRng;
 use rayon::prelude::*;
 
 use super::deposit::{DepositFile, files_of_signed};
 use super::finding::{Check, Finding, Outcome, VerifyError};
 use super::model::{Creator, Definition, Deposit, DistributedValidator, Lock, OperatorEntry, Registration};
-use super::network::{Network, Networks};
+use super::network::Networks;
 use super::plan::{Plan, PlanError, check_checksums, operator_count};
 use super::unsigned::{deposit_root, registration_root, unsigned};
 use super::usable::VerifiedLock;
@@ -198,14 +198,12 @@ fn by_node(by_validator: Vec<Vec<SecretKey>>) -> Vec<Vec<SecretKey>> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::{Gwei, Network};
     use serde_json::Value;
 
-    use hearth_types::Gwei;
-
     use super::*;
-    use crate::cluster::Version;
     use crate::cluster::testing::{bytes, vector, vector_json};
-    use crate::cluster::{Addresses, Network, WalletMessage};
+    use crate::cluster::{Addresses, Version, WalletMessage};
 
     fn array(field: &Value) -> [u8; 32] {
         bytes(field).try_into().unwrap()

@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::{PublicKey, Signature};
 use hearth_types::{
-    DomainType, ExecutionAddress, ForkVersion, Gwei, Root, SigningRoot, compute_domain, compute_signing_root,
+    DomainType, ExecutionAddress, ForkVersion, Gwei, Network, Root, SigningRoot, compute_domain,
+    compute_signing_root,
 };
 use serde::Deserialize;
 use thiserror::Error;
@@ -14,7 +15,6 @@ use thiserror::Error;
 use super::MAX_VALIDATORS;
 use super::merkle::{Leaves, Oversize};
 use super::model::Deposit;
-use super::network::Network;
 use super::read::ParseError;
 use super::shape::{Bounded, Object, parse};
 use super::write::{Json, text};

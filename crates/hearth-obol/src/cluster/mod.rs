@@ -67,7 +67,7 @@ pub use merkle::Oversize;
 pub use model::{
     Addresses, Creator, Definition, Deposit, DistributedValidator, Lock, OperatorEntry, Registration,
 };
-pub use network::{IncompleteNetwork, Network, Networks};
+pub use network::Networks;
 pub use obol_api::{PartialExit, exit_access_root, partial_exits_root, test_result_root};
 pub use obol_reply::{Collected, read_collected_deposits, read_collected_exit, read_collected_registrations};
 pub use obol_request::{ObolRequest, ObolUser};

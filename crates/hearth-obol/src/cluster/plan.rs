@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 pub use hearth_types::typed::AddressError;
 use hearth_types::typed::PayeeAddress;
-use hearth_types::{ExecutionAddress, Gwei, Quorum, Threshold, ThresholdOutOfRange, UnixMillis};
+use hearth_types::{ExecutionAddress, Gwei, Network, Quorum, Threshold, ThresholdOutOfRange, UnixMillis};
 use rand::CryptoRng;
 use thiserror::Error;
 
@@ -14,7 +14,6 @@ use super::deposit::{AmountError, DepositFileError, check_amounts};
 use super::finding::VerifyError;
 use super::hash::Unhashable;
 use super::model::{Addresses, Creator, Definition, OperatorEntry};
-use super::network::Network;
 use super::{MAX_DEPOSIT_AMOUNTS, MAX_VALIDATORS, Version};
 use crate::enr::{Enr, EnrError};
 

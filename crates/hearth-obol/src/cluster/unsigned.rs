@@ -2,13 +2,12 @@
 //!
 //! Source: obol-cluster.md 6; obol-dkg.md 9.
 
-use hearth_types::{ForkVersion, Gwei, SigningRoot};
+use hearth_types::{ForkVersion, Gwei, Network, SigningRoot};
 
 use super::Version;
 use super::deposit::{amounts_to_sign, withdrawal_credentials};
 use super::hash::Unhashable;
 use super::model::{Definition, Deposit, DistributedValidator, Registration};
-use super::network::Network;
 use super::plan::{PlanError, check_addresses};
 use super::registration::DEFAULT_GAS_LIMIT;
 

@@ -11,20 +11,19 @@ use hearth_crypto::threshold::recombine_public;
 use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::ClusterValidator;
 use hearth_types::{
-    ExecutionAddress, ForkVersion, OperatorIndex, ShareIndex, SignatureBytes, SignedObject, SigningRoot,
-    Threshold, ValidatorPubkey, ValidatorRegistration,
+    ExecutionAddress, ForkVersion, Network, OperatorIndex, ShareIndex, SignatureBytes, SignedObject,
+    SigningRoot, Threshold, ValidatorPubkey, ValidatorRegistration,
 };
 use rayon::prelude::*;
 
-use super::Version;
 use super::deposit::withdrawal_credentials;
 use super::finding::{Check, Finding, Outcome, Problem, VerifyError};
 use super::model::{Definition, DistributedValidator, Lock, Registration};
-use super::network::{Network, Networks};
+use super::network::Networks;
 use super::plan::{AddressError, parse_address, payee_on};
 use super::threshold::threshold_warning;
 use super::usable::{AcceptedUnverified, Unusable, UsableLock, VerifiedLock};
-use super::wallet;
+use super::{Version, wallet};
 use crate::enr::Enr;
 
 /// Validators whose signatures are verified in one batch.

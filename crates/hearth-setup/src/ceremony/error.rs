@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use hearth_cluster::folder::FolderError;
-use hearth_cluster::{ChangeError, ClusterFileError, InstallationError, KeyGuardError, SaveError};
+use hearth_cluster::{ChangeError, ClusterFileError, KeyGuardError, SaveError};
+use hearth_home::InstallationError;
+use hearth_home::folder::FolderError;
 use hearth_obol::ceremony::{Exposure, Failure};
 use hearth_signer::identity;
 use hearth_text::text;

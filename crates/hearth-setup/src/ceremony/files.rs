@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use hearth_cluster::{ChangedFolder, Installation, Keystores, SaveError, holds, save};
+use hearth_cluster::{ChangedFolder, Keystores, SaveError, holds, save};
+use hearth_home::Installation;
 use hearth_obol::ceremony::CeremonyOutput;
-use hearth_obol::cluster::Network;
 use hearth_signer::SealingKey;
 use hearth_signer::keystore::Cost;
+use hearth_types::Network;
 
 use super::{CeremonyError, CeremonyOptions};
 

@@ -204,7 +204,7 @@ fn header(id: &[u8; ID_BYTES], number: u32) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::Installation;
+    use hearth_home::Installation;
 
     use super::*;
 

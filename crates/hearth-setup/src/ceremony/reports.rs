@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use hearth_cluster::clock;
 use hearth_crypto::k1::NodeKey;
+use hearth_home::clock;
 use hearth_obol::ceremony::sync::{Moment, Report, SYNC_PROTOCOL, decode_answer, sign_definition};
 use hearth_obol::ceremony::{Ceremony, Release};
 use hearth_p2p::{Bytes, Host, SendError};

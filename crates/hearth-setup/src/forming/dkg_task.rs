@@ -7,12 +7,12 @@ use std::time::Duration;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
 use hearth_cluster::SaveError;
-use hearth_cluster::folder::LOCK;
 use hearth_cluster::settings::Settings;
+use hearth_home::folder::LOCK;
 use hearth_obol::cluster::Definition;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
-use hearth_types::Approved;
-use hearth_types::OperatorIndex;
+use hearth_types::{Approved, OperatorIndex};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -20,7 +20,6 @@ use tokio::time::Instant;
 use super::LobbyResources;
 use super::input::LocalNode;
 use crate::Planned;
-use crate::blocking::run_blocking;
 use crate::ceremony::{
     CeremonyError, CeremonyOptions, ChangeConfig, DkgConfig, DkgProgress, DkgResult, JOURNAL, Release,
     StopSignals, run_ceremony, run_change,

@@ -6,9 +6,9 @@ use std::path::Path;
 
 use hearth_api::error::UiError;
 use hearth_api::forming::{OwnSeat, PlanClusterRequest};
-use hearth_cluster::folder::cluster_folders;
 use hearth_cluster::settings::Settings;
 use hearth_crypto::k1::NodePublicKey;
+use hearth_home::folder::cluster_folders;
 use hearth_lobby::{ClusterTerms, MOST_OPERATORS, NAME_BYTES};
 use hearth_obol::cluster::{Networks, payee_on};
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::folder::{CLUSTERS, LOCK};
 use hearth_files::write::replace_private;
+use hearth_home::folder::{CLUSTERS, LOCK};
 use hearth_lobby::{ClusterChange, Organizer, Participant};
 use hearth_types::LockHash;
 use minicbor::{Decode, Encode};

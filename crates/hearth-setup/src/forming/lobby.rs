@@ -14,20 +14,20 @@ use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{FormedCluster, OwnSeat};
-use hearth_cluster::clock;
-use hearth_cluster::folder::CLUSTERS;
-use hearth_cluster::{DEFINITION, Installation, check_room, joined_earlier};
+use hearth_cluster::{DEFINITION, check_room, joined_earlier};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::write::replace_private;
+use hearth_home::folder::CLUSTERS;
+use hearth_home::{Installation, clock};
 use hearth_lobby::{
     Check, CheckKind, ClusterTerms, Invite, JoinError, Organizer, Outcome, Participant, ParticipantStatus,
     ReplyEffect,
 };
-use hearth_obol::cluster::Network;
 use hearth_obol::enr::Enr;
+use hearth_runtime::run_blocking;
 use hearth_signer::identity;
 use hearth_text::text;
-use hearth_types::{LockHash, Root, UnixMillis};
+use hearth_types::{LockHash, Network, Root, UnixMillis};
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -39,7 +39,6 @@ use super::lobby_connection::{ConnectionEvent, LobbyConnection};
 use super::own_cluster::OwnCluster;
 use super::reach::{Found, KeptPort};
 use super::show::name;
-use crate::blocking::run_blocking;
 use crate::planned::words_of;
 use change::ChangeTask;
 use route_search::RouteSearch;

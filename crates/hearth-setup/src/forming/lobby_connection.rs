@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use hearth_cluster::clock;
 use hearth_crypto::k1::NodeKey;
+use hearth_home::clock;
 use hearth_lobby::{FRAME_BYTES, Organizer, OrganizerReply, PROTOCOL, Participant, Report};
 use hearth_p2p::{
     Event, Events, Host, HostConfig, Pattern, PeerConfig, PortMapping, Protocol, Reachability, Reply,

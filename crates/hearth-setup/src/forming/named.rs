@@ -9,10 +9,10 @@ use hearth_api::settings::PeerAddresses;
 use hearth_cluster::{VerifyOptions, read_definition, withdrawals};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_lobby::{Kind, ParticipantStatus, SeatState};
-use hearth_obol::cluster::{Definition, Network};
+use hearth_obol::cluster::Definition;
 use hearth_obol::enr::Enr;
 use hearth_text::text;
-use hearth_types::Root;
+use hearth_types::{Network, Root};
 use minicbor::{Decode, Encode};
 
 use super::show::obstacle;

@@ -8,20 +8,21 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::PlanChangeRequest;
-use hearth_cluster::folder::{LOCK, cluster_folders};
 use hearth_cluster::settings::Settings;
-use hearth_cluster::{AGREED_FEES, Installation, check_key_files, is_being_replaced, read_bounded};
+use hearth_cluster::{AGREED_FEES, check_key_files, is_being_replaced, read_bounded};
 use hearth_crypto::k1::NodeKey;
+use hearth_home::Installation;
+use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Organizer};
 use hearth_obol::change::{ChangeEffect, Switch};
 use hearth_obol::cluster::{Lock, OVERRIDES_FILE, UsableLock};
+use hearth_runtime::run_blocking;
 use hearth_signer::identity;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, LockHash, OperatorIndex, Threshold};
 
 use super::LobbyResources;
 use super::input::LocalNode;
-use crate::blocking::run_blocking;
 
 /// Longest files that a message of the lobby has room for, in bytes.
 const MOST_BYTES: usize = 900 << 10;

@@ -5,8 +5,8 @@ use hearth_api::forming::{
     SeatCheckKind,
 };
 use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState};
-use hearth_obol::cluster::{Network, Networks, weak_threshold};
-use hearth_types::Threshold;
+use hearth_obol::cluster::{Networks, weak_threshold};
+use hearth_types::{Network, Threshold};
 use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;

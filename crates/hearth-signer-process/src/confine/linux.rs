@@ -106,7 +106,7 @@ mod tests {
     use std::fs;
     use std::net::UdpSocket;
 
-    use hearth_cluster::Installation;
+    use hearth_home::Installation;
     use hearth_testkit::{chain_spec, skip};
     use hearth_types::{Epoch, ForkName, UnixMillis};
     use landlock::{CompatLevel, Compatible};

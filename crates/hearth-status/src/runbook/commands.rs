@@ -1,7 +1,7 @@
 //! Commands of the steps, for each system. They contain no text of a peer, and every argument is quoted.
 
-use hearth_api::system::System;
 use hearth_types::LockHash;
+use hearth_types::system::System;
 
 /// Programs of beacon nodes, as a regular expression.
 const BEACON_NODES: &str = "lighthouse|beacon-chain|prysm|teku|nimbus|lodestar|grandine";

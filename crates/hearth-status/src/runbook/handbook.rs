@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use hearth_api::alerts::AlertKind;
 use hearth_api::runbook::{RunbookStep, StepAction};
-use hearth_api::system::System;
 use hearth_api::view::NodeView;
 use hearth_text::text;
+use hearth_types::system::System;
 
 use super::examples::examples;
 use super::{Situation, runbook, waiting};

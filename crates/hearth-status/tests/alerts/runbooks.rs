@@ -1,8 +1,8 @@
 //! Runbooks as the owner uses them: a fault has an alert, a step repairs it, and the alert ends.
 
 use hearth_api::runbook::RunbookStep;
-use hearth_api::system::System;
 use hearth_status::{Situation, runbook};
+use hearth_types::system::System;
 
 use super::*;
 

@@ -7,12 +7,12 @@ use hearth_cluster::{OldGeneration, SWITCH_STEPS, StoredChange, changes_of, riva
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::{SWITCH_PROTOCOL, SignedSwitch, SwitchRejection};
+use hearth_runtime::{StoredFile, UnwrittenContent};
 use hearth_types::{Epoch, LockHash, OperatorIndex};
 use tokio_util::task::TaskTracker;
 
 use super::super::NodeContext;
 use super::super::rounds::Rounds;
-use crate::stored_file::{StoredFile, UnwrittenContent};
 
 /// State of all switches on disk.
 pub(crate) struct Found {

@@ -69,7 +69,7 @@ impl ClusterState {
     pub(in crate::status) fn pause(&mut self, now: UnixMillis) -> Option<String> {
         let end = self.planned_start.filter(|_| self.pauses_as_planned(now))?;
         self.duty_log.paused_until = Some(now);
-        Some(text!("health.plannedPause", time = crate::clock::time_of_day(end, now)))
+        Some(text!("health.plannedPause", time = hearth_home::clock::time_of_day(end, now)))
     }
 
     /// Whether this node signs nothing only because the operators switch to new key shares, and not for longer than

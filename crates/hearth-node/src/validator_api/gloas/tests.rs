@@ -32,7 +32,7 @@ impl Api {
         let fork = |name| ScheduledFork { name, epoch: Epoch::new(0), version: ForkVersion::new([7; 4]) };
         let forks =
             ForkSchedule::new(vec![fork(ForkName::Phase0), fork(ForkName::Gloas)], Epoch::FAR_FUTURE).unwrap();
-        let genesis = crate::clock::now().saturating_sub(SLOT.get() * SLOT_MS);
+        let genesis = hearth_home::clock::now().saturating_sub(SLOT.get() * SLOT_MS);
         let spec = ChainSpec::new(genesis, Root::new([7; 32]), SLOT_MS, 8, forks)
             .unwrap()
             .with_preset(Preset::MINIMAL);

@@ -7,9 +7,10 @@ use std::time::Duration;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{AssignSeatRequest, SetDefinitionRequest};
 use hearth_cluster::DEFINITION;
-use hearth_cluster::clock;
+use hearth_home::clock;
 use hearth_lobby::{Organizer, OrganizerReply};
 use hearth_obol::cluster::{KEY_LOCK_FILE, OVERRIDES_FILE};
+use hearth_runtime::run_blocking;
 use hearth_signer::identity;
 use hearth_text::text;
 use hearth_types::Root;
@@ -21,7 +22,6 @@ use super::super::lobby_connection::ConnectionEvent;
 use super::super::named::examine;
 use super::super::{LobbyResources, not_yet};
 use super::{Lobby, unknown_network};
-use crate::blocking::run_blocking;
 
 /// Time in which the organizer must confirm that a participant leaves.
 const FAREWELL: Duration = Duration::from_secs(2);

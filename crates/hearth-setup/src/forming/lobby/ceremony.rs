@@ -156,7 +156,7 @@ mod tests {
     use std::sync::Arc;
 
     use hearth_cluster::settings::Settings;
-    use hearth_cluster::{Installation, clock};
+    use hearth_home::{Installation, clock};
     use hearth_lobby::{CheckKind, ClusterTerms, Organizer};
     use hearth_obol::enr::Enr;
 

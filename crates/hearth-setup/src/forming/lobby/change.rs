@@ -15,15 +15,18 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{ClusterChangeView, FormedCluster, OwnSeat, PlanChangeRequest};
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{
-    CHANGES, ChangePlan, EARLIER_FEES, Installation, PreviousCluster, RegistrationFile, Role, VerifyOptions,
-    clock, cluster_words, discard_changes, is_being_replaced, join_changed_cluster,
+    ChangePlan, EARLIER_FEES, PreviousCluster, RegistrationFile, Role, VerifyOptions, cluster_words,
+    discard_changes, is_being_replaced, join_changed_cluster,
 };
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_files::write::replace_private;
+use hearth_home::folder::CHANGES;
+use hearth_home::{Installation, clock};
 use hearth_lobby::{ClusterChange, ConnectionKey, Invite, Organizer, Outcome, Participant, Seat};
 use hearth_obol::change::ChangeEffect;
 use hearth_obol::cluster::OVERRIDES_FILE;
 use hearth_obol::enr::Enr;
+use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::LockHash;
 
@@ -34,7 +37,6 @@ use super::super::own_cluster::{OwnCluster, fits_message};
 use super::super::{LobbyResources, show};
 use super::ceremony::store_announcement_in;
 use super::{Lobby, acts, make_key, new_folder, unknown_network};
-use crate::blocking::run_blocking;
 use crate::ceremony::{ChangeConfig, ConnectionKeys, DkgResult, Release, peers_after};
 use crate::settings_file::rewrite;
 

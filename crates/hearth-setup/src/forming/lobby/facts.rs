@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use hearth_api::forming::{ClusterChangeView, ClusterPlan, Forming};
 use hearth_api::reach::Reachability;
-use hearth_cluster::{ChangePlan, clock};
+use hearth_cluster::ChangePlan;
+use hearth_home::clock;
 use hearth_lobby::{Check, CheckKind, SeatAccess, SeatState};
 use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, MATCHING_WORDS};
 use hearth_obol::enr::Enr;

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::error::UiError;
 use hearth_api::forming::FormedCluster;
-use hearth_cluster::folder::LOCK;
 use hearth_cluster::read_bounded;
 use hearth_crypto::k1::NodeKey;
+use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{Lock, cluster_words};
 use hearth_signer::identity;
 use hearth_text::text;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use hearth_cluster::clock;
 use hearth_crypto::k1::NodePublicKey;
+use hearth_home::clock;
 use hearth_lobby::{Check, CheckKind, Kind, Organizer, Seat, SeatState};
 use hearth_obol::enr::Enr;
 use tokio::task::JoinSet;

@@ -1,9 +1,10 @@
 //! An organizer who sends any invitation, any change and any list of seats to a real lobby.
 
 use hearth_api::forming::{Forming, FormingStage};
-use hearth_cluster::folder::CLUSTERS;
-use hearth_cluster::{clock, read_identity};
+use hearth_cluster::read_identity;
 use hearth_crypto::k1::NodeKey;
+use hearth_home::clock;
+use hearth_home::folder::CLUSTERS;
 use hearth_lobby::{ClusterChange, Kind, OrganizerReply, ParticipantStatus, SeatState};
 use hearth_obol::enr::Enr;
 use hearth_types::{Root, Threshold};

@@ -27,8 +27,9 @@ pub(super) fn check(plan: &ChangePlan, invited: &ClusterTerms, me: &NodePublicKe
 #[cfg(test)]
 mod tests {
     use hearth_cluster::settings::Settings;
-    use hearth_cluster::{Creation, Keys, create_cluster, folder};
+    use hearth_cluster::{Creation, Keys, create_cluster};
     use hearth_crypto::k1::NodeKey;
+    use hearth_home::folder;
     use hearth_lobby::ClusterChange;
     use hearth_obol::enr::Enr;
     use hearth_types::{ForkVersion, Threshold};

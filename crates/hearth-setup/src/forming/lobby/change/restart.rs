@@ -91,13 +91,11 @@ pub(super) mod tests {
 
     use hearth_api::forming::PlanChangeRequest;
     use hearth_cluster::disclosure::DisclosureSettings;
-    use hearth_cluster::folder::{CLUSTERS, LOCK};
     use hearth_cluster::settings::Settings;
-    use hearth_cluster::{
-        CHANGES, ChangedFolder, Creation, Installation, Keys, clock, create_cluster, previous_clusters,
-        read_identity,
-    };
+    use hearth_cluster::{ChangedFolder, Creation, Keys, create_cluster, previous_clusters, read_identity};
     use hearth_crypto::k1::NodeKey;
+    use hearth_home::folder::{CHANGES, CLUSTERS, LOCK};
+    use hearth_home::{Installation, clock};
     use hearth_lobby::{ClusterChange, ClusterTerms, Invite, Organizer, Participant, SeatSecret};
     use hearth_obol::cluster::OVERRIDES_FILE;
     use hearth_obol::enr::Enr;

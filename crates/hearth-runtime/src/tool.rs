@@ -10,7 +10,7 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Output of a tool. `None`: it is missing or prints nothing. Ignores the exit code, because `systemctl
 /// is-enabled` fails for masked units.
-pub(crate) async fn output_of(command: &[&str]) -> Option<String> {
+pub async fn output_of(command: &[&str]) -> Option<String> {
     let (program, arguments) = command.split_first()?;
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);

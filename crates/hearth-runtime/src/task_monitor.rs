@@ -12,24 +12,22 @@ use tokio::time::Instant;
 
 /// Starts and watches essential tasks. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct TaskMonitor {
+pub struct TaskMonitor {
     ended: watch::Sender<Option<&'static str>>,
     loops: Arc<Mutex<Vec<Weak<AtomicU64>>>>,
     began: Instant,
 }
 
-impl TaskMonitor {
-    pub(crate) fn new() -> Self {
+impl Default for TaskMonitor {
+    fn default() -> Self {
         Self { ended: watch::Sender::new(None), loops: Arc::default(), began: Instant::now() }
     }
+}
 
+impl TaskMonitor {
     /// Starts a task. Aborting it counts as intended. `name` completes "a part of the node ended unexpectedly:
     /// …".
-    pub(crate) fn spawn(
-        &self,
-        name: &'static str,
-        work: impl Future<Output = ()> + Send + 'static,
-    ) -> JoinHandle<()> {
+    pub fn spawn(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
         let ended = self.ended.clone();
         tokio::spawn(async move {
             // An aborted task never gets beyond this line.
@@ -42,7 +40,7 @@ impl TaskMonitor {
     }
 
     /// Waits until a task ends and returns its name.
-    pub(crate) async fn ended(&self) -> &'static str {
+    pub async fn ended(&self) -> &'static str {
         let mut ended = self.ended.subscribe();
         loop {
             if let Some(name) = *ended.borrow_and_update() {
@@ -55,7 +53,7 @@ impl TaskMonitor {
     }
 
     /// Creates the heartbeat of a loop that runs at least every few seconds.
-    pub(crate) fn monitor_loop(&self) -> LoopMonitor {
+    pub fn monitor_loop(&self) -> LoopMonitor {
         let monitor = LoopMonitor { beat: Arc::default(), began: self.began };
         monitor.beat();
         self.loops.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&monitor.beat));
@@ -63,7 +61,7 @@ impl TaskMonitor {
     }
 
     /// Whether all existing loops made progress within this time.
-    pub(crate) fn all_progressed_within(&self, limit: Duration) -> bool {
+    pub fn all_progressed_within(&self, limit: Duration) -> bool {
         let now = self.began.elapsed();
         let mut loops = self.loops.lock().unwrap_or_else(PoisonError::into_inner);
         loops.retain(|monitor| monitor.strong_count() > 0);
@@ -76,14 +74,14 @@ impl TaskMonitor {
 
 /// Heartbeat of one loop, checked until it is dropped.
 #[derive(Debug)]
-pub(crate) struct LoopMonitor {
+pub struct LoopMonitor {
     beat: Arc<AtomicU64>,
     began: Instant,
 }
 
 impl LoopMonitor {
     /// Records progress of the loop.
-    pub(crate) fn beat(&self) {
+    pub fn beat(&self) {
         let ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.beat.store(ms, Ordering::Relaxed);
     }
@@ -95,20 +93,20 @@ mod tests {
 
     #[tokio::test]
     async fn task_that_returns_or_panics_is_named() {
-        let task_monitor = TaskMonitor::new();
+        let task_monitor = TaskMonitor::default();
         let aborted = task_monitor.spawn("one that is aborted", std::future::pending());
         aborted.abort();
         assert!(aborted.await.unwrap_err().is_cancelled());
         let _panics = task_monitor.spawn("one that panics", async { panic!("a fault") });
         assert_eq!(task_monitor.ended().await, "one that panics");
-        let task_monitor = TaskMonitor::new();
+        let task_monitor = TaskMonitor::default();
         let _returns = task_monitor.spawn("one that returns", async {});
         assert_eq!(task_monitor.ended().await, "one that returns");
     }
 
     #[tokio::test(start_paused = true)]
     async fn hanging_loop_is_noticed_until_it_is_dropped() {
-        let (task_monitor, limit) = (TaskMonitor::new(), Duration::from_secs(30));
+        let (task_monitor, limit) = (TaskMonitor::default(), Duration::from_secs(30));
         let (turns, hangs) = (task_monitor.monitor_loop(), task_monitor.monitor_loop());
         tokio::time::advance(limit).await;
         assert!(task_monitor.all_progressed_within(limit));

@@ -6,6 +6,9 @@ use hearth_types::UnixMillis;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
+/// A longer time between two events that follow each other in seconds means that the computer slept.
+pub const SLEPT_MS: u64 = 60_000;
+
 /// Current time of this computer. A clock before 1970 reads as 1970, when nothing is due.
 pub fn now() -> UnixMillis {
     let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -28,4 +31,9 @@ pub fn time_of_day(at: UnixMillis, now: UnixMillis) -> String {
 pub fn zoned(at: UnixMillis) -> Zoned {
     let at = i64::try_from(at.get()).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     at.unwrap_or(Timestamp::MAX).to_zoned(TimeZone::system())
+}
+
+/// Local time minus UTC, in minutes.
+pub fn utc_offset_minutes(at: UnixMillis) -> i32 {
+    zoned(at).offset().seconds() / 60
 }

@@ -29,15 +29,23 @@ pub struct Unwritable {
 }
 
 impl Unwritable {
-    pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> Self {
+    /// Converts errors of this path.
+    pub fn at(path: &Path) -> impl Fn(io::Error) -> Self {
         let path = path.to_owned();
         move |source| Self { path: path.clone(), source }
     }
 }
 
 /// Error while copying a file.
-pub(crate) enum CopyError {
-    Unreadable { path: PathBuf, source: io::Error },
+pub enum CopyError {
+    /// The original cannot be read.
+    Unreadable {
+        /// The original.
+        path: PathBuf,
+        /// The cause.
+        source: io::Error,
+    },
+    /// The copy cannot be written.
     Unwritable(Unwritable),
 }
 
@@ -53,7 +61,7 @@ impl From<CopyError> for io::Error {
 ///
 /// A killed command leaves its draft behind. The next command in the same place removes it. A draft whose files
 /// were being moved is never removed, and the next command reports it.
-pub(crate) struct Draft {
+pub struct Draft {
     path: PathBuf,
     /// Locked file. The system unlocks it when this process ends, even after a crash.
     busy: Option<File>,
@@ -61,7 +69,7 @@ pub(crate) struct Draft {
 
 impl Draft {
     /// Creates a draft in `place`, and `place` if it is absent.
-    pub(crate) fn within(place: &Path) -> Result<Self, Unwritable> {
+    pub fn within(place: &Path) -> Result<Self, Unwritable> {
         fs::create_dir_all(place).map_err(Unwritable::at(place))?;
         remove_abandoned(place)?;
         let path = place.join(format!("{PREFIX}{:08x}", rand::rng().random::<u32>()));
@@ -79,7 +87,7 @@ impl Draft {
 
     /// Creates a draft for the folder `path`: inside it if it exists, because it may be the root of a disk,
     /// otherwise next to it.
-    pub(crate) fn of(path: &Path) -> Result<Self, Unwritable> {
+    pub fn of(path: &Path) -> Result<Self, Unwritable> {
         match path.parent() {
             _ if path.is_dir() => Self::within(path),
             Some(parent) if parent != Path::new("") => Self::within(parent),
@@ -88,25 +96,25 @@ impl Draft {
     }
 
     /// Path of the draft.
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.path
     }
 
     /// Creates a folder in the draft with access for the owner only.
-    pub(crate) fn folder(&self, name: &str) -> Result<PathBuf, Unwritable> {
+    pub fn folder(&self, name: &str) -> Result<PathBuf, Unwritable> {
         let folder = self.path.join(name);
         create_folder(&folder).map_err(Unwritable::at(&folder))?;
         Ok(folder)
     }
 
     /// Moves finished folders to their final paths. If one path exists, none is moved.
-    pub(crate) fn publish(self, folders: &[(PathBuf, PathBuf)]) -> Result<(), Unwritable> {
+    pub fn publish(self, folders: &[(PathBuf, PathBuf)]) -> Result<(), Unwritable> {
         self.move_all(folders)
     }
 
     /// Moves a finished folder to `to`. If `to` is an empty folder, only the content is moved, with the file
     /// `last` at the end.
-    pub(crate) fn publish_folder(self, from: &Path, to: &Path, last: &str) -> Result<(), Unwritable> {
+    pub fn publish_folder(self, from: &Path, to: &Path, last: &str) -> Result<(), Unwritable> {
         if !to.is_dir() {
             return self.move_all(&[(from.to_owned(), to.to_owned())]);
         }
@@ -116,12 +124,7 @@ impl Draft {
     }
 
     /// Moves the content of `from` to the folder `to` and removes the files there for which `replaced` is true.
-    pub(crate) fn replace(
-        self,
-        from: &Path,
-        to: &Path,
-        replaced: impl Fn(&str) -> bool,
-    ) -> Result<(), Unwritable> {
+    pub fn replace(self, from: &Path, to: &Path, replaced: impl Fn(&str) -> bool) -> Result<(), Unwritable> {
         let old = self.folder("replaced")?;
         let is_replaced = |(from, _): &(PathBuf, PathBuf)| {
             from.file_name().is_some_and(|name| replaced(&name.to_string_lossy()))
@@ -133,7 +136,7 @@ impl Draft {
 
     /// Completes an interrupted move from this folder of a draft to `place`, with the file `last` at the end.
     /// Skips drafts for which `is_own` is false.
-    pub(crate) fn resume(
+    pub fn resume(
         place: &Path,
         folder: &str,
         is_own: impl Fn(&Path) -> bool,
@@ -237,7 +240,7 @@ fn is_draft(name: &std::ffi::OsStr) -> bool {
 }
 
 /// Creates a file atomically, for places where other programs read. Never replaces a file.
-pub(crate) fn put_whole(path: &Path, content: &[u8], mode: u32) -> Result<(), Unwritable> {
+pub fn put_whole(path: &Path, content: &[u8], mode: u32) -> Result<(), Unwritable> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let draft = path.with_file_name(format!(".{name}.{:08x}.new", rand::rng().random::<u32>()));
     let placed = put(&draft, content, mode).and_then(|()| publish(&draft, path).map_err(Unwritable::at(path)));
@@ -246,12 +249,12 @@ pub(crate) fn put_whole(path: &Path, content: &[u8], mode: u32) -> Result<(), Un
 }
 
 /// Creates a new file and syncs it to disk. `mode` is the file mode on Unix.
-pub(crate) fn put(path: &Path, content: &[u8], mode: u32) -> Result<(), Unwritable> {
+pub fn put(path: &Path, content: &[u8], mode: u32) -> Result<(), Unwritable> {
     create(path, content, mode).map_err(Unwritable::at(path))
 }
 
 /// Copies a file with access for the owner only. Replaces an earlier copy.
-pub(crate) fn copy_private(from: &Path, to: &Path) -> Result<(), CopyError> {
+pub fn copy_private(from: &Path, to: &Path) -> Result<(), CopyError> {
     let content = fs::read(from).map(Zeroizing::new);
     let content = content.map_err(|source| CopyError::Unreadable { path: from.to_owned(), source })?;
     replace_private(to, &content).map_err(Unwritable::at(to)).map_err(CopyError::Unwritable)
@@ -268,7 +271,7 @@ pub struct Occupied {
 }
 
 /// Fails unless `path` is absent or an empty folder. Drafts and the entries of a new volume are ignored.
-pub(crate) fn refuse_occupied(path: &Path) -> Result<(), Occupied> {
+pub fn refuse_occupied(path: &Path) -> Result<(), Occupied> {
     let listed = match fs::read_dir(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => refuse_taken(path).map(|()| Vec::new()),
         entries => entries.and_then(|entries| {

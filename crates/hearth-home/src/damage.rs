@@ -18,7 +18,7 @@ pub struct DamagedFile {
 }
 
 /// Finds the first damaged file in a cluster's folder, among those that Hearth writes only once.
-pub(crate) fn find(folder: &Path) -> Option<DamagedFile> {
+pub fn find(folder: &Path) -> Option<DamagedFile> {
     let damaged = |path: PathBuf, remedy| is_damaged(&path).then_some(DamagedFile { path, remedy });
     let own = || text!("damageError.ownFile");
     let lock = || damaged(folder.join(LOCK), text!("damageError.lock"));

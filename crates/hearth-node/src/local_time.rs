@@ -1,12 +1,8 @@
-//! Local time for people.
+//! Local day and minute, for quiet hours and digests.
 
 use hearth_channels::Moment;
-use hearth_cluster::clock::zoned;
-pub(crate) use hearth_cluster::clock::{now, time_of_day};
+use hearth_home::clock::zoned;
 use hearth_types::UnixMillis;
-
-/// A longer time between two events that follow each other in seconds means that the computer slept.
-pub(crate) const SLEPT_MS: u64 = 60_000;
 
 /// Local day and minute.
 pub(crate) fn local(at: UnixMillis) -> Moment {
@@ -16,9 +12,4 @@ pub(crate) fn local(at: UnixMillis) -> Moment {
         day: i32::try_from(day).unwrap_or(i32::MAX),
         minute: u16::from(local.hour().unsigned_abs()) * 60 + u16::from(local.minute().unsigned_abs()),
     }
-}
-
-/// Local time minus UTC, in minutes.
-pub(crate) fn utc_offset_minutes(at: UnixMillis) -> i32 {
-    zoned(at).offset().seconds() / 60
 }

@@ -35,7 +35,7 @@ const FIRST_BYTE: Duration = Duration::from_secs(5);
 const REST: Duration = Duration::from_millis(100);
 
 /// Longest accepted body: a block with its blobs as JSON.
-pub(crate) const LARGEST_BODY: usize = 64 << 20;
+pub const LARGEST_BODY: usize = 64 << 20;
 /// Longest body that does not count for [`LONG_BODIES`].
 const SHORT_BODY: usize = 256 << 10;
 /// Most bytes of long bodies at a time. Further ones wait, so that signing has enough memory.
@@ -43,24 +43,24 @@ const LONG_BODIES: usize = 128 << 20;
 
 /// Limits of a server.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Bounds {
+pub struct Bounds {
     /// Most connections. A further one replaces one without an active request.
-    pub(crate) connections: usize,
+    pub connections: usize,
     /// Time limit for the head of a request, between two requests, and for a client that does not read the
     /// response.
-    pub(crate) idle: Duration,
+    pub idle: Duration,
     /// Time limit from the head of a request to the head of its response, including the request's body.
-    pub(crate) answer: Duration,
+    pub answer: Duration,
 }
 
 /// Serves `router` until `stop`.
-pub(crate) async fn serve(listener: TcpListener, router: Router, bounds: Bounds, stop: CancellationToken) {
+pub async fn serve(listener: TcpListener, router: Router, bounds: Bounds, stop: CancellationToken) {
     serve_with(None, listener, router, bounds, stop).await;
 }
 
 /// Like [`serve`], with encrypted connections if there is a `tls`. Handlers can get the client's address as
 /// [`ConnectInfo`].
-pub(crate) async fn serve_with(
+pub async fn serve_with(
     tls: Option<TlsAcceptor>,
     listener: TcpListener,
     router: Router,
@@ -214,8 +214,8 @@ async fn serve_stream(
     }
 }
 
-/// Serves a connection that sends everything at once. For [`crate::fuzz`].
-pub(crate) async fn answer_all(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static, router: Router) {
+/// Serves a connection that sends everything at once. For [`hearth_node::fuzz`].
+pub async fn answer_all(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static, router: Router) {
     let limit = Duration::from_secs(5);
     let mut server = server(limit);
     // The client closes its sending side and still waits for responses.

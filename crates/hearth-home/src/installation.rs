@@ -6,11 +6,10 @@ mod relocation;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use hearth_api::system::System;
-use hearth_files::write::replace_private;
-use hearth_files::write::{parent, sync_folder};
+use hearth_files::write::{parent, replace_private, sync_folder};
 use hearth_signer::{SealingKey, SealingKeyError};
 use hearth_text::text;
+use hearth_types::system::System;
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 

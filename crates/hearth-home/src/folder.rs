@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_files::data_format::{self, NewerFolder};
+use hearth_files::write::parent;
 use hearth_text::text;
 use thiserror::Error;
 
@@ -12,6 +13,8 @@ use thiserror::Error;
 pub const SIGNING_HISTORY: &str = "slashing.sqlite";
 /// Subfolder for additional clusters.
 pub const CLUSTERS: &str = "clusters";
+/// Subfolder of a data directory for changed clusters before the switch.
+pub const CHANGES: &str = "changes";
 /// Cluster lock. It is written last, so a folder with this file has all files of a cluster.
 pub const LOCK: &str = "cluster-lock.json";
 /// History of a node's runs, in its data directory.
@@ -90,7 +93,7 @@ pub enum FolderError {
 }
 
 /// Refuses a folder that a newer program wrote. Changes nothing in it.
-pub(crate) fn refuse_newer(path: &Path) -> Result<(), FolderError> {
+pub fn refuse_newer(path: &Path) -> Result<(), FolderError> {
     data_format::check(path)
         .map_err(|NewerFolder { version }| FolderError::Newer { path: path.to_owned(), version })
 }
@@ -156,6 +159,34 @@ fn close_to_others(file: &File) {
 #[cfg(not(unix))]
 const fn close_to_others(_: &File) {}
 
+/// Data directory of the node whose `clusters/` has this folder. `None`: the folder is itself a data directory.
+pub fn node_above(cluster: &Path) -> Option<PathBuf> {
+    // The path can be `.`.
+    let cluster = std::path::absolute(cluster).ok()?;
+    let home = home_of(&cluster);
+    (home != cluster).then(|| home.to_owned())
+}
+
+/// Data directory of the node that runs the cluster in this folder. It can itself be in a folder with the name
+/// `clusters`, so its contents decide first.
+pub fn home_of(folder: &Path) -> &Path {
+    let has_clusters = [CLUSTERS, CHANGES].iter().any(|name| !folders_in(&folder.join(name)).is_empty());
+    let above = parent(folder);
+    let is_one_of_several = above.file_name().is_some_and(|name| name == CLUSTERS || name == CHANGES);
+    let home = parent(above);
+    let has_run = |folder: &Path| folder.join(LIFETIME).exists();
+    let is_home = !is_one_of_several || has_clusters || (has_run(folder) && !has_run(home));
+    if is_home { folder } else { home }
+}
+
+/// Subfolders, by name.
+pub fn folders_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut folders: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+    folders.sort();
+    folders
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -206,28 +237,5 @@ mod tests {
         }
         assert!(DataFolder::open(folder.path()).is_ok());
         assert!(matches!(DataFolder::open(&folder.path().join("absent")), Err(FolderError::Missing(_))));
-    }
-
-    // Shows: newer-data-folder
-    #[test]
-    fn older_program_refuses_a_newer_folder_and_leaves_it_unchanged() {
-        let folder = tempfile::tempdir().unwrap();
-        let files = [
-            ("data-format", "1000 99.0.0\n"),
-            ("settings.toml", "nickname = 'Maya'\nof-a-later-version = true\n"),
-            ("slashing.sqlite", "tables of a later version"),
-        ];
-        for (name, content) in files {
-            std::fs::write(folder.path().join(name), content).unwrap();
-        }
-        let refused = DataFolder::open(folder.path()).unwrap_err().to_string();
-        let settings = crate::settings::Settings::load(folder.path()).unwrap_err().to_string();
-        for sentence in [refused, settings] {
-            assert!(sentence.contains("99.0.0") && sentence.contains("Update Hearth"), "{sentence}");
-        }
-        assert_eq!(folder.path().read_dir().unwrap().count(), files.len(), "a file was added");
-        for (name, content) in files {
-            assert_eq!(std::fs::read_to_string(folder.path().join(name)).unwrap(), content, "{name}");
-        }
     }
 }

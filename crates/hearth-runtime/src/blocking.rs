@@ -1,9 +1,11 @@
-//! Blocking work for requests over the local socket, kept off the threads that perform duties.
+//! Blocking work, kept off the threads that perform duties.
 
 use std::path::PathBuf;
+use std::thread::JoinHandle;
+use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_cluster::resolve_path;
+use hearth_home::resolve_path;
 use hearth_text::text;
 
 /// Runs blocking work on its own thread.
@@ -26,4 +28,11 @@ pub fn absolute(path: &str) -> Result<PathBuf, UiError> {
 pub fn not_stored(error: std::io::Error) -> UiError {
     let remedy = text!("settings.notStored");
     UiError { remedy, ..UiError::because(ErrorCode::Unwritable, error) }
+}
+
+/// Waits at most `limit` for a thread to end. `None`: it still runs.
+pub async fn join_within(thread: JoinHandle<()>, limit: Duration) -> Option<std::thread::Result<()>> {
+    // `join` blocks.
+    let joined = tokio::task::spawn_blocking(move || thread.join());
+    tokio::time::timeout(limit, joined).await.ok()?.ok()
 }

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use hearth_files::write::replace_private;
 
 /// File whose writes can overtake each other. An earlier content never replaces a later one.
-pub(crate) struct StoredFile {
+pub struct StoredFile {
     path: PathBuf,
     /// Number of the latest content.
     latest: u64,
@@ -17,7 +17,7 @@ pub(crate) struct StoredFile {
 
 /// Content that is not on disk yet.
 #[must_use = "only `write` stores it"]
-pub(crate) struct UnwrittenContent {
+pub struct UnwrittenContent {
     path: PathBuf,
     bytes: Vec<u8>,
     number: u64,
@@ -25,12 +25,13 @@ pub(crate) struct UnwrittenContent {
 }
 
 impl StoredFile {
-    pub(crate) fn new(path: PathBuf) -> Self {
+    /// File at this path.
+    pub fn new(path: PathBuf) -> Self {
         Self { path, latest: 0, written: Arc::default() }
     }
 
     /// Returns the next content, for the caller to write in a task.
-    pub(crate) fn next_content(&mut self, bytes: Vec<u8>) -> UnwrittenContent {
+    pub fn next_content(&mut self, bytes: Vec<u8>) -> UnwrittenContent {
         self.latest = self.latest.saturating_add(1);
         let (path, written) = (self.path.clone(), Arc::clone(&self.written));
         UnwrittenContent { path, bytes, number: self.latest, written }
@@ -39,7 +40,7 @@ impl StoredFile {
 
 impl UnwrittenContent {
     /// Replaces the file, unless it has a later content. Blocks.
-    pub(crate) fn write(self) -> io::Result<()> {
+    pub fn write(self) -> io::Result<()> {
         let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
         if self.number > *written {
             replace_private(&self.path, &self.bytes)?;

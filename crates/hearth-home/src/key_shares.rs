@@ -1,0 +1,45 @@
+//! Key shares in the folder of a cluster, and the key that opens their passwords.
+
+use std::path::{Path, PathBuf};
+
+use hearth_signer::SealingKey;
+use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, Passwords, is_sealed, left_alone};
+use hearth_text::text;
+
+use crate::installation::{Installation, InstallationError};
+
+/// Most keystore copies named in a message.
+const COPIES_NAMED: usize = 5;
+
+/// Folder of key shares, still encrypted.
+pub struct KeyShareFolder {
+    path: PathBuf,
+    /// `None`: the passwords are in text files.
+    sealing_key: Option<SealingKey>,
+}
+
+impl KeyShareFolder {
+    /// Finds the key shares of a cluster's folder, and the key that opens their passwords.
+    pub fn of(cluster: &Path, installation: &Installation) -> Result<Self, InstallationError> {
+        let path = cluster.join(FOLDER_NAME);
+        let sealing_key = is_sealed(&path).then(|| installation.opening_key()).transpose()?;
+        Ok(Self { path, sealing_key })
+    }
+
+    /// The keystores with their passwords.
+    pub fn keystores(&self) -> KeystoreFolder<'_> {
+        let passwords = self.sealing_key.as_ref().map_or(Passwords::TextFiles, Passwords::Sealed);
+        KeystoreFolder { folder: &self.path, passwords }
+    }
+}
+
+/// Warning about copies of key shares that other programs left in a folder.
+pub fn copies_in(keys: &Path) -> Option<String> {
+    let copies = left_alone(keys);
+    let names = copies.iter().take(COPIES_NAMED).cloned().collect::<Vec<_>>().join(", ");
+    match copies.len().saturating_sub(COPIES_NAMED) {
+        0 if copies.is_empty() => None,
+        0 => Some(text!("import.copies", names)),
+        more => Some(text!("import.moreCopies", names, more)),
+    }
+}

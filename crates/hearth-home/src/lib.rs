@@ -1,0 +1,26 @@
+//! The folders of a node and of its installation, and the clock of its computer.
+//!
+//! ```text
+//! folder         data folder of a node: its lock and the places of its clusters
+//! installation   folder that belongs to no cluster, with the key that seals passwords
+//! key_shares     key shares in a folder, and the key that opens their passwords
+//! damage         damaged files that only the operator can restore
+//! draft          atomic creation of folders
+//! resolve_path   paths that a person types
+//! clock          time and time zone
+//! ```
+//!
+//! All functions block. This crate knows no protocol, no network and no async runtime, so the signer can use it.
+
+pub mod clock;
+pub mod damage;
+pub mod draft;
+pub mod folder;
+mod installation;
+pub mod key_shares;
+mod resolve_path;
+
+pub use installation::{
+    DEMO_PREFIX, Installation, InstallationError, Keychain, KeychainError, NodeStart, STATE_VARIABLE,
+};
+pub use resolve_path::resolve_path;

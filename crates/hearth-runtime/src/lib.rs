@@ -1,0 +1,18 @@
+//! What all tasks of a node share: requests between them, blocking work, supervision and the HTTP server.
+//!
+//! This crate knows no protocol and no cluster.
+
+mod blocking;
+pub mod http_server;
+mod mailbox;
+mod sentence;
+mod stored_file;
+mod task_monitor;
+mod tool;
+
+pub use blocking::{absolute, join_within, not_stored, run_blocking};
+pub use mailbox::{Mailbox, WeakMailbox};
+pub use sentence::sentence;
+pub use stored_file::{StoredFile, UnwrittenContent};
+pub use task_monitor::{LoopMonitor, TaskMonitor};
+pub use tool::output_of;
