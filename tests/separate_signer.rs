@@ -12,7 +12,7 @@ use hearth_api::alerts::AlertKind;
 use hearth_api::view::NodeView;
 use hearth_signer_process::{
     AnyRequest, Chain, CloseGap, DutyMessages, KeySplitter, Message, OpenHistory, OpenShares, PublicShares,
-    Registrations, Sign,
+    Refusal, Registrations, Sign, SignFree,
 };
 use hearth_testkit::{skip, write_program};
 use hearth_tests::{
@@ -20,7 +20,8 @@ use hearth_tests::{
     wait_for_view, workspace,
 };
 use hearth_types::{
-    AttestationData, Checkpoint, CommitteeIndex, Epoch, Root, ShareIndex, Slot, UnixMillis, ValidatorPubkey,
+    AttestationData, Checkpoint, CommitteeIndex, DepositMessage, Epoch, Gwei, NonSlashableMessage, Root,
+    ShareIndex, SignatureBytes, Slot, UnixMillis, ValidatorPubkey,
 };
 use rand::Rng;
 use serde_json::Value;
@@ -124,25 +125,27 @@ impl Signer {
     }
 
     /// Requests that the signer opens its key shares. Returns the reply.
-    fn open_shares(&mut self, cluster: &Path) -> String {
+    fn open_shares(&mut self, cluster: &Path, credentials: Root) -> String {
         let lock = std::fs::read_to_string(cluster.join("node0/cluster-lock.json")).expect("a lock");
         let lock: Value = serde_json::from_str(&lock).expect("a lock is JSON");
         let keys = &lock["distributed_validators"][0];
         let shares = serde_json::from_value(keys["public_shares"].clone()).expect("public keys");
-        let validators = vec![PublicShares { validator: validator(cluster), shares }];
+        let validators =
+            vec![PublicShares { validator: validator(cluster), shares, credentials: Some(credentials) }];
         self.ask(OpenShares { own: ShareIndex::new(1).expect("a share index"), validators })
     }
 
     /// Starts the signer of a cluster with an open signing history, as a node does.
     fn start(cluster: &Path) -> Self {
         let (mut signer, _) = Self::greeted(cluster);
-        assert_eq!(signer.open_shares(cluster), r#"{"Ok":null}"#);
+        assert_eq!(signer.open_shares(cluster, PLANNED), r#"{"Ok":null}"#);
         let history = OpenHistory {
             chain: Chain::from(&new_chain(12_000, 32)),
             marker: None,
             epoch: Epoch::new(1),
             now: UnixMillis::new(0),
             registered: Registrations::Unwatched,
+            knows_previous: false,
         };
         let opened = signer.ask(history);
         assert!(opened.starts_with(r#"{"Ok":"#), "{opened}");
@@ -177,6 +180,9 @@ impl Drop for Signer {
         let _ended = self.0.kill().and_then(|()| self.0.wait());
     }
 }
+
+/// Withdrawal credentials that a signer learns first.
+const PLANNED: Root = Root::new([1; 32]);
 
 fn validator(cluster: &Path) -> ValidatorPubkey {
     *hearth_tests::pubkeys(cluster).first().expect("a validator")
@@ -215,10 +221,55 @@ fn process_of_the_signer_is_confined_before_its_first_request() {
     assert!(Command::new("cp").arg("-r").args([&inside, &outside]).status().expect("cp starts").success());
     std::fs::remove_dir_all(&inside).expect("the folder is ours");
     std::os::unix::fs::symlink(&outside, &inside).expect("the folder is ours");
-    let refused = signer.open_shares(folder.path());
+    let refused = signer.open_shares(folder.path(), PLANNED);
     assert!(refused.starts_with(r#"{"Err":"#), "it reads files outside its cluster: {refused}");
     let (mut later, _) = Signer::greeted(folder.path());
-    assert_eq!(later.open_shares(folder.path()), r#"{"Ok":null}"#);
+    assert_eq!(later.open_shares(folder.path(), PLANNED), r#"{"Ok":null}"#);
+}
+
+fn vote(head: u8) -> AttestationData {
+    let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([2; 32]) };
+    AttestationData {
+        slot: Slot::new(64),
+        index: CommitteeIndex::new(0),
+        beacon_block_root: Root::new([head; 32]),
+        source: checkpoint(1),
+        target: checkpoint(2),
+    }
+}
+
+#[test]
+fn refusal_tells_a_conflict_from_a_missing_key_share() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
+    let (mut signer, ours) = (Signer::start(folder.path()), validator(folder.path()));
+    let mut refusal = |validator, head| {
+        let reply = signer
+            .ask(Sign(DutyMessages { messages: vec![(validator, Message::Vote(vote(head)))], decision: None }));
+        let [signed]: [Result<SignatureBytes, Refusal>; 1] = serde_json::from_str(&reply).expect("one result");
+        signed.err()
+    };
+    assert_eq!(refusal(ours, 3), None);
+    let conflict = refusal(ours, 4);
+    assert!(conflict.as_ref().is_some_and(Refusal::is_slashable), "{conflict:?}");
+    let unknown = refusal(ValidatorPubkey::new([9; 48]), 3);
+    assert!(matches!(unknown, Some(Refusal::UnknownValidator(_))), "{unknown:?}");
+}
+
+#[test]
+fn signer_signs_deposits_only_for_the_first_withdrawal_credentials() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
+    let (mut signer, pubkey, later) =
+        (Signer::start(folder.path()), validator(folder.path()), Root::new([2; 32]));
+    signer.open_shares(folder.path(), later);
+    for (credentials, expected) in [(PLANNED, None), (later, Some(Refusal::Deposit))] {
+        let deposit =
+            DepositMessage { pubkey, withdrawal_credentials: *credentials.as_bytes(), amount: Gwei::new(1) };
+        let reply = signer.ask(SignFree(vec![(pubkey, NonSlashableMessage::Deposit(deposit))]));
+        let signed: Result<Vec<SignatureBytes>, Refusal> = serde_json::from_str(&reply).expect("a result");
+        assert_eq!(signed.err(), expected, "{credentials}");
+    }
 }
 
 // Shows: signer-pipe
@@ -226,15 +277,7 @@ fn process_of_the_signer_is_confined_before_its_first_request() {
 fn signer_signs_nothing_for_random_bytes() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
-    let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([2; 32]) };
-    let vote = AttestationData {
-        slot: Slot::new(64),
-        index: CommitteeIndex::new(0),
-        beacon_block_root: Root::new([3; 32]),
-        source: checkpoint(1),
-        target: checkpoint(2),
-    };
-    let messages = vec![(validator(folder.path()), Message::Vote(vote))];
+    let messages = vec![(validator(folder.path()), Message::Vote(vote(3)))];
     let mut random = [0; 4_096];
     rand::rng().fill_bytes(&mut random);
     for bytes in [random.to_vec(), message(&random)] {

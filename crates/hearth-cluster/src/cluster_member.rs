@@ -1,20 +1,18 @@
 //! Membership of a node in its cluster: node key, cluster lock and key shares.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
 use hearth_crypto::k1::{NodeKey, NodePublicKey, checksum_address};
 use hearth_duties::{Cluster, ClusterValidator};
-use hearth_home::Installation;
-use hearth_home::damage::{self, DamagedFile};
 use hearth_home::folder::DataFolder;
-use hearth_home::key_shares::{KeyShareFolder, copies_in};
+use hearth_home::key_shares::{KeySharesError, open_key_shares};
+use hearth_home::{DamagedFile, Installation, find_damaged};
 use hearth_obol::cluster::{Operator, UsableLock, cluster_words, matching_words};
 use hearth_signer::Keyring;
-use hearth_signer::folder::{LoadError, LockedValidator, load_keyring};
+use hearth_signer::folder::{LoadError, LockedValidator};
 use hearth_text::text;
-use hearth_types::{ForkVersion, LockHash, ShareIndex, ValidatorPubkey};
+use hearth_types::{ForkVersion, LockHash, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_folder::{ClusterFolder, OpenClusterError};
@@ -77,6 +75,7 @@ impl ClusterMember {
         Self::with_shares(folder, verify, warn, |cluster| {
             let locked = locked_validators(&cluster.lock);
             open_key_shares(&cluster.path, &locked, cluster.me.share(), installation)
+                .map_err(ClusterMemberError::from)
                 .map(|(keyring, _)| keyring)
         })
     }
@@ -97,7 +96,7 @@ impl ClusterMember {
         shares: impl FnOnce(&ClusterFolder) -> Result<Keyring, ClusterMemberError>,
     ) -> Result<Self, ClusterMemberError> {
         let member = Self::read(folder, verify, warn, shares);
-        member.map_err(|error| damage::find(folder.path()).map_or(error, ClusterMemberError::Damaged))
+        member.map_err(|error| find_damaged(folder.path()).map_or(error, ClusterMemberError::Damaged))
     }
 
     fn read(
@@ -131,25 +130,6 @@ fn pay_later_recipients(lock: &mut UsableLock, folder: &DataFolder) -> Result<()
     let file = RegistrationFile::in_folder(folder.path(), lock.fork_version());
     lock.apply_overrides(&file.read()?);
     Ok(())
-}
-
-/// Opens the key shares of operator `own` in the folder of a cluster. Returns them with a warning about copies
-/// of their files, if there are any.
-///
-/// Errors: [`ClusterMemberError`]. If an irreplaceable file is damaged, it names that one.
-pub fn open_key_shares(
-    cluster: &Path,
-    validators: &[LockedValidator],
-    own: ShareIndex,
-    installation: &Installation,
-) -> Result<(Keyring, Option<String>), ClusterMemberError> {
-    let open = || -> Result<_, ClusterMemberError> {
-        let shares = KeyShareFolder::of(cluster, installation).map_err(OpenClusterError::from)?;
-        let keystores = shares.keystores();
-        let copies = copies_in(keystores.folder);
-        Ok((load_keyring(keystores, validators, own, |_| {})?, copies))
-    };
-    open().map_err(|error| damage::find(cluster).map_or(error, ClusterMemberError::Damaged))
 }
 
 /// Details of the cluster from its lock. Data from the chain is added later.
@@ -196,4 +176,14 @@ pub(crate) fn locked_validators(lock: &UsableLock) -> Vec<LockedValidator> {
         public_shares: keys.shares.clone(),
     };
     lock.validators().iter().map(locked).collect()
+}
+
+impl From<KeySharesError> for ClusterMemberError {
+    fn from(error: KeySharesError) -> Self {
+        match error {
+            KeySharesError::Damaged(error) => error.into(),
+            KeySharesError::Installation(error) => OpenClusterError::from(error).into(),
+            KeySharesError::Keys(error) => error.into(),
+        }
+    }
 }

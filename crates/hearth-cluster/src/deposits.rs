@@ -10,32 +10,15 @@ use hearth_api::web_pages::LAUNCHPADS;
 use hearth_files::write::replace_private;
 use hearth_files::{names, read_json};
 use hearth_home::folder::LOCK;
-use hearth_obol::cluster::{Deposit, DepositFileError, Lock, deposit_files, file_name, read_deposit_file};
+use hearth_obol::cluster::{Deposit, DepositFileError, deposit_files, file_name, read_deposit_file};
 use hearth_text::text;
-use hearth_types::{DepositMessage, Gwei, Network, ValidatorPubkey};
+use hearth_types::{Gwei, Network, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
 use crate::charon::{file_names, is_deposit_file};
 use crate::stake_plan::{Credentials, StakePlan, credentials_of};
-use crate::verify::{VerifyOptions, read_bounded};
-
-/// Withdrawal credentials that the lock of a folder plans, for a process that verifies no lock.
-#[derive(Debug, Default)]
-pub struct PlannedCredentials(Credentials);
-
-impl PlannedCredentials {
-    /// Reads the lock. Without one, no deposit is planned.
-    pub fn in_folder(folder: &Path) -> Self {
-        let lock = read_bounded(&folder.join(LOCK)).ok().and_then(|json| Lock::from_json(&json).ok());
-        Self(lock.as_ref().map(credentials_of).unwrap_or_default())
-    }
-
-    /// Whether the stake of a deposit goes to the planned address.
-    pub fn allows(&self, deposit: &DepositMessage) -> bool {
-        self.0.get(deposit.pubkey.as_bytes()) == Some(&Some(deposit.withdrawal_credentials))
-    }
-}
+use crate::verify::VerifyOptions;
 
 /// Folder for files with only the validators that need the next deposit.
 const NEEDED: &str = "still-needed";

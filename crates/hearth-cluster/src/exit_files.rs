@@ -14,6 +14,7 @@ use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::{BeaconRequest, BeaconResponse, Cluster, Deadlined, SignedDuty};
 use hearth_files::read::read_json;
 use hearth_home::folder::{CHANGES, CLUSTERS, LOCK, folders_in, home_of};
+use hearth_home::key_shares::open_key_shares;
 use hearth_home::{Installation, clock};
 use hearth_signer::NonSlashableMessage;
 use hearth_signer::folder::FOLDER_NAME;
@@ -25,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::cluster_folder::ClusterFolder;
-use crate::cluster_member::{locked_validators, open_key_shares};
+use crate::cluster_member::locked_validators;
 use crate::generation::REPLACED_LOCK;
 use crate::verify::VerifyOptions;
 

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_home::Installation;
 use hearth_home::draft::{CopyError, Draft, Unwritable, put};
 use hearth_home::folder::{DataFolder, LIFETIME, LOCK, node_above};
+use hearth_home::{Installation, gap_before_first_start};
 use hearth_obol::cluster::UsableLock;
 use hearth_signer::Progress;
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, TransferError, transfer};
@@ -16,7 +16,7 @@ use crate::charon::{HISTORY, copy_open_files};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
 use crate::cluster_keys::ClusterKeys;
 use crate::cluster_member::locked_validators;
-use crate::generation::gap_before_first_start;
+use crate::generation::PreviousCluster;
 use crate::verify::VerifyOptions;
 
 /// Result of [`export_charon`].
@@ -110,7 +110,7 @@ pub fn export_charon(
         return Err(ExportError::Interrupted);
     }
     // The first start would store a gap in the history. A backup has no history.
-    warnings.extend(gap_before_first_start(from).map(warn_of_gap));
+    warnings.extend(gap_before_first_start(from, PreviousCluster::read(from).is_some()).map(warn_of_gap));
     let history = write_history(&node.slashing(), &folder, (&lock, me), &mut warnings)?;
     draft.publish_folder(&folder, to, LOCK)?;
     Ok(Exported {

@@ -18,21 +18,18 @@ mod tests;
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use hearth_crypto::k1::NodePublicKey;
 use hearth_files::read_stored;
 use hearth_files::write::{parent, replace_private, sync_folder};
 use hearth_home::draft::{CopyError, Unwritable, copy_private};
-use hearth_home::folder::{
-    CHANGED_MARK, CHANGES, CLUSTERS, LOCK, RESTORED, SIGNING_HISTORY, folders_in, home_of,
-};
-use hearth_home::{Installation, clock};
+use hearth_home::folder::{CHANGES, CLUSTERS, LOCK, SIGNING_HISTORY, folders_in, home_of};
+use hearth_home::{Installation, after_last_signer, clock};
 use hearth_obol::change::{ChangePlan, PLANNED_PAUSE, PLANNED_SWITCH, Role, Switch};
 use hearth_obol::enr::Enr;
 use hearth_obol::wire::switch::{OldCluster, SignedSwitch};
 use hearth_signer::folder::FOLDER_NAME;
-use hearth_slashing::{HistoryGap, OpenError, SlashingDb};
+use hearth_slashing::{OpenError, SlashingDb};
 use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, Threshold, UnixMillis};
 use serde::{Deserialize, Serialize};
 
@@ -56,11 +53,6 @@ pub const EARLIER_FEES: &str = "previous-fee-recipient.signed";
 
 /// Exits that the owner requested, in the folder of their cluster. New key shares sign them too.
 pub const EXITS: &str = "exits.json";
-/// Longest wait for the signer of a node that was killed. It ends a moment after its node, but may have to wait
-/// for the disk.
-const LAST_SIGNER: Duration = Duration::from_secs(10);
-/// Time between two attempts to open its history.
-const PAUSE: Duration = Duration::from_millis(20);
 
 const REPLACED: &str = "replaced.json";
 pub(crate) const REPLACED_LOCK: &str = "replaced-cluster-lock.json";
@@ -286,21 +278,6 @@ pub(crate) fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<Si
     Some(switch)
 }
 
-/// Gap in the signing history of a restored backup or a changed cluster before its first start. `None`: the folder is
-/// neither, or has started.
-pub fn gap_before_first_start(folder: &Path) -> Option<HistoryGap> {
-    let mark = folder.join(RESTORED);
-    // Waiting without a reason costs less than signing too early.
-    if !mark.try_exists().unwrap_or(true) {
-        return None;
-    }
-    // All operators have agreed when the earlier key shares stop, so no other node has them. A backup of the new ones
-    // also describes the earlier cluster, but the lost computer may still run.
-    let is_change = std::fs::read(&mark).is_ok_and(|content| content == CHANGED_MARK);
-    let is_agreed = is_change && PreviousCluster::read(folder).is_some();
-    Some(if is_agreed { HistoryGap::Renewed } else { HistoryGap::Restored })
-}
-
 /// Number of each old operator in the new cluster, in order. `None`: the operator leaves.
 pub fn new_numbers(plan: &ChangePlan) -> Vec<Option<u8>> {
     let members = plan.participants().iter().filter(|participant| participant.role != Role::Leaves);
@@ -490,16 +467,5 @@ fn copy_last_history(old: &Path, change: &Path) -> Result<bool, HistoryError> {
             Ok(false)
         }
         opened => copy_history(opened?, change).map(|()| true),
-    }
-}
-
-/// Opens a signing history. Waits while the signer of a killed node ends.
-pub fn after_last_signer<T>(open: impl Fn() -> Result<T, OpenError>) -> Result<T, OpenError> {
-    let deadline = Instant::now() + LAST_SIGNER;
-    loop {
-        match open() {
-            Err(OpenError::InUse { .. }) if Instant::now() < deadline => std::thread::sleep(PAUSE),
-            opened => return opened,
-        }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Used for a running node (`signing_history`) and for a stopped one (`StoppedNode`).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
@@ -16,13 +16,12 @@ use hearth_home::clock;
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_obol::cluster::Networks;
 use hearth_slashing::{
-    EpochStart, Extent, Form, ImportOptions, Interchange, InterchangeError, SlashingDb, StorageError,
+    EpochStart, Extent, Form, ImportSummary, Interchange, InterchangeError, Overview, SlashingDb, StorageError,
 };
 use hearth_text::text;
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, Network, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
-use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::cluster_keys::ClusterKeys;
@@ -157,7 +156,7 @@ pub(crate) fn check_reach(interchange: &Interchange, limit: Option<Horizon>) -> 
 }
 
 /// Signing history of this cluster in a file.
-#[derive(Clone, Debug, Deserialize, Serialize)]
+#[derive(Clone, Debug)]
 pub struct Foreign {
     interchange: Interchange,
     silent: usize,
@@ -194,35 +193,35 @@ impl Foreign {
         self.interchange.metadata.genesis_validators_root
     }
 
+    /// Signatures for an import. Rejects those at or after `limit`.
+    pub fn within(&self, limit: Option<Horizon>) -> Result<&Interchange, SlashingDataError> {
+        check_reach(&self.interchange, limit).map(|()| &self.interchange)
+    }
+
     /// Imports the file, or returns the effect if not `confirmed`. Rejects signatures at or after `limit`.
-    ///
-    /// Raises the watermarks instead of adding single messages, because the program that wrote the file may
-    /// have lost some.
-    pub fn add_to(
+    pub(crate) fn add_to(
         &self,
         record: &mut SlashingDb,
         limit: Option<Horizon>,
         confirmed: bool,
     ) -> Result<SlashingImportReply, SlashingDataError> {
-        check_reach(&self.interchange, limit)?;
-        let options = ImportOptions { form: Form::Minimal, implausible_from: None };
-        let summary = if confirmed {
-            record.import(&self.interchange, options)?
-        } else {
-            record.rehearse_import(&self.interchange, options)?
-        };
+        Ok(self.effect(record.import_watermarks(self.within(limit)?, confirmed)?, confirmed))
+    }
+
+    /// Effect of its import, for the owner.
+    pub fn effect(&self, summary: ImportSummary, confirmed: bool) -> SlashingImportReply {
         let validators = summary.validators.into_iter().map(|(pubkey, history)| ImportedValidator {
             pubkey,
             before: reach(history.before),
             after: reach(history.after),
             slashable: few(history.slashable),
         });
-        Ok(SlashingImportReply {
+        SlashingImportReply {
             imported: confirmed,
             validators: validators.collect(),
             silent: few(self.silent),
             unknown_validators: few(self.unknown),
-        })
+        }
     }
 }
 
@@ -264,17 +263,17 @@ pub(crate) fn first_in_the_future_of(network: &Network, chain: Root) -> Option<H
 }
 
 /// Summary of the signing history. `path`: its database.
-pub fn summarize(record: &SlashingDb, path: &Path) -> Result<SlashingReply, SlashingDataError> {
-    let summed = record.overview()?.into_iter().map(|(pubkey, overview)| RecordedValidator {
+pub fn summarize(validators: BTreeMap<ValidatorPubkey, Overview>, path: &Path) -> SlashingReply {
+    let summed = validators.into_iter().map(|(pubkey, overview)| RecordedValidator {
         pubkey,
         reach: reach(overview.extent),
         entries: overview.entries,
     });
-    Ok(SlashingReply { validators: summed.collect(), bytes: bytes_of(path) })
+    SlashingReply { validators: summed.collect(), bytes: bytes_of(path) }
 }
 
 /// Exports the signing history under the group public keys.
-pub fn export_history(record: &SlashingDb, complete: bool) -> Result<Interchange, SlashingDataError> {
+pub(crate) fn export_history(record: &SlashingDb, complete: bool) -> Result<Interchange, SlashingDataError> {
     Ok(record.export(if complete { Form::Complete } else { Form::Minimal })?)
 }
 

@@ -78,6 +78,11 @@ enum Stake {
 }
 
 impl StakePlan {
+    /// Planned withdrawal credentials of a validator.
+    pub fn withdrawal_credentials(&self, validator: &ValidatorPubkey) -> Option<Root> {
+        *self.credentials.get(validator)?
+    }
+
     /// Reads the plan from the cluster lock.
     pub(crate) fn of(lock: &UsableLock) -> Self {
         let plan = &lock.lock().definition;

@@ -56,7 +56,8 @@ impl StoppedNode {
 
     /// Summarizes the signing history of each validator.
     pub fn slashing(&self) -> Result<SlashingReply, StoppedNodeError> {
-        Ok(slashing_data::summarize(&self.history()?, &self.folder.slashing())?)
+        let validators = self.history()?.overview().map_err(SlashingDataError::from)?;
+        Ok(slashing_data::summarize(validators, &self.folder.slashing()))
     }
 
     /// Exports the signing history to an interchange file.

@@ -2,10 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_signer::SealingKey;
-use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, Passwords, is_sealed, left_alone};
+use hearth_signer::folder::{
+    FOLDER_NAME, KeystoreFolder, LoadError, LockedValidator, Passwords, is_sealed, left_alone, load_keyring,
+};
+use hearth_signer::{Keyring, SealingKey};
 use hearth_text::text;
+use hearth_types::ShareIndex;
+use thiserror::Error;
 
+use crate::damage::{self, DamagedFile};
 use crate::installation::{Installation, InstallationError};
 
 /// Most keystore copies named in a message.
@@ -42,4 +47,37 @@ pub fn copies_in(keys: &Path) -> Option<String> {
         0 => Some(text!("import.copies", names)),
         more => Some(text!("import.moreCopies", names, more)),
     }
+}
+
+/// Reason why key shares cannot be opened.
+#[derive(Debug, Error)]
+pub enum KeySharesError {
+    /// A file of the cluster is damaged.
+    #[error(transparent)]
+    Damaged(#[from] DamagedFile),
+    /// The passwords cannot be opened on this computer.
+    #[error(transparent)]
+    Installation(#[from] InstallationError),
+    /// The keystores are not those of the validators.
+    #[error(transparent)]
+    Keys(#[from] LoadError),
+}
+
+/// Opens the key shares of operator `own` in the folder of a cluster. Returns them with a warning about copies
+/// of their files, if there are any.
+///
+/// Errors: [`KeySharesError`]. If an irreplaceable file is damaged, it names that one.
+pub fn open_key_shares(
+    cluster: &Path,
+    validators: &[LockedValidator],
+    own: ShareIndex,
+    installation: &Installation,
+) -> Result<(Keyring, Option<String>), KeySharesError> {
+    let open = || -> Result<_, KeySharesError> {
+        let shares = KeyShareFolder::of(cluster, installation)?;
+        let keystores = shares.keystores();
+        let copies = copies_in(keystores.folder);
+        Ok((load_keyring(keystores, validators, own, |_| {})?, copies))
+    };
+    open().map_err(|error| damage::find(cluster).map_or(error, KeySharesError::Damaged))
 }

@@ -4,6 +4,7 @@
 //! folder         data folder of a node: its lock and the places of its clusters
 //! installation   folder that belongs to no cluster, with the key that seals passwords
 //! key_shares     key shares in a folder, and the key that opens their passwords
+//! history_start  what a folder shows about its signing history before it is opened
 //! damage         damaged files that only the operator can restore
 //! draft          atomic creation of folders
 //! resolve_path   paths that a person types
@@ -13,13 +14,16 @@
 //! All functions block. This crate knows no protocol, no network and no async runtime, so the signer can use it.
 
 pub mod clock;
-pub mod damage;
+mod damage;
 pub mod draft;
 pub mod folder;
+mod history_start;
 mod installation;
 pub mod key_shares;
 mod resolve_path;
 
+pub use damage::{DamagedFile, find as find_damaged};
+pub use history_start::{after_last_signer, gap_before_first_start};
 pub use installation::{
     DEMO_PREFIX, Installation, InstallationError, Keychain, KeychainError, NodeStart, STATE_VARIABLE,
 };

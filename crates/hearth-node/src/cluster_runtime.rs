@@ -146,7 +146,7 @@ impl OpenCluster {
     /// Opens the key shares. If the signer's process cannot do that, this process signs: it can read all files,
     /// and may have read the keychain before that was locked again.
     async fn open_key_shares(&mut self, signer: &SignerPlace) -> Result<(), RunError> {
-        let shares = shares_of(&self.member.cluster);
+        let shares = shares_of(&self.member);
         let opened = request_shares(&self.signing, shares.clone()).await;
         let copies = match opened {
             Err(error) if signer.program.is_some() && self.signing.in_node.get().is_none() => {
@@ -240,7 +240,9 @@ impl OpenCluster {
         let marker = RollbackMarkerFile::of(&installation, lock_hash, cluster.me.share())?;
         let epoch = epoch_at(&spec, clock::now());
         let ssv = ssv_network(fork_version).zip(settings.execution_client.clone());
+        let changed = PreviousCluster::read(folder.path());
         let request = OpenHistory {
+            knows_previous: changed.is_some(),
             chain: Chain::from(&*spec),
             marker: marker.mark().cloned(),
             epoch,
@@ -271,7 +273,6 @@ impl OpenCluster {
         events.send(ClusterEvent::SignedElsewhere(record.stopped));
         events.send(ClusterEvent::SsvRead(record.knows_registered));
         let epoch_ms = spec.slot_ms().saturating_mul(spec.slots_per_epoch());
-        let changed = PreviousCluster::read(folder.path());
         if let Some(start) = changed.and_then(|previous| previous.planned_start(epoch_ms)) {
             events.send(ClusterEvent::PlannedStart(start));
         }
@@ -327,8 +328,13 @@ impl OpenCluster {
         let query = RelayQuery::new(lock_hash.as_bytes(), &uuid);
         let finding = find_relays(&host, &settings.relays, &query);
 
-        let hands = (signing.others(), results.sender.clone());
-        let record = RecordHandle::new(hands, keys, Arc::clone(&spec));
+        let record = RecordHandle::new(
+            signing.others(),
+            results.sender.clone(),
+            folder.slashing(),
+            keys,
+            Arc::clone(&spec),
+        );
         let exits = ExitHandle::new(folder.path(), cluster.validators.keys().copied(), results.sender.clone());
         exits.resume();
         let received_exits = ReceivedExits::in_folder(folder.path());
@@ -526,11 +532,13 @@ async fn request_shares(signing: &SigningThread, shares: OpenShares) -> Result<O
 }
 
 /// Request to open the key shares of this operator.
-fn shares_of(Cluster { me, validators, .. }: &Cluster) -> OpenShares {
+fn shares_of(member: &ClusterMember) -> OpenShares {
+    let Cluster { me, validators, .. } = &member.cluster;
     let key = |share: &PublicKey| ValidatorPubkey::new(share.to_bytes());
     let validators = validators.iter().map(|(validator, keys)| PublicShares {
         validator: *validator,
         shares: keys.shares.iter().map(key).collect(),
+        credentials: member.stake.withdrawal_credentials(validator),
     });
     OpenShares { own: me.share(), validators: validators.collect() }
 }

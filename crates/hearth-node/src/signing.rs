@@ -77,6 +77,7 @@ impl From<FreeRequest> for Work {
             let read = |signature: &SignatureBytes| {
                 Signature::from_bytes(signature.as_bytes()).map_err(|error| error.to_string())
             };
+            let signed = signed.map_err(|refusal| refusal.to_string());
             on_signed(signed.and_then(|signatures| signatures.iter().map(read).collect()));
         })
     }
@@ -294,7 +295,8 @@ impl SigningThread {
         let work = Work::of(move |connection| {
             let results = connection.signer.call(Permit(messages_of(&request)))?;
             let asked = request.messages.iter().zip(messages).zip(results);
-            let asked = asked.map(|(((validator, _), message), result)| (*validator, message, result));
+            let asked =
+                asked.map(|(((validator, _), message), result)| (*validator, message, in_words(result)));
             let signed = client.want(duty, asked.collect());
             connection.send(Input::SignedByClient(duty, signed));
             connection.end_slot(duty)
@@ -367,14 +369,23 @@ fn whole(messages: &[(ValidatorPubkey, Signable)]) -> Vec<(ValidatorPubkey, Mess
     messages.iter().map(|(validator, signable)| (*validator, message(signable))).collect()
 }
 
-fn reply(request: &SignRequest, signatures: Vec<Result<SignatureBytes, String>>) -> SignReply {
-    let validators = request.messages.iter().map(|(validator, _)| *validator);
-    SignReply { duty: request.duty, signatures: validators.zip(signatures).collect() }
+/// The workflow only passes the reason on to people.
+fn in_words<T>(result: Result<T, Refusal>) -> Result<T, String> {
+    result.map_err(|refusal| refusal.to_string())
 }
 
-fn check_reply(request: &CheckRequest, refusals: Vec<Refusal>) -> CheckReply {
+fn reply(request: &SignRequest, signatures: Vec<Result<SignatureBytes, Refusal>>) -> SignReply {
+    let validators = request.messages.iter().map(|(validator, _)| *validator);
+    SignReply { duty: request.duty, signatures: validators.zip(signatures.into_iter().map(in_words)).collect() }
+}
+
+fn check_reply(request: &CheckRequest, refusals: Vec<(ValidatorPubkey, Refusal)>) -> CheckReply {
     let CheckRequest { duty, round, messages } = request;
-    let objection = |Refusal { validator, slashable, reason }| Objection { validator, slashable, reason };
+    let objection = |(validator, refusal): (_, Refusal)| Objection {
+        validator,
+        slashable: refusal.is_slashable(),
+        reason: refusal.to_string(),
+    };
     let objections = refusals.into_iter().map(objection).collect();
     CheckReply { duty: *duty, round: *round, asked: messages.len(), objections }
 }

@@ -1,5 +1,6 @@
 //! Signing history of a running node, accessed between duties.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +10,9 @@ use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
 use hearth_cluster::ClusterKeys;
-use hearth_cluster::slashing_data::{check_chain, read, rename, write};
+use hearth_cluster::slashing_data::{
+    SlashingDataError, check_chain, first_in_the_future, read, rename, summarize, write,
+};
 use hearth_home::clock;
 use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
 use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
@@ -26,6 +29,8 @@ pub(crate) struct RecordHandle {
     thread: WeakMailbox<Work>,
     /// Event loop, which receives decisions of the owner.
     driver: Mailbox<TaskResult>,
+    /// Database of the signing history.
+    path: PathBuf,
     keys: Arc<ClusterKeys>,
     spec: Arc<ChainSpec>,
     /// Allows one request at a time, so that together they take no longer than one.
@@ -34,15 +39,18 @@ pub(crate) struct RecordHandle {
 
 impl RecordHandle {
     pub(crate) fn new(
-        (thread, driver): (mpsc::WeakSender<Work>, mpsc::Sender<TaskResult>),
+        thread: mpsc::WeakSender<Work>,
+        driver: mpsc::Sender<TaskResult>,
+        path: PathBuf,
         keys: Arc<ClusterKeys>,
         spec: Arc<ChainSpec>,
     ) -> Self {
-        Self { thread: thread.into(), driver: driver.into(), keys, spec, turn: Mutex::const_new(()) }
+        Self { thread: thread.into(), driver: driver.into(), path, keys, spec, turn: Mutex::const_new(()) }
     }
 
     pub(crate) async fn slashing(&self) -> Result<SlashingReply, UiError> {
-        self.ask(Summarize {}).await
+        let (validators, path) = (self.ask(Summarize {}).await?, self.path.clone());
+        run_blocking(move || Ok::<_, UiError>(summarize(validators, &path))).await
     }
 
     /// Resumes signing after a slashing or after foreign signatures, by decision of the owner.
@@ -80,13 +88,14 @@ impl RecordHandle {
             check_chain(&path, foreign.chain(), Some(chain)).map(|()| foreign)
         })
         .await?;
-        self.ask(Import { foreign, now: clock::now(), confirmed }).await
+        let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
+        Ok(foreign.effect(self.ask(Import { file, confirmed }).await?, confirmed))
     }
 
     /// Sends a request to the signer when no duty is due. Dropping the future before that cancels it.
-    async fn ask<A: Send + 'static>(
+    async fn ask<A: Send + 'static, E: Into<SlashingDataError> + Send + 'static>(
         &self,
-        request: impl Request<Reply = Result<A, UiError>> + Send + 'static,
+        request: impl Request<Reply = Result<A, E>> + Send + 'static,
     ) -> Result<A, UiError> {
         let _turn = self.turn.lock().await;
         until_quiet(&self.spec).await;
@@ -95,7 +104,8 @@ impl RecordHandle {
                 let _unheard = reply.send(answer);
             })
         };
-        self.thread.request(command).await?
+        let reply: Result<A, E> = self.thread.request(command).await?;
+        Ok(reply.map_err(Into::<SlashingDataError>::into)?)
     }
 }
 
@@ -194,7 +204,13 @@ mod tests {
         .unwrap();
         let cluster = crate::signing::SigningCluster { results, marker, spec: Arc::clone(&spec) };
         let thread = crate::signing::SigningThread::of(signer, folder.path(), cluster).unwrap();
-        let handle = RecordHandle::new((thread.others(), driver), Arc::new(keys), spec);
+        let handle = RecordHandle::new(
+            thread.others(),
+            driver,
+            folder.path().join("slashing.sqlite"),
+            Arc::new(keys),
+            spec,
+        );
 
         assert_eq!(handle.slashing().await.unwrap(), SlashingReply::default());
         let file = folder.path().join("in.json");

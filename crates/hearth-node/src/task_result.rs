@@ -6,7 +6,7 @@ use hearth_duties::{DrillEnd, Input};
 use hearth_history::chain_search::FoundAttestation;
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
-use hearth_slashing::{Activity, PeerStatement};
+use hearth_slashing::{Activity, ImportError, PeerStatement};
 use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
@@ -54,13 +54,13 @@ pub(crate) enum HistoryEvent {
     /// An operator asked for its own signatures, and they can be read.
     Asked(OperatorIndex, Vec<u8>, Reply),
     /// The reply is stored.
-    Stored(OperatorIndex, Result<PeerStatement, String>),
+    Stored(OperatorIndex, Result<PeerStatement, ImportError>),
 }
 
 /// Event of the permission to sign.
 pub(crate) enum GateEvent {
     /// The fence is stored.
-    Stored(Result<(), String>),
+    Stored(Result<(), ImportError>),
     /// The owner resumes signing after a slashing or after foreign signatures.
     Resumed(oneshot::Sender<StillStopped>),
     /// All validators for which signing stopped, because another program signs for them.

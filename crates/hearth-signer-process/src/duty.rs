@@ -1,15 +1,14 @@
 //! Requests for signatures: messages of a duty, and messages that cannot be slashed.
 
-use hearth_signer::{BlockHeader, NonSlashableMessage, Signer};
-use hearth_slashing::{DecisionRecord, SigningRefusal, SlashingDb, StorageError};
-use hearth_text::text;
+use hearth_signer::{BlockHeader, NonSlashableMessage, Signer, UnknownValidator};
+use hearth_slashing::{DecisionRecord, SlashingDb};
 use hearth_types::{
     AttestationData, ChainSpec, Duty, SignatureBytes, UnknownFork, UnsignedAttestation, ValidatorPubkey,
     unsigned_attestation,
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{HexBytes, Perform, SignerError, SignerState};
+use crate::{HexBytes, Perform, Refusal, SignerError, SignerState};
 
 /// Message for a key share. Attestations and blocks are complete, so the signed root always belongs to the entry
 /// in the signing history.
@@ -58,19 +57,8 @@ pub struct Check(pub Vec<(ValidatorPubkey, Message)>);
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct SignFree(pub Vec<(ValidatorPubkey, NonSlashableMessage)>);
 
-/// Reason why one message would not be signed.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Refusal {
-    /// The validator.
-    pub validator: ValidatorPubkey,
-    /// Whether it conflicts with an earlier signature, so that both together are slashable.
-    pub slashable: bool,
-    /// The reason.
-    pub reason: String,
-}
-
 impl Perform for Sign {
-    type Reply = Vec<Result<SignatureBytes, String>>;
+    type Reply = Vec<Result<SignatureBytes, Refusal>>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
@@ -79,7 +67,7 @@ impl Perform for Sign {
 }
 
 impl Perform for Permit {
-    type Reply = Vec<Result<(), String>>;
+    type Reply = Vec<Result<(), Refusal>>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
@@ -88,7 +76,7 @@ impl Perform for Permit {
 }
 
 impl Perform for Check {
-    type Reply = Vec<Refusal>;
+    type Reply = Vec<(ValidatorPubkey, Refusal)>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
@@ -97,7 +85,7 @@ impl Perform for Check {
 }
 
 impl Perform for SignFree {
-    type Reply = Result<Vec<SignatureBytes>, String>;
+    type Reply = Result<Vec<SignatureBytes>, Refusal>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         if let Err(refused) = self.0.iter().try_for_each(|(_, message)| signer.check_deposit(message)) {
@@ -105,7 +93,7 @@ impl Perform for SignFree {
         }
         let (signer, spec) = signer.signer()?;
         let sign = |(validator, message): &(ValidatorPubkey, NonSlashableMessage)| {
-            signer.sign_non_slashable(validator, message, spec).map_err(|refusal| refusal.to_string())
+            signer.sign_non_slashable(validator, message, spec).map_err(Refusal::from)
         };
         Ok(self.0.iter().map(sign).collect())
     }
@@ -117,26 +105,19 @@ pub fn sign(
     signer: &mut Signer,
     spec: &ChainSpec,
     DutyMessages { messages, decision }: DutyMessages,
-) -> Vec<Result<SignatureBytes, String>> {
+) -> Vec<Result<SignatureBytes, Refusal>> {
     let votes = match votes_among(spec, &messages) {
         Ok(votes) => votes,
-        Err(unknown) => return vec![Err(unknown.to_string()); messages.len()],
+        Err(unknown) => return vec![Err(unknown.into()); messages.len()],
     };
     store_decision(signer.record(), decision);
     let mut votes = if votes.is_empty() { Vec::new() } else { signer.sign_attestations(&votes) }.into_iter();
     let sign = |(validator, message): &(ValidatorPubkey, Message)| match message {
-        Message::Vote(_) => match votes.next() {
-            Some(signature) => signature.map_err(|refusal| refusal.to_string()),
-            None => Err("the signer returned too few signatures".to_owned()),
-        },
-        Message::Block(header) => {
-            signer.sign_block(validator, header, spec).map_err(|refusal| refusal.to_string())
-        }
+        Message::Vote(_) => Ok(votes.next().ok_or(UnknownValidator(*validator))??),
+        Message::Block(header) => signer.sign_block(validator, header, spec).map_err(Refusal::from),
         // No duty has a deposit.
-        Message::Free(NonSlashableMessage::Deposit(_)) => Err(text!("refuses.deposit")),
-        Message::Free(message) => {
-            signer.sign_non_slashable(validator, message, spec).map_err(|refusal| refusal.to_string())
-        }
+        Message::Free(NonSlashableMessage::Deposit(_)) => Err(Refusal::Deposit),
+        Message::Free(message) => signer.sign_non_slashable(validator, message, spec).map_err(Refusal::from),
     };
     messages.iter().map(sign).collect()
 }
@@ -145,28 +126,23 @@ fn permit(
     record: &mut SlashingDb,
     spec: &ChainSpec,
     DutyMessages { messages, decision }: DutyMessages,
-) -> Vec<Result<(), String>> {
+) -> Vec<Result<(), Refusal>> {
     let votes = match votes_among(spec, &messages) {
         Ok(votes) => votes,
-        Err(unknown) => return vec![Err(unknown.to_string()); messages.len()],
+        Err(unknown) => return vec![Err(unknown.into()); messages.len()],
     };
     store_decision(record, decision);
-    let unwritten = |error: StorageError| text!("refuses.storage", error);
     let mut votes = match record.permit_attestations(&votes) {
-        Ok(permits) => {
-            permits.into_iter().map(|it| it.map(drop).map_err(|refusal| refusal.to_string())).collect()
-        }
-        Err(error) => vec![Err(unwritten(error)); votes.len()],
+        Ok(permits) => permits.into_iter().map(|it| it.map(drop).map_err(Refusal::from)).collect(),
+        Err(error) => vec![Err(error.into()); votes.len()],
     }
     .into_iter();
     let permit = |(validator, message): &(ValidatorPubkey, Message)| match message {
-        Message::Vote(_) => {
-            votes.next().unwrap_or_else(|| Err("the signing history returned too few results".to_owned()))
-        }
+        Message::Vote(_) => votes.next().unwrap_or_else(|| Err(UnknownValidator(*validator).into())),
         Message::Block(header) => {
-            let root = header.signing_root(spec).map_err(|unknown| unknown.to_string())?;
-            let permit = record.permit_block(*validator, header.slot, root).map_err(unwritten)?;
-            permit.map(drop).map_err(|refusal| refusal.to_string())
+            let root = header.signing_root(spec)?;
+            let permit = record.permit_block(*validator, header.slot, root)?;
+            permit.map(drop).map_err(Refusal::from)
         }
         Message::Free(_) => Ok(()),
     };
@@ -192,34 +168,21 @@ fn votes_among(
 }
 
 /// Checks attestations and blocks against the signing history. If it cannot be read, all of them are refused.
-pub fn check(signer: &Signer, spec: &ChainSpec, messages: &[(ValidatorPubkey, Message)]) -> Vec<Refusal> {
-    let refused = |validator, refusal: SigningRefusal| Refusal {
-        validator,
-        slashable: refusal.is_slashable(),
-        reason: refusal.to_string(),
-    };
-    let all = |reason: String| -> Vec<Refusal> {
-        let refuse = |(validator, _): &(ValidatorPubkey, Message)| Refusal {
-            validator: *validator,
-            slashable: false,
-            reason: reason.clone(),
-        };
-        messages.iter().map(refuse).collect()
-    };
-    let votes = match votes_among(spec, messages) {
-        Ok(votes) => votes,
-        Err(unknown) => return all(unknown.to_string()),
-    };
-    let mut refusals = match signer.refusals(&votes) {
-        Ok(refusals) => refusals.into_iter().map(|(validator, refusal)| refused(validator, refusal)).collect(),
-        Err(error) => all(error.to_string()),
-    };
-    for (validator, message) in messages {
-        let Message::Block(header) = message else { continue };
-        match signer.refusal_of_block(validator, header, spec) {
-            Ok(refusal) => refusals.extend(refusal.map(|refusal| refused(*validator, refusal))),
-            Err(error) => refusals = all(error.to_string()),
+pub fn check(
+    signer: &Signer,
+    spec: &ChainSpec,
+    messages: &[(ValidatorPubkey, Message)],
+) -> Vec<(ValidatorPubkey, Refusal)> {
+    let broken_rules = || -> Result<_, Refusal> {
+        let mut rules = signer.refusals(&votes_among(spec, messages)?)?;
+        for (validator, message) in messages {
+            let Message::Block(header) = message else { continue };
+            rules.extend(signer.refusal_of_block(validator, header, spec)?.map(|rule| (*validator, rule)));
         }
+        Ok(rules)
+    };
+    match broken_rules() {
+        Ok(rules) => rules.into_iter().map(|(validator, rule)| (validator, rule.into())).collect(),
+        Err(refusal) => messages.iter().map(|(validator, _)| (*validator, refusal.clone())).collect(),
     }
-    refusals
 }

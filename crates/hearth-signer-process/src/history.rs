@@ -1,16 +1,12 @@
 //! Requests about the signing history.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::error::UiError;
-use hearth_api::slashing::{SlashingImportReply, SlashingReply};
-use hearth_cluster::slashing_data::{Foreign, export_history, first_in_the_future, summarize};
-use hearth_home::folder::SIGNING_HISTORY;
 use hearth_slashing::{
-    Agreements, EpochStart, FenceUpdate, Interchange, RETENTION_EPOCHS, SigningHistory, SlashingDb,
-    StorageError,
+    Agreements, EpochStart, FenceUpdate, Form, ImportError, ImportSummary, Interchange, Overview,
+    RETENTION_EPOCHS, SigningHistory, SlashingDb, StorageError,
 };
-use hearth_types::{Duty, Epoch, ShareIndex, Slot, UnixMillis, UnsignedAttestation, ValidatorPubkey};
+use hearth_types::{Duty, Epoch, ShareIndex, Slot, UnsignedAttestation, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::{HexBytes, Perform, SignerError, SignerState};
@@ -124,9 +120,7 @@ pub struct Export {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Import {
     /// The content.
-    pub foreign: Foreign,
-    /// Current time. A file with later signatures is refused.
-    pub now: UnixMillis,
+    pub file: Interchange,
     /// Whether the owner has confirmed the effect.
     pub confirmed: bool,
 }
@@ -143,7 +137,7 @@ impl Perform for EndEpoch {
 }
 
 impl Perform for CloseGap {
-    type Reply = Result<(), String>;
+    type Reply = Result<(), ImportError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
@@ -151,27 +145,27 @@ impl Perform for CloseGap {
         let start = EpochStart::of(spec, self.update.fence.epoch);
         let closed = self.agreed.iter().try_for_each(|agreed| record.close(agreed));
         let ended = closed.and_then(|()| record.raise_fence(&self.validators, self.update, start));
-        Ok(ended.map_err(|error| error.to_string()))
+        Ok(ended)
     }
 }
 
 impl Perform for RecoverSignatures {
-    type Reply = Result<Option<Epoch>, String>;
+    type Reply = Result<Option<Epoch>, ImportError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let record = signer.record()?;
         let recovered = record.recover_signatures(&self.signed, self.now);
         let closed = self.agreed.map_or(Ok(()), |agreed| record.close(&agreed));
-        Ok(recovered.and_then(|forgotten| closed.map(|()| forgotten)).map_err(|error| error.to_string()))
+        Ok(recovered.and_then(|forgotten| closed.map(|()| forgotten)))
     }
 }
 
 impl Perform for Resume {
-    type Reply = Result<StillStopped, String>;
+    type Reply = Result<StillStopped, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let record = signer.record()?;
-        let resumed = record.resume(self.slashed).map_err(|error| error.to_string());
+        let resumed = record.resume(self.slashed);
         Ok(resumed.map(|()| StillStopped {
             validators: record.stopped().clone(),
             are_registered: record.knows_registered(),
@@ -180,30 +174,30 @@ impl Perform for Resume {
 }
 
 impl Perform for SeeOnChain {
-    type Reply = Result<NewlyStopped, String>;
+    type Reply = Result<NewlyStopped, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let record = signer.record()?;
-        let stopped = record.see_on_chain(&self.0).map_err(|error| error.to_string());
+        let stopped = record.see_on_chain(&self.0);
         Ok(stopped.map(|validators| NewlyStopped { validators, all: record.stopped().clone() }))
     }
 }
 
 impl Perform for SetRegistered {
-    type Reply = Result<NewlyStopped, String>;
+    type Reply = Result<NewlyStopped, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let record = signer.record()?;
-        let stopped = record.set_registered(self.0).map_err(|error| error.to_string());
+        let stopped = record.set_registered(self.0);
         Ok(stopped.map(|validators| NewlyStopped { validators, all: record.stopped().clone() }))
     }
 }
 
 impl Perform for ReadPeerHistory {
-    type Reply = Result<PeerHistory, String>;
+    type Reply = Result<PeerHistory, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(read_peer_history(signer.record()?, self).map_err(|error| error.to_string()))
+        Ok(read_peer_history(signer.record()?, self))
     }
 }
 
@@ -220,7 +214,7 @@ pub fn read_peer_history(
 }
 
 impl Perform for StorePeerSignatures {
-    type Reply = Result<(), String>;
+    type Reply = Result<(), StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let record = signer.record()?;
@@ -231,33 +225,30 @@ impl Perform for StorePeerSignatures {
             let result = record.store_peer_signatures(duty, &proofs);
             stored = stored.and(result);
         }
-        Ok(stored.map_err(|error| error.to_string()))
+        Ok(stored)
     }
 }
 
 impl Perform for Summarize {
-    type Reply = Result<SlashingReply, UiError>;
+    type Reply = Result<BTreeMap<ValidatorPubkey, Overview>, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let path = signer.folder().join(SIGNING_HISTORY);
-        Ok(summarize(signer.record()?, &path).map_err(UiError::from))
+        Ok(signer.record()?.overview())
     }
 }
 
 impl Perform for Export {
-    type Reply = Result<Interchange, UiError>;
+    type Reply = Result<Interchange, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(export_history(signer.record()?, self.complete).map_err(UiError::from))
+        Ok(signer.record()?.export(if self.complete { Form::Complete } else { Form::Minimal }))
     }
 }
 
 impl Perform for Import {
-    type Reply = Result<SlashingImportReply, UiError>;
+    type Reply = Result<ImportSummary, ImportError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let (signer, spec) = signer.signer()?;
-        let limit = first_in_the_future(spec, self.now);
-        Ok(self.foreign.add_to(signer.record(), Some(limit), self.confirmed).map_err(UiError::from))
+        Ok(signer.record()?.import_watermarks(&self.file, self.confirmed))
     }
 }

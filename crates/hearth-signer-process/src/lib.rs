@@ -21,6 +21,7 @@ mod open_history;
 mod perform;
 mod pipe;
 mod process;
+mod refusal;
 mod request;
 mod serve;
 mod shares;
@@ -29,7 +30,7 @@ mod state;
 
 pub use client::SignerClient;
 pub use confine::{Confinement, give_up_network};
-pub use duty::{Check, Decision, DutyMessages, Message, Permit, Refusal, Sign, SignFree, check, sign};
+pub use duty::{Check, Decision, DutyMessages, Message, Permit, Sign, SignFree, check, sign};
 pub use history::{
     CloseGap, EndEpoch, EpochEnd, Export, Import, NewlyStopped, PeerHistory, ReadPeerHistory,
     RecoverSignatures, Resume, SeeOnChain, SetRegistered, StillStopped, StorePeerSignatures, Summarize,
@@ -39,6 +40,7 @@ pub use open_history::{Chain, OpenHistory, OpenedRecord, Registrations};
 pub use perform::Perform;
 pub use pipe::{HexBytes, SignerError};
 pub use process::{SignerHandle, SignerProcess};
+pub use refusal::Refusal;
 pub use request::{AnyRequest, Request};
 pub use serve::{run_signer, serve};
 pub use shares::{OpenShares, PublicShares};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::{after_last_signer, gap_before_first_start};
 use hearth_home::folder::{RESTORED, SIGNING_HISTORY};
+use hearth_home::{after_last_signer, gap_before_first_start};
 use hearth_slashing::{HistoryGap, OpenError, OpenedHistory, RollbackMarker, SlashingDb, StorageError};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root, ScheduledFork, Slot, UnixMillis,
@@ -79,6 +79,9 @@ pub struct OpenHistory {
     pub now: UnixMillis,
     /// Validators that another network runs.
     pub registered: Registrations,
+    /// Whether the folder describes the cluster before a change.
+    #[serde(default)]
+    pub knows_previous: bool,
 }
 
 /// State of an opened signing history.
@@ -105,12 +108,11 @@ impl Perform for OpenHistory {
         if signer.is_open() {
             return Ok(Err("the signing history is open already".to_owned()));
         }
-        let spec = match ChainSpec::try_from(self.chain) {
+        let spec = match ChainSpec::try_from(self.chain.clone()) {
             Ok(spec) => spec,
             Err(error) => return Ok(Err(error.to_string())),
         };
-        let (root, moment) = (spec.genesis_validators_root, (self.epoch, self.now));
-        Ok(match open_history(signer.folder(), root, self.marker.as_ref(), moment, self.registered) {
+        Ok(match open_history(signer.folder(), self) {
             Ok((record, opened)) => {
                 signer.begin(record, spec);
                 Ok(opened)
@@ -134,13 +136,9 @@ fn register(record: &mut SlashingDb, registered: Registrations) -> Result<(), St
 
 /// Opens the signing history of the cluster in `folder`, or creates it. Renames a damaged one and creates a new
 /// one, which is safe because the node then waits before it signs.
-fn open_history(
-    folder: &Path,
-    chain: Root,
-    marker: Option<&RollbackMarker>,
-    (epoch, now): (Epoch, UnixMillis),
-    registered: Registrations,
-) -> Result<(SlashingDb, OpenedRecord), OpenError> {
+fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, OpenedRecord), OpenError> {
+    let OpenHistory { chain, marker, epoch, now, registered, knows_previous } = request;
+    let (chain, marker) = (chain.genesis_validators_root, marker.as_ref());
     let path = &folder.join(SIGNING_HISTORY);
     let mut damaged = None;
     let mut record = match after_last_signer(|| SlashingDb::open(path, chain)) {
@@ -156,7 +154,7 @@ fn open_history(
         history.gap = Some(record.store_gap(HistoryGap::Gone, epoch)?);
     }
     let mut restored = None;
-    if let Some(gap) = gap_before_first_start(folder) {
+    if let Some(gap) = gap_before_first_start(folder, knows_previous) {
         history.gap = Some(record.store_gap(gap, epoch)?);
         // The gap is stored, so the file is no longer needed.
         restored = std::fs::remove_file(folder.join(RESTORED)).err().map(|error| error.to_string());
@@ -223,8 +221,21 @@ mod tests {
         fn start(&mut self, computer: &'static str) -> Option<(HistoryGap, u64)> {
             let moment = (Epoch::new(self.epoch), UnixMillis::new(self.epoch));
             let (folder, marker) = (self.place.path().join("cluster"), self.markers.get(computer));
-            let (mut record, opened) =
-                open_history(&folder, CHAIN, marker, moment, Registrations::Unwatched).unwrap();
+            let (mut record, opened) = open_history(
+                &folder,
+                OpenHistory {
+                    chain: Chain {
+                        genesis_validators_root: CHAIN,
+                        ..Chain::from(&hearth_testkit::chain_spec(ForkName::Fulu, 32))
+                    },
+                    marker: marker.cloned(),
+                    epoch: moment.0,
+                    now: moment.1,
+                    registered: Registrations::Unwatched,
+                    knows_previous: false,
+                },
+            )
+            .unwrap();
             let OpenedHistory { gap, mark, .. } = opened.history;
             self.markers.insert(computer, mark);
             let permitted = self.vote(&mut record, computer);

@@ -1,15 +1,14 @@
 //! Key shares and signing history of one cluster.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::PlannedCredentials;
 use hearth_home::Installation;
 use hearth_signer::{Keyring, NonSlashableMessage, Signer};
 use hearth_slashing::SlashingDb;
-use hearth_text::text;
-use hearth_types::ChainSpec;
+use hearth_types::{ChainSpec, Root, ValidatorPubkey};
 
-use crate::SignerError;
+use crate::{Refusal, SignerError};
 
 /// Signer of one cluster, wherever it runs.
 #[derive(Debug)]
@@ -19,8 +18,8 @@ pub struct SignerState {
     /// Key shares until the signing history is open.
     keyring: Keyring,
     open: Option<OpenSigner>,
-    /// Read at the start, so that a later change of the lock has no effect.
-    planned: PlannedCredentials,
+    /// Withdrawal credentials by validator. They are set once, before the node opens any connection.
+    planned: Option<BTreeMap<ValidatorPubkey, Root>>,
 }
 
 /// Signer with its signing history.
@@ -33,8 +32,7 @@ struct OpenSigner {
 impl SignerState {
     /// Signer of the cluster in `folder`, which signs nothing yet.
     pub fn new(folder: PathBuf, installation: Installation) -> Self {
-        let planned = PlannedCredentials::in_folder(&folder);
-        Self { folder, installation, keyring: Keyring::new([]), open: None, planned }
+        Self { folder, installation, keyring: Keyring::new([]), open: None, planned: None }
     }
 
     /// Signer with an open signing history, for tests.
@@ -71,14 +69,16 @@ impl SignerState {
         }
     }
 
-    /// Refuses a deposit for other withdrawal credentials than those of the lock.
-    pub(crate) fn check_deposit(&self, message: &NonSlashableMessage) -> Result<(), String> {
-        match message {
-            NonSlashableMessage::Deposit(deposit) if !self.planned.allows(deposit) => {
-                Err(text!("refuses.deposit"))
-            }
-            _ => Ok(()),
-        }
+    /// Sets the withdrawal credentials of deposits. Later calls have no effect.
+    pub(crate) fn plan_deposits(&mut self, credentials: impl Iterator<Item = (ValidatorPubkey, Root)>) {
+        self.planned.get_or_insert_with(|| credentials.collect());
+    }
+
+    /// Refuses a deposit for other withdrawal credentials than the planned ones.
+    pub(crate) fn check_deposit(&self, message: &NonSlashableMessage) -> Result<(), Refusal> {
+        let NonSlashableMessage::Deposit(deposit) = message else { return Ok(()) };
+        let planned = self.planned.as_ref().and_then(|planned| planned.get(&deposit.pubkey));
+        if planned == Some(&Root::new(deposit.withdrawal_credentials)) { Ok(()) } else { Err(Refusal::Deposit) }
     }
 
     pub(crate) const fn is_open(&self) -> bool {

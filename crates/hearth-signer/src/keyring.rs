@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use hearth_crypto::SecretKey;
 use hearth_slashing::SigningPermit;
 use hearth_types::{ChainSpec, SignatureBytes, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::cores::{available, spread};
@@ -32,12 +33,12 @@ pub struct Keyring {
 }
 
 /// Error for a validator without a key share here.
-#[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Error, PartialEq, Serialize)]
 #[error("there is no key share for validator {}", .0.abbreviated())]
 pub struct UnknownValidator(pub ValidatorPubkey);
 
 /// Reason why a non-slashable message was not signed.
-#[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Error, PartialEq, Serialize)]
 pub enum NonSlashableRefusal {
     /// This operator has no key share of the validator.
     #[error(transparent)]

@@ -5,10 +5,11 @@ use std::path::PathBuf;
 
 use hearth_types::Root;
 use rusqlite::ErrorCode;
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 /// The history could not be read or written. Nothing was recorded, so nothing may be signed.
-#[derive(Clone, Debug, Error, Eq, PartialEq)]
+#[derive(Clone, Debug, Deserialize, Eq, Error, PartialEq, Serialize)]
 pub enum StorageError {
     /// No space left. Signing resumes by itself once there is some.
     #[error("the disk is full: the signing history cannot be written")]
@@ -138,7 +139,7 @@ pub enum InterchangeError {
 }
 
 /// Reason why an interchange file was not imported. Nothing of it was recorded.
-#[derive(Debug, Error)]
+#[derive(Debug, Deserialize, Error, Serialize)]
 pub enum ImportError {
     /// Not version 5 of the format.
     #[error("interchange format version {found:?} is not supported, only \"5\" is")]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use hearth_types::{Slot, ValidatorPubkey};
 use rusqlite::Connection;
+use serde::{Deserialize, Serialize};
 
 use crate::records::{SigningProgress, number};
 use crate::rules::RecordedVote;
@@ -14,7 +15,7 @@ const VOTES: &str = "SELECT validator, count(*) FROM attestations GROUP BY valid
 
 /// Extent of a history. A watermark closes everything up to it. Above it, messages that contradict a recorded
 /// one are refused.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Extent {
     /// Greatest source and greatest target, of attestations or of the watermark. `None` without any
     /// attestation.
@@ -41,7 +42,7 @@ impl Extent {
 }
 
 /// Summary of one validator's history.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Overview {
     /// Extent of the history.
     pub extent: Extent,

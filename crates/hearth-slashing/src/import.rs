@@ -6,6 +6,7 @@ use std::collections::btree_map::Entry;
 
 use hearth_types::{Epoch, SigningRoot, Slot, ValidatorPubkey};
 use rusqlite::TransactionBehavior;
+use serde::{Deserialize, Serialize};
 
 use crate::extent::{Blocks, blocks};
 use crate::foreign::store_stopped;
@@ -32,14 +33,14 @@ pub struct ImportOptions {
 }
 
 /// Result of an import, per validator.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ImportSummary {
     /// Every validator in the file.
     pub validators: BTreeMap<ValidatorPubkey, ImportedHistory>,
 }
 
 /// Result of an import for one validator.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ImportedHistory {
     /// Messages in the file.
     pub read: usize,
@@ -59,6 +60,19 @@ pub struct ImportedHistory {
 }
 
 impl SlashingDb {
+    /// Imports a file of the owner, or returns the effect if not `confirmed`.
+    ///
+    /// Raises the watermarks instead of adding single messages, because the program that wrote the file may
+    /// have lost some.
+    pub fn import_watermarks(
+        &mut self,
+        file: &Interchange,
+        confirmed: bool,
+    ) -> Result<ImportSummary, ImportError> {
+        let options = ImportOptions { form: Form::Minimal, implausible_from: None };
+        if confirmed { self.import(file, options) } else { self.rehearse_import(file, options) }
+    }
+
     /// Merges `interchange` into the history, in one transaction.
     ///
     /// A signing root of zeros counts as unknown, because some clients write it for that.

@@ -6,12 +6,13 @@
 //! nearest one below, and higher rows have no smaller source than the nearest one above.
 
 use hearth_types::{Epoch, SigningRoot, Slot, UnsignedAttestation};
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{HistoryGap, StoredGap};
 
 /// Reason why a message must not be signed: the violated rule, and the recorded message that conflicts.
-#[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Error, PartialEq, Serialize)]
 pub enum SigningRefusal {
     /// No chain accepts such an attestation.
     #[error("source epoch {source_epoch} is after target epoch {target}")]
@@ -111,7 +112,7 @@ impl SigningRefusal {
 }
 
 /// Epochs of a recorded attestation.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct RecordedVote {
     /// Source epoch.
     pub source: Epoch,

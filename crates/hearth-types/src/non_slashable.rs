@@ -158,7 +158,7 @@ pub struct KeyShareProof {
 }
 
 /// Missing fork version for a message in the fork schedule.
-#[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Error, PartialEq, Serialize)]
 pub enum DomainError {
     /// The message belongs to an epoch that this version cannot sign for.
     #[error(transparent)]

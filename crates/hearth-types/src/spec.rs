@@ -77,7 +77,7 @@ pub struct ScheduledFork {
 }
 
 /// Error for an epoch after the last fork that this version can sign for.
-#[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Error, PartialEq, Serialize)]
 #[error(
     "epoch {epoch} is after the forks that this version of Hearth supports. Update Hearth before epoch {horizon}"
 )]

@@ -9,7 +9,7 @@ use hearth_beacon::NodeStatus;
 use hearth_history::chain_search::FoundAttestation;
 use hearth_home::clock;
 use hearth_signer_process::{CloseGap, Request, Resume, SeeOnChain};
-use hearth_slashing::{Activity, SigningReadiness};
+use hearth_slashing::{Activity, SigningReadiness, StorageError};
 use hearth_types::{Duty, Epoch, UnsignedAttestation, ValidatorPubkey, unsigned_attestation};
 use tokio::time::{Instant, Sleep, sleep_until};
 use tokio_util::task::TaskTracker;
@@ -173,7 +173,10 @@ impl Driver {
                 if let Err(error) = &outcome {
                     tracing::error!(%error, "not signing, cannot write signing history");
                 }
-                self.events.send(ClusterEvent::Obstacle(SigningObstacle::Record, outcome.err()));
+                self.events.send(ClusterEvent::Obstacle(
+                    SigningObstacle::Record,
+                    outcome.err().map(|error| error.to_string()),
+                ));
             }
             GateEvent::Watched(epochs, without, activity) => {
                 self.gate.task.end_watch(epochs, activity.filter(|_| without == self.gate.stopped));
@@ -226,7 +229,7 @@ impl Driver {
     /// Sends a request that changes the signing history. `then` receives the result if that succeeds.
     fn note<T>(
         &self,
-        request: impl Request<Reply = Result<T, String>> + Send + 'static,
+        request: impl Request<Reply = Result<T, StorageError>> + Send + 'static,
         then: impl FnOnce(T) + Send + 'static,
     ) {
         self.signing.queue(Work::new(request, |written| match written {

@@ -2,7 +2,8 @@
 
 use hearth_cluster::ssv::KeysharesFile;
 use hearth_home::Installation;
-use hearth_signer_process::{Chain, Check, Message, OpenHistory, Resume};
+use hearth_signer_process::{Chain, Check, Message, OpenHistory, Refusal, Resume};
+use hearth_slashing::SigningRefusal;
 use hearth_ssv::contract::ClusterSnapshot;
 use hearth_testkit::chain_spec;
 use hearth_types::{
@@ -82,7 +83,14 @@ impl Home {
         let thread = SigningThread::start(&place, folder).unwrap();
         let registered = recall_registered(folder);
         let (epoch, now) = (Epoch::default(), UnixMillis::default());
-        let request = OpenHistory { chain: Chain::from(&*spec), marker: None, epoch, now, registered };
+        let request = OpenHistory {
+            chain: Chain::from(&*spec),
+            marker: None,
+            knows_previous: false,
+            epoch,
+            now,
+            registered,
+        };
         let cluster = SigningCluster { results: driver.clone(), marker, spec: Arc::clone(&spec) };
         thread.open_history(request, cluster).await.unwrap().unwrap();
         let (events, told) = StatusSender::new();
@@ -116,8 +124,10 @@ impl Node {
         };
         let votes = self.watch.validators.iter().map(|validator| (*validator, Message::Vote(vote)));
         let refusals = self.thread.request(Check(votes.collect())).await.unwrap();
-        let stopped = refusals.into_iter().filter(|refusal| refusal.reason.contains("another program signs"));
-        stopped.map(|refusal| refusal.validator).collect()
+        let stopped = refusals
+            .into_iter()
+            .filter(|(_, refusal)| *refusal == Refusal::Rule(SigningRefusal::SignsElsewhere));
+        stopped.map(|(validator, _)| validator).collect()
     }
 
     async fn stop(self) {

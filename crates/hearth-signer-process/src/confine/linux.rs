@@ -164,8 +164,18 @@ mod tests {
         let chain = Chain::from(&chain_spec(ForkName::Electra, 32));
         let (epoch, now, registered) = (Epoch::new(1), UnixMillis::new(1), Registrations::Unwatched);
         let mut requests = Vec::new();
-        send(&mut requests, &AnyRequest::from(OpenHistory { chain, marker: None, epoch, now, registered }))
-            .unwrap();
+        send(
+            &mut requests,
+            &AnyRequest::from(OpenHistory {
+                chain,
+                marker: None,
+                knows_previous: false,
+                epoch,
+                now,
+                registered,
+            }),
+        )
+        .unwrap();
         send(&mut requests, &AnyRequest::from(EndEpoch(Epoch::new(9_000)))).unwrap();
         send(&mut requests, &AnyRequest::Close).unwrap();
         let thread = std::thread::spawn(move || {
