@@ -15,7 +15,7 @@ use age::secrecy::SecretString;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::secret::Secret;
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
-use hearth_files::write::replace_private;
+use hearth_files::state::{BACKUP_NOTES, PREVIOUS, SWITCH_STEPS, StateFile};
 use hearth_home::Installation;
 use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
 use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED};
@@ -27,7 +27,6 @@ use thiserror::Error;
 use zeroize::Zeroizing;
 
 use crate::cluster_folder::{OpenClusterError, store_identity};
-use crate::generation::{PREVIOUS, SWITCH_STEPS};
 use crate::verify::VerifyOptions;
 use crate::{old_shares, settings};
 use document::{CheckedDocument, Document, gather};
@@ -293,19 +292,14 @@ pub struct BackupNotes {
 }
 
 impl BackupNotes {
-    pub(crate) const FILE_NAME: &str = "backup-notes.json";
-
     /// Reads the notes of a folder. They are empty if the file is absent or damaged.
     pub fn of(folder: &Path) -> Self {
-        let text = std::fs::read(folder.join(Self::FILE_NAME)).unwrap_or_default();
-        serde_json::from_slice(&text).unwrap_or_default()
+        StateFile::new(folder, BACKUP_NOTES).load().unwrap_or_default()
     }
 
     /// Writes the notes. If this fails, the owner only gets an unneeded reminder.
     pub fn keep(self, folder: &Path) {
-        let written = serde_json::to_vec(&self).map_err(std::io::Error::other);
-        let written = written.and_then(|text| replace_private(&folder.join(Self::FILE_NAME), &text));
-        if let Err(error) = written {
+        if let Err(error) = StateFile::new(folder, BACKUP_NOTES).write(&self) {
             tracing::warn!(%error, "cannot store the backup time");
         }
     }

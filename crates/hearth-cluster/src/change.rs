@@ -116,12 +116,13 @@ fn refuse_replaced(
 
 #[cfg(test)]
 mod tests {
+    use hearth_files::state::SWITCH_STEPS;
     use hearth_home::folder::CHANGES;
     use hearth_obol::change::SwitchStep;
     use hearth_types::{Epoch, ForkVersion, OperatorIndex};
 
     use super::*;
-    use crate::generation::{PreviousCluster, SWITCH_STEPS};
+    use crate::generation::PreviousCluster;
     use crate::settings::Settings;
     use crate::{Creation, Keys, create_cluster, create_identity};
 

@@ -137,14 +137,13 @@ fn settings_text(old: &Path, network: &Network) -> io::Result<String> {
 mod tests {
     use std::fs;
 
+    use hearth_files::state::{DESCRIPTIONS, DISCLOSURE};
     use hearth_signer::folder::FOLDER_NAME;
     use hearth_signer::keystore::Cost;
     use hearth_slashing::{Form, ImportOptions, Interchange, SignedBlock, SigningHistory};
     use hearth_types::{Root, Slot, ValidatorPubkey};
 
     use super::*;
-    use crate::descriptions::DESCRIPTIONS;
-    use crate::disclosure;
     use crate::formed::tests::formed;
     use crate::{Creation, Keys, create_cluster};
 
@@ -159,7 +158,7 @@ mod tests {
         let creation = Creation::for_tests(&home.path().join("c"), 4, network.fork_version);
         let old = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(1);
         let own = |name: &str| fs::write(old.join(name), name).unwrap();
-        let kept = [OVERRIDES_FILE, "deposit-data-later.json", "exits.json", disclosure::FILE_NAME];
+        let kept = [OVERRIDES_FILE, "deposit-data-later.json", "exits.json", DISCLOSURE.name()];
         kept.into_iter().chain(["notes.txt"]).for_each(own);
         let described = r#"{"operators":{"1":{"country":["FR"]},"3":{"country":["PT"]}}}"#;
         fs::write(old.join(DESCRIPTIONS), described).unwrap();
@@ -186,7 +185,7 @@ mod tests {
             assert_eq!(read(&new, name).expect(name), read(&old, name).unwrap(), "{name}");
         }
         let described = r#"{"operators":{"2":{"country":["PT"]}}}"#;
-        assert_eq!(read(&new, DESCRIPTIONS).unwrap(), described.as_bytes(), "by their new numbers");
+        assert_eq!(read(&new, DESCRIPTIONS.name()).unwrap(), described.as_bytes(), "by their new numbers");
         for deposit in &formed.deposits {
             assert_eq!(read(&new, &deposit.name).unwrap(), deposit.json.as_bytes());
         }

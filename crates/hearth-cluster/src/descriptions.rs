@@ -5,9 +5,6 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Name of the file in a cluster's folder.
-pub const DESCRIPTIONS: &str = "operator-descriptions.json";
-
 /// Descriptions by the numbers of the operators.
 #[derive(Deserialize, Serialize)]
 struct Descriptions {

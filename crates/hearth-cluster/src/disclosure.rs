@@ -5,12 +5,9 @@ use std::io;
 use std::path::Path;
 
 use hearth_api::disclosure::{DisclosureChange, NodeFact};
-use hearth_files::write::replace_private;
+use hearth_files::state::{DISCLOSURE, StateFile};
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
-
-/// Name of the file.
-pub const FILE_NAME: &str = "disclosure.json";
 
 /// Text of plans and invitations about the facts that the operators see of each other's nodes.
 pub fn announcement() -> String {
@@ -37,13 +34,9 @@ pub struct DisclosureSettings {
 impl DisclosureSettings {
     /// Loads the decisions. If the file is damaged, nothing is reported until the owner decides again.
     pub fn load(folder: &Path) -> Self {
-        let path = folder.join(FILE_NAME);
-        let text = match std::fs::read(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Self::default(),
-            text => text.unwrap_or_default(),
-        };
-        serde_json::from_slice(&text).unwrap_or_else(|error| {
-            tracing::warn!(path = %path.display(), %error, "disclosure settings unreadable, reporting nothing");
+        let file = StateFile::new(folder, DISCLOSURE);
+        file.read().map(Option::unwrap_or_default).unwrap_or_else(|error| {
+            tracing::warn!(path = %file.path().display(), %error, "disclosure settings unreadable, reporting nothing");
             Self { abstains: true, ..Self::default() }
         })
     }
@@ -55,7 +48,7 @@ impl DisclosureSettings {
 
     /// Stores the decisions.
     pub fn save(&self, folder: &Path) -> io::Result<()> {
-        replace_private(&folder.join(FILE_NAME), &serde_json::to_vec_pretty(self)?)
+        StateFile::raw(folder, DISCLOSURE).write_bytes(&serde_json::to_vec_pretty(self)?)
     }
 
     /// Whether the other operators see a fact.
@@ -117,11 +110,11 @@ mod tests {
         assert_eq!((settings.tells(NodeFact::Wake), settings.value(NodeFact::Wake)), (false, None));
         let nothing = DisclosureSettings { abstains: true, ..DisclosureSettings::default() };
         for damaged in ["", "{\"announced\":true", "{\"announced\":true,\"told\":{\"disk\":3}}"] {
-            std::fs::write(folder.path().join(FILE_NAME), damaged).unwrap();
+            std::fs::write(folder.path().join(DISCLOSURE), damaged).unwrap();
             assert_eq!(DisclosureSettings::load(folder.path()), nothing, "{damaged}");
         }
         // File of an earlier version.
-        std::fs::write(folder.path().join(FILE_NAME), r#"{"announced":true,"decided":true}"#).unwrap();
+        std::fs::write(folder.path().join(DISCLOSURE), r#"{"announced":true,"decided":true}"#).unwrap();
         assert!(!DisclosureSettings::load(folder.path()).abstains);
     }
 }

@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use hearth_files::state::LIFETIME;
 use hearth_home::draft::{CopyError, Draft, Unwritable, put};
-use hearth_home::folder::{DataFolder, LIFETIME, LOCK, node_above};
+use hearth_home::folder::{DataFolder, LOCK, node_above};
 use hearth_home::{Installation, gap_before_first_start};
 use hearth_obol::cluster::UsableLock;
 use hearth_signer::Progress;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use hearth_files::state::{BACKUP_NOTES, CONFIRMED_OPERATORS};
 use hearth_home::draft::{CopyError, Draft, Unwritable, put};
 use hearth_home::folder::{LOCK, SIGNING_HISTORY};
 use hearth_obol::ceremony::CeremonyOutput;
@@ -17,15 +18,12 @@ use hearth_text::text;
 use hearth_types::{Network, ValidatorPubkey};
 use thiserror::Error;
 
-use crate::backup::BackupNotes;
 use crate::copied_history::HistoryError;
 use crate::settings;
 use crate::testnet::Testnet;
 
-/// File in a cluster's folder that lists the operators whose lock the owner has compared.
-pub const CONFIRMED_OPERATORS: &str = "confirmed-operators.json";
 /// Notes about one cluster, on which its deposit depends.
-const NOTES: [&str; 2] = [BackupNotes::FILE_NAME, CONFIRMED_OPERATORS];
+const NOTES: [&str; 2] = [BACKUP_NOTES.name(), CONFIRMED_OPERATORS.name()];
 
 /// Largest size of a keystore with its password on disk, in bytes.
 const KEYSTORE_BYTES: u64 = 8 << 10;
@@ -266,7 +264,7 @@ pub(crate) mod tests {
     use hearth_types::ForkVersion;
 
     use super::*;
-    use crate::{Creation, Keys};
+    use crate::{BackupNotes, Creation, Keys};
 
     fn key() -> SealingKey {
         let place = tempfile::tempdir().unwrap();

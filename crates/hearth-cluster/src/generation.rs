@@ -20,7 +20,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_crypto::k1::NodePublicKey;
-use hearth_files::read_stored;
+use hearth_files::state::{
+    AGREED_FEES, DESCRIPTIONS, EARLIER_FEES, FileKind, PREVIOUS, REPLACED, Role as FileRole, SWITCH_STEPS,
+    StateFile,
+};
 use hearth_files::write::{parent, replace_private, sync_folder};
 use hearth_home::draft::{CopyError, Unwritable, copy_private};
 use hearth_home::folder::{CHANGES, CLUSTERS, LOCK, SIGNING_HISTORY, folders_in, home_of};
@@ -34,31 +37,16 @@ use hearth_types::{Epoch, LockHash, OperatorIndex, ShareIndex, Threshold, UnixMi
 use serde::{Deserialize, Serialize};
 
 use crate::copied_history::{HistoryError, copy_history};
-use crate::descriptions::{DESCRIPTIONS, renumber};
-use crate::disclosure;
+use crate::descriptions::renumber;
 use rival::give_way_to_rival;
 pub use rival::{joined_earlier, rival_of};
 
-/// Signed steps of a switch, in the folder of the new cluster.
-pub const SWITCH_STEPS: &str = "switch.signed";
 /// Longest planned time of a switch to new key shares. A longer one shows that a clock is or was wrong, or that an
 /// operator has not returned.
 pub const LONGEST_SWITCH_MS: u64 = 3_600_000;
 
-/// Agreement of the operators on a fee recipient, and its name in the folder of the new cluster. Its signatures
-/// belong to the old lock.
-pub const AGREED_FEES: &str = "fee-recipient.signed";
-/// See [`AGREED_FEES`].
-pub const EARLIER_FEES: &str = "previous-fee-recipient.signed";
-
-/// Exits that the owner requested, in the folder of their cluster. New key shares sign them too.
-pub const EXITS: &str = "exits.json";
-
-const REPLACED: &str = "replaced.json";
 pub(crate) const REPLACED_LOCK: &str = "replaced-cluster-lock.json";
-/// Description of the cluster before a change, in the folder of the new one.
-pub(crate) const PREVIOUS: &str = "previous-cluster.json";
-/// Its content from the end of the ceremony until the node describes the old cluster.
+/// Content of [`PREVIOUS`] from the end of the ceremony until the node describes the old cluster.
 pub(crate) const CONFIRMED: &[u8] = b"{}";
 
 /// Proof in an old folder that its key shares have stopped.
@@ -210,14 +198,14 @@ impl PreviousCluster {
 
     /// Reads the description from the folder of a new cluster. `None`: there is no usable one.
     pub fn read(folder: &Path) -> Option<Self> {
-        serde_json::from_slice(&std::fs::read(folder.join(PREVIOUS)).ok()?).ok()
+        StateFile::new(folder, PREVIOUS).read().ok()?
     }
 
     /// The same for a cluster that is about to sign. `None`: it was never changed.
     ///
     /// Errors: the file is unreadable or damaged. Without it, nothing shows whether old key shares still sign.
     pub fn of_running(folder: &Path) -> io::Result<Option<Self>> {
-        let Some(text) = read_stored(&folder.join(PREVIOUS))?.filter(|text| text != CONFIRMED) else {
+        let Some(text) = StateFile::raw(folder, PREVIOUS).read_bytes()?.filter(|text| text != CONFIRMED) else {
             return Ok(None);
         };
         let previous =
@@ -227,8 +215,7 @@ impl PreviousCluster {
 
     /// Writes the description to the folder of the new cluster.
     pub fn write(&self, folder: &Path) -> io::Result<()> {
-        let text = serde_json::to_vec(self).map_err(io::Error::other)?;
-        replace_private(&folder.join(PREVIOUS), &text)
+        StateFile::new(folder, PREVIOUS).write(self)
     }
 
     /// Old key shares of other operators that are lost. A confirmation from the future does not count, because the
@@ -289,7 +276,7 @@ pub fn new_numbers(plan: &ChangePlan) -> Vec<Option<u8>> {
 
 /// Marks a changed cluster whose files all operators have. [`PreviousCluster::write`] replaces the mark.
 pub(crate) fn confirm(folder: &Path) -> io::Result<()> {
-    replace_private(&folder.join(PREVIOUS), CONFIRMED)
+    StateFile::raw(folder, PREVIOUS).write_bytes(CONFIRMED)
 }
 
 /// Changed cluster whose files all operators have, by the lock of the old one. The node may have stopped before
@@ -440,14 +427,14 @@ fn start(
 ///
 /// `numbers`: those of the old operators in the new cluster ([`new_numbers`]).
 pub(crate) fn copy_decisions(old: &Path, change: &Path, numbers: &[Option<u8>]) -> Result<(), CopyError> {
-    for name in [EXITS, disclosure::FILE_NAME] {
+    for name in FileKind::with_role(FileRole::Carried) {
         copy_existing(&old.join(name), &change.join(name))?;
     }
-    // If the file is lost, the owner can type them in again.
-    let described = std::fs::read(old.join(DESCRIPTIONS)).unwrap_or_default();
-    let Some(described) = renumber(&described, numbers) else { return Ok(()) };
-    let path = change.join(DESCRIPTIONS);
-    replace_private(&path, &described).map_err(Unwritable::at(&path)).map_err(CopyError::Unwritable)
+    let (from, to) = (StateFile::raw(old, DESCRIPTIONS), StateFile::raw(change, DESCRIPTIONS));
+    let described =
+        from.read_bytes().map_err(|source| CopyError::Unreadable { path: from.path().to_owned(), source })?;
+    let Some(described) = described.and_then(|described| renumber(&described, numbers)) else { return Ok(()) };
+    to.write_bytes(&described).map_err(Unwritable::at(to.path())).map_err(CopyError::Unwritable)
 }
 
 /// Copies a file if it exists.

@@ -91,15 +91,13 @@ pub use combine::{Combination, CombineError, Combined, combine};
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
 pub use deposits::{DepositsError, add_deposits, checked_deposits, leave_out_funded};
-pub use descriptions::DESCRIPTIONS;
 pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};
 pub use export::{ExportError, Exported, export_charon};
-pub use formed::{CONFIRMED_OPERATORS, Keystores, SaveError, check_room, holds, save};
+pub use formed::{Keystores, SaveError, check_room, holds, save};
 pub use generation::{
-    AGREED_FEES, EARLIER_FEES, EXITS, LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster, PreviousOperator,
-    Replacement, SWITCH_STEPS, StoredChange, changes_of, confirmed_change, hide_lock, join_changed_cluster,
-    joined_earlier, left_clusters, new_numbers, previous_clusters, rival_of, start_changed_clusters,
-    waiting_change_of,
+    LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster, PreviousOperator, Replacement, StoredChange, changes_of,
+    confirmed_change, hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers,
+    previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};

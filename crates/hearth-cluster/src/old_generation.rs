@@ -5,13 +5,12 @@
 
 use std::path::{Path, PathBuf};
 
+use hearth_files::state::SWITCH_STEPS;
 use hearth_home::folder::home_of;
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_types::LockHash;
 
-use crate::generation::{
-    PreviousCluster, Replacement, SWITCH_STEPS, replaced_clusters, stored_switch, waiting_change_of,
-};
+use crate::generation::{PreviousCluster, Replacement, replaced_clusters, stored_switch, waiting_change_of};
 
 /// Most generations that are counted.
 const MOST_GENERATIONS: usize = 16;

@@ -7,8 +7,8 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use hearth_api::keys::DestroyOldSharesReply;
-use hearth_files::read_stored;
-use hearth_files::write::{replace_private, sync_folder};
+use hearth_files::state::{BACKUP_PLACES, PREVIOUS, StateFile};
+use hearth_files::write::sync_folder;
 use hearth_home::Installation;
 use hearth_home::folder::{CHANGES, LOCK, folders_in, home_of};
 use hearth_signer::folder::FOLDER_NAME;
@@ -18,11 +18,9 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::generation::{
-    CONFIRMED, PREVIOUS, PreviousCluster, Replacement, hide_lock, previous_clusters, replaced_clusters,
+    CONFIRMED, PreviousCluster, Replacement, hide_lock, previous_clusters, replaced_clusters,
 };
 
-/// File in a cluster's folder with the places of its backups.
-const PLACES: &str = "backup-places.json";
 /// First characters of a backup.
 const BACKUP_FORMAT: &str = "age-encryption.org/";
 /// Length of the start by which a backup is recognized. It contains the random salt of the passphrase.
@@ -76,26 +74,19 @@ pub enum DestroyError {
 /// Remembers a backup. If this fails, the owner must delete it without this program.
 pub(crate) fn remember_backup(folder: &Path, path: &Path, bytes: u64) {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-    let stored = places(folder).and_then(|mut places| {
-        places.retain(|known| known.path != path);
-        places.push(KnownBackup { start: start_of(&path).unwrap_or_default(), path, bytes });
-        let first = places.len().saturating_sub(MOST_PLACES);
-        replace_private(&folder.join(PLACES), &serde_json::to_vec(&places.split_off(first))?)
-    });
-    if let Err(error) = stored {
+    let file = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES);
+    let mut places = file.load().unwrap_or_default();
+    places.retain(|known| known.path != path);
+    places.push(KnownBackup { start: start_of(&path).unwrap_or_default(), path, bytes });
+    if let Err(error) = file.write(&places.split_off(places.len().saturating_sub(MOST_PLACES))) {
         tracing::warn!(%error, "cannot store the place of the backup");
     }
 }
 
-fn places(folder: &Path) -> io::Result<Vec<KnownBackup>> {
-    Ok(read_stored(&folder.join(PLACES))?
-        .and_then(|text| serde_json::from_slice(&text).ok())
-        .unwrap_or_default())
-}
-
 /// Backups of a folder that still exist where they were made.
 pub fn known_backups(folder: &Path) -> Vec<PathBuf> {
-    places(folder).into_iter().flatten().filter(KnownBackup::exists).map(|known| known.path).collect()
+    let places = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES).load();
+    places.into_iter().flatten().filter(KnownBackup::exists).map(|known| known.path).collect()
 }
 
 /// Deletes the replaced key shares in `folder` with their passwords, and their known backups. May be called
@@ -117,7 +108,8 @@ pub fn destroy_key_shares(
     for entry in entries.filter(|entry| has_key_shares(&entry.file_name().to_string_lossy())) {
         wipe(&entry.path()).map_err(failed(&entry.path()))?;
     }
-    let places = places(folder).map_err(failed(&folder.join(PLACES)))?;
+    let file = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES);
+    let places = file.read_or_default().map_err(failed(file.path()))?;
     for KnownBackup { path: backup, .. } in places.into_iter().filter(KnownBackup::exists) {
         let list = if wipe(&backup).is_ok() { &mut reply.backups } else { &mut reply.left };
         list.push(backup.display().to_string());
@@ -136,7 +128,7 @@ pub fn discard_changes(home: &Path, cluster: LockHash) -> io::Result<()> {
     let replaced = replaced_clusters(home);
     for folder in folders_in(&home.join(CHANGES)) {
         // An error of the disk says nothing about the folder, which may belong to another cluster.
-        let description = read_stored(&folder.join(PREVIOUS))?;
+        let description = StateFile::raw(&folder, PREVIOUS).read_bytes()?;
         let Some(description) = description.filter(|description| description != CONFIRMED) else {
             destroy_change(&folder)?;
             continue;
@@ -240,7 +232,7 @@ mod tests {
             destroyed: false,
         };
         replacement.store(&folder, &installation).unwrap();
-        let (places, aside) = (folder.join(PLACES), folder.join("aside"));
+        let (places, aside) = (folder.join(BACKUP_PLACES), folder.join("aside"));
         fs::rename(&places, &aside).and_then(|()| fs::create_dir(&places)).unwrap();
         assert!(destroy_key_shares(&folder, &installation, &mut destroyed).is_err(), "the list is unreadable");
         fs::remove_dir(&places).and_then(|()| fs::rename(&aside, &places)).unwrap();

@@ -6,7 +6,7 @@
 //! passphrase  normalizes the passphrase of a backup, typed or saved
 //! names       sorts file names: owner's files, copies, system files
 //! read        reads whole files up to a size limit
-//! stored      tells a missing file from an unreadable one
+//! state       files that only Hearth writes, in one table
 //! write       creates files atomically on every file system
 //! data_format tells an older program that a data folder is newer
 //! ```
@@ -21,12 +21,11 @@ pub mod json;
 pub mod names;
 pub mod passphrase;
 pub mod read;
-mod stored;
+pub mod state;
 pub mod text;
 pub mod write;
 
 pub use json::without_final_commas;
 pub use names::{Sorted, sort};
 pub use read::{ReadError, read, read_json, read_text};
-pub use stored::read_stored;
 pub use text::{NotText, decode};

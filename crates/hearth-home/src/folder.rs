@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_files::data_format::{self, NewerFolder};
+use hearth_files::state::LIFETIME;
 use hearth_files::write::parent;
 use hearth_text::text;
 use thiserror::Error;
@@ -17,8 +18,6 @@ pub const CLUSTERS: &str = "clusters";
 pub const CHANGES: &str = "changes";
 /// Cluster lock. It is written last, so a folder with this file has all files of a cluster.
 pub const LOCK: &str = "cluster-lock.json";
-/// History of a node's runs, in its data directory.
-pub const LIFETIME: &str = "lifetime.json";
 
 /// File that marks a restored backup or a changed cluster until its first start. A backup lacks the last signatures
 /// of the lost computer.

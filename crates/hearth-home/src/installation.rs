@@ -6,6 +6,7 @@ mod relocation;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use hearth_files::state::check_needed;
 use hearth_files::write::{parent, replace_private, sync_folder};
 use hearth_signer::{SealingKey, SealingKeyError};
 use hearth_text::text;
@@ -149,7 +150,8 @@ impl Installation {
             found => return found,
         }
         let failed = |source| InstallationError::Folder { path: self.folder.clone(), source };
-        create_private_all(&self.folder).map_err(failed)?;
+        // A new key would hide one that the keychain has.
+        check_needed(&self.folder).and_then(|()| create_private_all(&self.folder)).map_err(failed)?;
         Ok(SealingKey::load_or_create(&self.folder.join(SEALING_KEY), &self.computer, &mut rand::rng())?)
     }
 

@@ -9,13 +9,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hearth_api::alerts::{Alert, Severity};
+use hearth_files::state::{ALERTS, StateFile};
 use hearth_runtime::StoredFile;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::task::JoinHandle;
 
-/// Name of the file in the data directory.
-const FILE_NAME: &str = "alerts.json";
 /// Longest wait for the disk.
 const DISK: Duration = Duration::from_secs(5);
 
@@ -54,15 +53,9 @@ pub(crate) struct AlertStore(Arc<Mutex<State>>);
 impl AlertStore {
     /// Reads the file. A missing or damaged one counts as empty.
     pub(crate) fn of(folder: &Path) -> Self {
-        let path = folder.join(FILE_NAME);
-        let content = match std::fs::read(&path) {
-            Ok(json) => serde_json::from_slice(&json).unwrap_or_else(|error| {
-                tracing::warn!(%error, file = FILE_NAME, "cannot read alerts from before the start");
-                Content::default()
-            }),
-            Err(_) => Content::default(),
-        };
-        Self(Arc::new(Mutex::new(State { content, file: StoredFile::new(path), writing: None })))
+        let file = StateFile::new(folder, ALERTS);
+        let content = file.load().unwrap_or_default();
+        Self(Arc::new(Mutex::new(State { content, file: StoredFile::new(file.into_raw()), writing: None })))
     }
 
     /// Alerts that have not ended.
@@ -121,7 +114,7 @@ impl State {
         self.writing = Some(tokio::task::spawn_blocking(move || {
             let written = content.map_err(std::io::Error::from).and_then(|content| content.write());
             if let Err(error) = written {
-                tracing::warn!(%error, file = FILE_NAME, "cannot store alerts for a restart");
+                tracing::warn!(%error, file = %ALERTS, "cannot store alerts for a restart");
             }
         }));
     }
@@ -155,7 +148,7 @@ mod tests {
         );
 
         // A newer version has written the file.
-        let path = folder.path().join(FILE_NAME);
+        let path = folder.path().join(ALERTS);
         let newer = std::fs::read_to_string(&path).unwrap().replace("ssv_unread", "of_a_later_version");
         std::fs::write(&path, newer).unwrap();
         assert_eq!(AlertStore::of(folder.path()).open(), [chain]);

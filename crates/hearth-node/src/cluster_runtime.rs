@@ -14,7 +14,8 @@ use hearth_cluster::ssv::ssv_network;
 use hearth_cluster::{ClusterMember, KeyGuard, PreviousCluster, RegistrationFile, Replacement};
 use hearth_crypto::PublicKey;
 use hearth_duties::{Cluster, ConsensusGuard, Input, Workflow};
-use hearth_home::folder::DataFolder;
+use hearth_files::state::check_needed;
+use hearth_home::folder::{CHANGES, DataFolder, folders_in};
 use hearth_home::{Installation, clock};
 use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL};
 use hearth_obol::wire::signing_history::{LEDGER_PROTOCOL, signing_history_frame_bytes};
@@ -98,6 +99,9 @@ impl OpenCluster {
         let (of_node, place) = (of_node.clone(), signer.clone());
         let opened = run_blocking(move || {
             let installation = Arc::clone(&place.installation);
+            // A change shows from which epoch these key shares must not sign.
+            let changes = folders_in(&home.path().join(CHANGES)).into_iter().filter(|change| change.is_dir());
+            changes.chain([path.clone()]).try_for_each(|it| check_needed(&it)).map_err(RunError::Unreadable)?;
             refuse_replaced(&path, Replacement::in_folder(&path))?;
             let (folder, settings, of_node) = if path == home.path() {
                 (home, of_node, None)

@@ -4,7 +4,7 @@
 mod watch;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_api::deposit::{
@@ -12,8 +12,7 @@ use hearth_api::deposit::{
     DepositProgress, DepositReply,
 };
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_cluster::CONFIRMED_OPERATORS;
-use hearth_files::write::replace_private;
+use hearth_files::state::{CONFIRMED_OPERATORS, StateFile};
 use hearth_home::clock;
 use hearth_obol::wire::deposit_note::{self, DepositNote};
 use hearth_runtime::run_blocking;
@@ -34,7 +33,7 @@ struct ConfirmedOperators {
 
 /// Handles requests about the deposit.
 pub(crate) struct DepositHandle {
-    path: PathBuf,
+    file: StateFile<ConfirmedOperators>,
     operators: u8,
     peer_protocols: PeerProtocolsHandle,
     status: ClusterStatusSender,
@@ -51,13 +50,11 @@ impl DepositHandle {
         (peer_protocols, status): (PeerProtocolsHandle, ClusterStatusSender),
         link: Arc<StakeLink>,
     ) -> Self {
-        let path = folder.join(CONFIRMED_OPERATORS);
-        let text = std::fs::read(&path).unwrap_or_default();
-        // If the file is lost, the owner only has to compare again.
-        let confirmed: ConfirmedOperators = serde_json::from_slice(&text).unwrap_or_default();
+        let file = StateFile::new(folder, CONFIRMED_OPERATORS);
+        let confirmed: ConfirmedOperators = file.load().unwrap_or_default();
         status.send(ClusterEvent::Confirmed(confirmed.operators.clone()));
         let confirmed = Arc::new(Mutex::new(confirmed));
-        Self { path, operators, peer_protocols, status, link, confirmed }
+        Self { file, operators, peer_protocols, status, link, confirmed }
     }
 
     /// Requests fresh data from the chain because a user opened the deposit page.
@@ -100,7 +97,7 @@ impl DepositHandle {
             let remedy = text!("deposit.operator", most = self.operators);
             return Err(UiError::value_refused(remedy));
         }
-        let (path, kept) = (self.path.clone(), Arc::clone(&self.confirmed));
+        let (file, kept) = (self.file.clone(), Arc::clone(&self.confirmed));
         let operators = run_blocking(move || {
             let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
             let mut changed = kept.clone();
@@ -109,9 +106,7 @@ impl DepositHandle {
             } else {
                 changed.operators.remove(&seat);
             }
-            let written = serde_json::to_vec(&changed).map_err(std::io::Error::other);
-            let written = written.and_then(|text| replace_private(&path, &text));
-            written.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+            file.write(&changed).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
             *kept = changed;
             Ok::<_, UiError>(kept.operators.clone())
         })

@@ -2,13 +2,12 @@
 //! computer.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_api::diversity::{Dependency, DescribeOperatorReply, DescribeOperatorRequest};
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_cluster::DESCRIPTIONS;
-use hearth_files::write::replace_private;
+use hearth_files::state::{DESCRIPTIONS, StateFile};
 use hearth_runtime::run_blocking;
 use hearth_status::typed_parts;
 use hearth_text::text;
@@ -25,16 +24,12 @@ pub fn describe_clients(folder: &Path, clients: &[BeaconClients]) -> io::Result<
         kept.set(operator, Dependency::ConsensusClient, consensus.iter().cloned().collect());
         kept.set(operator, Dependency::ExecutionClient, execution.iter().cloned().collect());
     }
-    store(&folder.join(DESCRIPTIONS), &kept)
-}
-
-fn store(path: &Path, descriptions: &Descriptions) -> io::Result<()> {
-    replace_private(path, &serde_json::to_vec(descriptions)?)
+    StateFile::new(folder, DESCRIPTIONS).write(&kept)
 }
 
 /// Handles requests to change the descriptions.
 pub(crate) struct DescriptionsHandle {
-    path: PathBuf,
+    file: StateFile<Descriptions>,
     operators: u8,
     status: ClusterStatusSender,
     /// Held while the file changes.
@@ -44,12 +39,10 @@ pub(crate) struct DescriptionsHandle {
 impl DescriptionsHandle {
     /// Loads the descriptions of a cluster of `operators`.
     pub(crate) fn new(folder: &Path, operators: u8, status: ClusterStatusSender) -> Self {
-        let path = folder.join(DESCRIPTIONS);
-        let text = std::fs::read(&path).unwrap_or_default();
-        // If the file is lost, the owner can type them in again.
-        let kept: Descriptions = serde_json::from_slice(&text).unwrap_or_default();
+        let file = StateFile::new(folder, DESCRIPTIONS);
+        let kept: Descriptions = file.load().unwrap_or_default();
         status.send(ClusterEvent::Described(kept.clone()));
-        Self { path, operators, status, kept: Arc::new(Mutex::new(kept)) }
+        Self { file, operators, status, kept: Arc::new(Mutex::new(kept)) }
     }
 
     /// Stores or removes the description of a part.
@@ -64,12 +57,12 @@ impl DescriptionsHandle {
         if !on.is_typed() {
             return Err(UiError::value_refused(text!("dependency.measured")));
         }
-        let (path, kept, names) = (self.path.clone(), Arc::clone(&self.kept), typed_parts(on, &value));
+        let (file, kept, names) = (self.file.clone(), Arc::clone(&self.kept), typed_parts(on, &value));
         let changed = run_blocking(move || {
             let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
             let mut changed = kept.clone();
             changed.set(operator, on, names);
-            store(&path, &changed).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+            file.write(&changed).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
             *kept = changed;
             Ok::<_, UiError>(kept.clone())
         })

@@ -4,16 +4,14 @@
 mod received;
 
 use std::collections::BTreeSet;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::exit::{ExitReply, ExitRequest};
-use hearth_cluster::EXITS;
 use hearth_duties::Input;
-use hearth_files::write::replace_private;
+use hearth_files::state::{EXITS, StateFile};
 use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::{Approved, ValidatorPubkey};
@@ -42,7 +40,7 @@ struct PendingExit {
 
 /// Receives exit requests of the owner.
 pub(crate) struct ExitHandle {
-    path: PathBuf,
+    file: StateFile<RequestedExits>,
     validators: BTreeSet<ValidatorPubkey>,
     workflow: mpsc::Sender<TaskResult>,
     asked: Mutex<Option<PendingExit>>,
@@ -57,13 +55,13 @@ impl ExitHandle {
         workflow: mpsc::Sender<TaskResult>,
     ) -> Self {
         let validators = validators.into_iter().collect();
-        let path = folder.join(EXITS);
-        Self { path, validators, workflow, asked: Mutex::default(), writing: Arc::default() }
+        let file = StateFile::new(folder, EXITS);
+        Self { file, validators, workflow, asked: Mutex::default(), writing: Arc::default() }
     }
 
     /// Resumes exits that were requested before this start.
     pub(crate) fn resume(&self) {
-        match read(&self.path) {
+        match self.file.read().map(Option::unwrap_or_default) {
             Ok(RequestedExits { validators }) if validators.is_empty() => {}
             Ok(RequestedExits { validators }) => {
                 tracing::info!(validators = validators.len(), "resuming voluntary exits");
@@ -72,7 +70,7 @@ impl ExitHandle {
                 let _room = self.workflow.try_send(requested);
             }
             Err(error) => {
-                let path = self.path.display();
+                let path = self.file.path().display();
                 tracing::warn!(%path, %error, "exit requests unreadable, repeat pending exits");
             }
         }
@@ -97,10 +95,13 @@ impl ExitHandle {
 
     async fn begin(&self, approved: Approved<Vec<ValidatorPubkey>>) -> Result<ExitReply, UiError> {
         let validators = approved.to_vec();
-        let (path, writing, new) = (self.path.clone(), Arc::clone(&self.writing), validators.clone());
+        let (file, writing, new) = (self.file.clone(), Arc::clone(&self.writing), validators.clone());
         let written = run_blocking(move || {
             let _turn = writing.lock().unwrap_or_else(PoisonError::into_inner);
-            add(&path, new).map_err(not_stored)
+            // A damaged file is replaced. The log told the owner to repeat pending exits.
+            let mut known = file.load().unwrap_or_default();
+            known.validators.extend(new);
+            file.write(&known).map_err(not_stored)
         });
         written.await?;
         tracing::warn!(validators = validators.len(), "voluntary exit requested");
@@ -115,21 +116,6 @@ impl ExitHandle {
         *self.asked.lock().unwrap_or_else(PoisonError::into_inner) = Some(asked);
         ExitReply { agreed: false, nonce: Some(nonce) }
     }
-}
-
-fn read(path: &Path) -> io::Result<RequestedExits> {
-    match std::fs::read(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(RequestedExits::default()),
-        Err(error) => Err(error),
-        Ok(text) => serde_json::from_slice(&text).map_err(io::Error::other),
-    }
-}
-
-fn add(path: &Path, new: Vec<ValidatorPubkey>) -> io::Result<()> {
-    // An unreadable file is replaced. The log told the owner to repeat pending exits.
-    let mut known = read(path).unwrap_or_default();
-    known.validators.extend(new);
-    replace_private(path, &serde_json::to_vec(&known).map_err(io::Error::other)?)
 }
 
 #[cfg(test)]
@@ -215,6 +201,6 @@ mod tests {
         for reply in confirmed {
             assert!(reply.await.unwrap().unwrap().agreed);
         }
-        assert_eq!(read(&folder.path().join(EXITS)).unwrap().validators.len(), 16);
+        assert_eq!(StateFile::<RequestedExits>::new(folder.path(), EXITS).load().unwrap().validators.len(), 16);
     }
 }

@@ -4,17 +4,14 @@
 //! the other operators meanwhile. They need its reply about their signatures before they sign
 //! ([`hearth_slashing::StartupCheck`]).
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use hearth_beacon::NodeStatus;
-use hearth_files::write::replace_private;
+use hearth_files::state::{CHAIN, StateFile};
 use hearth_signer_process::Chain;
 use hearth_types::{ChainSpec, Deadlines, GloasDeadlines, Preset};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-
-/// Name of the file in the data directory.
-const FILE_NAME: &str = "chain.json";
 
 /// Content of the file.
 #[derive(Deserialize, Serialize)]
@@ -27,7 +24,7 @@ struct StoredChain {
 
 /// The known chain and its file.
 pub(crate) struct KnownChain {
-    path: PathBuf,
+    file: StateFile<StoredChain>,
     spec: Option<ChainSpec>,
 }
 
@@ -35,13 +32,12 @@ impl KnownChain {
     /// Reads the file. There is no known chain if the file is missing or damaged, or if its chain does not
     /// `fit` the clusters.
     pub(crate) fn read(folder: &Path, fits: impl FnOnce(&ChainSpec) -> bool) -> Self {
-        let path = folder.join(FILE_NAME);
-        let stored = std::fs::read(&path).ok().and_then(|json| serde_json::from_slice(&json).ok());
-        let spec = stored.and_then(|StoredChain { chain, preset, deadlines, gloas_deadlines }| {
+        let file = StateFile::new(folder, CHAIN);
+        let spec = file.load().and_then(|StoredChain { chain, preset, deadlines, gloas_deadlines }| {
             let spec = ChainSpec::try_from(chain).ok()?;
             Some(spec.with_preset(preset).with_deadlines(deadlines, gloas_deadlines))
         });
-        Self { path, spec: spec.filter(fits) }
+        Self { file, spec: spec.filter(fits) }
     }
 
     /// The known chain, if there is one.
@@ -54,17 +50,16 @@ impl KnownChain {
         if self.spec.as_ref() == Some(spec) {
             return;
         }
-        let path = self.path.clone();
+        let file = self.file.clone();
         let stored = StoredChain {
             chain: Chain::from(spec),
             preset: spec.preset,
             deadlines: spec.deadlines,
             gloas_deadlines: spec.gloas_deadlines,
         };
-        let write = move || -> std::io::Result<()> { replace_private(&path, &serde_json::to_vec(&stored)?) };
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(write).await {
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || file.write(&stored)).await {
             // The next start waits for a beacon node.
-            tracing::debug!(%error, file = FILE_NAME, "cannot store the chain");
+            tracing::debug!(%error, file = %CHAIN, "cannot store the chain");
         }
     }
 }
@@ -105,7 +100,7 @@ mod tests {
         spec.gloas_deadlines.payload = 4_000;
         KnownChain::read(folder.path(), |_| true).replace(&spec).await;
         assert_eq!((known(true), known(false)), (Some(spec), None));
-        let path = folder.path().join(FILE_NAME);
+        let path = folder.path().join(CHAIN);
         let whole = std::fs::read(&path).unwrap();
         for damaged in [Vec::new(), vec![0; whole.len()], whole[..whole.len() / 2].to_vec()] {
             std::fs::write(&path, damaged).unwrap();

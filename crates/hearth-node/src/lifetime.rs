@@ -7,15 +7,14 @@ mod boot;
 mod record;
 mod stopped;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hearth_api::incidents::{Downtime, NodeIncidents, UnexpectedExit};
 use hearth_api::view::Mode;
-use hearth_files::write::replace_private;
+use hearth_files::state::{LIFETIME, StateFile};
 use hearth_home::clock;
-use hearth_home::folder::LIFETIME;
 use hearth_types::UnixMillis;
 use tokio::task::JoinHandle;
 
@@ -35,35 +34,28 @@ pub(crate) struct Lifetime(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
-    path: PathBuf,
     record: Mutex<Record>,
     /// Locked during a write, so that the newest state is written last.
-    file: Mutex<()>,
+    file: Mutex<StateFile<Record>>,
 }
 
 impl Shared {
     /// Writes the file. Only logs errors, because the node does not depend on it.
     fn write(&self) {
-        let _newest_last = lock(&self.file);
+        let file = lock(&self.file);
         let json = serde_json::to_vec(&*lock(&self.record)).map_err(std::io::Error::from);
-        if let Err(error) = json.and_then(|json| replace_private(&self.path, &json)) {
-            tracing::warn!(%error, file = LIFETIME, "cannot record that the node runs");
+        if let Err(error) = json.and_then(|json| file.write_bytes(&json)) {
+            tracing::warn!(%error, file = %LIFETIME, "cannot record that the node runs");
         }
     }
 }
 
 impl Lifetime {
-    /// Reads the file. A missing or damaged one counts as empty, because nothing depends on it.
+    /// Reads the file. A missing or damaged one counts as empty. No node starts with an unreadable one.
     pub(crate) fn of(folder: &Path) -> Self {
-        let path = folder.join(LIFETIME);
-        let record = match std::fs::read(&path) {
-            Ok(json) => serde_json::from_slice(&json).unwrap_or_else(|error| {
-                tracing::warn!(%error, file = LIFETIME, "cannot read earlier runs of the node");
-                Record::default()
-            }),
-            Err(_) => Record::default(),
-        };
-        Self(Arc::new(Shared { path, record: Mutex::new(record), file: Mutex::new(()) }))
+        let file = StateFile::new(folder, LIFETIME);
+        let record = Mutex::new(file.load().unwrap_or_default());
+        Self(Arc::new(Shared { record, file: Mutex::new(file) }))
     }
 
     /// Reads or changes the record in memory. Never waits for the disk.

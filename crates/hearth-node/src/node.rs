@@ -15,6 +15,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use hearth_cluster::settings::Settings;
 use hearth_files::data_format;
+use hearth_files::state::check_needed;
 use hearth_home::folder::DataFolder;
 use hearth_home::{Installation, clock};
 use hearth_runtime::TaskMonitor;
@@ -69,6 +70,7 @@ async fn run_with(
     if let Err(error) = data_format::mark(folder.path(), env!("CARGO_PKG_VERSION")) {
         tracing::warn!(%error, "older versions may misread the data folder");
     }
+    check_needed(folder.path()).map_err(RunError::Unreadable)?;
     let lifetime = Lifetime::of(folder.path());
     if lifetime.stays_stopped(settings.mode).await {
         tracing::info!(

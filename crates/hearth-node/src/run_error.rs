@@ -19,6 +19,9 @@ pub enum RunError {
     /// The data directory cannot be used.
     #[error(transparent)]
     Folder(#[from] FolderError),
+    /// A file that shows whether it is safe to start cannot be read.
+    #[error("{}", text!("start.unreadable", error = .0))]
+    Unreadable(std::io::Error),
     /// The settings of one of several clusters cannot be used.
     #[error(transparent)]
     Settings(#[from] SettingsError),

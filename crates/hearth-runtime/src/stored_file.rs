@@ -1,14 +1,13 @@
 //! Files that are written in tasks, because that waits for the disk.
 
 use std::io;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hearth_files::write::replace_private;
+use hearth_files::state::StateFile;
 
 /// File whose writes can overtake each other. An earlier content never replaces a later one.
 pub struct StoredFile {
-    path: PathBuf,
+    file: StateFile,
     /// Number of the latest content.
     latest: u64,
     /// Number of the content on disk. Locked during a write.
@@ -18,23 +17,23 @@ pub struct StoredFile {
 /// Content that is not on disk yet.
 #[must_use = "only `write` stores it"]
 pub struct UnwrittenContent {
-    path: PathBuf,
+    file: StateFile,
     bytes: Vec<u8>,
     number: u64,
     written: Arc<Mutex<u64>>,
 }
 
 impl StoredFile {
-    /// File at this path.
-    pub fn new(path: PathBuf) -> Self {
-        Self { path, latest: 0, written: Arc::default() }
+    /// Writer of this file.
+    pub fn new(file: StateFile) -> Self {
+        Self { file, latest: 0, written: Arc::default() }
     }
 
     /// Returns the next content, for the caller to write in a task.
     pub fn next_content(&mut self, bytes: Vec<u8>) -> UnwrittenContent {
         self.latest = self.latest.saturating_add(1);
-        let (path, written) = (self.path.clone(), Arc::clone(&self.written));
-        UnwrittenContent { path, bytes, number: self.latest, written }
+        let (file, written) = (self.file.clone(), Arc::clone(&self.written));
+        UnwrittenContent { file, bytes, number: self.latest, written }
     }
 }
 
@@ -43,7 +42,7 @@ impl UnwrittenContent {
     pub fn write(self) -> io::Result<()> {
         let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
         if self.number > *written {
-            replace_private(&self.path, &self.bytes)?;
+            self.file.write_bytes(&self.bytes)?;
             *written = self.number;
         }
         Ok(())
@@ -52,13 +51,15 @@ impl UnwrittenContent {
 
 #[cfg(test)]
 mod tests {
+    use hearth_files::state::NOTES;
+
     use super::*;
 
     #[test]
     fn earlier_content_never_replaces_a_later_one() {
         let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("file");
-        let mut file = StoredFile::new(path.clone());
+        let path = folder.path().join(NOTES);
+        let mut file = StoredFile::new(StateFile::raw(folder.path(), NOTES));
         let [first, second, third] = [1, 2, 3].map(|content| file.next_content(vec![content]));
         for (content, expected) in [(second, 2), (first, 2), (third, 3)] {
             content.write().unwrap();

@@ -140,8 +140,9 @@ pub(crate) fn paths(paths: &[PathBuf]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::{PreviousCluster, Replacement, SWITCH_STEPS};
+    use hearth_cluster::{PreviousCluster, Replacement};
     use hearth_crypto::k1::NodeKey;
+    use hearth_files::state::SWITCH_STEPS;
     use hearth_home::folder::{CHANGES, LOCK};
     use hearth_obol::enr::Enr;
     use hearth_types::Epoch;

@@ -10,7 +10,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_files::read_stored;
+use hearth_files::state::{StateFile, UPDATES};
 use hearth_text::text;
 use semver::Version;
 
@@ -18,8 +18,6 @@ use crate::disk::Disk;
 use crate::manifest::Download;
 use crate::memory::{Before, Memory, Replacement, Stage};
 
-/// Name of the record in the data folder.
-const FILE_NAME: &str = "updates.json";
 /// Names of the programs in manifests, in the order of their replacement. The first may be missing.
 pub(crate) const PROGRAMS: [&str; 2] = ["hearth-app", NODE];
 /// Name of the node's program.
@@ -47,14 +45,14 @@ pub struct Release<'a> {
 /// Programs of an installation, with the record of their updates.
 pub struct ProgramFiles {
     node: PathBuf,
-    record: PathBuf,
+    record: StateFile<Memory>,
     pub(crate) disk: Disk,
 }
 
 impl ProgramFiles {
     /// `node`: path of the `hearth` program. The app is next to it, if it is installed.
     pub fn new(node: PathBuf, data_folder: &Path, disk: Disk) -> Self {
-        Self { node, record: data_folder.join(FILE_NAME), disk }
+        Self { node, record: StateFile::new(data_folder, UPDATES), disk }
     }
 
     /// Path of the node's program.
@@ -91,26 +89,22 @@ impl ProgramFiles {
     /// Reads the record, without the replacement of another installation that uses the same data folder. A
     /// missing or damaged record counts as empty.
     pub fn load(&self) -> Memory {
-        let mut memory = self.read().unwrap_or_default();
+        let mut memory = self.record.read_or_default().unwrap_or_default();
         memory.replacement = memory.replacement.filter(|it| it.program == self.node);
         memory
-    }
-
-    fn read(&self) -> io::Result<Memory> {
-        Ok(read_stored(&self.record)?.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
     }
 
     /// Writes the record, unless the stored one is unreadable. It keeps the replacement of another installation until
     /// this one has its own. Counters never fall under one certificate, also if the record was unreadable before.
     pub fn save(&self, memory: &Memory) -> io::Result<()> {
-        let (mut memory, stored) = (memory.clone(), self.read()?);
+        let (mut memory, stored) = (memory.clone(), self.record.read_or_default()?);
         memory.replacement = memory.replacement.or(stored.replacement.filter(|it| it.program != self.node));
         memory.certificate = memory.certificate.or(stored.certificate.clone());
         if memory.certificate == stored.certificate {
             memory.counter = memory.counter.max(stored.counter);
             memory.preview_counter = memory.preview_counter.max(stored.preview_counter);
         }
-        self.disk.save(&self.record, &serde_json::to_vec(&memory)?)
+        self.disk.save(self.record.path(), &serde_json::to_vec(&memory)?)
     }
 
     /// Replaces the programs of version `from` by the fetched ones of a release. Returns the new record.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use hearth_crypto::k1::NodeKey;
+use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{Networks, UsableLock};
@@ -19,7 +20,6 @@ use super::{BackupError, BackupFacts, Opened, malformed};
 use crate::charon::{file_names, is_open_file, read};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, operator_of};
 use crate::cluster_member::locked_validators;
-use crate::generation::{PREVIOUS, SWITCH_STEPS};
 use crate::settings::{self, Settings};
 use crate::verify::VerifyOptions;
 
@@ -107,8 +107,8 @@ pub(super) fn gather(
         Err(source) if source.kind() == std::io::ErrorKind::NotFound => Ok(None),
         Err(source) => Err(unreadable(&folder.join(name), source)),
     };
-    let previous = read_optional(PREVIOUS)?;
-    let switch_steps = read_optional(SWITCH_STEPS)?;
+    let previous = read_optional(PREVIOUS.name())?;
+    let switch_steps = read_optional(SWITCH_STEPS.name())?;
     let shares = cluster.key_shares(installation)?;
     let encrypted = EncryptedKeystores::read(shares.keystores(), cluster.lock.validators().len())?;
     let keystores = encrypted.keystores().map(|keystore| DocumentKeystore {

@@ -62,13 +62,14 @@ pub(super) fn give_way_to_rival(folder: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use hearth_crypto::k1::NodeKey;
+    use hearth_files::state::SWITCH_STEPS;
     use hearth_home::folder::{LOCK, cluster_folders};
     use hearth_obol::change::SwitchStep;
     use hearth_obol::enr::Enr;
     use hearth_testkit::operator;
 
     use super::*;
-    use crate::generation::{PreviousCluster, PreviousOperator, SWITCH_STEPS, start_changed_clusters};
+    use crate::generation::{PreviousCluster, PreviousOperator, start_changed_clusters};
 
     fn key(position: u8) -> NodeKey {
         NodeKey::from_bytes(&[position + 1; 32]).unwrap()

@@ -1,6 +1,7 @@
 //! Folders of a node during a change.
 
-use hearth_home::folder::{LIFETIME, cluster_folders, node_above};
+use hearth_files::state::{DISCLOSURE, LIFETIME};
+use hearth_home::folder::{cluster_folders, node_above};
 use hearth_obol::change::Change;
 use hearth_slashing::{Form, ImportOptions, Interchange, SignedAttestation, SigningHistory};
 use hearth_types::{ForkVersion, Root, ValidatorPubkey};
@@ -152,13 +153,13 @@ fn decisions_and_descriptions_of_the_owner_stay_but_not_those_of_a_replaced_oper
     previous.write(&home.path().join(CHANGES).join("new")).unwrap();
     let described = r#"{"operators":{"2":{"country":["FR"]},"3":{"country":["PT"]}}}"#;
     std::fs::write(old.join(DESCRIPTIONS), described).unwrap();
-    std::fs::write(old.join(disclosure::FILE_NAME), "{\"decided\":true}").unwrap();
+    std::fs::write(old.join(DISCLOSURE), "{\"decided\":true}").unwrap();
     replacement(&previous).store(&old, &installation).unwrap();
     assert!(matches!(start_changed_clusters(home.path(), &installation).as_slice(), [(_, Ok(_))]));
     let new = home.path().join(CLUSTERS).join("new");
     let read = |name: &str| std::fs::read_to_string(new.join(name)).unwrap();
-    assert_eq!(read(DESCRIPTIONS), r#"{"operators":{"3":{"country":["PT"]}}}"#);
-    assert_eq!(read(disclosure::FILE_NAME), "{\"decided\":true}");
+    assert_eq!(read(DESCRIPTIONS.name()), r#"{"operators":{"3":{"country":["PT"]}}}"#);
+    assert_eq!(read(DISCLOSURE.name()), "{\"decided\":true}");
 }
 
 #[test]

@@ -329,7 +329,7 @@ async fn read_state(
     let saved = read(path, MOST_STATE_BYTES).ok();
     let saved = saved.and_then(|json| NetworkState::from_json(&json, &network));
     let saved = saved.filter(|saved| saved.stores_like(&empty)).unwrap_or(empty);
-    let mut file = StateFile { path, block: settled_block(&saved), lost_blocks: pace.lost_blocks };
+    let mut file = EventFile { path, block: settled_block(&saved), lost_blocks: pace.lost_blocks };
     let follower = Follower::new(network, saved);
     let mut follower = match pace.request_blocks {
         Some(blocks) => follower.in_ranges_of(blocks),
@@ -345,7 +345,7 @@ async fn read_state(
 async fn follow(
     client: &ExecutionClient,
     follower: &mut Follower,
-    file: &mut StateFile<'_>,
+    file: &mut EventFile<'_>,
     progress: Progress<'_>,
 ) -> Result<(), ChainError> {
     while let Some(request) = follower.request() {
@@ -406,7 +406,7 @@ fn may_be_limit(problem: &Problem) -> bool {
 }
 
 /// Saved state. Without it, the next command reads all events again.
-struct StateFile<'a> {
+struct EventFile<'a> {
     path: &'a Path,
     /// Block of the state.
     block: u64,
@@ -414,7 +414,7 @@ struct StateFile<'a> {
     lost_blocks: u64,
 }
 
-impl StateFile<'_> {
+impl EventFile<'_> {
     /// Saves the state of the follower if it is more than this number of blocks ahead.
     fn update(&mut self, follower: &Follower, blocks: u64) {
         let block = settled_block(follower.state());

@@ -4,17 +4,12 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use hearth_files::read;
-use hearth_files::write::replace_private;
+use hearth_files::state::{SSV_VALIDATORS, StateFile};
 use hearth_ssv::contract::{ClusterId, Registration};
 use hearth_ssv::{OperatorId, OperatorSet, OwnerAddress, OwnerNonce};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
-/// Name of the file in the cluster's folder.
-const FILE_NAME: &str = "ssv-validators.json";
-/// Maximum size of the file. A validator takes about 250 bytes.
-const MOST_BYTES: u64 = 32 << 20;
 /// Version of the format. A file of another version is not read.
 const VERSION: u32 = 1;
 
@@ -48,8 +43,7 @@ impl RegisteredValidators {
     /// Reads the file in a cluster's folder. `None`: SSV Network was never read for this cluster, or the file
     /// is damaged.
     pub fn load(folder: &Path) -> Option<Self> {
-        let content = read(&folder.join(FILE_NAME), MOST_BYTES).ok()?;
-        let Saved { version, validators } = serde_json::from_slice(&content).ok()?;
+        let Saved { version, validators } = StateFile::new(folder, SSV_VALIDATORS).read().ok()??;
         if version != VERSION {
             return None;
         }
@@ -65,7 +59,7 @@ impl RegisteredValidators {
             operators: known.cluster.operators.ids().to_vec(),
         };
         let saved = Saved { version: VERSION, validators: self.0.iter().map(registration).collect() };
-        replace_private(&folder.join(FILE_NAME), &serde_json::to_vec(&saved)?)
+        StateFile::new(folder, SSV_VALIDATORS).write(&saved)
     }
 
     /// Adds the validators of an earlier check.
@@ -117,7 +111,7 @@ mod tests {
     fn damaged_file_counts_as_never_read() {
         let folder = tempfile::tempdir().unwrap();
         RegisteredValidators::from_iter([registered(1)]).save(folder.path()).unwrap();
-        let path = folder.path().join(FILE_NAME);
+        let path = folder.path().join(SSV_VALIDATORS);
         let json = std::fs::read_to_string(&path).unwrap();
         for (name, damaged) in [
             ("empty", String::new()),

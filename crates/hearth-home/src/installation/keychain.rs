@@ -11,11 +11,11 @@
 //! ```
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
+use hearth_files::state::{KEYCHAIN, StateFile};
 use hearth_files::write::{replace_private, sync_folder};
 use hearth_signer::SealingSecret;
 use serde::{Deserialize, Serialize};
@@ -25,8 +25,6 @@ use zeroize::Zeroizing;
 use super::relocation::ORIGIN;
 use super::{Installation, InstallationError, SEALING_KEY};
 
-/// File that names the entry in the keychain.
-const NOTE: &str = "keychain.json";
 /// File with the data folders whose nodes start before their user signs in.
 const UNATTENDED: &str = "unattended";
 /// Beginning of the name of a demo's folder, which is temporary.
@@ -87,11 +85,11 @@ struct Note {
 
 impl Note {
     fn read(folder: &Path) -> Option<Self> {
-        serde_json::from_slice(&fs::read(folder.join(NOTE)).ok()?).ok()
+        StateFile::new(folder, KEYCHAIN).read().ok()?
     }
 
     fn write(&self, folder: &Path) -> io::Result<()> {
-        replace_private(&folder.join(NOTE), &serde_json::to_vec(self)?)
+        StateFile::new(folder, KEYCHAIN).write(self)
     }
 
     /// Whether the entry has been there for a day and since before the last start of the computer. Some stores
@@ -163,12 +161,12 @@ impl Installation {
         if !is_deleted {
             return Ok(());
         }
-        fs::remove_file(self.folder.join(NOTE)).map_err(|source| self.unwritable(source))
+        fs::remove_file(self.folder.join(KEYCHAIN)).map_err(|source| self.unwritable(source))
     }
 
     /// Secret that the keychain returned.
     pub(super) fn secret_from_keychain(&self) -> Result<&SealingSecret, InstallationError> {
-        let note = self.folder.join(NOTE);
+        let note = self.folder.join(KEYCHAIN);
         match &self.secret {
             SecretState::Loaded(secret) => Ok(secret),
             // There was no entry, or the owner has deleted the note of a lost one.
@@ -191,7 +189,7 @@ impl Installation {
             return Ok(());
         }
         let note = Note::read(&self.folder);
-        let failed = |source| InstallationError::Keychain { note: self.folder.join(NOTE), source };
+        let failed = |source| InstallationError::Keychain { note: self.folder.join(KEYCHAIN), source };
         let entry = note.as_ref().map(|note| compare(keychain, note, &secret)).transpose().map_err(failed)?;
         match (note, entry) {
             (Some(note), Some(Entry::Same)) if note.is_permanent(start) => {
@@ -462,7 +460,7 @@ mod tests {
         setup.keychain.entries.lock().unwrap().clear();
         let running = setup.installation();
         assert!(matches!(running.sealing_key(), Err(InstallationError::Keychain { .. })));
-        fs::remove_file(running.folder.join(NOTE)).unwrap();
+        fs::remove_file(running.folder.join(KEYCHAIN)).unwrap();
         assert!(running.sealing_key().is_ok() && running.secret_file().exists());
     }
 

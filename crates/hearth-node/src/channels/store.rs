@@ -7,14 +7,12 @@ use hearth_api::alerts::Severity;
 use hearth_api::channels::{ChannelTarget, NotificationSettings};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::secret::Secret;
-use hearth_files::write::replace_private;
+use hearth_files::state::{CHANNELS, StateFile};
 use hearth_home::Installation;
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-/// Name of the file in the data directory.
-pub(super) const FILE_NAME: &str = "channels.sealed";
 const HEADER: &[u8] = b"hearth-sealed-channels-1\n";
 
 /// Stored channel.
@@ -39,28 +37,26 @@ pub(super) struct Choices {
 
 /// Handle of the file.
 pub(super) struct Store {
-    folder: PathBuf,
+    file: StateFile,
     installation: Arc<Installation>,
 }
 
 impl Store {
     pub(super) fn new(folder: PathBuf, installation: Arc<Installation>) -> Self {
-        Self { folder, installation }
+        Self { file: StateFile::raw(&folder, CHANNELS), installation }
     }
 
     /// Reads channels and settings. A missing file counts as empty.
     pub(super) fn read(&self) -> Result<Choices, UiError> {
         let failed = |error: &dyn std::fmt::Display| {
-            let details = text!("channels.unreadable", file = FILE_NAME, error);
+            let details = text!("channels.unreadable", file = CHANNELS, error);
             UiError {
-                remedy: text!("channels.unreadableRemedy", file = FILE_NAME),
+                remedy: text!("channels.unreadableRemedy", file = CHANNELS),
                 ..UiError::because(ErrorCode::Unreadable, details)
             }
         };
-        let file = match std::fs::read(self.folder.join(FILE_NAME)) {
-            Ok(file) => file,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Choices::default()),
-            Err(error) => return Err(failed(&error)),
+        let Some(file) = self.file.read_bytes().map_err(|error| failed(&error))? else {
+            return Ok(Choices::default());
         };
         let key = self.installation.opening_key().map_err(|error| failed(&error))?;
         let text = key.open(HEADER, &file).map_err(|error| failed(&error))?;
@@ -74,6 +70,6 @@ impl Store {
         let key = self.installation.sealing_key().map_err(|error| failed(&error))?;
         let text = Zeroizing::new(serde_json::to_vec(choices).map_err(|error| failed(&error))?);
         let file = key.close(HEADER, &text, &mut rand::rng());
-        replace_private(&self.folder.join(FILE_NAME), &file).map_err(|error| failed(&error))
+        self.file.write_bytes(&file).map_err(|error| failed(&error))
     }
 }

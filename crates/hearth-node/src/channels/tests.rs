@@ -5,6 +5,7 @@ use axum::routing::post;
 use hearth_api::alerts::{Severity, Suppression};
 use hearth_api::channels::{ChannelKind, ChannelTarget, TestChannelRequest};
 use hearth_api::view::ClusterView;
+use hearth_files::state::CHANNELS;
 use hearth_status::{AlertEngine, Publisher, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::LockHash;
@@ -177,7 +178,7 @@ async fn test_message_reports_its_delivery_without_secrets() {
     assert!(refused.details.as_ref().is_some_and(|details| details.contains("403")), "{refused:?}");
     let shown = handle.show().await.unwrap();
     assert!(!format!("{refused:?} {shown:?}").contains("hunter2"));
-    let sealed = std::fs::read(folder.path().join(store::FILE_NAME)).unwrap();
+    let sealed = std::fs::read(folder.path().join(CHANNELS)).unwrap();
     assert!(!sealed.windows(7).any(|bytes| bytes == b"hunter2"));
     assert_eq!(handle.test(TestChannelRequest { id: 3 }).await.unwrap_err().code, ErrorCode::ValueRefused);
 }
@@ -291,7 +292,7 @@ async fn invalid_channel_changes_nothing() {
     ] {
         assert_eq!(handle.set(wrong).await.unwrap_err().code, ErrorCode::ValueRefused);
     }
-    assert!(!folder.path().join(store::FILE_NAME).exists());
+    assert!(!folder.path().join(CHANNELS).exists());
     for _ in 0..MOST {
         handle.set(webhook("https://hooks.example/a", Severity::Info)).await.unwrap();
     }
@@ -302,7 +303,7 @@ async fn invalid_channel_changes_nothing() {
 #[tokio::test]
 async fn unreadable_channels_raise_an_alert_and_are_not_replaced() {
     let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join(store::FILE_NAME);
+    let file = folder.path().join(CHANNELS);
     std::fs::write(&file, b"hearth-sealed-channels-1\nnot for us").unwrap();
     let publisher = Publisher::new(judge(NodeView::default()));
     let installation = Arc::new(Installation::at(folder.path().join("state")));
@@ -366,7 +367,7 @@ async fn heartbeat_calls_only_while_the_node_signs() {
     assert_eq!(reply.heartbeat.clone().unwrap().last.unwrap().error, None);
     let missing = handle.set_heartbeat(on(&format!("{url}/hunter2"))).await.unwrap().heartbeat.unwrap();
     assert!(missing.last.clone().unwrap().error.unwrap().contains("404"), "{missing:?}");
-    let sealed = std::fs::read(folder.path().join(store::FILE_NAME)).unwrap();
+    let sealed = std::fs::read(folder.path().join(CHANNELS)).unwrap();
     assert!(!sealed.windows(7).any(|bytes| bytes == b"hunter2"));
     assert!(!format!("{reply:?} {missing:?}").contains("hunter2"));
     assert_eq!(handle.set_heartbeat(SetHeartbeatRequest::default()).await.unwrap().heartbeat, None);

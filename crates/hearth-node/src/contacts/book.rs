@@ -1,17 +1,15 @@
 //! File with the owner's decisions about contacts, and the times of the latest messages.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_files::write::replace_private;
+use hearth_files::state::{CONTACTS, StateFile};
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 use serde::{Deserialize, Serialize};
 
-/// Name of the file in the data directory.
-const FILE_NAME: &str = "contacts.json";
 /// Most decisions that are kept.
 const MOST: usize = 256;
 const HOUR_MS: u64 = 3_600_000;
@@ -29,16 +27,15 @@ struct Content {
 /// Decisions and messages of the node.
 #[derive(Debug)]
 pub(super) struct ContactBook {
-    path: PathBuf,
+    file: StateFile<Content>,
     content: Mutex<Content>,
 }
 
 impl ContactBook {
     /// Loads the file. Without a readable one, there are no decisions.
     pub(super) fn open(folder: &Path) -> Self {
-        let path = folder.join(FILE_NAME);
-        let content = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        Self { path, content: Mutex::new(content.unwrap_or_default()) }
+        let file = StateFile::new(folder, CONTACTS);
+        Self { content: Mutex::new(file.load().unwrap_or_default()), file }
     }
 
     fn content(&self) -> MutexGuard<'_, Content> {
@@ -76,14 +73,12 @@ impl ContactBook {
     }
 
     fn change(&self, change: impl FnOnce(&mut Content) -> Result<(), UiError>) -> Result<(), UiError> {
-        let failed = |error: &dyn std::fmt::Display| UiError::because(ErrorCode::Unwritable, error);
         let mut content = self.content();
         let mut changed = content.clone();
         change(&mut changed)?;
-        let bytes = serde_json::to_vec(&changed).map_err(|error| failed(&error))?;
         // The limit of one message in an hour holds even if the file cannot be written.
         *content = changed;
-        replace_private(&self.path, &bytes).map_err(|error| failed(&error))
+        self.file.write(&content).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
     }
 }
 

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use hearth_api::error::UiError;
 use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply};
-use hearth_cluster::{AGREED_FEES, EARLIER_FEES, OldGeneration, PreviousCluster};
+use hearth_cluster::{OldGeneration, PreviousCluster};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::{Cluster, Input};
+use hearth_files::state::{AGREED_FEES, EARLIER_FEES, StateFile};
 use hearth_home::clock;
 use hearth_obol::wire::fee_recipient::{
     FEES_FRAME_BYTES, FEES_PROTOCOL, FeeRecipientVotes, NotWithdrawn, ProposedFeeRecipient,
@@ -88,7 +89,7 @@ fn earlier_agreement(folder: &Path) -> Option<(ExecutionAddress, u64)> {
 
 /// Agreement in the folder of a changed cluster from before that change.
 fn carried_agreement(folder: &Path) -> Option<(ExecutionAddress, u64)> {
-    let bytes = std::fs::read(folder.join(EARLIER_FEES)).ok()?;
+    let bytes = StateFile::raw(folder, EARLIER_FEES).read_bytes().ok()??;
     let OldCluster { lock, operators, threshold } = PreviousCluster::read(folder)?.switch()?.old().clone();
     let mut votes = FeeRecipientVotes::new(lock, operators, threshold);
     votes.receive(&bytes).ok()?;
@@ -98,22 +99,22 @@ fn carried_agreement(folder: &Path) -> Option<(ExecutionAddress, u64)> {
 impl FeeRecipientStore {
     /// Loads the stored votes.
     pub(crate) fn in_folder(folder: &Path, mut votes: FeeRecipientVotes) -> Self {
-        let (path, mut known_s) = (folder.join(AGREED_FEES), None);
-        let known = match std::fs::read(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+        let (file, mut known_s) = (StateFile::raw(folder, AGREED_FEES), None);
+        let known = match file.read_bytes() {
+            Ok(None) => Ok(false),
             Err(error) => Err(error.to_string()),
-            Ok(bytes) => {
+            Ok(Some(bytes)) => {
                 known_s = FeeRecipientVotes::stored_time(&bytes);
                 votes.restore(&bytes).map_err(|rejection| rejection.to_string())
             }
         };
         if let Err(error) = known {
-            tracing::warn!(path = %path.display(), error, "fee recipient votes unreadable, asking the other operators");
+            tracing::warn!(path = %file.path().display(), error, "fee recipient votes unreadable, asking the other operators");
         }
         // Earlier versions stored no time. Their change then counts as the latest one.
         let is_new = known_s.is_none() && votes.agreed().is_some();
         let (known_s, earlier) = (known_s.unwrap_or_else(|| seconds(clock::now())), earlier_agreement(folder));
-        let (file, rounds) = (StoredFile::new(path), Rounds::default());
+        let (file, rounds) = (StoredFile::new(file), Rounds::default());
         Self { votes, known_s, earlier, file, unstored: 0, is_new, rounds }
     }
 

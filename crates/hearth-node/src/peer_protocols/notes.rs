@@ -3,11 +3,11 @@
 mod silence;
 
 use std::collections::BTreeSet;
-use std::io;
 use std::path::Path;
 use std::time::Duration;
 
 use hearth_api::error::UiError;
+use hearth_files::state::{LONG_NOTES, NOTES, StateFile};
 use hearth_home::clock;
 use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote};
 use hearth_obol::wire::deposit_note::{DEPOSIT_NOTE, DepositNote};
@@ -24,11 +24,6 @@ use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
 use crate::status::ClusterEvent;
 use silence::has_notes_for_others;
-
-/// Name of the file in a cluster's folder.
-const FILE_NAME: &str = "notes.signed";
-/// Name of the file with notes that are too long for earlier versions.
-const LONG_FILE_NAME: &str = "notes-long.signed";
 
 /// Notes of all operators, in memory and on disk.
 pub(crate) struct NoteBook {
@@ -55,19 +50,21 @@ pub(crate) struct NoteBook {
 impl NoteBook {
     /// Loads the stored notes.
     pub(crate) fn in_folder(folder: &Path, mut notes: Notes) -> Self {
-        let paths = [FILE_NAME, LONG_FILE_NAME].map(|name| folder.join(name));
-        for path in &paths {
-            let known = match std::fs::read(path) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        let files = [NOTES, LONG_NOTES].map(|kind| StateFile::raw(folder, kind));
+        for file in &files {
+            let known = match file.read_bytes() {
+                Ok(None) => Ok(()),
                 Err(error) => Err(error.to_string()),
-                Ok(bytes) => notes.restore(&bytes, clock::now()).map_err(|rejection| rejection.to_string()),
+                Ok(Some(bytes)) => {
+                    notes.restore(&bytes, clock::now()).map_err(|rejection| rejection.to_string())
+                }
             };
             if let Err(error) = known {
-                tracing::warn!(path = %path.display(), error, "notes unreadable, asking the other operators");
+                tracing::warn!(path = %file.path().display(), error, "notes unreadable, asking the other operators");
             }
         }
         let read = watch::Sender::new(OperatorNotes::read(&notes, &BTreeSet::new()));
-        let [file, long_file] = paths.map(StoredFile::new);
+        let [file, long_file] = files.map(StoredFile::new);
         Self {
             notes,
             file,

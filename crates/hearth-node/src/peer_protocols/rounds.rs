@@ -33,7 +33,7 @@ impl Rounds {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::{AGREED_FEES, SWITCH_STEPS};
+    use hearth_files::state::{AGREED_FEES, SWITCH_STEPS};
     use hearth_home::folder::CHANGES;
     use hearth_obol::change::SwitchStep;
     use hearth_obol::wire::fee_recipient::FEES_PROTOCOL;

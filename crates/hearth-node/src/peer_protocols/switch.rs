@@ -20,6 +20,8 @@ use hearth_api::view::NodeView;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::{OldGeneration, Replacement};
 use hearth_crypto::k1::NodePublicKey;
+use hearth_files::state::{SWITCH_STEPS, StateFile};
+use hearth_files::write::parent;
 use hearth_home::folder::LOCK;
 use hearth_home::{Installation, clock};
 use hearth_obol::change::{Holding, Standing, SwitchAction, SwitchStep, next_action};
@@ -127,7 +129,7 @@ impl SwitchBook {
         has_client: bool,
     ) -> Self {
         let earlier = |old: OldGeneration| {
-            let steps = StoredSteps::new(old.switch()?, Some(old.steps.clone()));
+            let steps = StoredSteps::new(old.switch()?, Some(StateFile::raw(parent(&old.steps), SWITCH_STEPS)));
             Some(Earlier { steps, old })
         };
         let mut book = Self {

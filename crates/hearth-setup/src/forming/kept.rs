@@ -2,16 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_files::write::replace_private;
+use hearth_files::state::{LOBBY, StateFile};
 use hearth_home::folder::{CLUSTERS, LOCK};
 use hearth_lobby::{ClusterChange, Organizer, Participant};
 use hearth_types::LockHash;
 use minicbor::{Decode, Encode};
 
 use super::named::Named;
-
-/// Name of the file. It contains secrets of invitations.
-pub(super) const FILE: &str = "gathering.cbor";
 
 /// Role of this node.
 #[derive(Clone, Debug, Encode, Decode)]
@@ -75,7 +72,7 @@ pub(super) struct Kept {
 impl Kept {
     pub(super) fn write(&self, folder: &Path) -> std::io::Result<()> {
         let bytes = minicbor::to_vec(self).map_err(std::io::Error::other)?;
-        replace_private(&folder.join(FILE), &bytes)
+        StateFile::raw(folder, LOBBY).write_bytes(&bytes)
     }
 
     /// Finds the lobby of an earlier run and its folder. Prefers one without a formed cluster.
@@ -97,8 +94,8 @@ impl Kept {
         let mut folders: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         folders.sort();
         let read = |folder: PathBuf| {
-            let bytes = std::fs::read(folder.join(FILE)).ok()?;
-            match minicbor::decode(&bytes) {
+            let bytes = StateFile::raw(&folder, LOBBY).read_bytes().transpose()?;
+            match bytes.and_then(|bytes| minicbor::decode(&bytes).map_err(std::io::Error::other)) {
                 Ok(kept) => Some((folder, kept)),
                 Err(error) => {
                     tracing::warn!(folder = %folder.display(), %error, "cannot resume lobby");

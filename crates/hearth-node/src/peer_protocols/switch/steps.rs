@@ -1,10 +1,11 @@
 //! Steps of switches on disk, and on their way to the peers.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use hearth_cluster::{OldGeneration, SWITCH_STEPS, StoredChange, changes_of, rival_of};
+use hearth_cluster::{OldGeneration, StoredChange, changes_of, rival_of};
 use hearth_crypto::k1::NodeKey;
+use hearth_files::state::{SWITCH_STEPS, StateFile};
 use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::{SWITCH_PROTOCOL, SignedSwitch, SwitchRejection};
 use hearth_runtime::{StoredFile, UnwrittenContent};
@@ -43,12 +44,12 @@ pub(super) struct StoredSteps {
 }
 
 impl StoredSteps {
-    pub(super) fn new(switch: SignedSwitch, path: Option<PathBuf>) -> Self {
-        Self { switch, file: path.map(StoredFile::new), is_new: false, rounds: Rounds::default() }
+    pub(super) fn new(switch: SignedSwitch, file: Option<StateFile>) -> Self {
+        Self { switch, file: file.map(StoredFile::new), is_new: false, rounds: Rounds::default() }
     }
 
     pub(super) fn in_folder(switch: SignedSwitch, folder: &Path) -> Self {
-        Self::new(switch, Some(folder.join(SWITCH_STEPS)))
+        Self::new(switch, Some(StateFile::raw(folder, SWITCH_STEPS)))
     }
 
     pub(super) fn receive(&mut self, message: &[u8], now: Epoch) -> Result<(), SwitchRejection> {

@@ -1,7 +1,8 @@
 //! Nodes whose key shares are replaced.
 
-use hearth_cluster::{LostKeyShare, PreviousCluster, PreviousOperator, SWITCH_STEPS, discard_changes};
+use hearth_cluster::{LostKeyShare, PreviousCluster, PreviousOperator, discard_changes};
 use hearth_crypto::k1::NodeKey;
+use hearth_files::state::SWITCH_STEPS;
 use hearth_home::folder::{CHANGES, CLUSTERS};
 use hearth_obol::enr::Enr;
 use hearth_p2p::Event;

@@ -1,4 +1,4 @@
-use hearth_cluster::DESCRIPTIONS;
+use hearth_files::state::DESCRIPTIONS;
 
 use super::super::membership::tests::cluster;
 use super::*;

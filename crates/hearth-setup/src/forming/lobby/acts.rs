@@ -7,6 +7,7 @@ use std::time::Duration;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{AssignSeatRequest, SetDefinitionRequest};
 use hearth_cluster::DEFINITION;
+use hearth_files::state::LOBBY;
 use hearth_home::clock;
 use hearth_lobby::{Organizer, OrganizerReply};
 use hearth_obol::cluster::{KEY_LOCK_FILE, OVERRIDES_FILE};
@@ -17,7 +18,7 @@ use hearth_types::Root;
 use hearth_types::typed::bare;
 use tokio::time::Instant;
 
-use super::super::kept::{FILE, Side};
+use super::super::kept::Side;
 use super::super::lobby_connection::ConnectionEvent;
 use super::super::named::examine;
 use super::super::{LobbyResources, not_yet};
@@ -189,7 +190,7 @@ impl Lobby {
     pub(in super::super) async fn give_up(mut self) -> Result<(), UiError> {
         if self.formed.is_some() {
             // The file exists if the formed cluster was found after a restart.
-            let _left = std::fs::remove_file(self.folder.join(FILE));
+            let _left = std::fs::remove_file(self.folder.join(LOBBY));
             return Ok(());
         }
         if matches!(self.side, Side::Participant(_)) && self.connected {
@@ -226,7 +227,7 @@ fn not_applicable() -> UiError {
 /// Removes the files of a released seat. Never removes other files or the folder of a cluster.
 pub(super) fn remove(folder: &Path) -> Result<(), UiError> {
     let refused = |error: std::io::Error| UiError::because(ErrorCode::Unwritable, error);
-    std::fs::remove_file(folder.join(FILE)).map_err(refused)?;
+    std::fs::remove_file(folder.join(LOBBY)).map_err(refused)?;
     let _definition = std::fs::remove_file(folder.join(DEFINITION));
     let _key = std::fs::remove_file(folder.join(identity::FILE_NAME));
     let _lock = std::fs::remove_file(folder.join(KEY_LOCK_FILE));

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use hearth_api::forming::FormedCluster;
 use hearth_cluster::disclosure::DisclosureSettings;
+use hearth_files::state::LOBBY;
 use hearth_lobby::{Kind, Outcome};
 use hearth_obol::cluster::cluster_words;
 use tokio::time::Instant;
 
 use super::super::dkg_task::{DkgTask, Ended, FailureReason, Part, Waits, settle};
-use super::super::kept::{FILE, Side};
+use super::super::kept::Side;
 use super::super::{LobbyResources, show};
 use super::Lobby;
 use super::found::unsettled;
@@ -93,7 +94,7 @@ impl Lobby {
                     self.problem = Some(unsettled(error));
                 }
                 self.store_announcement();
-                let _left = std::fs::remove_file(self.folder.join(FILE));
+                let _left = std::fs::remove_file(self.folder.join(LOBBY));
                 // The cluster maps the port itself, and some routers refuse a second owner.
                 self.route_search.close().await;
                 self.formed = Some(FormedCluster {

@@ -15,10 +15,11 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{ClusterChangeView, FormedCluster, OwnSeat, PlanChangeRequest};
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{
-    ChangePlan, EARLIER_FEES, PreviousCluster, RegistrationFile, Role, VerifyOptions, cluster_words,
-    discard_changes, is_being_replaced, join_changed_cluster,
+    ChangePlan, PreviousCluster, RegistrationFile, Role, VerifyOptions, cluster_words, discard_changes,
+    is_being_replaced, join_changed_cluster,
 };
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
+use hearth_files::state::EARLIER_FEES;
 use hearth_files::write::replace_private;
 use hearth_home::folder::CHANGES;
 use hearth_home::{Installation, clock};
