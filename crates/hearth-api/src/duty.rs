@@ -183,6 +183,11 @@ impl OnChain {
 }
 
 impl DutyRecord {
+    /// Whether it was due in one of these times.
+    pub fn is_due_in(&self, times_ms: &[std::ops::Range<u64>]) -> bool {
+        times_ms.iter().any(|time| time.contains(&self.due_ms))
+    }
+
     /// Whether the duty was done for the validator at this position of [`Self::validators`]; `None` while that
     /// is unknown.
     ///

@@ -13,7 +13,7 @@ use hearth_api::view::Mode;
 use hearth_cluster::KeyGuardError;
 use hearth_cluster::settings::Settings;
 use hearth_home::folder::{FolderError, cluster_folders};
-use hearth_node::{Control, LeaderMismatchPolicy, NodeEvent, Observer, RunError, Updates};
+use hearth_node::{Control, LeaderMismatchPolicy, NodeEvent, ObolError, Observer, RunError, Updates};
 use hearth_types::typed::items;
 use hearth_types::{LockHash, UnixMillis};
 use hearth_update::Next;
@@ -159,8 +159,7 @@ fn is_of_surroundings(error: &anyhow::Error) -> bool {
     matches!(
         error,
         RunError::Folder(FolderError::InUse(_))
-            | RunError::KeyInUse(KeyGuardError::InUse { .. })
-            | RunError::CopyRuns(_)
+            | RunError::Obol(ObolError::KeyInUse(KeyGuardError::InUse { .. }) | ObolError::CopyRuns(_))
             | RunError::Beacon(_)
     )
 }
@@ -216,7 +215,9 @@ fn run_node(arguments: &Arguments, data_dir: &Path, control: Control) -> anyhow:
 fn explained(error: RunError, data_dir: &Path) -> anyhow::Error {
     let has_none = match &error {
         RunError::Folder(FolderError::Missing(missing)) => missing == data_dir,
-        RunError::Seat(_) => cluster_folders(data_dir).is_ok_and(|clusters| clusters.is_empty()),
+        RunError::Obol(ObolError::Seat(_)) => {
+            cluster_folders(data_dir).is_ok_and(|clusters| clusters.is_empty())
+        }
         _ => false,
     };
     let error = anyhow::Error::from(error);

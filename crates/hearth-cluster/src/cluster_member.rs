@@ -42,7 +42,7 @@ pub enum ClusterMemberError {
 #[derive(Debug)]
 pub struct ClusterMember {
     /// Node key.
-    pub identity: NodeKey,
+    pub identity: Arc<NodeKey>,
     /// Operators and validators.
     pub cluster: Cluster,
     /// Empty if a validator client has the key shares.
@@ -111,7 +111,7 @@ impl ClusterMember {
         let keyring = shares(&cluster)?;
         let ClusterFolder { identity, lock, me, .. } = cluster;
         Ok(Self {
-            identity,
+            identity: Arc::new(identity),
             cluster: lock.cluster(me),
             keyring,
             operators: lock.operators().iter().map(|operator| operator.key).collect(),

@@ -36,11 +36,10 @@ use tokio::time::{Instant, sleep};
 
 use crate::metrics::Metrics;
 use crate::peer_protocols::{OperatorNotes, PeerProtocolsHandle};
-use crate::status::{ClusterEvent, ClusterStatusSender};
+use crate::status::{ClusterStatusSender, ViewPart};
 use crate::task_result::TaskResult;
 pub(crate) use clusters::NodeAbsences;
 use drill::OwnDrill;
-pub(crate) use drill::is_in_drill;
 use situation::ClusterSituation;
 
 /// Longest time between two checks of the cluster.
@@ -303,7 +302,7 @@ impl AbsenceTask {
         };
         self.cluster.metrics.absences(&shown, situation.now.get());
         if shown != self.shown {
-            self.cluster.events.send(ClusterEvent::Absences(Box::new(shown.clone())));
+            self.cluster.events.show(ViewPart::Absences(Box::new(shown.clone())));
             self.shown = shown;
         }
     }

@@ -70,7 +70,6 @@ use hearth_text::text;
 use hearth_types::{Gwei, LockHash};
 use tokio_util::sync::CancellationToken;
 
-use crate::absences::NodeAbsences;
 use crate::channels::ChannelsHandle;
 use crate::checks::{Measure, find_beacons, search_home};
 use crate::contacts::Contacts;
@@ -82,7 +81,7 @@ use crate::status::{DutyFinder, Question};
 use crate::updates::{UpdatesHandle, settings_may_change};
 use crate::watch_list::WatchList;
 use crate::{diversity, recent_log};
-pub(crate) use clusters::{ClusterHandles, RunningHandles};
+pub(crate) use clusters::ClusterHandles;
 
 /// Handler of all requests.
 pub(crate) struct ApiHandler {
@@ -100,7 +99,6 @@ pub(crate) struct ApiHandler {
     pub(crate) forming: FormingHandle,
     pub(crate) ssv: SsvTasks,
     pub(crate) updates: Option<UpdatesHandle>,
-    pub(crate) absences: NodeAbsences,
     pub(crate) contacts: Contacts,
     pub(crate) restart: Option<RestartHandle>,
     pub(crate) stop_node: CancellationToken,
@@ -510,7 +508,7 @@ impl Handler for ApiHandler {
     }
 
     async fn away(&self, request: AwayRequest) -> Result<AwayReply, UiError> {
-        self.absences.announce(request.until_ms).await
+        self.clusters.absences.announce(request.until_ms).await
     }
 
     async fn allow_contact(&self, request: AllowContactRequest) -> Result<AllowContactReply, UiError> {

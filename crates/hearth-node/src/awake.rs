@@ -156,7 +156,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let publisher = Publisher::new(judge(view(Some(ClusterStage::Active))));
         let settings = SettingsHandle::new(folder.path(), Settings::default());
-        let power = watch::channel(crate::battery::Power::default()).1;
+        let power = watch::channel(crate::checks::Power::default()).1;
         let battery = BatteryWatch::start(power, settings.clone());
         let (events, mut received) = StatusSender::new();
         let locks = Arc::new(AtomicU32::new(0));

@@ -12,6 +12,7 @@ use hearth_types::LockHash;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::checks::Power;
 use crate::status::{ClusterEvent, SigningObstacle, StatusSender};
 
 /// Remaining time below which the clusters stop at any charge.
@@ -20,16 +21,6 @@ const LAST_MINUTES: u32 = 5;
 const IN_A_ROW: u8 = 2;
 /// Longest time that the clusters wait until the view has the alert.
 const SHOWN: Duration = Duration::from_secs(10);
-
-/// Power supply of the computer, as the checks measure it.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub(crate) struct Power {
-    pub(crate) source: PowerSource,
-    /// Charge of all batteries together.
-    pub(crate) percent: Option<u8>,
-    /// Time until they are empty.
-    pub(crate) minutes_left: Option<u32>,
-}
 
 /// Decides whether the battery is nearly empty. Pure.
 #[derive(Debug, Default)]

@@ -145,7 +145,7 @@ pub(crate) struct AlertDispatcher {
     telling: NotificationSettings,
     digest: Digest,
     local: fn(UnixMillis) -> Moment,
-    posted: watch::Sender<ChannelState>,
+    channel_state: watch::Sender<ChannelState>,
     questions: mpsc::Receiver<Question>,
 }
 
@@ -157,8 +157,8 @@ impl AlertDispatcher {
     ) -> (Self, ChannelsHandle) {
         let (ask, questions) = Mailbox::new(QUESTIONS_WAITING);
         // Set for the first view, because a crash loop may end before a second one.
-        let posted = ChannelState { incidents: lifetime.incidents(), ..ChannelState::default() };
-        let posted = watch::Sender::new(posted);
+        let channel_state = ChannelState { incidents: lifetime.incidents(), ..ChannelState::default() };
+        let channel_state = watch::Sender::new(channel_state);
         let dispatcher = Self {
             store: Arc::new(Store::new(PathBuf::from(folder), installation)),
             sender: AlertSender::new(),
@@ -173,15 +173,15 @@ impl AlertDispatcher {
             telling: NotificationSettings::default(),
             digest: Digest::default(),
             local: local_time::local,
-            posted,
+            channel_state,
             questions,
         };
         (dispatcher, ChannelsHandle(ask))
     }
 
     /// Subscribes to the state of the channels.
-    pub(crate) fn posted(&self) -> watch::Receiver<ChannelState> {
-        self.posted.subscribe()
+    pub(crate) fn channel_state(&self) -> watch::Receiver<ChannelState> {
+        self.channel_state.subscribe()
     }
 
     /// Alerts from before this start.
@@ -242,7 +242,7 @@ impl AlertDispatcher {
                 let _unheard = reply.send(Ok(self.shown()));
             }
             let incidents = self.incidents();
-            self.posted.send_if_modified(|before| {
+            self.channel_state.send_if_modified(|before| {
                 let ChannelsReply { channels, telling, .. } = self.shown();
                 let now = ChannelState { channels, telling, quiet, incidents };
                 let changed = *before != now;

@@ -41,7 +41,7 @@ use tokio::sync::Notify;
 use self::view::ClusterCharter;
 use crate::metrics::Metrics;
 use crate::peer_protocols::PeerProtocolsHandle;
-use crate::status::{ClusterEvent, ClusterStatusSender};
+use crate::status::{ClusterStatusSender, ViewPart};
 use reports::ReportFolder;
 
 /// Kinds of notes from which charters and reports follow.
@@ -215,7 +215,7 @@ impl CharterHandle {
             }
             self.reports.keep_last(self.cluster, &notes, now).await;
             let budget = self.follow_budget(notes, &metrics, now).await;
-            events.send(ClusterEvent::Budget(budget));
+            events.show(ViewPart::Budget(budget));
         }
     }
 }

@@ -14,6 +14,7 @@ mod trend;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use hearth_api::checks::PowerSource;
 use hearth_home::clock::now;
 use hearth_runtime::Mailbox;
 use hearth_status::Machine;
@@ -21,7 +22,6 @@ use hearth_types::ClockAccuracy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
-use crate::battery::Power;
 use crate::status::{StatusEvent, StatusSender};
 pub(crate) use beacons::find_beacons;
 pub(crate) use clock::offset as clock_offset;
@@ -42,6 +42,17 @@ const ASK_TIME_AGAIN: Duration = Duration::from_secs(64);
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 /// Capacity of the request channel.
 const WAITING: usize = 8;
+
+/// Power supply of the computer, as the checks measure it.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub(crate) struct Power {
+    /// Mains or battery.
+    pub(crate) source: PowerSource,
+    /// Charge of all batteries together.
+    pub(crate) percent: Option<u8>,
+    /// Time until they are empty.
+    pub(crate) minutes_left: Option<u32>,
+}
 
 /// Request to measure again, unless the last measurement is recent.
 pub(crate) struct Measure(pub(crate) oneshot::Sender<Machine>);

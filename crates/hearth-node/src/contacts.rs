@@ -26,7 +26,7 @@ use tokio::time::sleep;
 
 use crate::channels::ChannelsHandle;
 use crate::peer_protocols::OperatorNotes;
-use crate::status::{ClusterEvent, ClusterStatusSender};
+use crate::status::{ClusterStatusSender, ViewPart};
 use book::ContactBook;
 use rules::{Due, Operators, Outages, Subject, missed_by};
 
@@ -99,7 +99,7 @@ impl ContactTask {
             let informed: Vec<u8> = outages.informed().map(|operator| operator.share().get()).collect();
             let current = (self.contacts(&notes), informed);
             if current != shown {
-                self.events.send(ClusterEvent::Contacts(current.0.clone(), current.1.clone()));
+                self.events.show(ViewPart::Contacts(current.0.clone(), current.1.clone()));
                 shown = current;
             }
         }

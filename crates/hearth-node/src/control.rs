@@ -9,6 +9,7 @@ use hearth_update::{Disk, Manager, Next, ProgramFiles, Publisher, this_version};
 use tokio_util::sync::CancellationToken;
 
 use crate::lifetime::stop_reason;
+use crate::runner::RunnerKind;
 
 /// Ends a node, and updates its program.
 #[derive(Clone, Default)]
@@ -21,6 +22,8 @@ pub struct Control {
     pub signer: Option<PathBuf>,
     /// Whether the owner wants the key shares in this process.
     pub signer_in_node: bool,
+    /// Protocols that the node runs next to Obol's.
+    pub runners: Vec<Arc<dyn RunnerKind>>,
 }
 
 impl From<CancellationToken> for Control {

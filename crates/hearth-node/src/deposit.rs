@@ -21,7 +21,7 @@ use hearth_types::Gwei;
 use serde::{Deserialize, Serialize};
 
 use crate::peer_protocols::PeerProtocolsHandle;
-use crate::status::{ClusterEvent, ClusterStatusSender};
+use crate::status::{ClusterStatusSender, ViewPart};
 pub(crate) use watch::{StakeLink, StakeWatch};
 
 /// Content of [`CONFIRMED_OPERATORS`].
@@ -47,12 +47,13 @@ impl DepositHandle {
     pub(crate) fn new(
         folder: &Path,
         operators: u8,
-        (peer_protocols, status): (PeerProtocolsHandle, ClusterStatusSender),
+        peer_protocols: PeerProtocolsHandle,
+        status: ClusterStatusSender,
         link: Arc<StakeLink>,
     ) -> Self {
         let file = StateFile::new(folder, CONFIRMED_OPERATORS);
         let confirmed: ConfirmedOperators = file.load().unwrap_or_default();
-        status.send(ClusterEvent::Confirmed(confirmed.operators.clone()));
+        status.show(ViewPart::Confirmed(confirmed.operators.clone()));
         let confirmed = Arc::new(Mutex::new(confirmed));
         Self { file, operators, peer_protocols, status, link, confirmed }
     }
@@ -111,7 +112,7 @@ impl DepositHandle {
             Ok::<_, UiError>(kept.operators.clone())
         })
         .await?;
-        self.status.send(ClusterEvent::Confirmed(operators));
+        self.status.show(ViewPart::Confirmed(operators));
         Ok(ConfirmOperatorReply {})
     }
 }

@@ -13,7 +13,7 @@ use hearth_status::typed_parts;
 use hearth_text::text;
 use hearth_types::BeaconClients;
 
-use crate::status::{ClusterEvent, ClusterStatusSender, Descriptions};
+use crate::status::{ClusterStatusSender, Descriptions, ViewPart};
 
 /// Describes the clients of all operators, in their order, before the node of `folder` starts.
 ///
@@ -41,7 +41,7 @@ impl DescriptionsHandle {
     pub(crate) fn new(folder: &Path, operators: u8, status: ClusterStatusSender) -> Self {
         let file = StateFile::new(folder, DESCRIPTIONS);
         let kept: Descriptions = file.load().unwrap_or_default();
-        status.send(ClusterEvent::Described(kept.clone()));
+        status.show(ViewPart::Described(kept.clone()));
         Self { file, operators, status, kept: Arc::new(Mutex::new(kept)) }
     }
 
@@ -67,7 +67,7 @@ impl DescriptionsHandle {
             Ok::<_, UiError>(kept.clone())
         })
         .await?;
-        self.status.send(ClusterEvent::Described(changed));
+        self.status.show(ViewPart::Described(changed));
         Ok(DescribeOperatorReply {})
     }
 }
@@ -77,7 +77,7 @@ mod tests {
     use hearth_types::LockHash;
 
     use super::*;
-    use crate::status::{StatusEvent, StatusSender};
+    use crate::status::{ClusterEvent, StatusEvent, StatusSender};
 
     #[tokio::test]
     async fn description_survives_a_restart_until_it_is_removed() {
@@ -85,7 +85,8 @@ mod tests {
         let open = || {
             let (sender, mut events) = StatusSender::new();
             let handle = DescriptionsHandle::new(folder.path(), 4, sender.of(LockHash::new([1; 32])));
-            let Ok(StatusEvent::Cluster(_, ClusterEvent::Described(kept))) = events.try_recv() else {
+            let Ok(StatusEvent::Cluster(_, ClusterEvent::Part(ViewPart::Described(kept)))) = events.try_recv()
+            else {
                 panic!()
             };
             (handle, kept)

@@ -29,7 +29,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::descriptions::DescriptionsHandle;
 use crate::peer_protocols::PeerProtocolsHandle;
-use crate::status::{ClusterEvent, ClusterStatusSender};
+use crate::status::{ClusterStatusSender, ViewPart};
 use facts::OwnFacts;
 
 /// Time between two checks of the facts.
@@ -75,7 +75,7 @@ impl DisclosureHandle {
         status: ClusterStatusSender,
     ) -> Self {
         let settings = DisclosureSettings::load(folder);
-        status.send(ClusterEvent::DisclosureDecided(settings.decided));
+        status.show(ViewPart::DisclosureDecided(settings.decided));
         let (settings, changed) = (Arc::new(Mutex::new(settings)), Arc::default());
         Self { folder: folder.to_owned(), cluster, me, status, destroyed, settings, changed }
     }
@@ -145,7 +145,7 @@ impl DisclosureHandle {
             Ok::<_, UiError>(())
         })
         .await?;
-        self.status.send(ClusterEvent::DisclosureDecided(true));
+        self.status.show(ViewPart::DisclosureDecided(true));
         self.changed.notify_one();
         Ok(())
     }

@@ -13,8 +13,6 @@ use hearth_status::{offline_together, offline_without, typed_parts, what_if, wit
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 
-use crate::absences::is_in_drill;
-
 /// View of the node, its history if it can be opened, and the times of live drills. An operator signed nothing
 /// in them on purpose, so their duties do not count.
 pub(crate) type Known<'a> = (&'a NodeView, Option<&'a History>, &'a [Range<u64>]);
@@ -79,7 +77,7 @@ async fn replay(
     let drills = drills.to_vec();
     history
         .read_duties(id, since(view), move |duties| {
-            what_if((&cluster, &coin), &gone, duties.filter(|duty| !is_in_drill(duty, &drills)), date)
+            what_if((&cluster, &coin), &gone, duties.filter(|duty| !duty.is_due_in(&drills)), date)
         })
         .await
 }
@@ -93,7 +91,7 @@ async fn together(
     let drills = drills.to_vec();
     history
         .read_duties(id, since(view), move |duties| {
-            let duties = duties.filter(|duty| !is_in_drill(duty, &drills));
+            let duties = duties.filter(|duty| !duty.is_due_in(&drills));
             offline_together(&cluster, slots_per_epoch, duties)
         })
         .await

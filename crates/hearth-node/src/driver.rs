@@ -41,11 +41,12 @@ use crate::alarms::Alarms;
 use crate::driver_error::DriverError;
 use crate::event::{NodeEvent, Observer};
 use crate::evidence::EquivocationProof;
+use crate::facts;
 use crate::infosync::InfosyncHandle;
 use crate::metrics::Metrics;
 use crate::peer_protocols::{Effect, NodeContext, PeerProtocol, PeerProtocols, ProtocolEvent};
 use crate::signing::SigningThread;
-use crate::status::{ClusterEvent, ClusterStatusSender, SigningObstacle, StatusEvent};
+use crate::status::{ClusterEvent, ClusterStatusSender, SigningObstacle, StatusEvent, ViewPart};
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
 pub(crate) use consensus::Consensus;
@@ -207,7 +208,9 @@ impl Driver {
                 () = self.peer_protocols.peer_info.next_round() => {
                     self.each_protocol(tasks, |protocol, node| protocol.on_minute(node));
                     self.report_silent_client();
-                    self.events.send(ClusterEvent::ConnectionsRejected(self.network.host().take_rejections()));
+                    let rejected = self.network.host().take_rejections();
+                    let source = rejected.main_source().map(|source| source.to_string());
+                    self.events.send(ClusterEvent::ConnectionsRejected(rejected.count, source));
                     self.metrics.key_generations(self.peer_protocols.switch.alive());
                 }
                 () = self.peer_protocols.switch.reported(), if is_reporting => {}
@@ -511,7 +514,7 @@ impl Driver {
                     "hole punching failed, using a relay"
                 );
             }
-            Event::Router(router) => self.events.send(ClusterEvent::Router(router)),
+            Event::Router(router) => self.events.show(ViewPart::Router(facts::router_state(router))),
             Event::DialFailed { operator, reason, retry_in } => {
                 tracing::debug!(peer = %operator, %reason, ?retry_in, "not reachable");
             }

@@ -11,11 +11,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hearth_api::performance::VoteSums;
-use hearth_beacon::{AttestationRewards, BeaconNodes, BlockId, NodeStatus};
+use hearth_beacon::{AttestationRewards, BeaconNodes, BlockId, ChainEvent, NodeStatus};
 use hearth_duties::BeaconFailure;
 use hearth_history::chain_search::{
-    BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found, PastSearch,
-    Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
+    BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found,
+    FoundAttestation, PastSearch, Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
 };
 use hearth_history::{History, Whose};
 use hearth_home::clock;
@@ -23,8 +23,7 @@ use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, UnixMillis,
 use tokio::sync::{mpsc, watch};
 
 use crate::metrics::Metrics;
-use crate::status::{ClusterEvent, StatusSender};
-use crate::task_result::TaskResult;
+use crate::status::{Finding, StatusSender};
 
 /// Most blocks requested in one slot. After an outage, the search catches up gradually.
 const BLOCKS: usize = 8;
@@ -33,16 +32,32 @@ const MOST_ERRORS: usize = 3;
 /// Start of the search within a slot, in sixths. Aggregates are sent after four.
 const SIXTHS: u64 = 5;
 
-/// Event loop of a cluster and its metrics.
-type Receiver = (mpsc::Sender<TaskResult>, Metrics);
+/// News of the chain for a runner.
+pub enum ChainNews {
+    /// Event of a beacon node.
+    Event(ChainEvent),
+    /// Attestation of its validators, which another program may have made.
+    Attested(FoundAttestation),
+}
+
+/// Passes news to a runner. It must return at once, and may drop them if the runner is busy.
+pub(crate) type ChainListener = Arc<dyn Fn(ChainNews) + Send + Sync>;
+
+/// Runner of a cluster and its metrics.
+#[derive(Clone)]
+struct Receiver {
+    listener: ChainListener,
+    metrics: Metrics,
+}
 
 /// Receivers in the running clusters. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct ClusterReceivers(Arc<Mutex<BTreeMap<LockHash, Receiver>>>);
 
 impl ClusterReceivers {
-    pub(crate) fn add(&self, cluster: LockHash, receiver: Receiver) {
-        self.all().insert(cluster, receiver);
+    /// Adds a cluster that runs.
+    pub(crate) fn add(&self, cluster: LockHash, listener: ChainListener, metrics: Metrics) {
+        self.all().insert(cluster, Receiver { listener, metrics });
     }
 
     /// Running clusters.
@@ -50,11 +65,9 @@ impl ClusterReceivers {
         self.all().keys().copied().collect()
     }
 
-    /// Sends a result to all event loops. One whose queue is full misses it.
-    pub(crate) fn send(&self, result: impl Fn() -> TaskResult) {
-        for (cluster, _) in self.all().values() {
-            drop(cluster.try_send(result()));
-        }
+    /// Passes an event to all runners.
+    pub(crate) fn send(&self, event: ChainEvent) {
+        self.all().values().for_each(|receiver| (receiver.listener)(ChainNews::Event(event)));
     }
 
     fn find(&self, cluster: LockHash) -> Option<Receiver> {
@@ -81,15 +94,15 @@ impl ResultReceivers {
     fn on_chain(&self, Found { whose, duty, on_chain, replaces, unseen }: Found, at_ms: u64) {
         match (whose, &self.history) {
             (Whose::Cluster(cluster), _) => {
-                if let Some((_, metrics)) = self.clusters.find(cluster) {
+                if let Some(Receiver { metrics, .. }) = self.clusters.find(cluster) {
                     if unseen.is_some() && replaces.is_none() {
                         metrics.unseen(duty.kind, on_chain.delays.contains(&None));
                     }
                     metrics.on_chain(duty, &on_chain, replaces.as_ref());
                 }
-                self.events.of(cluster).send(match unseen {
-                    Some(validators) => ClusterEvent::Unseen(duty, validators, on_chain),
-                    None => ClusterEvent::OnChain(duty, on_chain),
+                self.events.of(cluster).found(match unseen {
+                    Some(validators) => Finding::Unseen(duty, validators, on_chain),
+                    None => Finding::OnChain(duty, on_chain),
                 });
             }
             (Whose::Watched(_), Some(history)) if on_chain.settled => {
@@ -113,7 +126,7 @@ impl ResultReceivers {
         let at_ms = spec.slot_start(spec.first_slot(due.epoch)).get();
         for (whose, sums) in due.settle(found, |validator| balances.stake_of(validator)) {
             if let Whose::Cluster(cluster) = whose
-                && let Some((_, metrics)) = self.clusters.find(cluster)
+                && let Some(Receiver { metrics, .. }) = self.clusters.find(cluster)
             {
                 metrics.rewarded(&sums);
             }
@@ -234,9 +247,9 @@ async fn search_chain(
                     for (whose, attestations) in attestations {
                         // If the queue is full, the next epoch shows another one.
                         if let Whose::Cluster(cluster) = whose
-                            && let Some((cluster, _)) = finds.clusters.find(cluster)
+                            && let Some(Receiver { listener, .. }) = finds.clusters.find(cluster)
                         {
-                            drop(cluster.try_send(TaskResult::OnChain(attestations)));
+                            listener(ChainNews::Attested(attestations));
                         }
                     }
                 })
@@ -338,10 +351,11 @@ async fn search_epoch(
         return;
     }
     for (cluster, result) in epochs.answer(rewards.as_ref().map(AttestationRewards::attested)) {
-        if let (Some((_, metrics)), Some(results)) = (finds.clusters.find(cluster), &result.results) {
+        if let (Some(Receiver { metrics, .. }), Some(results)) = (finds.clusters.find(cluster), &result.results)
+        {
             metrics.unseen(DutyKind::Attester, results.values().any(|is_done| !is_done));
         }
-        finds.events.of(cluster).send(ClusterEvent::Attested(result));
+        finds.events.of(cluster).found(Finding::Attested(result));
     }
 }
 
@@ -426,11 +440,11 @@ async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: 
             tracing::debug!(%error, ?question, "no balances");
         }
         for (cluster, outlook) in balances.outlook(now) {
-            finds.events.of(cluster).send(ClusterEvent::Outlook(outlook));
+            finds.events.of(cluster).found(Finding::Outlook(outlook));
         }
     }
     for (cluster, update) in balances.take_updates() {
-        finds.events.of(cluster).send(ClusterEvent::BalancesUpdated(Box::new(update)));
+        finds.events.of(cluster).found(Finding::BalancesUpdated(Box::new(update)));
     }
 }
 

@@ -15,7 +15,8 @@ use hearth_status::Publisher;
 use hearth_types::LockHash;
 use prometheus_client::registry::Registry;
 
-pub(crate) use cluster::Metrics;
+pub(crate) use cluster::Fraction;
+pub use cluster::Metrics;
 use diversity::DiversityMetrics;
 pub(crate) use ssv_runway::SsvRunway;
 pub(crate) use status::{StatusMetrics, severity_label};

@@ -16,7 +16,7 @@ use futures::FutureExt;
 use hearth_cluster::settings::Settings;
 use hearth_files::data_format;
 use hearth_files::state::check_needed;
-use hearth_home::folder::DataFolder;
+use hearth_home::folder::{DataFolder, FolderError, cluster_folders};
 use hearth_home::{Installation, clock};
 use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::{FormingHandle, LobbyResources, settle_formed};
@@ -25,19 +25,20 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::channels::{AlertDispatcher, send_exit_alert};
+use crate::cluster_runtime::ObolServices;
 use crate::control::Control;
 use crate::driver_error::DriverError;
 use crate::event::Observer;
 use crate::lifetime::{Lifetime, Record, StopReason};
 use crate::restart::{RestartHandle, RestartTask};
 pub use crate::run_error::RunError;
+use crate::runner::{ObolKind, runner_folders};
 use crate::signing::SignerPlace;
 use crate::ssv_follow::SsvFollow;
 use crate::status_service::{SetupHandles, StatusService};
 use crate::updates::{UpdateTask, UpdatesHandle};
 use crate::{heap, left_out, service_manager};
-use attempts::NodeContext;
-use cluster_set::clusters_of;
+use attempts::Attempts;
 
 /// Runs the node of `folder` with all its clusters until it is stopped or updated, then finishes the last duties
 /// and closes the databases.
@@ -63,7 +64,7 @@ pub async fn run(
 async fn run_with(
     (folder, settings, installation): (&Path, Settings, Installation),
     observer: Arc<dyn Observer>,
-    Control { stop, updates, signer, signer_in_node }: Control,
+    Control { stop, updates, signer, signer_in_node, runners }: Control,
     (pause, task_monitor): (&(dyn Fn(u32) -> Duration + Send + Sync), TaskMonitor),
 ) -> Result<(), RunError> {
     let folder = Arc::new(DataFolder::open(folder)?);
@@ -80,17 +81,19 @@ async fn run_with(
         service_manager::report_start();
         return Ok(());
     }
-    let patient = settings.wait_for_cluster;
-    let several = clusters_of(&folder)?.len() > 1;
+    let stays_without_cluster = settings.wait_for_cluster;
+    let of_obol = cluster_folders(folder.path())
+        .map_err(|source| FolderError::Unlisted { path: folder.path().to_owned(), source })?;
+    let clusters = of_obol.len() + runner_folders(&runners, folder.path())?.len();
     match check_settings(&settings, folder.path()) {
         // The owner can correct the settings in the window, and the other clusters still run.
-        Err(error) if patient || several => tracing::warn!(%error, "invalid settings"),
+        Err(error) if stays_without_cluster || clusters > 1 => tracing::warn!(%error, "invalid settings"),
         checked => {
             checked?;
             Settings::keep_copy(folder.path());
         }
     }
-    let waits = patient && (clusters_of(&folder)?.is_empty() || settings.beacon_nodes.is_empty());
+    let waits = stays_without_cluster && (clusters == 0 || settings.beacon_nodes.is_empty());
     if settings.beacon_nodes.is_empty() && !waits {
         return Err(RunError::NoBeaconNode);
     }
@@ -145,7 +148,7 @@ async fn run_with(
         let restarting = RestartTask {
             orders: restart_orders,
             view: status.watch(),
-            absences: status.absences.clone(),
+            absences: status.clusters.absences.clone(),
             forming: forming.clone(),
             restart: updates.restart.clone(),
         };
@@ -153,22 +156,27 @@ async fn run_with(
         tasks.spawn(UpdateTask::new(updates, status.update_handles(forming), orders).run());
     }
 
-    let context = NodeContext {
-        folder: &folder,
-        lifetime: &lifetime,
-        settings_handle: &settings_handle,
-        importer: &importer,
+    let obol = ObolKind {
         signer: SignerPlace {
             installation: Arc::clone(&installation),
             program: signer,
             in_node: signer_in_node,
         },
+        node: ObolServices { settings: settings_handle.clone(), contacts: status.contacts.clone(), observer },
+        commands: status.clusters.clone(),
+    };
+    let attempts = Attempts {
+        folder: &folder,
+        installation: &installation,
+        lifetime: &lifetime,
+        importer: &importer,
+        obol: Arc::new(obol),
+        others: runners,
         status: &status,
-        observer,
-        patient,
+        stays_without_cluster,
         pause,
     };
-    let mut work = Box::pin(AssertUnwindSafe(context.run(waits, ending.clone())).catch_unwind());
+    let mut work = Box::pin(AssertUnwindSafe(attempts.run(waits, ending.clone())).catch_unwind());
     let mut dead = None;
     let outcome = loop {
         tokio::select! {

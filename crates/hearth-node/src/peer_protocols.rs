@@ -43,7 +43,7 @@ use crate::metrics::Metrics;
 use crate::signing::FreeRequest;
 use crate::status::{ClusterStatusSender, KeyShareCheck};
 use duty_accounts::DutyAccounts;
-pub(crate) use duty_accounts::{AccountSource, told};
+pub(crate) use duty_accounts::{AccountSource, own_account, told};
 pub(crate) use fee_recipient::typed_fee_recipient;
 use fee_recipient::{FeeRecipientEvent, FeeRecipientStore};
 use key_shares::KeyShareProofs;
@@ -192,6 +192,14 @@ impl PeerProtocolsHandle {
     }
 }
 
+/// Operators and validators of a cluster.
+#[derive(Clone, Copy)]
+pub(crate) struct Members<'a> {
+    pub(crate) id: LockHash,
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) node_keys: &'a [NodePublicKey],
+}
+
 /// All exchanges of a cluster, with their state.
 pub(crate) struct PeerProtocols {
     pub(crate) peer_info: PeerInfoHandle,
@@ -205,8 +213,9 @@ pub(crate) struct PeerProtocols {
 impl PeerProtocols {
     /// Loads the stored state and shows it.
     pub(crate) fn open(
-        (folder, installation): (&Path, &Arc<Installation>),
-        (id, cluster, operators): (LockHash, &Cluster, &[NodePublicKey]),
+        folder: &Path,
+        installation: &Arc<Installation>,
+        Members { id, cluster, node_keys: operators }: Members<'_>,
         settings: &Settings,
         spec: &ChainSpec,
         status: &ClusterStatusSender,
@@ -226,8 +235,8 @@ impl PeerProtocols {
             switch: SwitchBook::in_folder(folder, installation, old, has_client),
             key_shares: KeyShareProofs::new(has_client),
         };
-        status.send(protocols.fee_recipient.news());
-        protocols.notes.events().into_iter().for_each(|event| status.send(event));
+        status.show(protocols.fee_recipient.news());
+        protocols.notes.parts().into_iter().for_each(|part| status.show(part));
         protocols
     }
 

@@ -4,14 +4,13 @@ use std::path::PathBuf;
 
 use hearth_beacon::{ConnectError, InvalidNodeUrl};
 use hearth_cluster::settings::SettingsError;
-use hearth_cluster::{ClusterMemberError, KeyGuardError};
 use hearth_home::folder::FolderError;
 use hearth_text::text;
 use hearth_types::ForkVersion;
 use thiserror::Error;
 
 use crate::driver_error::DriverError;
-use crate::rollback_marker::CopyRuns;
+use crate::obol_error::ObolError;
 
 /// Error that stops a node or a cluster.
 #[derive(Debug, Error)]
@@ -33,18 +32,9 @@ pub enum RunError {
         /// Folder of the cluster that runs.
         other: PathBuf,
     },
-    /// New key shares replaced those in a folder.
-    #[error("{}", text!("start.replaced", path = .0.display()))]
-    Replaced(PathBuf),
-    /// The files in the data directory do not make this node a member of a cluster.
+    /// A cluster with Obol's protocol does not start.
     #[error(transparent)]
-    Seat(#[from] ClusterMemberError),
-    /// Another program uses the node's key.
-    #[error(transparent)]
-    KeyInUse(#[from] KeyGuardError),
-    /// This computer runs another copy of the folder.
-    #[error(transparent)]
-    CopyRuns(#[from] CopyRuns),
+    Obol(ObolError),
     /// No beacon node is configured.
     #[error("{}", text!("start.noBeaconNode"))]
     NoBeaconNode,
@@ -62,25 +52,9 @@ pub enum RunError {
         /// Genesis fork version of the beacon node.
         chain: ForkVersion,
     },
-    /// The signer cannot open the key shares or the signing history.
-    #[error("{0}")]
-    Signer(String),
-    /// The cluster has no such peer.
-    #[error("{}", text!("start.noSuchPeer", number, operators, me))]
-    NoSuchPeer {
-        /// Requested number.
-        number: u8,
-        /// Size of the cluster.
-        operators: usize,
-        /// This node's number.
-        me: u8,
-    },
     /// The graffiti is too long.
     #[error("{}", text!("start.graffiti"))]
     Graffiti,
-    /// The network cannot be used.
-    #[error(transparent)]
-    Network(#[from] hearth_p2p::StartError),
     /// A part of the running node failed.
     #[error(transparent)]
     Broken(#[from] DriverError),
@@ -94,9 +68,19 @@ pub enum RunError {
     },
 }
 
+impl From<ObolError> for RunError {
+    fn from(error: ObolError) -> Self {
+        match error {
+            ObolError::Folder(error) => error.into(),
+            ObolError::Broken(error) => error.into(),
+            other => Self::Obol(other),
+        }
+    }
+}
+
 impl RunError {
     /// Whether a cluster cannot start before the node is started again.
     pub(crate) const fn lasts_until_restart(&self) -> bool {
-        matches!(self, Self::Twice { .. } | Self::Replaced(_) | Self::OtherNetwork { .. })
+        matches!(self, Self::Twice { .. } | Self::Obol(ObolError::Replaced(_)) | Self::OtherNetwork { .. })
     }
 }

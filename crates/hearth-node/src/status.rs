@@ -13,10 +13,11 @@ mod duty_finder;
 mod duty_log;
 mod epochs;
 mod event;
+mod finding;
 mod membership;
 mod peers;
 mod question;
-pub(crate) mod reported;
+mod view_part;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -34,11 +35,10 @@ use hearth_duties::DutyEvent;
 use hearth_history::chain_search::DutyQuery;
 use hearth_history::{BalanceUpdate, History, Whose};
 use hearth_home::clock;
-use hearth_obol::cluster::Networks;
 use hearth_runtime::{Mailbox, TaskMonitor, join_within};
 use hearth_status::{Machine, Publisher, checks, judge, restart_time};
 use hearth_text::text;
-use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, LockHash, UnixMillis};
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, LockHash, Network, UnixMillis};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, MissedTickBehavior};
@@ -49,13 +49,16 @@ use alert_tracker::AlertTracker;
 pub(crate) use chain_access::OwnChain;
 use cluster_state::ClusterState;
 pub(crate) use dependencies::Descriptions;
-pub(crate) use duty_finder::DutyFinder;
+pub use duty_finder::DutyFinder;
 use duty_log::{DutyResult, SEARCHED_EPOCHS, is_unsettled};
-pub(crate) use event::{
-    ClusterEvent, ClusterStatusSender, Followed, KeyShareCheck, SigningObstacle, StatusEvent, StatusSender,
-};
-pub(crate) use membership::Membership;
+pub use event::ClusterStatusSender;
+pub use event::StatusSender;
+pub(crate) use event::{ClusterEvent, Followed, PlannedStart, SigningObstacle, StatusEvent};
+pub(crate) use finding::Finding;
+pub use membership::Membership;
+pub(crate) use peers::{GloasFit, PeerProgram};
 pub(crate) use question::Question;
+pub(crate) use view_part::{KeyShareCheck, ViewPart};
 
 const QUESTIONS_WAITING: usize = 64;
 /// Time between two updates of everything that changes without an event, such as the slot or a silent operator.
@@ -77,14 +80,14 @@ pub(crate) struct StatusView {
 }
 
 impl StatusView {
-    /// Starts the task that owns the view. `posted`: state of the notification channels. The first view has the
+    /// Starts the task that owns the view. `channel_state`: state of the notification channels. The first view has the
     /// alerts from before this start, because observers report the end of those that are not in a view.
     ///
     /// If the history cannot be opened, this logs a warning. Duties do not depend on it.
     pub(crate) fn open(
         folder: &Path,
         mode: Mode,
-        (posted, alert_store): (watch::Receiver<ChannelState>, AlertStore),
+        (channel_state, alert_store): (watch::Receiver<ChannelState>, AlertStore),
         task_monitor: &TaskMonitor,
     ) -> Self {
         let (events, received) = StatusSender::new();
@@ -118,7 +121,7 @@ impl StatusView {
             alert_store: alert_store.clone(),
             followed: None,
             machine: Machine::default(),
-            posted,
+            channel_state,
             socket_failed: None,
         };
         let task = task_monitor.spawn("the view", status_task.run(received, asked));
@@ -162,7 +165,7 @@ struct StatusTask {
     alert_store: AlertStore,
     followed: Option<Followed>,
     machine: Machine,
-    posted: watch::Receiver<ChannelState>,
+    channel_state: watch::Receiver<ChannelState>,
     /// Error of the local socket.
     socket_failed: Option<String>,
 }
@@ -234,64 +237,86 @@ impl StatusTask {
             StatusEvent::PastAlerts(past) => self.alerts.add_past(past),
             StatusEvent::Ssv(status) => self.alerts.follow_ssv(status),
             StatusEvent::Cluster(id, event) => self.handle_cluster(id, event, now),
+            StatusEvent::Found(id, finding) => self.handle_finding(id, finding, now),
         }
     }
 
     /// Handles an event of a cluster. Ignores clusters that are not in the view.
     fn handle_cluster(&mut self, id: LockHash, event: ClusterEvent, now: UnixMillis) {
-        if let ClusterEvent::Attested(attested) = event {
-            return self.handle_attested(id, attested);
-        }
-        if let ClusterEvent::BalancesUpdated(update) = event {
-            return self.store_balances(id, *update);
-        }
-        if let ClusterEvent::SsvRead(is_read) = event {
-            return self.alerts.read_ssv(id, is_read);
-        }
-        if let ClusterEvent::ConnectionsRejected(rejections) = event {
-            return self.alerts.store_rejections(id, &rejections);
-        }
-        if let ClusterEvent::Duty(DutyEvent::Refused { duty, reason, .. }) = &event
-            && duty.kind == DutyKind::Attester
-        {
-            self.alerts.refused(id, reason);
+        match &event {
+            ClusterEvent::SsvRead(is_read) => self.alerts.read_ssv(id, *is_read),
+            ClusterEvent::ConnectionsRejected(count, source) => {
+                self.alerts.store_rejections(id, *count, source.clone())
+            }
+            ClusterEvent::Duty(DutyEvent::Refused { duty, reason, .. }) if duty.kind == DutyKind::Attester => {
+                self.alerts.refused(id, reason);
+            }
+            _ => {}
         }
         let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);
         let (Some(state), Some(cluster)) = (self.states.get_mut(&id), cluster) else { return };
-        let from_history = matches!(event, ClusterEvent::Past(_));
-        let starts_balances = matches!(event, ClusterEvent::Balances(_) | ClusterEvent::Validators(_));
-        if let (ClusterEvent::PeerInfo(operator, info, _), Some(history)) = (&event, &self.history) {
-            let (number, nickname) = (operator.share().get(), &info.nickname);
+        if let (ClusterEvent::Program(operator, program), Some(history)) = (&event, &self.history) {
+            let (number, nickname) = (operator.share().get(), &program.nickname);
             let known = cluster.seats.iter().find(|seat| seat.number == number);
             let is_new = known.is_some_and(|seat| seat.nickname.as_ref() != Some(nickname));
             if is_new && !nickname.is_empty() {
                 history.set_nickname(id, number, nickname.clone());
             }
         }
+        let has_validators = matches!(event, ClusterEvent::Validators(_));
         let result = state.apply(cluster, event, self.followed.as_ref().map(|followed| &*followed.spec), now);
-        if starts_balances
-            && let Some(Followed { chain_search: Some(chain_search), .. }) = &self.followed
-            && let Some(query) = state.balances_query()
+        if has_validators {
+            self.search_balances(id);
+        }
+        self.keep(result, now);
+    }
+
+    /// Handles the result of a search. Ignores clusters that are not in the view.
+    fn handle_finding(&mut self, id: LockHash, finding: Finding, now: UnixMillis) {
+        let finding = match finding {
+            Finding::Attested(attested) => return self.handle_attested(id, attested),
+            Finding::BalancesUpdated(update) => return self.store_balances(id, *update),
+            other => other,
+        };
+        let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);
+        let (Some(state), Some(cluster)) = (self.states.get_mut(&id), cluster) else { return };
+        let (has_duties, has_balances) =
+            (matches!(finding, Finding::Past(_)), matches!(finding, Finding::Balances(_)));
+        let result = state.add(cluster, finding, self.followed.as_ref().map(|followed| &*followed.spec));
+        if has_balances {
+            self.search_balances(id);
+        }
+        if let (true, Some(state)) = (has_duties, self.states.get(&id)) {
+            self.search_duties(state.duty_log().newest_first(), now);
+        }
+        self.keep(result, now);
+    }
+
+    /// Starts the search for the balances of a cluster, once its validators and their last balances are known.
+    fn search_balances(&self, id: LockHash) {
+        if let Some(Followed { chain_search: Some(chain_search), .. }) = &self.followed
+            && let Some(query) = self.states.get(&id).and_then(ClusterState::balances_query)
         {
             chain_search.search_balances(query);
         }
-        if let Some(DutyResult::Finished(record)) = &result {
-            self.alerts.signers(record);
-            self.search_duties(std::iter::once(record), now);
-        }
-        if let (true, Some(state)) = (from_history, self.states.get(&id)) {
-            self.search_duties(state.duty_log().newest_first(), now);
-        }
-        if let Some(DutyResult::Unseen(record)) = &result
-            && record.kind == DutyKind::Attester
-        {
-            self.settle_unseen(record);
-        }
-        if let (
-            Some(DutyResult::Finished(record) | DutyResult::Corrected(record) | DutyResult::Unseen(record)),
-            Some(history),
-        ) = (result, &self.history)
-        {
+    }
+
+    /// Passes the result of a duty to the alerts, the search and the history.
+    fn keep(&mut self, result: Option<DutyResult>, now: UnixMillis) {
+        let record = match result {
+            None => return,
+            Some(DutyResult::Finished(record)) => {
+                self.alerts.signers(&record);
+                self.search_duties(std::iter::once(&record), now);
+                record
+            }
+            Some(DutyResult::Unseen(record)) if record.kind == DutyKind::Attester => {
+                self.settle_unseen(&record);
+                record
+            }
+            Some(DutyResult::Corrected(record) | DutyResult::Unseen(record)) => record,
+        };
+        if let Some(history) = &self.history {
             history.keep(record);
         }
     }
@@ -327,15 +352,15 @@ impl StatusTask {
     /// Loads duties, nicknames and balances from before this start.
     fn load_history(&self, cluster: LockHash) {
         let events = self.events.of(cluster);
-        let Some(history) = self.history.clone() else { return events.send(ClusterEvent::Checked(None)) };
+        let Some(history) = self.history.clone() else { return events.found(Finding::Checked(None)) };
         tokio::spawn(async move {
-            events.send(ClusterEvent::Nicknames(history.nicknames(cluster).await.unwrap_or_default()));
+            events.found(Finding::Nicknames(history.nicknames(cluster).await.unwrap_or_default()));
             let request = DutiesRequest { cluster: Some(cluster), ..DutiesRequest::default() };
             if let Ok(reply) = history.duties(request).await {
-                events.send(ClusterEvent::Past(reply.duties));
+                events.found(Finding::Past(reply.duties));
             }
-            events.send(ClusterEvent::Checked(history.checked(cluster).await.unwrap_or_default()));
-            events.send(ClusterEvent::Balances(history.balances(cluster).await.unwrap_or_default()));
+            events.found(Finding::Checked(history.checked(cluster).await.unwrap_or_default()));
+            events.found(Finding::Balances(history.balances(cluster).await.unwrap_or_default()));
         });
     }
 
@@ -358,10 +383,10 @@ impl StatusTask {
             let (history, cluster, events) = (history.clone(), cluster.id, self.events.of(cluster.id));
             tokio::spawn(async move {
                 if let Ok(effectiveness) = history.effectiveness(cluster, now.get()).await {
-                    events.send(ClusterEvent::Effectiveness(effectiveness));
+                    events.found(Finding::Effectiveness(effectiveness));
                 }
                 if let Ok(earnings) = history.earnings(cluster, now.get()).await {
-                    events.send(ClusterEvent::Earnings(Box::new(earnings)));
+                    events.found(Finding::Earnings(Box::new(earnings)));
                 }
             });
         }
@@ -406,7 +431,7 @@ impl StatusTask {
         // Checks and alerts contain names and versions from peers.
         self.view.make_plain();
         self.view.checks = checks(&self.view, &self.machine);
-        let ChannelState { channels, telling, quiet, incidents } = self.posted.borrow().clone();
+        let ChannelState { channels, telling, quiet, incidents } = self.channel_state.borrow().clone();
         let signer_in_node = self.states.values().find_map(|state| state.signer_in_node.clone());
         self.view.node.incidents =
             NodeIncidents { socket_failed: self.socket_failed.clone(), signer_in_node, ..incidents };
@@ -440,9 +465,8 @@ fn gloas_from(spec: &ChainSpec) -> Option<u64> {
 
 pub(crate) fn network_view(spec: &ChainSpec) -> NetworkView {
     let genesis = spec.forks.forks().first().map(|fork| fork.version);
-    let known = Networks::known();
-    let network = genesis.and_then(|version| known.by_fork_version(version));
-    let name = network.map_or_else(|| text!("network.own"), |network| network.name.clone());
+    let network = Network::public().find(|network| Some(network.fork_version) == genesis);
+    let name = network.map_or_else(|| text!("network.own"), |network| network.name);
     let coin = Coin::of(&name);
     NetworkView {
         test: !matches!(name.as_str(), "mainnet" | "gnosis"),

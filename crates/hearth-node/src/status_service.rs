@@ -3,28 +3,31 @@
 mod socket;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use hearth_api::publish::Watcher;
+use hearth_beacon::BeaconNodes;
 use hearth_history::{ClusterReplacement, History};
 use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
 use hearth_status::Publisher;
-use hearth_types::LockHash;
+use hearth_types::{ChainSpec, LockHash};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::absences::NodeAbsences;
-use crate::api_handler::{ApiHandler, ClusterHandles, RunningHandles};
+use crate::api_handler::{ApiHandler, ClusterHandles};
 use crate::awake;
 use crate::battery::BatteryWatch;
 use crate::channels::{AlertDispatcher, ChannelsHandle};
 use crate::checks::MachineMonitor;
 use crate::contacts::Contacts;
-use crate::metrics::{SsvRunway, StatusMetrics};
+use crate::metrics::{Metrics, SsvRunway, StatusMetrics};
 use crate::restart::RestartHandle;
+use crate::runner::Runner;
+use crate::services::Services;
 use crate::ssv_tasks::SsvTasks;
-use crate::status::{DutyFinder, Membership, StatusEvent, StatusSender, StatusView};
+use crate::status::{StatusEvent, StatusSender, StatusView};
 use crate::updates::{NodeHandles, UpdatesHandle};
 use crate::watch_list::WatchList;
 
@@ -55,11 +58,10 @@ pub(crate) struct StatusService {
     pub(crate) ssv_runway: SsvRunway,
     pub(crate) metrics: StatusMetrics,
     pub(crate) watch_list: WatchList,
-    clusters: ClusterHandles,
-    pub(crate) absences: NodeAbsences,
+    pub(crate) clusters: ClusterHandles,
     pub(crate) contacts: Contacts,
     /// Task that sends alerts through the notification channels.
-    posting: JoinHandle<()>,
+    delivering: JoinHandle<()>,
     /// Task that serves the local socket.
     serving: JoinHandle<()>,
     close: CancellationToken,
@@ -76,7 +78,7 @@ impl StatusService {
         (dispatcher, channels): (AlertDispatcher, ChannelsHandle),
         (stop_node, task_monitor): (CancellationToken, TaskMonitor),
     ) -> Self {
-        let told = (dispatcher.posted(), dispatcher.alert_store());
+        let told = (dispatcher.channel_state(), dispatcher.alert_store());
         let view = StatusView::open(folder, settings.in_effect().mode, told, &task_monitor);
         let events = view.events.clone();
         let (monitor, checks) = MachineMonitor::new(folder.to_owned(), settings.time_servers());
@@ -85,10 +87,9 @@ impl StatusService {
         let need =
             awake::Need { view: view.publisher.watch(), settings: settings.clone(), battery: battery.clone() };
         let waking = tokio::spawn(awake::keep(need, events.clone(), awake::lock));
-        let posting = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
+        let delivering = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
         let ssv = SsvTasks::new(folder, settings.clone(), keys.installation(), program);
         let (clusters, watch_list) = (ClusterHandles::new(keys), WatchList::load(view.history()));
-        let absences = NodeAbsences::default();
         let contacts = Contacts::open(folder, channels.clone());
         let handler = ApiHandler {
             publisher: view.publisher.clone(),
@@ -105,7 +106,6 @@ impl StatusService {
             forming,
             ssv,
             updates,
-            absences: absences.clone(),
             contacts: contacts.clone(),
             restart,
             stop_node,
@@ -123,9 +123,8 @@ impl StatusService {
             metrics: StatusMetrics::default(),
             watch_list,
             clusters,
-            absences,
             contacts,
-            posting,
+            delivering,
             serving,
             close,
             task_monitor,
@@ -133,22 +132,42 @@ impl StatusService {
     }
 
     /// Adds an opened cluster.
-    pub(crate) fn add_cluster(&self, membership: Membership, keys: KeysHandle, settings: SettingsHandle) {
-        self.clusters.add(membership.facts.cluster, &membership.facts.name, keys, settings);
+    pub(crate) fn add_cluster(&self, runner: &dyn Runner) {
+        let membership = runner.membership();
+        self.clusters.add(membership.facts.cluster, &membership.facts.name);
+        runner.admitted();
         self.events.send(StatusEvent::ClusterOpened(Box::new(membership)));
+    }
+
+    /// Parts of the node for the runner of a cluster. Drop them before [`Self::close`].
+    pub(crate) fn services(
+        &self,
+        cluster: LockHash,
+        metrics: Metrics,
+        beacon: &Arc<BeaconNodes>,
+        spec: &Arc<ChainSpec>,
+    ) -> Services {
+        Services {
+            spec: Arc::clone(spec),
+            beacon: Arc::clone(beacon),
+            events: self.events.of(cluster),
+            metrics,
+            view: self.watch(),
+            history: self.history(),
+            duties: self.view.duty_finder(),
+            task_monitor: self.task_monitor.clone(),
+        }
     }
 
     /// Removes a cluster.
     pub(crate) fn remove_cluster(&self, cluster: LockHash) {
         self.clusters.remove(cluster);
-        self.absences.remove(cluster);
         self.events.send(StatusEvent::ClusterClosed(cluster));
     }
 
     /// Keeps a stopped cluster in the view, with the last known state. Requests about it get an error.
     pub(crate) fn keep_in_view(&self, cluster: LockHash) {
         self.clusters.remove(cluster);
-        self.absences.remove(cluster);
     }
 
     /// Sender of the view, which also has the latest one.
@@ -173,11 +192,6 @@ impl StatusService {
         self.view.publisher.watch()
     }
 
-    /// Finds past duties. Drop it before [`Self::close`].
-    pub(crate) fn duty_finder(&self) -> DutyFinder {
-        self.view.duty_finder()
-    }
-
     /// Parts that updates of the program observe.
     pub(crate) fn update_handles(&self, forming: FormingHandle) -> NodeHandles {
         NodeHandles {
@@ -187,13 +201,8 @@ impl StatusService {
             settings: self.settings.clone(),
             battery: self.battery.clone(),
             forming,
-            absences: self.absences.clone(),
+            absences: self.clusters.absences.clone(),
         }
-    }
-
-    /// Accepts requests that need a running cluster, such as exits.
-    pub(crate) fn set_running(&self, cluster: LockHash, handles: RunningHandles) {
-        self.clusters.set_running(cluster, handles);
     }
 
     /// Stops all tasks. Observers learn that the view has ended.
@@ -202,7 +211,7 @@ impl StatusService {
         let _ended = self.serving.await;
         self.surveying.abort();
         self.waking.abort();
-        self.posting.abort();
+        self.delivering.abort();
         // The history ends with its last handle.
         drop((self.watch_list, self.clusters));
         self.view.close().await;

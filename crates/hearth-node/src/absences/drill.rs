@@ -347,11 +347,6 @@ impl AbsenceTask {
     }
 }
 
-/// Whether a duty was due in one of these drills.
-pub(crate) fn is_in_drill(duty: &DutyRecord, drills: &[Range<u64>]) -> bool {
-    drills.iter().any(|drill| drill.contains(&duty.due_ms))
-}
-
 /// Times of the drills that an operator or enough others have agreed to. `ended`: own drills without a report
 /// so far. `needed`: operators needed to sign.
 fn drill_times(

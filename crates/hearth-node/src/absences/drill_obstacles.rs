@@ -9,8 +9,6 @@ use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorState, Opera
 use hearth_duties::DRILL_MS;
 use hearth_text::text;
 
-use super::is_in_drill;
-
 /// Most drills of an operator in 30 days, where validators hold real money.
 const MOST_DRILLS: usize = 2;
 
@@ -77,7 +75,7 @@ pub(super) fn lost_without(
     let lost = duties.iter().filter(|duty| {
         let others = duty.signers.iter().filter(|signer| **signer != operator).count();
         let is_lost = matches!(duty.mark(), Mark::Done | Mark::Late) && others < usize::from(needed);
-        is_lost && !is_in_drill(duty, drills)
+        is_lost && !duty.is_due_in(drills)
     });
     lost.count()
 }

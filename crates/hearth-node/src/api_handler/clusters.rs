@@ -7,60 +7,60 @@ use hearth_setup::{KeysHandle, SettingsHandle};
 use hearth_text::{listed, text};
 use hearth_types::LockHash;
 
-use crate::absences::AbsenceHandle;
-use crate::charter::CharterHandle;
-use crate::deposit::DepositHandle;
-use crate::descriptions::DescriptionsHandle;
-use crate::disclosure::DisclosureHandle;
-use crate::exits::ExitHandle;
-use crate::obol_api::ObolApi;
-use crate::peer_protocols::PeerProtocolsHandle;
-use crate::signing_history::RecordHandle;
+use crate::absences::NodeAbsences;
+use crate::cluster_runtime::RunningHandles;
 
 /// Handles of all clusters. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct ClusterHandles {
     /// Replies while there is no cluster.
     no_cluster: KeysHandle,
+    /// Requests absences in those that run.
+    pub(crate) absences: NodeAbsences,
     each: Arc<Mutex<Vec<ClusterHandle>>>,
 }
 
 struct ClusterHandle {
     id: LockHash,
     name: String,
-    keys: KeysHandle,
-    settings: SettingsHandle,
+    /// `None`: its runner has no such commands.
+    keys: Option<KeysHandle>,
+    /// `None`: it has those of the node.
+    settings: Option<SettingsHandle>,
     /// `None`: the cluster is not running yet.
     running: Option<Arc<RunningHandles>>,
 }
 
-/// Handles of a running cluster.
-pub(crate) struct RunningHandles {
-    pub(crate) record: RecordHandle,
-    pub(crate) exits: ExitHandle,
-    pub(crate) disclosure: DisclosureHandle,
-    pub(crate) absence: AbsenceHandle,
-    pub(crate) deposits: DepositHandle,
-    pub(crate) descriptions: DescriptionsHandle,
-    pub(crate) obol_api: Arc<ObolApi>,
-    pub(crate) charter: Arc<CharterHandle>,
-    pub(crate) peer_protocols: PeerProtocolsHandle,
-}
-
 impl ClusterHandles {
     pub(crate) fn new(no_cluster: KeysHandle) -> Self {
-        Self { no_cluster, each: Arc::default() }
+        Self { no_cluster, absences: NodeAbsences::default(), each: Arc::default() }
     }
 
-    pub(crate) fn add(&self, id: LockHash, name: &str, keys: KeysHandle, settings: SettingsHandle) {
-        self.each().push(ClusterHandle { id, name: name.to_owned(), keys, settings, running: None });
+    pub(crate) fn add(&self, id: LockHash, name: &str) {
+        self.each().push(ClusterHandle {
+            id,
+            name: name.to_owned(),
+            keys: None,
+            settings: None,
+            running: None,
+        });
     }
 
     pub(crate) fn remove(&self, id: LockHash) {
         self.each().retain(|handle| handle.id != id);
+        self.absences.remove(id);
     }
 
+    /// Accepts requests about the files of a cluster.
+    pub(crate) fn set_opened(&self, id: LockHash, keys: KeysHandle, settings: SettingsHandle) {
+        if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
+            (handle.keys, handle.settings) = (Some(keys), Some(settings));
+        }
+    }
+
+    /// Accepts requests that need a running cluster, such as exits.
     pub(crate) fn set_running(&self, id: LockHash, handles: RunningHandles) {
+        self.absences.add(id, handles.absence.clone());
         if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
             handle.running = Some(Arc::new(handles));
         }
@@ -75,14 +75,16 @@ impl ClusterHandles {
     /// Handle for the key shares of a cluster.
     pub(crate) fn keys(&self, wanted: Option<LockHash>) -> Result<KeysHandle, UiError> {
         let each = self.each();
-        Ok(which(&each, wanted)?.map_or_else(|| self.no_cluster.clone(), |handle| handle.keys.clone()))
+        Ok(which(&each, wanted)?
+            .and_then(|handle| handle.keys.clone())
+            .unwrap_or_else(|| self.no_cluster.clone()))
     }
 
     /// Handle for the settings of a cluster. `None`: no cluster was requested.
     pub(crate) fn settings(&self, wanted: Option<LockHash>) -> Result<Option<SettingsHandle>, UiError> {
         let each = self.each();
         let handle = wanted.map(|_| which(&each, wanted)).transpose()?.flatten();
-        Ok(handle.map(|handle| handle.settings.clone()))
+        Ok(handle.and_then(|handle| handle.settings.clone()))
     }
 
     /// Handles of a running cluster.
@@ -133,14 +135,16 @@ mod tests {
         let (handles, id) = (ClusterHandles::new(keys()), |id| LockHash::new([id; 32]));
         let code = |wanted| handles.keys(wanted).err().map(|error| error.code);
         assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
-        handles.add(id(1), "one", keys(), settings());
+        handles.add(id(1), "one");
+        handles.set_opened(id(1), keys(), settings());
         assert_eq!((code(None), code(Some(id(1))), code(Some(id(2)))), (None, None, Some(ErrorCode::NotReady)));
         assert_eq!(
             handles.running(None).err().map(|error| error.code),
             Some(ErrorCode::NotReady),
             "not open yet"
         );
-        handles.add(id(2), "two", keys(), settings());
+        handles.add(id(2), "two");
+        handles.set_opened(id(2), keys(), settings());
         assert_eq!((code(None), code(Some(id(2)))), (Some(ErrorCode::ValueRefused), None));
         assert!(handles.keys(None).unwrap_err().remedy.contains("one and two"));
         handles.remove(id(1));

@@ -9,7 +9,7 @@ use hearth_status::{Publisher, duty_cause};
 use hearth_text::text;
 use hearth_types::Duty;
 
-use crate::peer_protocols::{PeerProtocolsHandle, told};
+use crate::peer_protocols::{PeerProtocolsHandle, own_account, told};
 use crate::status::DutyFinder;
 
 /// Combines our account with those of the other operators, and finds the cause.
@@ -20,7 +20,7 @@ pub(super) async fn explain(
     publisher: &Publisher,
 ) -> Result<ExplainDutyReply, UiError> {
     let duty = Duty { slot: request.slot, kind: request.kind };
-    let (others, own) = tokio::join!(peers.explain(duty), past_duties.find(request.cluster, duty));
+    let (others, own) = tokio::join!(peers.explain(duty), own_account(past_duties, request.cluster, duty));
     let others = others?;
     let view = publisher.current();
     let cluster = view.clusters.iter().find(|cluster| cluster.id == request.cluster);

@@ -210,7 +210,7 @@ async fn quiet_hours_allow_only_critical_alerts() {
         let (mut dispatcher, handle) =
             AlertDispatcher::new(folder.path(), installation, Lifetime::of(folder.path()));
         dispatcher.local = |_| Moment { day: 1, minute: 3 * 60 };
-        let posted = dispatcher.posted();
+        let posted = dispatcher.channel_state();
         tokio::spawn(dispatcher.run(publisher.watch()));
         (handle, posted)
     };
@@ -308,7 +308,7 @@ async fn unreadable_channels_raise_an_alert_and_are_not_replaced() {
     let publisher = Publisher::new(judge(NodeView::default()));
     let installation = Arc::new(Installation::at(folder.path().join("state")));
     let (dispatcher, handle) = AlertDispatcher::new(folder.path(), installation, Lifetime::of(folder.path()));
-    let mut posted = dispatcher.posted();
+    let mut posted = dispatcher.channel_state();
     tokio::spawn(dispatcher.run(publisher.watch()));
     let refused = handle.show().await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::Unreadable);

@@ -14,6 +14,7 @@ use hearth_runtime::run_blocking;
 use hearth_types::{OperatorIndex, UnixMillis};
 
 use super::{CharterHandle, by_author};
+use crate::facts;
 use crate::metrics::Metrics;
 
 /// Hours until the results of an hour are complete: that hour, and one for the chain.
@@ -58,7 +59,7 @@ impl CharterHandle {
             Ok::<_, UiError>((report, target))
         };
         let (report, target) = run_blocking(work).await.ok()?;
-        metrics.month(&report);
+        facts::show_month(&report, metrics);
         let (budget, target) = (report.budget?, target?);
         let hour = now.get() / HOUR_MS + 1;
         let day = hour.saturating_sub(DAY_HOURS)..hour;

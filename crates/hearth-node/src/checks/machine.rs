@@ -6,7 +6,7 @@ use hearth_api::checks::PowerSource;
 use starship_battery::{Battery, Manager, State};
 use sysinfo::{MemoryRefreshKind, RefreshKind, System};
 
-use crate::battery::Power;
+use super::Power;
 
 const MIB: u64 = 1 << 20;
 

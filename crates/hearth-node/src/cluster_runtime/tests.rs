@@ -1,4 +1,5 @@
 use hearth_api::logs::LogsRequest;
+use hearth_api::secret::Secret;
 use hearth_cluster::{Creation, Keys, create_cluster};
 use hearth_types::ForkVersion;
 use tracing_subscriber::layer::SubscriberExt;

@@ -13,7 +13,7 @@ use hearth_types::{ChainSpec, Gwei, UnixMillis, ValidatorPubkey};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::status::{ClusterEvent, ClusterStatusSender};
+use crate::status::{ClusterStatusSender, ViewPart};
 
 /// Epochs between two checks once the planned stake is deposited.
 const EPOCHS_WHEN_COMPLETE: u32 = 8;
@@ -68,7 +68,7 @@ impl StakeWatch {
                         before = Some(step.clone());
                     }
                     let queue = start.map(|start| progress(start, &self.spec, clock::now()));
-                    self.status.send(ClusterEvent::Stake(step, least, queue, validators));
+                    self.status.show(ViewPart::Stake(step, least, queue, validators));
                     pause
                 }
                 Err(failure) => {

@@ -14,7 +14,7 @@ use hearth_obol::wire::state_note::StateNote;
 use hearth_text::text;
 use hearth_types::{BeaconClients, LockHash, OperatorClients, OperatorIndex, ShareIndex, UnixMillis};
 
-use crate::status::reported::{condition, title};
+use crate::reported::{condition, title};
 
 /// Time without a message after which this node reports that it does not see an operator.
 const UNSEEN_MS: u64 = 3 * 60_000;

@@ -18,6 +18,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Registry, Unit};
 
 use super::names;
+pub(crate) use month::Fraction;
 use month::MonthMetrics;
 
 /// Histogram buckets in seconds, from loopback to a duty with several rounds.
@@ -80,7 +81,7 @@ struct GenerationLabel {
 
 /// Metrics of one cluster. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct Metrics {
+pub struct Metrics {
     consensus_duration: Family<DutyLabel, Histogram>,
     consensus_decided_rounds: Family<DutyLabel, Gauge>,
     broadcast_delay: Family<DutyLabel, Histogram>,

@@ -25,7 +25,7 @@ const BOUNDS: Bounds =
     Bounds { connections: 16, idle: Duration::from_secs(5), answer: Duration::from_secs(10) };
 
 impl Registered {
-    #[cfg(test)]
+    /// Content of the page.
     pub(crate) fn text(&self) -> String {
         encoded(&lock(&self.registry))
     }

@@ -10,10 +10,9 @@ use std::time::Duration;
 use hearth_api::duty::OnChain;
 use hearth_api::view::NodeView;
 use hearth_duties::{DutyEvent, Failure, Round, Stage};
-use hearth_obol::charter::{Budget, ClusterSize, MonthlyReport, monthly_report};
 use hearth_status::{Publisher, judge};
 use hearth_testkit::{cluster_view, operator, skip};
-use hearth_types::{Duty, LockHash, Slot, UnixMillis};
+use hearth_types::{Duty, LockHash, Slot};
 use serde_json::{Value, json};
 use tokio::process::Command;
 use tokio::time::{Instant, sleep};
@@ -21,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::rules::{JOB, Rule, all};
 use super::*;
-use crate::metrics::{Registered, StatusMetrics, names, severity_label};
+use crate::metrics::{Fraction, Registered, StatusMetrics, names, severity_label};
 
 /// Time limit for Prometheus to start and to read the metrics twice.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -52,7 +51,7 @@ async fn registered() -> Registered {
         &OnChain { delays: vec![Some(1), None], best: Some(1), settled: true, network: None },
         None,
     );
-    cluster.month(&month());
+    cluster.month(Some(Fraction { part: 22_000, whole: 67_500 }), std::iter::empty());
 
     let alert = json!({"kind": {"code": "other_chain"}, "cluster": null, "severity": "critical", "since_ms": 1,
         "recovering_since_ms": null, "resolved_ms": null, "title": "t", "text": "", "action": null, "why": "",
@@ -65,15 +64,6 @@ async fn registered() -> Registered {
     let watcher = Publisher::new(judge(view)).watch();
     status.follow(watcher).await;
     registered
-}
-
-/// A month with a charter.
-fn month() -> MonthlyReport {
-    let (id, genesis, epoch_ms) = (LockHash::new([1; 32]), UnixMillis::new(0), 384_000);
-    let cluster = ClusterSize { id, operators: 4, needed: 3, genesis, epoch_ms };
-    let mut report = monthly_report(&cluster, "2026-11".parse().unwrap(), []);
-    report.budget = Some(Budget { allowed: 67_500, used: 45_500 });
-    report
 }
 
 /// Queries of the dashboard.

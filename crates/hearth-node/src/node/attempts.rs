@@ -7,40 +7,42 @@ use std::time::Duration;
 
 use hearth_cluster::{PreviousCluster, left_clusters, previous_clusters, start_changed_clusters};
 use hearth_history::ClusterReplacement;
+use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
-use hearth_setup::{ClusterImporter, SettingsHandle};
+use hearth_setup::ClusterImporter;
 use tokio_util::sync::CancellationToken;
 
-use super::cluster_set::{ClusterSet, Ended, clusters_of};
+use super::cluster_set::{ClusterSet, Ended};
 use super::waiting::{wait, wait_for_power};
-use crate::event::Observer;
 use crate::left_out::FailedClusters;
 use crate::lifetime::Lifetime;
+use crate::obol_error::ObolError;
 use crate::run_error::RunError;
-use crate::signing::SignerPlace;
+use crate::runner::{RunnerFolder, RunnerKind, runner_folders};
 use crate::status::StatusEvent;
 use crate::status_service::StatusService;
 
 /// Parts shared by the clusters of a node, across all attempts to run them.
-pub(super) struct NodeContext<'a> {
+pub(super) struct Attempts<'a> {
     pub(super) folder: &'a Arc<DataFolder>,
     pub(super) lifetime: &'a Lifetime,
-    pub(super) settings_handle: &'a SettingsHandle,
+    pub(super) installation: &'a Arc<Installation>,
     pub(super) importer: &'a ClusterImporter,
-    pub(super) signer: SignerPlace,
+    pub(super) obol: Arc<dyn RunnerKind>,
+    /// Other protocols.
+    pub(super) others: Vec<Arc<dyn RunnerKind>>,
     pub(super) status: &'a StatusService,
-    pub(super) observer: Arc<dyn Observer>,
     /// Whether the node keeps running without a working cluster.
-    pub(super) patient: bool,
+    pub(super) stays_without_cluster: bool,
     pub(super) pause: &'a (dyn Fn(u32) -> Duration + Send + Sync),
 }
 
-impl NodeContext<'_> {
+impl Attempts<'_> {
     /// Adds the changed clusters whose old key shares have stopped. Shows those that this operator has left.
     /// Returns the folder of a replaced cluster that does not continue, and whether a later attempt may change
     /// that.
     async fn follow_changes(&self, failed: &mut FailedClusters) -> (Option<PathBuf>, bool) {
-        let (home, installation) = (self.folder.path().to_owned(), Arc::clone(&self.signer.installation));
+        let (home, installation) = (self.folder.path().to_owned(), Arc::clone(self.installation));
         let read = tokio::task::spawn_blocking(move || {
             let started = start_changed_clusters(&home, &installation);
             (started, previous_clusters(&home), left_clusters(&home))
@@ -63,7 +65,7 @@ impl NodeContext<'_> {
         previous.iter().for_each(|previous| self.status.follow(replacement(previous)));
         if !may_follow {
             for folder in &left {
-                failed.add(folder, RunError::Replaced(folder.clone()).to_string());
+                failed.add(folder, ObolError::Replaced(folder.clone()).to_string());
             }
         }
         (left.into_iter().next(), may_follow)
@@ -71,38 +73,35 @@ impl NodeContext<'_> {
 
     /// Runs the clusters until `stop`. `waits`: a cluster or a beacon node is missing.
     pub(super) async fn run(self, waits: bool, stop: CancellationToken) -> Result<(), RunError> {
-        let Self { folder, settings_handle, importer, status, .. } = self;
+        let Self { folder, importer, status, .. } = self;
+        let settings_handle = &status.settings;
+        let kinds: Vec<_> = std::iter::once(&self.obol).chain(&self.others).cloned().collect();
         let (mut failed, mut attempts) = (FailedClusters::new(status.events.clone()), 0_u32);
         loop {
             let (replaced, may_follow) = self.follow_changes(&mut failed).await;
-            let list = || clusters_of(folder);
-            let mut clusters = if waits && !may_follow {
-                wait(list, settings_handle, importer, status, &stop).await?
-            } else {
-                list()?
-            };
+            let list = || runner_folders(&kinds, folder.path());
+            let mut clusters =
+                if waits && !may_follow { wait(list, importer, status, &stop).await? } else { list()? };
             if stop.is_cancelled() {
                 return Ok(());
             }
             if clusters.is_empty() {
                 // Opening it returns the best error.
-                clusters.push(replaced.unwrap_or_else(|| folder.path().to_owned()));
+                let path = replaced.unwrap_or_else(|| folder.path().to_owned());
+                clusters.push(RunnerFolder { path, kind: Arc::clone(&self.obol) });
             }
             settings_handle.set_waiting(false);
             importer.set_waiting(false);
-            let (home, settings, signer) =
-                (Arc::clone(folder), settings_handle.in_effect(), self.signer.clone());
             let set = ClusterSet {
-                home,
-                settings,
-                signer,
+                home: folder,
+                settings: settings_handle.in_effect(),
                 status,
                 pause: self.pause,
                 failed: &mut failed,
                 failures: Vec::new(),
-                key_share_folders: BTreeMap::new(),
+                runners: BTreeMap::new(),
             };
-            match Box::pin(set.run(&clusters, Arc::clone(&self.observer), stop.clone())).await {
+            match Box::pin(set.run(&clusters, stop.clone())).await {
                 Ok(Ended::Stopped) => return Ok(()),
                 Ok(Ended::Restart) => {
                     attempts = 0;
@@ -113,7 +112,7 @@ impl NodeContext<'_> {
                     wait_for_power(clusters, status, self.lifetime, &stop).await;
                     continue;
                 }
-                Err(error) if self.patient && !matches!(error, RunError::Broken(_)) => {
+                Err(error) if self.stays_without_cluster && !matches!(error, RunError::Broken(_)) => {
                     attempts = attempts.saturating_add(1);
                     tracing::warn!(%error, next_try_s = (self.pause)(attempts).as_secs(), "no cluster runs, waiting");
                 }

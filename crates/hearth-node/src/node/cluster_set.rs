@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::select_all;
+use futures::FutureExt;
+use futures::future::{BoxFuture, select_all};
 use hearth_api::view::StartStep;
-use hearth_beacon::{BeaconNodes, ChainEvent};
+use hearth_beacon::BeaconNodes;
 use hearth_cluster::settings::Settings;
-use hearth_duties::Input;
 use hearth_history::chain_search::ChainSearch;
-use hearth_home::folder::{DataFolder, FolderError, cluster_folders};
+use hearth_home::folder::DataFolder;
 use hearth_types::{ChainSpec, LockHash, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -21,25 +21,17 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
 use super::beacon_connection::{Connection, confirm, connect, watch};
-use crate::cluster_runtime::{OpenCluster, RunningCluster};
 use crate::driver_error::DriverError;
-use crate::event::Observer;
 use crate::fork_restart;
 use crate::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
 use crate::known_chain::KnownChain;
 use crate::left_out::FailedClusters;
-use crate::metrics::{Metrics, Registered};
+use crate::metrics::Registered;
 use crate::recent_log::CLUSTER_SPAN;
 use crate::run_error::RunError;
-use crate::signing::SignerPlace;
-use crate::status::{Followed, StatusEvent};
+use crate::runner::{Duties, Opening, Runner, RunnerFolder};
+use crate::status::{Followed, Membership, StatusEvent, StatusSender};
 use crate::status_service::StatusService;
-use crate::task_result::TaskResult;
-
-pub(super) fn clusters_of(folder: &DataFolder) -> Result<Vec<PathBuf>, FolderError> {
-    cluster_folders(folder.path())
-        .map_err(|source| FolderError::Unlisted { path: folder.path().to_owned(), source })
-}
 
 /// Reason for the end of running clusters.
 pub(super) enum Ended {
@@ -53,73 +45,92 @@ pub(super) enum Ended {
 
 /// Runs several clusters in parallel. A cluster that fails to start is skipped and shown, and tried again.
 pub(super) struct ClusterSet<'a> {
-    pub(super) home: Arc<DataFolder>,
+    pub(super) home: &'a Arc<DataFolder>,
     pub(super) settings: Settings,
-    pub(super) signer: SignerPlace,
     pub(super) status: &'a StatusService,
     pub(super) pause: &'a (dyn Fn(u32) -> Duration + Send + Sync),
     /// Clusters shown as failed.
     pub(super) failed: &'a mut FailedClusters,
     /// Clusters that failed to start, with their errors.
-    pub(super) failures: Vec<(PathBuf, RunError)>,
-    /// Folders with the key shares of these validators.
-    pub(super) key_share_folders: BTreeMap<ValidatorPubkey, PathBuf>,
+    pub(super) failures: Vec<(RunnerFolder, RunError)>,
+    /// Folder of the only runner that each validator may have.
+    pub(super) runners: BTreeMap<ValidatorPubkey, PathBuf>,
 }
+
+/// Runner that the host has admitted.
+struct Admitted {
+    folder: RunnerFolder,
+    id: LockHash,
+    name: String,
+    runner: Box<dyn Runner>,
+}
+
+impl Admitted {
+    /// Checks that the beacon nodes follow its network.
+    fn check_network(&self, spec: &ChainSpec) -> Result<(), RunError> {
+        let cluster = self.runner.network();
+        match spec.forks.forks().first().map(|genesis| genesis.version) {
+            Some(chain) if chain != cluster => Err(RunError::OtherNetwork { cluster, chain }),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Duties of a started cluster.
+type Work = BoxFuture<'static, Result<(), DriverError>>;
 
 /// Parts shared by the clusters that run at the same time.
 struct Shared {
-    chain: (Arc<BeaconNodes>, Arc<ChainSpec>),
-    observer: Arc<dyn Observer>,
+    beacon: Arc<BeaconNodes>,
+    spec: Arc<ChainSpec>,
     registered: Registered,
     receivers: ClusterReceivers,
+    /// Whether the log names the cluster.
+    are_several: bool,
+    /// Ends all of them.
+    stop: CancellationToken,
 }
 
 impl Shared {
-    /// Starts the duties of an opened cluster, which the view already has.
-    async fn start(
-        &self,
-        cluster: OpenCluster,
-        metrics: Metrics,
-        status: &StatusService,
-    ) -> Result<RunningCluster, RunError> {
-        let id = cluster.id();
-        let observed = (Arc::clone(&self.observer), metrics.clone());
-        // Large, and awaited once for each cluster.
-        let started = Box::pin(cluster.start(self.chain.clone(), observed, status)).await;
-        match &started {
-            Ok(running) => self.receivers.add(id, (running.driver.results.sender.clone(), metrics)),
-            Err(_) => status.remove_cluster(id),
-        }
-        started
+    /// Starts a cluster that the view already has. Removes it there after an error.
+    async fn start(&mut self, cluster: Admitted, status: &StatusService) -> Result<Work, RunError> {
+        let id = cluster.id;
+        let started = async {
+            cluster.check_network(&self.spec)?;
+            let Admitted { name, runner, .. } = cluster;
+            let metrics = self.registered.cluster(id, &name);
+            let services = status.services(id, metrics.clone(), &self.beacon, &self.spec);
+            let Duties { listener, work } = runner.start(services, self.stop.clone()).await?;
+            self.receivers.add(id, listener, metrics);
+            let span =
+                if self.are_several { tracing::info_span!(CLUSTER_SPAN, name) } else { tracing::Span::none() };
+            Ok(work.instrument(span).boxed())
+        };
+        started.await.inspect_err(|_| status.remove_cluster(id))
     }
 }
 
 impl ClusterSet<'_> {
     pub(super) async fn run(
         mut self,
-        clusters: &[PathBuf],
-        observer: Arc<dyn Observer>,
+        clusters: &[RunnerFolder],
         stop: CancellationToken,
     ) -> Result<Ended, RunError> {
         let (status, events) = (self.status, &self.status.events);
         events.send(StatusEvent::Starting(StartStep::KeyShares));
         let mut opened = Vec::new();
-        for path in clusters {
+        for folder in clusters {
             // Key derivation takes long. After a stop, the end of the process closes what it has opened.
             let cluster = tokio::select! {
-                cluster = OpenCluster::open(&self.home, path, &self.settings, &self.signer, events) => cluster,
+                cluster = self.open(folder, events) => cluster,
                 () = stop.cancelled() => return Ok(Ended::Stopped),
             };
-            match cluster.and_then(|cluster| refuse_duplicates(cluster, &mut self.key_share_folders)) {
+            match cluster {
                 Ok(cluster) => {
-                    status.add_cluster(
-                        cluster.membership(),
-                        cluster.keys(),
-                        cluster.settings(&status.settings),
-                    );
+                    status.add_cluster(&*cluster.runner);
                     opened.push(cluster);
                 }
-                Err(error) => self.leave_out(path, error),
+                Err(error) => self.leave_out(folder.clone(), error),
             }
         }
         if opened.is_empty() {
@@ -147,9 +158,7 @@ impl ClusterSet<'_> {
         let known = KnownChain::read(self.home.path(), fits);
         let connected = tokio::select! {
             connected = connect(&self.settings, events, &stop, Some(&known)) => connected,
-            _ = select_all(opened.iter().map(|cluster| Box::pin(cluster.signer_ended()))) => {
-                Err(DriverError::Signer.into())
-            }
+            (failure, ..) = select_all(opened.iter().map(|cluster| cluster.runner.failed())) => Err(failure.into()),
         };
         let connected = match connected {
             Ok(connected) => connected,
@@ -157,30 +166,29 @@ impl ClusterSet<'_> {
         };
         let Some(Connection { beacon, spec, is_confirmed }) = connected else { return Ok(Ended::Stopped) };
         let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
-        let mut ready = Vec::new();
-        for cluster in opened {
-            match cluster.check_network(&spec) {
-                Ok(()) => ready.push((registered.cluster(cluster.id(), cluster.name()), cluster)),
-                Err(error) => {
-                    status.remove_cluster(cluster.id());
-                    self.leave_out(cluster.path(), error);
-                }
-            }
-        }
-        let (chain, receivers) = ((Arc::clone(&beacon), Arc::clone(&spec)), ClusterReceivers::default());
-        let shared = Shared { chain, observer, registered, receivers: receivers.clone() };
-        let mut running = Vec::new();
-        for (metrics, cluster) in ready {
-            let path = cluster.path().to_owned();
-            match shared.start(cluster, metrics, status).await {
-                Ok(cluster) => running.push(cluster),
-                Err(error) => self.leave_out(&path, error),
-            }
-        }
-        let Some(local) = running.first().map(|RunningCluster { driver, .. }| &driver.local) else {
-            return Err(self.first_error());
+        let (ending, receivers) = (stop.child_token(), ClusterReceivers::default());
+        let mut shared = Shared {
+            beacon: Arc::clone(&beacon),
+            spec: Arc::clone(&spec),
+            registered,
+            receivers: receivers.clone(),
+            are_several: clusters.len() > 1,
+            stop: ending.clone(),
         };
-        let place_in_line = (local.me(), local.cluster().operators);
+        let (mut running, mut place_in_line) = (Vec::new(), None);
+        for cluster in opened {
+            let (folder, Membership { me, operators, .. }) =
+                (cluster.folder.clone(), cluster.runner.membership());
+            match shared.start(cluster, status).await {
+                Ok(work) => {
+                    running.push(work);
+                    place_in_line.get_or_insert((me, operators));
+                }
+                Err(error) => self.leave_out(folder, error),
+            }
+        }
+        let Some(place_in_line) = place_in_line else { return Err(self.first_error()) };
+
         let (chain_search, wanted) = ChainSearch::new();
         let wanted = (wanted, status.watch_list.subscribe());
         let (statuses, watched) = (beacon.status(), Arc::clone(&beacon));
@@ -193,7 +201,6 @@ impl ClusterSet<'_> {
         if is_confirmed {
             events.send(StatusEvent::Running);
         }
-        let ending = stop.child_token();
         let (ends, of) = (ending.clone(), receivers.clone());
         let view = (events.clone(), status.watch());
         let saving = status.battery.clone().stop_clusters(move || of.ids(), view, ending.clone());
@@ -204,26 +211,16 @@ impl ClusterSet<'_> {
                 }
                 ends.cancel();
             };
-            let on_event = |event: ChainEvent| {
-                // A cluster whose queue is full attests at the deadline, and gets new duties in the next epoch.
-                finds.clusters.send(|| {
-                    TaskResult::Input(match event {
-                        ChainEvent::BlockCame(slot) => Input::HeadReceived(slot),
-                        ChainEvent::Head(slot, root) => Input::Head(slot, root),
-                        ChainEvent::ProposersChanged => Input::Reorganised,
-                    })
-                });
-            };
             tokio::join!(
-                watch(&watched, on_event),
+                watch(&watched, |event| finds.clusters.send(event)),
                 run_searches(&watched, Arc::clone(&chain), wanted, &finds),
                 renewal,
                 saving
             );
         });
         let (starts, started) = mpsc::channel(1);
-        let retries = Box::pin(self.try_again(shared, starts, ending.clone()));
-        let (outcome, ()) = tokio::join!(work(running, (clusters.len() > 1, started), &ending), retries);
+        let retries = Box::pin(self.try_again(shared, starts));
+        let (outcome, ()) = tokio::join!(work(running, started, &ending), retries);
         watching.abort();
         beacon.finish().await;
         outcome?;
@@ -238,17 +235,33 @@ impl ClusterSet<'_> {
         Ok(Ended::Restart)
     }
 
-    fn leave_out(&mut self, path: &Path, error: RunError) {
-        log_failure(path, &error);
-        self.failed.add(path, error.to_string());
-        self.failures.push((path.to_owned(), error));
+    /// Opens a runner, unless another one has one of its validators. Both would sign for it.
+    async fn open(&mut self, folder: &RunnerFolder, events: &StatusSender) -> Result<Admitted, RunError> {
+        let path = &folder.path;
+        let runner =
+            folder.kind.open(Opening { path, home: self.home, settings: &self.settings, events }).await?;
+        let facts = runner.membership().facts;
+        let validators = || facts.validators.iter().map(|validator| validator.pubkey);
+        if let Some(other) =
+            validators().filter_map(|validator| self.runners.get(&validator)).find(|other| *other != path)
+        {
+            return Err(RunError::Twice { one: path.clone(), other: other.clone() });
+        }
+        self.runners.extend(validators().map(|validator| (validator, path.clone())));
+        Ok(Admitted { folder: folder.clone(), id: facts.cluster, name: facts.name, runner })
+    }
+
+    fn leave_out(&mut self, folder: RunnerFolder, error: RunError) {
+        log_failure(&folder.path, &error);
+        self.failed.add(&folder.path, error.to_string());
+        self.failures.push((folder, error));
     }
 
     /// Marks all these clusters as failed with one error.
-    fn give_up(self, opened: &[OpenCluster], error: RunError) -> RunError {
+    fn give_up(self, opened: &[Admitted], error: RunError) -> RunError {
         for cluster in opened {
-            self.status.remove_cluster(cluster.id());
-            self.failed.add(cluster.path(), error.to_string());
+            self.status.remove_cluster(cluster.id);
+            self.failed.add(&cluster.folder.path, error.to_string());
         }
         error
     }
@@ -263,29 +276,16 @@ fn log_failure(path: &Path, error: &RunError) {
     tracing::error!(folder = %path.display(), %error, "cluster failed to start");
 }
 
-/// Rejects a cluster whose key shares another folder of this node has as well.
-fn refuse_duplicates(
-    cluster: OpenCluster,
-    folders: &mut BTreeMap<ValidatorPubkey, PathBuf>,
-) -> Result<OpenCluster, RunError> {
-    let is_another = |folder: &&PathBuf| folder.as_path() != cluster.path();
-    if let Some(other) = cluster.validators().filter_map(|validator| folders.get(validator)).find(is_another) {
-        return Err(RunError::Twice { one: cluster.path().to_owned(), other: other.clone() });
-    }
-    folders.extend(cluster.validators().map(|validator| (*validator, cluster.path().to_owned())));
-    Ok(cluster)
-}
-
 /// Performs the duties of all clusters until `stop`, also of those that start `later`. If one of them fails,
 /// the others finish their duties and the node ends, so that the service manager restarts it.
 async fn work(
-    clusters: Vec<RunningCluster>,
-    (several, mut later): (bool, mpsc::Receiver<RunningCluster>),
+    clusters: Vec<Work>,
+    mut later: mpsc::Receiver<Work>,
     stop: &CancellationToken,
 ) -> Result<(), DriverError> {
     let (mut working, mut outcome) = (JoinSet::new(), Ok(()));
     for cluster in clusters {
-        working.spawn(perform(cluster, several, stop.clone()));
+        working.spawn(cluster);
     }
     loop {
         tokio::select! {
@@ -294,27 +294,9 @@ async fn work(
                 outcome = outcome.and(ended.unwrap_or(Err(DriverError::Fault)));
             }
             Some(cluster) = later.recv() => {
-                working.spawn(perform(cluster, several, stop.clone()));
+                working.spawn(cluster);
             }
             else => return outcome,
         }
     }
-}
-
-/// Performs the duties of a cluster until `stop`. `several`: the log names the cluster.
-fn perform(
-    RunningCluster { driver, name, guards }: RunningCluster,
-    several: bool,
-    stop: CancellationToken,
-) -> impl Future<Output = Result<(), DriverError>> + Send + 'static {
-    let span = if several { tracing::info_span!(CLUSTER_SPAN, name) } else { tracing::Span::none() };
-    let cluster = async move {
-        let outcome = driver.run(stop).await;
-        if outcome == Err(DriverError::Disk) {
-            // The signer still has the database open, so the folder stays locked until the process ends.
-            std::mem::forget(guards);
-        }
-        outcome
-    };
-    cluster.instrument(span)
 }

@@ -1,13 +1,12 @@
 //! Waits while no cluster can run: for a cluster, a beacon node or power.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::view::StartStep;
 use hearth_history::chain_search::ChainSearch;
 use hearth_home::clock;
 use hearth_home::folder::FolderError;
-use hearth_setup::{ClusterImporter, SettingsHandle};
+use hearth_setup::ClusterImporter;
 use hearth_types::LockHash;
 use tokio_util::sync::CancellationToken;
 
@@ -15,6 +14,7 @@ use super::beacon_connection::{Connection, connect, watch};
 use crate::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
 use crate::lifetime::Lifetime;
 use crate::run_error::RunError;
+use crate::runner::RunnerFolder;
 use crate::status::{Followed, StatusEvent};
 use crate::status_service::StatusService;
 
@@ -22,13 +22,12 @@ use crate::status_service::StatusService;
 /// beacon nodes, compares watched validators, and applies new settings at once. Returns the folders of the
 /// clusters.
 pub(super) async fn wait(
-    list: impl Fn() -> Result<Vec<PathBuf>, FolderError>,
-    settings_handle: &SettingsHandle,
+    list: impl Fn() -> Result<Vec<RunnerFolder>, FolderError>,
     importer: &ClusterImporter,
     status: &StatusService,
     stop: &CancellationToken,
-) -> Result<Vec<PathBuf>, RunError> {
-    let events = &status.events;
+) -> Result<Vec<RunnerFolder>, RunError> {
+    let (events, settings_handle) = (&status.events, &status.settings);
     tracing::info!("no cluster yet, waiting for setup");
     loop {
         let (changed, arrived) = (settings_handle.changed(), importer.arrived());

@@ -161,7 +161,7 @@ fn operator(folder: PathBuf, obol_api: Option<String>) -> (Arc<ObolApi>, Signing
         settings: SettingsHandle::new(&folder, settings),
         options,
         id,
-        identity: Arc::new(identity),
+        identity,
         cluster,
         plan,
         registrations: RegistrationFile::in_folder(&folder, GENESIS),

@@ -7,14 +7,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::join_all;
-use hearth_api::duty::Trace;
+use hearth_api::duty::{DutyOutcome, Trace};
 use hearth_api::error::UiError;
 use hearth_api::explain::{Account, OperatorAccount};
 use hearth_api::settings::ExplainDuties;
 use hearth_obol::wire::duty_account::{DUTY_FRAME_BYTES, DUTY_PROTOCOL, DutyAccount, ask, read_request};
 use hearth_p2p::{Host, Reply, SendError};
 use hearth_setup::SettingsHandle;
-use hearth_types::{Duty, OperatorIndex};
+use hearth_types::{Duty, LockHash, OperatorIndex};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -161,12 +161,34 @@ impl PeerProtocol for DutyAccounts {
     ) -> Option<Effect> {
         let ((duties, duty), cluster) = (self.accept(from, question, Instant::now())?, node.id);
         node.tasks.spawn(async move {
-            if let Some(account) = duties.find(cluster, duty).await {
+            if let Some(account) = own_account(&duties, cluster, duty).await {
                 reply.send(account.write());
             }
         });
         None
     }
+}
+
+/// Our account of a duty. `None`: the node does not know it, or it has no result yet.
+pub(crate) async fn own_account(duties: &DutyFinder, cluster: LockHash, duty: Duty) -> Option<DutyAccount> {
+    let record = duties.find(cluster, duty).await?;
+    let Trace { fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms } = record.trace;
+    let code = match record.outcome {
+        DutyOutcome::Missed { code, .. } => Some(code),
+        DutyOutcome::Waiting | DutyOutcome::Sent => None,
+    };
+    Some(DutyAccount {
+        fetched_ms,
+        agreed_ms,
+        signed_ms,
+        complete_ms,
+        sent_ms,
+        leader: record.leader,
+        round: record.round,
+        signers: record.signers,
+        code,
+        clock_offset_ms: duties.clock_offset_ms().and_then(|offset_ms| i32::try_from(offset_ms).ok()),
+    })
 }
 
 #[cfg(test)]

@@ -24,7 +24,7 @@ use tokio::sync::oneshot;
 
 use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
-use crate::status::ClusterEvent;
+use crate::status::ViewPart;
 
 /// Sender for the reply to a proposal.
 type ProposalReply = oneshot::Sender<Result<SetFeeRecipientReply, UiError>>;
@@ -156,12 +156,12 @@ impl FeeRecipientStore {
         }
     }
 
-    pub(crate) fn news(&self) -> ClusterEvent {
+    pub(crate) fn news(&self) -> ViewPart {
         let proposal = |ProposedFeeRecipient { fee_recipient, operators }| FeeRecipientProposal {
             fee_recipient: checksum_address(&fee_recipient),
             operators: operators.into_iter().map(|operator| operator.share().get()).collect(),
         };
-        ClusterEvent::FeeProposal(self.votes.proposal().map(proposal))
+        ViewPart::FeeProposal(self.votes.proposal().map(proposal))
     }
 
     /// Handles a proposal of the owner. Nothing is told or sent before it is on disk.
@@ -217,7 +217,7 @@ impl FeeRecipientStore {
                 let agreed =
                     is_in_force || is_changed || address.is_some_and(|one| self.votes.has_enough_votes(one));
                 let operators = match self.news() {
-                    ClusterEvent::FeeProposal(Some(proposal)) if !agreed => proposal.operators,
+                    ViewPart::FeeProposal(Some(proposal)) if !agreed => proposal.operators,
                     _ => Vec::new(),
                 };
                 let _unheard = reply.send(Ok(SetFeeRecipientReply { agreed, operators }));
@@ -242,7 +242,7 @@ impl FeeRecipientStore {
     /// Handles new votes. `before`: number of the change that was valid before them.
     fn follow(&mut self, before: u64, node: &NodeContext<'_>) -> Option<Effect> {
         self.is_new = true;
-        node.status.send(self.news());
+        node.status.show(self.news());
         let is_changed = self.votes.changes() > before;
         if is_changed {
             self.known_s = seconds(clock::now());

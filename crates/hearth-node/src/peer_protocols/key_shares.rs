@@ -11,8 +11,9 @@ use hearth_types::OperatorIndex;
 use tokio::time::Instant;
 
 use super::{Effect, NodeContext, PeerProtocol, ProtocolEvent};
+use crate::facts;
 use crate::signing::FreeRequest;
-use crate::status::{ClusterEvent, KeyShareCheck};
+use crate::status::{KeyShareCheck, ViewPart};
 
 /// Shortest time between two proofs for one operator. It may ask twice when it reconnects.
 const RARELY: Duration = Duration::from_secs(5);
@@ -36,7 +37,7 @@ impl KeyShareProofs {
     /// Stores the result of a challenge.
     pub(super) fn store(&mut self, from: OperatorIndex, check: KeyShareCheck, node: &NodeContext<'_>) {
         self.shown.insert(from, Instant::now());
-        node.status.send(ClusterEvent::KeyShares(from, check));
+        node.status.show(ViewPart::KeyShares(from, check));
     }
 
     /// Challenges a peer if its proof is missing or old.
@@ -53,7 +54,7 @@ impl KeyShareProofs {
                     // A pairing takes a millisecond.
                     let judge = move || challenge.judge(&answer, (&cluster, id), (peer, me), &spec);
                     let Ok(held) = tokio::task::spawn_blocking(judge).await else { return };
-                    KeyShareCheck::Answered(held)
+                    facts::key_share_check(held)
                 }
                 Err(SendError::Unsupported) => KeyShareCheck::Unable,
                 // The next round retries.

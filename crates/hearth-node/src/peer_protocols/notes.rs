@@ -22,7 +22,9 @@ use tokio::time::Instant;
 use super::operator_notes::OperatorNotes;
 use super::rounds::Rounds;
 use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
-use crate::status::ClusterEvent;
+use crate::facts;
+use crate::reported::node_condition;
+use crate::status::ViewPart;
 use silence::has_notes_for_others;
 
 /// Notes of all operators, in memory and on disk.
@@ -110,17 +112,20 @@ impl NoteBook {
     }
 
     /// Notes for the status view.
-    pub(crate) fn events(&self) -> [ClusterEvent; 3] {
+    pub(crate) fn parts(&self) -> [ViewPart; 3] {
         let about = self.notes.of_kind(ABOUT_NOTE);
-        let about = about.filter_map(|(author, note)| Some((author, AboutNote::read(&note)?)));
-        let states = self.notes.of_kind(STATE_NOTE);
-        let states = states.filter_map(|(author, note)| Some((author, StateNote::read(&note)?, note.at)));
+        let about =
+            about.filter_map(|(author, note)| Some((author.share().get(), AboutNote::read(&note)?.clients)));
+        let states = self.notes.of_kind(STATE_NOTE).filter_map(|(author, note)| {
+            Some((author.share().get(), node_condition(&StateNote::read(&note)?, note.at, clock::now())?))
+        });
         let deposits = self.notes.of_kind(DEPOSIT_NOTE);
-        let deposits = deposits.filter_map(|(author, note)| Some((author, DepositNote::read(&note)?, note.at)));
+        let deposits =
+            deposits.filter_map(|(author, note)| facts::deposit(author, DepositNote::read(&note)?, note.at));
         [
-            ClusterEvent::About(about.collect()),
-            ClusterEvent::States(states.collect()),
-            ClusterEvent::DepositNotes(deposits.collect()),
+            ViewPart::About(about.collect()),
+            ViewPart::States(states.collect()),
+            ViewPart::DepositNotes(deposits.collect()),
         ]
     }
 
@@ -158,12 +163,14 @@ impl NoteBook {
     /// Shows the notes after a change.
     fn show(&self, node: &NodeContext<'_>) {
         self.publish();
-        for event in self.events() {
-            if let ClusterEvent::States(states) = &event {
-                node.metrics.operator_states(states.iter().map(|(operator, state, _)| (*operator, state)));
-            }
-            node.status.send(event);
-        }
+        self.parts().into_iter().for_each(|part| node.status.show(part));
+        let states =
+            self.notes.of_kind(STATE_NOTE).filter_map(|(author, note)| Some((author, StateNote::read(&note)?)));
+        node.metrics.operator_states(states.flat_map(|(author, state)| {
+            facts::state_fields(&state)
+                .into_iter()
+                .filter_map(move |(field, value)| Some((author, field, value?)))
+        }));
     }
 
     /// Handles notes from a peer. Their faults are counted and have no other effect.

@@ -18,6 +18,7 @@ use super::peer_programs::PeerPrograms;
 use super::{Effect, NodeContext, PeerProtocol};
 use crate::event::NodeEvent;
 use crate::evidence::EquivocationProof;
+use crate::facts;
 use crate::status::{ClusterEvent, OwnChain};
 
 /// Reason for not signing while another program uses this node's key.
@@ -123,7 +124,7 @@ impl PeerInfoHandle {
             nickname: self.nickname.clone(),
             presence: presence.unwrap_or_default(),
             duplicate_instance: duplicate,
-            chain: self.chain.as_ref().map(|chain| chain.access(now)),
+            chain: self.chain.as_ref().map(|chain| facts::chain_access(chain.access(now))),
             peer_addresses,
             latest_fork: ForkName::LATEST.number(),
         }
@@ -287,7 +288,8 @@ impl PeerProtocol for PeerInfoHandle {
                     node.host.store_shared_addresses(from, *operator, addresses);
                 }
                 let accusation = self.programs.record(from, (&info, offset_ms), node.spec);
-                node.status.send(ClusterEvent::PeerInfo(from, Box::new(info), offset_ms));
+                node.status
+                    .send(ClusterEvent::Program(from, Box::new(facts::program(info, offset_ms, node.id))));
                 // A duplicate instance explains two votes.
                 report_peer(from, has_duplicate).or(accusation.map(Effect::Accuse))
             }

@@ -55,8 +55,9 @@ mod tests {
         let (operators, now) = (home.node.operators.clone(), clock::now());
         let (folder, installation) = (home.cluster(), home.installation());
         let mut protocols = PeerProtocols::open(
-            (&folder, &installation),
-            (node.id, node.cluster, &operators),
+            &folder,
+            &installation,
+            Members { id: node.id, cluster: node.cluster, node_keys: &operators },
             &Settings::default(),
             node.spec,
             node.status,

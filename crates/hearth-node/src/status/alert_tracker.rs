@@ -8,7 +8,6 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
 use hearth_api::runbook::RunbookStep;
 use hearth_api::view::{NodeView, StartStep};
-use hearth_p2p::Rejections;
 use hearth_status::{Absence, AlertEngine, Situation, SsvStatus, Transition, runbook, waiting};
 use hearth_text::text;
 use hearth_types::system::System;
@@ -95,9 +94,8 @@ impl AlertTracker {
     }
 
     /// Stores the connections to a cluster that this node rejected in the last minute.
-    pub(super) fn store_rejections(&mut self, cluster: LockHash, rejections: &Rejections) {
-        let source = rejections.main_source().map(|source| source.to_string());
-        self.engine.store_rejections(cluster, rejections.count, source);
+    pub(super) fn store_rejections(&mut self, cluster: LockHash, count: u32, source: Option<String>) {
+        self.engine.store_rejections(cluster, count, source);
     }
 
     /// Updates the alerts from the view, and marks operators in it that do not sign. The view lists the muted

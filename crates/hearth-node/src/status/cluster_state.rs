@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::absence::AbsencesView;
 use hearth_api::beacons::BeaconView;
-use hearth_api::checks::RouterState;
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::{DutyMark, DutyRecord, Mark};
@@ -17,7 +16,6 @@ use hearth_crypto::k1::checksum_address;
 use hearth_duties::DutyEvent;
 use hearth_history::Balances;
 use hearth_history::chain_search::BalancesQuery;
-use hearth_p2p::PortMappingState;
 use hearth_slashing::SigningReadiness;
 use hearth_status::Absence;
 use hearth_types::{
@@ -30,10 +28,11 @@ use super::dependencies::DependencyFacts;
 use super::deposit::DepositFacts;
 use super::duty_log::{DutyLog, DutyResult};
 use super::epochs::{EpochCheck, Pause, Unchecked};
-use super::event::{ClusterEvent, SigningObstacle};
+use super::event::{ClusterEvent, PlannedStart, SigningObstacle};
+use super::finding::Finding;
 use super::membership::Membership;
-use super::peers::{away, connected, contradicted, peer_info, ping};
-use super::reported::node_condition;
+use super::peers::{away, connected, contradicted, describe, ping};
+use super::view_part::ViewPart;
 use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
 
 /// Data of a cluster that its view does not contain.
@@ -44,7 +43,7 @@ pub(super) struct ClusterState {
     /// Progress of the startup check, and its time.
     readiness: Option<(SigningReadiness, UnixMillis)>,
     /// Latest time at which the new key shares of a changed cluster sign, if its operators switch as planned.
-    planned_start: Option<UnixMillis>,
+    planned_start: Option<PlannedStart>,
     /// Operators whose old key shares keep the new ones from signing.
     awaited_operators: Vec<u8>,
     /// Reason for not signing because of a duplicate instance.
@@ -191,25 +190,12 @@ impl ClusterState {
         now: UnixMillis,
     ) -> Option<DutyResult> {
         match event {
-            ClusterEvent::Past(past) => {
-                self.duty_log.remember(past);
-                cluster.strip = self.duty_log.strip();
-            }
-            ClusterEvent::Checked(before) => self.epochs.restore(before),
-            ClusterEvent::Balances(last) => self.balances = Some(last),
-            // Handled by the task that owns the history and the alerts.
-            ClusterEvent::Attested(_)
-            | ClusterEvent::BalancesUpdated(_)
-            | ClusterEvent::SsvRead(_)
-            | ClusterEvent::ConnectionsRejected(_) => {}
+            // The alerts have these.
+            ClusterEvent::SsvRead(_) | ClusterEvent::ConnectionsRejected(..) => {}
+            ClusterEvent::Part(part) => self.show(cluster, part),
             ClusterEvent::Obstacle(obstacle, error) => {
                 self.obstacles.remove(&obstacle);
                 self.obstacles.extend(error.map(|error| (obstacle, error)));
-            }
-            ClusterEvent::Effectiveness(effectiveness) => cluster.effectiveness = effectiveness,
-            ClusterEvent::Earnings(earnings) => cluster.earnings = *earnings,
-            ClusterEvent::Outlook(outlook) => {
-                cluster.upcoming = UpcomingDuties { block_ms: cluster.upcoming.block_ms, ..outlook };
             }
             ClusterEvent::SigningReadiness(readiness) => {
                 let since = self.readiness.filter(|(before, _)| {
@@ -227,8 +213,6 @@ impl ClusterState {
                 cluster.signed_elsewhere = u32::try_from(validators.len()).unwrap_or(u32::MAX);
                 self.stopped = validators;
             }
-            ClusterEvent::FeeProposal(proposal) => cluster.fee_wish = proposal,
-            ClusterEvent::LacksBuilders => cluster.gloas.lacks_builders = true,
             ClusterEvent::FeeRecipients(paid) => {
                 let paid: BTreeMap<ValidatorPubkey, ExecutionAddress> = paid.into_iter().collect();
                 for validator in &mut self.facts.validators {
@@ -237,39 +221,7 @@ impl ClusterState {
                     }
                 }
             }
-            ClusterEvent::Stake(step, stake, queue, validators) => {
-                (cluster.deposit.step, cluster.deposit.stake) = (step, stake);
-                (cluster.deposit.queue, cluster.deposit.validators) = (queue, validators);
-            }
-            ClusterEvent::About(notes) => {
-                let reported =
-                    notes.into_iter().map(|(operator, about)| (operator.share().get(), about.clients));
-                self.dependencies.reported = reported.collect();
-            }
-            ClusterEvent::States(states) => {
-                for seat in &mut cluster.seats {
-                    let state = states.iter().find(|(operator, ..)| operator.share().get() == seat.number);
-                    seat.condition = state.and_then(|(_, state, at)| node_condition(state, *at, now));
-                }
-            }
-            ClusterEvent::Absences(absences) => {
-                let AbsencesView { contacts, informed, signed, .. } = std::mem::take(&mut cluster.absences);
-                cluster.absences = AbsencesView { contacts, informed, signed, ..*absences };
-            }
-            ClusterEvent::Contacts(contacts, informed) => {
-                (cluster.absences.contacts, cluster.absences.informed) = (contacts, informed);
-            }
             ClusterEvent::Contradicted(operator) => contradicted(cluster, operator, now),
-            ClusterEvent::DisclosureDecided(decided) => self.disclosure_decided = decided,
-            ClusterEvent::DepositNotes(notes) => self.deposit.notes = notes,
-            ClusterEvent::KeyShares(operator, shown) => {
-                self.deposit.shown.insert(operator.share().get(), shown);
-            }
-            ClusterEvent::Confirmed(operators) => self.deposit.confirmed = operators,
-            ClusterEvent::Described(descriptions) => self.dependencies.described = descriptions,
-            ClusterEvent::HasValidatorClient => self.dependencies.has_validator_client = true,
-            ClusterEvent::Budget(budget) => cluster.budget = budget,
-            ClusterEvent::Router(router) => cluster.router = router_state(router),
             ClusterEvent::Duty(report) => {
                 if let DutyEvent::Equivocated { operator, .. } = &report {
                     contradicted(cluster, *operator, now);
@@ -291,16 +243,6 @@ impl ClusterState {
                 if let Some(DutyResult::Finished(duty)) = &result {
                     self.epochs.add_result(spec?, duty);
                 }
-                cluster.strip = self.duty_log.strip();
-                return result;
-            }
-            ClusterEvent::OnChain(duty, on_chain) => {
-                let result = self.duty_log.on_chain(duty, on_chain);
-                cluster.strip = self.duty_log.strip();
-                return result;
-            }
-            ClusterEvent::Unseen(duty, validators, on_chain) => {
-                let result = self.duty_log.unseen(spec?, (duty, validators), on_chain);
                 cluster.strip = self.duty_log.strip();
                 return result;
             }
@@ -335,37 +277,92 @@ impl ClusterState {
                 self.deposit.chain.remove(&operator.share().get());
                 away(cluster, operator);
             }
-            ClusterEvent::Ping(operator, rtt, inbound) => ping(cluster, operator, (rtt, inbound), now),
-            ClusterEvent::Nicknames(names) => {
-                for seat in cluster.seats.iter_mut().filter(|seat| seat.nickname.is_none()) {
-                    seat.nickname = names.get(&seat.number).cloned();
-                }
-            }
-            ClusterEvent::PeerInfo(operator, info, offset_ms) => {
+            ClusterEvent::Ping(operator, rtt, inbound) => ping(cluster, operator, rtt, inbound, now),
+            ClusterEvent::Program(operator, program) => {
                 let (number, others) = (operator.share().get(), &mut self.deposit.other_lock);
-                if info.lock_hash == Some(cluster.id) {
-                    others.remove(&number)
-                } else {
+                if program.has_other_cluster {
                     others.insert(number)
+                } else {
+                    others.remove(&number)
                 };
-                self.deposit.chain.insert(number, info.chain);
-                peer_info(cluster, operator, *info, offset_ms);
+                self.deposit.chain.insert(number, program.chain);
+                describe(cluster, operator, *program);
             }
         }
         None
     }
-}
 
-fn router_state(router: PortMappingState) -> RouterState {
-    match router {
-        PortMappingState::NotAsked | PortMappingState::Searching => RouterState::Unknown,
-        PortMappingState::Silent => RouterState::Silent,
-        PortMappingState::Refuses(reason) => RouterState::Refuses { reason },
-        PortMappingState::Nested(address) => RouterState::Nested { address: address.to_string() },
-        PortMappingState::Open(opened) => {
-            let outside: BTreeSet<String> = opened.iter().map(|at| at.outside.to_string()).collect();
-            RouterState::Open { outside: outside.into_iter().collect() }
+    /// Replaces a part of the view.
+    fn show(&mut self, cluster: &mut ClusterView, part: ViewPart) {
+        match part {
+            ViewPart::LacksBuilders => cluster.gloas.lacks_builders = true,
+            ViewPart::Router(router) => cluster.router = router,
+            ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,
+            ViewPart::Stake(step, stake, queue, validators) => {
+                (cluster.deposit.step, cluster.deposit.stake) = (step, stake);
+                (cluster.deposit.queue, cluster.deposit.validators) = (queue, validators);
+            }
+            ViewPart::About(reported) => self.dependencies.reported = reported,
+            ViewPart::States(mut states) => {
+                cluster.seats.iter_mut().for_each(|seat| seat.condition = states.remove(&seat.number))
+            }
+            ViewPart::Absences(absences) => {
+                let AbsencesView { contacts, informed, signed, .. } = std::mem::take(&mut cluster.absences);
+                cluster.absences = AbsencesView { contacts, informed, signed, ..*absences };
+            }
+            ViewPart::Contacts(contacts, informed) => {
+                (cluster.absences.contacts, cluster.absences.informed) = (contacts, informed);
+            }
+            ViewPart::DisclosureDecided(decided) => self.disclosure_decided = decided,
+            ViewPart::DepositNotes(notes) => self.deposit.notes = notes,
+            ViewPart::KeyShares(operator, shown) => {
+                self.deposit.shown.insert(operator.share().get(), shown);
+            }
+            ViewPart::Confirmed(operators) => self.deposit.confirmed = operators,
+            ViewPart::Described(descriptions) => self.dependencies.described = descriptions,
+            ViewPart::HasValidatorClient => self.dependencies.has_validator_client = true,
+            ViewPart::Budget(budget) => cluster.budget = budget,
         }
+    }
+
+    /// Adds the result of a search to the view.
+    pub(super) fn add(
+        &mut self,
+        cluster: &mut ClusterView,
+        finding: Finding,
+        spec: Option<&ChainSpec>,
+    ) -> Option<DutyResult> {
+        match finding {
+            Finding::Past(past) => {
+                self.duty_log.remember(past);
+                cluster.strip = self.duty_log.strip();
+            }
+            Finding::Checked(before) => self.epochs.restore(before),
+            Finding::Nicknames(names) => {
+                for seat in cluster.seats.iter_mut().filter(|seat| seat.nickname.is_none()) {
+                    seat.nickname = names.get(&seat.number).cloned();
+                }
+            }
+            Finding::Balances(last) => self.balances = Some(last),
+            Finding::Effectiveness(effectiveness) => cluster.effectiveness = effectiveness,
+            Finding::Earnings(earnings) => cluster.earnings = *earnings,
+            Finding::Outlook(outlook) => {
+                cluster.upcoming = UpcomingDuties { block_ms: cluster.upcoming.block_ms, ..outlook };
+            }
+            Finding::OnChain(duty, on_chain) => {
+                let result = self.duty_log.on_chain(duty, on_chain);
+                cluster.strip = self.duty_log.strip();
+                return result;
+            }
+            Finding::Unseen(duty, validators, on_chain) => {
+                let result = self.duty_log.unseen(spec?, (duty, validators), on_chain);
+                cluster.strip = self.duty_log.strip();
+                return result;
+            }
+            // Handled by the task that owns the history.
+            Finding::Attested(_) | Finding::BalancesUpdated(_) => {}
+        }
+        None
     }
 }
 
@@ -434,7 +431,7 @@ mod tests {
             |gap| ClusterEvent::SigningReadiness(SigningReadiness::Waiting { gap, last: Epoch::new(1) });
         for (name, event, expected) in [
             ("unknown plan", waiting(HistoryGap::Renewed), false),
-            ("known plan", ClusterEvent::PlannedStart(start), true),
+            ("known plan", ClusterEvent::PlannedStart(PlannedStart { at: start, longest_ms: 3_600_000 }), true),
             ("restored backup", waiting(HistoryGap::Restored), false),
             ("new key shares", waiting(HistoryGap::Renewed), true),
             ("full disk", ClusterEvent::Obstacle(SigningObstacle::Record, Some("full".into())), false),

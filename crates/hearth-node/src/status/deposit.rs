@@ -5,13 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::deposit::{ChainCheck, DepositStep, DepositWord, LockCheck};
 use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
-use hearth_obol::wire::deposit_note::{DepositNote, DepositProgress};
-use hearth_obol::wire::key_shares::KeySharesHeld;
-use hearth_obol::wire::{CLIENT, ChainAccess};
-use hearth_types::{OperatorIndex, UnixMillis};
+use hearth_types::Gwei;
 
-use super::chain_access::reported;
-use super::event::KeyShareCheck;
+use super::membership::CLIENT;
+use super::view_part::KeyShareCheck;
 
 /// Growth of the stake that shows a deposit, in Gwei. The smallest deposit is twice as large. The rewards of an
 /// active validator also raise its stake, but slowly.
@@ -20,7 +17,7 @@ const DEPOSITED: u64 = 500_000_000;
 /// Notes and proofs of the operators, and confirmations of the owner.
 #[derive(Debug, Default)]
 pub(super) struct DepositFacts {
-    pub(super) notes: Vec<(OperatorIndex, DepositNote, UnixMillis)>,
+    pub(super) notes: Vec<(DepositWord, Gwei)>,
     /// Result of the key share challenge since each operator connected.
     pub(super) shown: BTreeMap<u8, KeyShareCheck>,
     /// Operators whose nodes reported another lock hash.
@@ -28,7 +25,7 @@ pub(super) struct DepositFacts {
     /// Operators whose lock the owner has confirmed as identical.
     pub(super) confirmed: BTreeSet<u8>,
     /// Access to the chain that each connected operator reported. `None`: its program does not report it.
-    pub(super) chain: BTreeMap<u8, Option<ChainAccess>>,
+    pub(super) chain: BTreeMap<u8, Option<ChainCheck>>,
 }
 
 impl DepositFacts {
@@ -44,18 +41,11 @@ impl DepositFacts {
         }
         let stake = cluster.deposit.stake;
         // Notes about a deposit that is on the chain have ended.
-        let is_next = |note: &DepositNote| {
-            note.progress != DepositProgress::NotMade
-                && stake < note.stake_before.saturating_add(DEPOSITED)
-                && cluster.deposit.step != DepositStep::Complete
+        let is_next = |before: &Gwei| {
+            stake < before.saturating_add(DEPOSITED) && cluster.deposit.step != DepositStep::Complete
         };
-        let notes = self.notes.iter().filter(|(_, note, _)| is_next(note));
-        let word = |(author, note, at): &(OperatorIndex, DepositNote, UnixMillis)| DepositWord {
-            seat: author.share().get(),
-            made: note.progress == DepositProgress::Made,
-            at_ms: at.get(),
-        };
-        cluster.deposit.said = notes.map(word).collect();
+        cluster.deposit.said =
+            self.notes.iter().filter(|(_, before)| is_next(before)).map(|(word, _)| *word).collect();
     }
 
     fn chain_of(&self, seat: &OperatorStatus) -> ChainCheck {
@@ -63,7 +53,7 @@ impl DepositFacts {
             _ if seat.state == OperatorState::Offline => ChainCheck::Offline,
             None => ChainCheck::Unknown,
             Some(_) if seat.misfit.is_some() => ChainCheck::Incompatible,
-            Some(Some(access)) => reported(*access),
+            Some(Some(access)) => *access,
             Some(None) if seat.client.as_deref() == Some(CLIENT) => ChainCheck::OlderVersion,
             Some(None) => ChainCheck::NotReported,
         }
@@ -79,11 +69,11 @@ impl DepositFacts {
         let here = matches!(seat.state, OperatorState::Here | OperatorState::Slow);
         let check = match self.shown.get(&seat.number) {
             None => LockCheck::Unknown,
-            Some(KeyShareCheck::Answered(KeySharesHeld::Yes)) if here => LockCheck::Proven,
-            Some(KeyShareCheck::Answered(KeySharesHeld::Yes)) => LockCheck::Unknown,
-            Some(KeyShareCheck::Answered(KeySharesHeld::OtherLock)) => LockCheck::OtherLock,
-            Some(KeyShareCheck::Answered(KeySharesHeld::No)) => LockCheck::NoKeyShare,
-            Some(KeyShareCheck::Answered(KeySharesHeld::InValidatorClient)) => LockCheck::InValidatorClient,
+            Some(KeyShareCheck::Held) if here => LockCheck::Proven,
+            Some(KeyShareCheck::Held) => LockCheck::Unknown,
+            Some(KeyShareCheck::OfAnotherCluster) => LockCheck::OtherLock,
+            Some(KeyShareCheck::Missing) => LockCheck::NoKeyShare,
+            Some(KeyShareCheck::InValidatorClient) => LockCheck::InValidatorClient,
             Some(KeyShareCheck::Unable) => match seat.client.as_deref() {
                 None => LockCheck::Unknown,
                 Some(CLIENT) => LockCheck::OlderVersion,
@@ -98,7 +88,6 @@ impl DepositFacts {
 #[cfg(test)]
 mod tests {
     use hearth_api::deposit::DepositQueue;
-    use hearth_types::Gwei;
 
     use super::*;
 
@@ -108,43 +97,36 @@ mod tests {
 
     #[test]
     fn lock_is_checked_by_proof_or_confirmed_by_the_owner() {
-        use KeySharesHeld::{InValidatorClient, No, OtherLock, Yes};
         let (hearth, charon) = (Some(CLIENT), Some("charon"));
         let here = OperatorState::Here;
         for (name, seat, shown, expected, confirmed) in [
             ("no reply", seat(None, here), None, LockCheck::Unknown, LockCheck::Unknown),
-            (
-                "proven",
-                seat(hearth, here),
-                Some(KeyShareCheck::Answered(Yes)),
-                LockCheck::Proven,
-                LockCheck::Proven,
-            ),
+            ("proven", seat(hearth, here), Some(KeyShareCheck::Held), LockCheck::Proven, LockCheck::Proven),
             (
                 "proven, then offline",
                 seat(hearth, OperatorState::Offline),
-                Some(KeyShareCheck::Answered(Yes)),
+                Some(KeyShareCheck::Held),
                 LockCheck::Unknown,
                 LockCheck::Unknown,
             ),
             (
                 "another lock",
                 seat(hearth, here),
-                Some(KeyShareCheck::Answered(OtherLock)),
+                Some(KeyShareCheck::OfAnotherCluster),
                 LockCheck::OtherLock,
                 LockCheck::OtherLock,
             ),
             (
                 "no key share",
                 seat(hearth, here),
-                Some(KeyShareCheck::Answered(No)),
+                Some(KeyShareCheck::Missing),
                 LockCheck::NoKeyShare,
                 LockCheck::NoKeyShare,
             ),
             (
                 "with a validator client",
                 seat(hearth, here),
-                Some(KeyShareCheck::Answered(InValidatorClient)),
+                Some(KeyShareCheck::InValidatorClient),
                 LockCheck::InValidatorClient,
                 LockCheck::Confirmed,
             ),
@@ -175,7 +157,7 @@ mod tests {
 
     #[test]
     fn operator_follows_the_chain_only_if_its_node_reports_it() {
-        use ChainAccess::{Following, NoBeaconNode, NoExecution, Syncing};
+        use ChainCheck::{Following, NoBeaconNode, NoExecution, Syncing};
         let (hearth, charon) = (Some(CLIENT), Some("charon"));
         let (here, offline) = (OperatorState::Here, OperatorState::Offline);
         for (name, seat, reported, expected) in [
@@ -220,13 +202,8 @@ mod tests {
     #[test]
     fn deposit_notes_count_until_the_deposit_is_on_the_chain() {
         let milli_eth = |amount: u64| Gwei::new(amount * 1_000_000);
-        let note = |progress| DepositNote { progress, stake_before: milli_eth(32_000) };
-        let (maya, sam) = (OperatorIndex::new(0).unwrap(), OperatorIndex::new(1).unwrap());
-        let at = UnixMillis::new(7);
-        let facts = DepositFacts {
-            notes: vec![(maya, note(DepositProgress::Made), at), (sam, note(DepositProgress::NotMade), at)],
-            ..DepositFacts::default()
-        };
+        let made = DepositWord { seat: 1, made: true, at_ms: 7 };
+        let facts = DepositFacts { notes: vec![(made, milli_eth(32_000))], ..DepositFacts::default() };
         let mut cluster = super::super::membership::tests::cluster();
         for (name, stake, said) in [
             ("unchanged", 32_000, 1),

@@ -4,39 +4,23 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::absence::AbsencesView;
 use hearth_api::alerts::Alert;
-use hearth_api::charter::BudgetStatus;
 use hearth_api::checks::KeepAwake;
-use hearth_api::contact::ContactView;
-use hearth_api::deposit::{DepositQueue, DepositStep};
-use hearth_api::duty::{DutyRecord, OnChain};
-use hearth_api::earnings::{EarningsView, UpcomingDuties};
-use hearth_api::fee_recipient::FeeRecipientProposal;
-use hearth_api::history::Effectiveness;
 use hearth_api::updates::UpdatesView;
 use hearth_api::view::{FailedCluster, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::{DutyEvent, ValidatorRecord};
-use hearth_history::chain_search::{ChainSearch, EpochsResult};
-use hearth_history::{BalanceUpdate, Balances, Checked, Nicknames};
-use hearth_obol::wire::PeerInfo;
-use hearth_obol::wire::about_note::AboutNote;
-use hearth_obol::wire::deposit_note::DepositNote;
-use hearth_obol::wire::key_shares::KeySharesHeld;
-use hearth_obol::wire::state_note::StateNote;
-use hearth_p2p::{PortMappingState, Rejections};
+use hearth_history::chain_search::ChainSearch;
 use hearth_slashing::SigningReadiness;
 use hearth_status::{Machine, SsvStatus};
 use hearth_text::text;
-use hearth_types::{
-    ChainSpec, Duty, ExecutionAddress, Gwei, LockHash, OperatorIndex, UnixMillis, ValidatorIndex,
-    ValidatorPubkey,
-};
+use hearth_types::{ChainSpec, Duty, ExecutionAddress, LockHash, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{Semaphore, mpsc, watch};
 
-use super::dependencies::Descriptions;
+use super::finding::Finding;
 use super::membership::Membership;
+use super::peers::PeerProgram;
+use super::view_part::ViewPart;
 
 /// Waiting events from which on dispensable ones are dropped.
 const EVENT_CAPACITY: usize = 4_096;
@@ -75,6 +59,8 @@ pub(crate) enum StatusEvent {
     Ssv(SsvStatus),
     /// Event of a cluster.
     Cluster(LockHash, ClusterEvent),
+    /// Result of a search for a cluster.
+    Found(LockHash, Finding),
 }
 
 /// Chain that the node follows.
@@ -85,36 +71,14 @@ pub(crate) struct Followed {
     pub(crate) chain_search: Option<ChainSearch>,
 }
 
-/// Event of a cluster.
+/// Fact that the runner of a cluster reports. None depends on its protocol.
 pub(crate) enum ClusterEvent {
-    /// The owner uses builders, but has listed none for the time from Gloas on.
-    LacksBuilders,
-    /// Results of duties before this start.
-    Past(Vec<DutyRecord>),
-    /// Last epoch in which every validator was checked before this start.
-    Checked(Option<Checked>),
-    /// Nicknames of the operators before this start.
-    Nicknames(Nicknames),
-    /// Balances of the validators before this start.
-    Balances(Option<Balances>),
-    /// Attestations on the chain while this node was offline.
-    Attested(EpochsResult),
     /// Error that stops this node from signing. `None`: it has ended.
     Obstacle(SigningObstacle, Option<String>),
-    /// Share of performed duties, from the history.
-    Effectiveness(Effectiveness),
-    /// New balances, with the earnings since the last ones.
-    BalancesUpdated(Box<BalanceUpdate>),
-    /// Balance and earnings, from the history.
-    Earnings(Box<EarningsView>),
-    /// Next sync committee and mean time between two blocks.
-    Outlook(UpcomingDuties),
-    /// State of the port mapping.
-    Router(PortMappingState),
     /// Progress of the startup check.
     SigningReadiness(SigningReadiness),
-    /// Latest time at which the new key shares of a changed cluster sign, if its operators switch as planned.
-    PlannedStart(UnixMillis),
+    /// The operators switch to new key shares.
+    PlannedStart(PlannedStart),
     /// Numbers of the operators whose old key shares keep the new ones of a changed cluster from signing.
     AwaitedOperators(Vec<u8>),
     /// Duplicate instance of this node. The text completes "This node does not sign: …". `None`: it has ended.
@@ -123,49 +87,23 @@ pub(crate) enum ClusterEvent {
     SignedElsewhere(BTreeSet<ValidatorPubkey>),
     /// Whether the node knows which validators SSV Network runs, or has no execution client to ask.
     SsvRead(bool),
-    /// Proposal for a new fee recipient, if there is one.
-    FeeProposal(Option<FeeRecipientProposal>),
     /// Fee recipients of the validators, if they differ from the lock.
     FeeRecipients(Vec<(ValidatorPubkey, ExecutionAddress)>),
-    /// Next step of the deposit by the state of the chain, the smallest stake of a validator, the progress of a
-    /// deposit in the queue, and the first validators that need the next one.
-    Stake(DepositStep, Gwei, Option<DepositQueue>, Vec<ValidatorPubkey>),
-    /// Facts that operators report about their nodes.
-    About(Vec<(OperatorIndex, AboutNote)>),
-    /// Conditions that nodes of operators report, with their times.
-    States(Vec<(OperatorIndex, StateNote, UnixMillis)>),
-    /// Absences of the operators, and live drills.
-    Absences(Box<AbsencesView>),
-    /// Ways to send messages to operators, and those who have got one.
-    Contacts(Vec<ContactView>, Vec<u8>),
     /// An operator signed notes that contradict each other.
     Contradicted(OperatorIndex),
-    /// Whether the owner has decided which facts about this node the other operators see.
-    DisclosureDecided(bool),
-    /// Notes of operators about the deposit, with their times.
-    DepositNotes(Vec<(OperatorIndex, DepositNote, UnixMillis)>),
-    /// Result of a key share challenge.
-    KeyShares(OperatorIndex, KeyShareCheck),
-    /// Numbers of operators whose lock the owner has confirmed as identical.
-    Confirmed(BTreeSet<u8>),
-    /// Programs and surroundings of the operators' nodes that the owner has typed in.
-    Described(Descriptions),
-    /// A validator client has the key shares of this operator.
-    HasValidatorClient,
-    /// Votes that the charter allows to be late or missing. `None`: no charter applies.
-    Budget(Option<BudgetStatus>),
     /// Progress of a duty.
     Duty(DutyEvent),
-    /// Result of a duty on the chain.
-    OnChain(Duty, OnChain),
-    /// The same for a duty of these validators in which this node took no part.
-    Unseen(Duty, Vec<ValidatorIndex>, OnChain),
     /// Next duty and next block, with their times.
-    Next { duty: Option<(Duty, UnixMillis)>, block: Option<(Duty, UnixMillis)> },
+    Next {
+        /// The duty.
+        duty: Option<(Duty, UnixMillis)>,
+        /// The block.
+        block: Option<(Duty, UnixMillis)>,
+    },
     /// State of the validators on the chain.
     Validators(Vec<ValidatorRecord>),
-    /// Connections that this node rejected in the last minute.
-    ConnectionsRejected(Rejections),
+    /// Number of connections that this node rejected in the last minute, and the source of most of them.
+    ConnectionsRejected(u32, Option<String>),
     /// A peer connected at this multiaddr.
     Connected(OperatorIndex, String),
     /// A peer disconnected.
@@ -174,17 +112,19 @@ pub(crate) enum ClusterEvent {
     Rejected(OperatorIndex),
     /// Round-trip time of a ping, and whether the peer had opened the connection.
     Ping(OperatorIndex, Duration, bool),
-    /// Peerinfo of a peer, and the lead of its clock over ours.
-    PeerInfo(OperatorIndex, Box<PeerInfo>, i64),
+    /// A peer has described its program.
+    Program(OperatorIndex, Box<PeerProgram>),
+    /// Finished part of the view.
+    Part(ViewPart),
 }
 
-/// Result of a key share challenge.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum KeyShareCheck {
-    /// The operator replied.
-    Answered(KeySharesHeld),
-    /// The operator's program does not support challenges.
-    Unable,
+/// Planned end of a pause for new key shares.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PlannedStart {
+    /// Latest time at which they sign.
+    pub(crate) at: UnixMillis,
+    /// Longest planned pause. A later start shows that a clock is or was wrong.
+    pub(crate) longest_ms: u64,
 }
 
 /// Cause that stops a node from signing until its owner acts.
@@ -218,8 +158,8 @@ impl ClusterEvent {
         matches!(
             self,
             Self::Ping(..)
-                | Self::PeerInfo(..)
-                | Self::ConnectionsRejected(_)
+                | Self::Program(..)
+                | Self::ConnectionsRejected(..)
                 | Self::Duty(DutyEvent::Misbehaved { .. } | DutyEvent::PrepareWithheld { .. })
         )
     }
@@ -227,7 +167,7 @@ impl ClusterEvent {
 
 /// Sends events to the status view. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct StatusSender(mpsc::Sender<StatusEvent>);
+pub struct StatusSender(mpsc::Sender<StatusEvent>);
 
 impl StatusSender {
     pub(crate) fn new() -> (Self, mpsc::Receiver<StatusEvent>) {
@@ -252,7 +192,7 @@ impl StatusSender {
 
 /// Sends events of a cluster to the status view. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct ClusterStatusSender {
+pub struct ClusterStatusSender {
     node: StatusSender,
     cluster: LockHash,
 }
@@ -261,6 +201,16 @@ impl ClusterStatusSender {
     /// Never waits, like [`StatusSender::send`].
     pub(crate) fn send(&self, event: ClusterEvent) {
         self.node.send(StatusEvent::Cluster(self.cluster, event));
+    }
+
+    /// Replaces a part of the view. Never waits.
+    pub(crate) fn show(&self, part: ViewPart) {
+        self.send(ClusterEvent::Part(part));
+    }
+
+    /// Reports the result of a search. Never waits.
+    pub(crate) fn found(&self, finding: Finding) {
+        self.node.send(StatusEvent::Found(self.cluster, finding));
     }
 
     /// Sender for events of the node.

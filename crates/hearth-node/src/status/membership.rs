@@ -8,9 +8,12 @@ use hearth_api::history::Effectiveness;
 use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
 use hearth_types::{OperatorIndex, operators_needed};
 
+/// Name of this program among operators.
+pub(super) const CLIENT: &str = "hearth";
+
 /// Opened cluster, for the view.
 #[derive(Clone, Debug)]
-pub(crate) struct Membership {
+pub struct Membership {
     pub(crate) me: OperatorIndex,
     pub(crate) operators: u8,
     pub(crate) nickname: String,
@@ -31,7 +34,7 @@ impl Membership {
                 nickname: own(&self.nickname),
                 me,
                 state: if me { OperatorState::Here } else { OperatorState::Unknown },
-                client: own("hearth"),
+                client: own(CLIENT),
                 version: own(env!("CARGO_PKG_VERSION")),
                 ..OperatorStatus::default()
             }

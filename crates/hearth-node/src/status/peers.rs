@@ -1,11 +1,10 @@
-//! Connections and peerinfo of the other operators' nodes in the view of a cluster.
+//! Connections and programs of the other operators' nodes in the view of a cluster.
 
 use std::time::Duration;
 
+use hearth_api::deposit::ChainCheck;
 use hearth_api::view::{ClusterView, ConnectionPath, OperatorState, OperatorStatus};
-use hearth_obol::wire::{GloasSupport, Incompatible, PeerInfo};
-use hearth_text::text;
-use hearth_types::{LockHash, OperatorIndex, UnixMillis};
+use hearth_types::{OperatorIndex, UnixMillis};
 
 /// A longer round-trip time counts as slow.
 const SLOW: Duration = Duration::from_millis(235);
@@ -42,7 +41,8 @@ pub(super) fn away(cluster: &mut ClusterView, operator: OperatorIndex) {
 pub(super) fn ping(
     cluster: &mut ClusterView,
     operator: OperatorIndex,
-    (rtt, inbound): (Duration, bool),
+    rtt: Duration,
+    inbound: bool,
     now: UnixMillis,
 ) {
     if let Some(seat) = seat(cluster, operator) {
@@ -53,34 +53,57 @@ pub(super) fn ping(
     }
 }
 
-pub(super) fn peer_info(cluster: &mut ClusterView, operator: OperatorIndex, info: PeerInfo, offset_ms: i64) {
-    let (cluster_id, number, gloas) = (cluster.id, operator.share().get(), &mut cluster.gloas);
-    for (numbers, support) in
-        [(&mut gloas.outdated, GloasSupport::Lacking), (&mut gloas.other_blocks, GloasSupport::Obol)]
+/// Program of another operator, as it describes itself.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PeerProgram {
+    /// Name of the program.
+    pub(crate) client: String,
+    /// Its version.
+    pub(crate) version: String,
+    /// Name of the operator. May be empty.
+    pub(crate) nickname: String,
+    /// Time of its start.
+    pub(crate) started_at: UnixMillis,
+    /// Lead of its clock over ours.
+    pub(crate) clock_offset_ms: i64,
+    /// Whether it belongs to another cluster.
+    pub(crate) has_other_cluster: bool,
+    /// Incompatibility with this node. The two still connect.
+    pub(crate) misfit: Option<String>,
+    /// Whether it follows the chain. `None`: it does not report that.
+    pub(crate) chain: Option<ChainCheck>,
+    /// Its support for Gloas.
+    pub(crate) gloas: GloasFit,
+}
+
+/// Support of another program for Gloas.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub(crate) enum GloasFit {
+    /// No problem is known.
+    #[default]
+    Fits,
+    /// It needs an update.
+    Outdated,
+    /// It exchanges blocks in another form.
+    OtherBlocks,
+}
+
+pub(super) fn describe(cluster: &mut ClusterView, operator: OperatorIndex, program: PeerProgram) {
+    let (number, gloas) = (operator.share().get(), &mut cluster.gloas);
+    for (numbers, fit) in
+        [(&mut gloas.outdated, GloasFit::Outdated), (&mut gloas.other_blocks, GloasFit::OtherBlocks)]
     {
         numbers.retain(|known| *known != number);
-        numbers.extend((info.gloas() == support).then_some(number));
+        numbers.extend((program.gloas == fit).then_some(number));
         numbers.sort_unstable();
     }
     if let Some(seat) = seat(cluster, operator) {
-        seat.version = Some(info.own_version().to_owned());
-        seat.started_ms = Some(info.started_at.get());
-        seat.misfit = misfit(&info, cluster_id);
-        seat.nickname = Some(info.nickname).filter(|name| !name.is_empty());
-        seat.client = Some(info.client);
-        seat.clock_offset_ms = Some(offset_ms);
-    }
-}
-
-/// Incompatibility of a peer's node with ours. The two still connect.
-fn misfit(info: &PeerInfo, ours: LockHash) -> Option<String> {
-    if info.lock_hash != Some(ours) {
-        return Some(text!("misfit.lock"));
-    }
-    match info.compatibility() {
-        Ok(()) => None,
-        Err(Incompatible::Unreadable(version)) => Some(text!("misfit.unreadable", version)),
-        Err(Incompatible::Unsupported(version)) => Some(text!("misfit.tooOld", version)),
+        seat.version = Some(program.version);
+        seat.started_ms = Some(program.started_at.get());
+        seat.misfit = program.misfit;
+        seat.nickname = Some(program.nickname).filter(|name| !name.is_empty());
+        seat.client = Some(program.client);
+        seat.clock_offset_ms = Some(program.clock_offset_ms);
     }
 }
 
@@ -122,7 +145,7 @@ mod tests {
         assert_eq!(states(&cluster), [Here, Unknown, Unknown, Unknown]);
         connected(&mut cluster, operator(1), "/ip4/10.0.0.2/tcp/3610", at(10));
         away(&mut cluster, operator(2));
-        ping(&mut cluster, operator(1), (Duration::from_millis(236), false), at(20));
+        ping(&mut cluster, operator(1), Duration::from_millis(236), false, at(20));
         assert_eq!(states(&cluster), [Here, Slow, Offline, Unknown]);
         mark_silent_peers(&mut cluster, START, at(FIRST_SEARCH_MS));
         assert_eq!(states(&cluster), [Here, Slow, Offline, Unknown]);
@@ -136,7 +159,7 @@ mod tests {
     fn peer_events_do_not_change_our_own_status() {
         let (mut cluster, before) = (cluster(), cluster());
         away(&mut cluster, operator(0));
-        ping(&mut cluster, operator(0), (Duration::from_secs(9), true), at(1));
+        ping(&mut cluster, operator(0), Duration::from_secs(9), true, at(1));
         away(&mut cluster, operator(200));
         assert_eq!(cluster, before);
     }
@@ -145,7 +168,7 @@ mod tests {
     fn successful_dial_in_is_remembered() {
         let (mut cluster, rtt) = (cluster(), Duration::from_millis(9));
         for (came_in, known) in [(false, false), (true, true), (false, true)] {
-            ping(&mut cluster, operator(1), (rtt, came_in), at(1));
+            ping(&mut cluster, operator(1), rtt, came_in, at(1));
             assert_eq!(cluster.seats[1].dialed_in, known);
         }
         away(&mut cluster, operator(1));

@@ -68,7 +68,7 @@ impl TestNode {
     fn start(folder: tempfile::TempDir, history: Option<History>, beacons: Vec<NodeStatus>) -> Self {
         let (events, received) = StatusSender::new();
         let alert_store = AlertStore::of(folder.path());
-        let (posted, watched) = watch::channel(ChannelState::default());
+        let (channel_state, watched) = watch::channel(ChannelState::default());
         let (statuses, watched_statuses) = watch::channel(beacons);
         let (chain_search, wanted) = ChainSearch::new();
         let mut task = StatusTask {
@@ -82,7 +82,7 @@ impl TestNode {
             alert_store,
             followed: None,
             machine: Machine::default(),
-            posted: watched,
+            channel_state: watched,
             socket_failed: None,
         };
         let facts = membership::tests::facts();
@@ -96,8 +96,8 @@ impl TestNode {
         );
         task.handle(StatusEvent::Chain(followed), start);
         task.handle(StatusEvent::Running, start);
-        task.handle_cluster(ID, ClusterEvent::Checked(None), start);
-        Self { task, statuses, wanted, notices: received, _posted: posted, folder, raised: Vec::new() }
+        task.handle_finding(ID, Finding::Checked(None), start);
+        Self { task, statuses, wanted, notices: received, _posted: channel_state, folder, raised: Vec::new() }
     }
 
     /// Restarts the node with other beacon nodes.
@@ -172,7 +172,7 @@ async fn night_of_sleep_is_one_alert_and_lowers_effectiveness() {
         let SearchRequest::Epochs(query) = wanted else { continue };
         asked += 1 + query.epochs.end().get() - query.epochs.start().get();
         let attested = EpochsResult { epochs: query.epochs, asked: 1, results: None };
-        node.task.handle_cluster(ID, ClusterEvent::Attested(attested), UnixMillis::new(25 * HOUR * SLOT_MS));
+        node.task.handle_finding(ID, Finding::Attested(attested), UnixMillis::new(25 * HOUR * SLOT_MS));
     }
     assert_eq!(asked, 8 * HOUR / SLOTS, "one duty in each epoch of the night");
     node.simulate(25 * HOUR..32 * HOUR, true);
@@ -201,7 +201,7 @@ async fn new_earnings_are_shown_at_once() {
         let balances = Balances { at_ms: at(to), validators, stakes: BTreeMap::new(), miss: None };
         let result = earned.map(|earned| Settlement { earned, ..Settlement::default() });
         let update = Box::new(BalanceUpdate { balances, from_ms: at(from), result });
-        node.task.handle_cluster(ID, ClusterEvent::BalancesUpdated(update), UnixMillis::new(at(to)));
+        node.task.handle_finding(ID, Finding::BalancesUpdated(update), UnixMillis::new(at(to)));
     }
     let now = UnixMillis::new(at(11));
     node.task.show(now);
@@ -231,8 +231,8 @@ async fn chain_decides_about_duties_that_this_node_did_not_know() {
         for epoch in asked {
             let on_chain = OnChain { delays: vec![delay], best: Some(1), settled: true, network: None };
             let duty = Duty::attester(Slot::new(epoch * SLOTS));
-            let unseen = ClusterEvent::Unseen(duty, vec![ValidatorIndex::new(7)], on_chain);
-            node.task.handle_cluster(ID, unseen, UnixMillis::new(24 * SLOTS * SLOT_MS));
+            let unseen = Finding::Unseen(duty, vec![ValidatorIndex::new(7)], on_chain);
+            node.task.handle_finding(ID, unseen, UnixMillis::new(24 * SLOTS * SLOT_MS));
         }
         let strip = &node.task.view.clusters[0].strip;
         assert_eq!(strip.iter().rev().take(3).map(|duty| duty.mark).collect::<Vec<_>>(), [mark; 3]);
@@ -379,7 +379,7 @@ fn nicknames_are_known_after_a_restart() {
     let mut node = TestNode::new(None, Vec::new());
     node.task.view.clusters[0].seats[2].nickname = Some("Priya".into());
     let names = [(2, "Sam".into()), (3, "someone else".into())];
-    node.task.handle_cluster(ID, ClusterEvent::Nicknames(names.into()), UnixMillis::new(0));
+    node.task.handle_finding(ID, Finding::Nicknames(names.into()), UnixMillis::new(0));
     let called: Vec<String> =
         node.task.view.clusters[0].seats.iter().map(hearth_api::view::OperatorStatus::called).collect();
     assert_eq!(called, ["Maya", "Sam", "Priya", "operator 4"]);

@@ -3,8 +3,7 @@
 use std::sync::PoisonError;
 
 use hearth_api::absence::AbsencesView;
-use hearth_obol::wire::state_note::StateNote;
-use hearth_types::{OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{OperatorIndex, ShareIndex};
 
 use super::{AbsenceLabel, Metrics, PeerLabel, StateLabel, peer};
 
@@ -34,15 +33,11 @@ impl Metrics {
         }
     }
 
-    /// Replaces the conditions that the operators' nodes report.
-    pub(crate) fn operator_states<'a>(&self, states: impl Iterator<Item = (OperatorIndex, &'a StateNote)>) {
+    /// Replaces the numbers that the operators' nodes report about their conditions, each with its name.
+    pub(crate) fn operator_states(&self, states: impl Iterator<Item = (OperatorIndex, &'static str, i64)>) {
         self.operator_state.clear();
-        for (operator, state) in states {
-            let peer = operator.share().get();
-            for (field, value) in state_fields(state) {
-                let Some(value) = value else { continue };
-                self.operator_state.get_or_create(&StateLabel { peer, field }).set(value);
-            }
+        for (operator, field, value) in states {
+            self.operator_state.get_or_create(&StateLabel { peer: operator.share().get(), field }).set(value);
         }
     }
 
@@ -55,26 +50,6 @@ impl Metrics {
     pub(crate) fn lost(&self, operator: OperatorIndex) {
         self.ping_success.get_or_create(&peer(operator)).set(0);
     }
-}
-
-/// Reported numbers with their names. Times are in seconds since 1970.
-fn state_fields(state: &StateNote) -> [(&'static str, Option<i64>); 10] {
-    let count = |number: usize| i64::try_from(number).unwrap_or(i64::MAX);
-    let seconds = |at: UnixMillis| i64::try_from(at.get() / 1_000).unwrap_or(i64::MAX);
-    let critical = |alerts: &Vec<(String, u32)>| alerts.iter().filter(|(_, severity)| *severity >= 3).count();
-    let (made, tested) = state.backup.unwrap_or_default();
-    [
-        ("started_seconds", state.program.as_ref().map(|(_, started)| seconds(*started))),
-        ("alerts", state.alerts.as_ref().map(|alerts| count(alerts.len()))),
-        ("critical_alerts", state.alerts.as_ref().map(|alerts| count(critical(alerts)))),
-        ("failed_checks", state.checks.map(|[.., failed]| failed.into())),
-        ("usable_beacon_nodes", state.beacon_nodes.map(|(usable, _)| usable.into())),
-        ("beacon_nodes", state.beacon_nodes.map(|(_, all)| all.into())),
-        ("disk_full_in_days", state.disk_full_in_days.flatten().map(i64::from)),
-        ("backup_seconds", made.map(seconds)),
-        ("backup_test_seconds", tested.map(seconds)),
-        ("unseen_operators", state.unseen.as_ref().map(|unseen| count(unseen.len()))),
-    ]
 }
 
 #[cfg(test)]
@@ -90,7 +65,6 @@ mod tests {
     fn reported_condition_disappears_with_its_note() {
         let metrics = Metrics::register(&mut Registry::default());
         let operator = OperatorIndex::new(1).unwrap();
-        let state = StateNote { beacon_nodes: Some((1, 2)), ..StateNote::default() };
         let page = || {
             let mut registry = Registry::default();
             registry.register("state", "", metrics.operator_state.clone());
@@ -98,7 +72,8 @@ mod tests {
             encode(&mut text, &registry).unwrap();
             text.lines().filter(|line| !line.starts_with('#')).count()
         };
-        metrics.operator_states([(operator, &state)].into_iter());
+        metrics
+            .operator_states([(operator, "usable_beacon_nodes", 1), (operator, "beacon_nodes", 2)].into_iter());
         let usable = StateLabel { peer: 2, field: "usable_beacon_nodes" };
         assert_eq!((page(), metrics.operator_state.get_or_create(&usable).get()), (2, 1));
         metrics.operator_states(std::iter::empty());

@@ -1,12 +1,11 @@
 //! Reason why this node does not sign for a cluster.
 
 use hearth_api::view::ClusterStage;
-use hearth_cluster::LONGEST_SWITCH_MS;
 use hearth_slashing::{HistoryGap, SigningReadiness};
 use hearth_text::{listed, text};
 use hearth_types::{ChainSpec, Epoch, UnixMillis};
 
-use super::{ClusterState, SigningObstacle};
+use super::{ClusterState, PlannedStart, SigningObstacle};
 
 /// Time of the startup check before the view shows that the node waits for its peers.
 const GRACE_MS: u64 = 20_000;
@@ -67,7 +66,7 @@ impl ClusterState {
 
     /// Sentence about a planned pause of the cluster. Needed at each update, for the reason of its missed duties.
     pub(in crate::status) fn pause(&mut self, now: UnixMillis) -> Option<String> {
-        let end = self.planned_start.filter(|_| self.pauses_as_planned(now))?;
+        let end = self.planned_start.filter(|_| self.pauses_as_planned(now))?.at;
         self.duty_log.paused_until = Some(now);
         Some(text!("health.plannedPause", time = hearth_home::clock::time_of_day(end, now)))
     }
@@ -78,8 +77,9 @@ impl ClusterState {
         let is_switching =
             matches!(self.readiness, Some((SigningReadiness::Waiting { gap: HistoryGap::Renewed, .. }, _)));
         let is_only_reason = self.duplicate.is_none() && self.obstacles.is_empty();
-        let end = self.planned_start.map(|start| start.saturating_add(EARLY_RESTART_MS));
-        let left_ms = end.map_or(0, |end| end.millis_since(now));
-        is_switching && is_only_reason && (1..=LONGEST_SWITCH_MS).contains(&left_ms)
+        let is_in_time = |PlannedStart { at, longest_ms }| {
+            (1..=longest_ms).contains(&at.saturating_add(EARLY_RESTART_MS).millis_since(now))
+        };
+        is_switching && is_only_reason && self.planned_start.is_some_and(is_in_time)
     }
 }

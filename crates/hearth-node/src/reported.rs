@@ -101,7 +101,7 @@ fn unseen(operators: &[OperatorIndex], informed: &[OperatorIndex]) -> String {
 }
 
 /// Condition of an operator's node for the view. `None`: it reports none.
-pub(super) fn node_condition(state: &StateNote, at: UnixMillis, now: UnixMillis) -> Option<NodeCondition> {
+pub(crate) fn node_condition(state: &StateNote, at: UnixMillis, now: UnixMillis) -> Option<NodeCondition> {
     let reported = |fact| Some(ReportedFact { fact, title: title(fact), text: condition(fact, state, now)? });
     let facts: Vec<_> = NodeFact::ALL.into_iter().filter_map(reported).collect();
     let shares = |operators: &Vec<OperatorIndex>| {

@@ -1,0 +1,98 @@
+//! What the host needs of a protocol that runs validators.
+//!
+//! The host finds folders, opens a runner for each, and admits those whose validators no other runner has. Once a
+//! beacon node is there, it lends them [`Services`]. A runner reports facts. The status view, alerts, history and
+//! metrics follow from these.
+
+mod obol;
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use hearth_cluster::settings::Settings;
+use hearth_home::folder::{DataFolder, FolderError};
+use hearth_types::ForkVersion;
+use tokio_util::sync::CancellationToken;
+
+use crate::driver_error::DriverError;
+use crate::inclusion::ChainListener;
+use crate::run_error::RunError;
+use crate::services::Services;
+use crate::status::{Membership, StatusSender};
+pub(crate) use obol::ObolKind;
+
+/// Protocol that runs validators.
+pub trait RunnerKind: Send + Sync {
+    /// Folders of its runners in a data folder.
+    fn folders(&self, home: &Path) -> io::Result<Vec<PathBuf>>;
+
+    /// Opens the runner of a folder. It signs nothing yet.
+    fn open<'a>(&'a self, opening: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>>;
+}
+
+/// Folder to open, in its node.
+pub struct Opening<'a> {
+    /// Folder of the runner. It may be the data folder itself.
+    pub path: &'a Path,
+    /// Data folder of the node.
+    pub home: &'a Arc<DataFolder>,
+    /// Settings of the node.
+    pub settings: &'a Settings,
+    /// Receives the steps of the start.
+    pub events: &'a StatusSender,
+}
+
+/// Opened cluster of any protocol.
+pub trait Runner: Send + Sync {
+    /// Its operators and validators.
+    fn membership(&self) -> Membership;
+
+    /// Genesis fork version of its network.
+    fn network(&self) -> ForkVersion;
+
+    /// Called once the host has admitted it, before the view shows it.
+    fn admitted(&self) {}
+
+    /// Waits until it fails before its start.
+    fn failed(&self) -> BoxFuture<'_, DriverError> {
+        Box::pin(std::future::pending())
+    }
+
+    /// Prepares its duties. They end after `stop`. A runner cancels it to restart all runners.
+    fn start(
+        self: Box<Self>,
+        services: Services,
+        stop: CancellationToken,
+    ) -> BoxFuture<'static, Result<Duties, RunError>>;
+}
+
+/// Duties of a started runner.
+pub struct Duties {
+    /// Receives news of the chain.
+    pub listener: ChainListener,
+    /// Performs them. After an error, the node ends.
+    pub work: BoxFuture<'static, Result<(), DriverError>>,
+}
+
+/// Folder of a runner, with its protocol.
+#[derive(Clone)]
+pub(crate) struct RunnerFolder {
+    pub(crate) path: PathBuf,
+    pub(crate) kind: Arc<dyn RunnerKind>,
+}
+
+/// Folders of all runners. Of two with the same validator, the earlier one runs.
+pub(crate) fn runner_folders(
+    kinds: &[Arc<dyn RunnerKind>],
+    home: &Path,
+) -> Result<Vec<RunnerFolder>, FolderError> {
+    let mut folders = Vec::new();
+    for kind in kinds {
+        let paths =
+            kind.folders(home).map_err(|source| FolderError::Unlisted { path: home.to_owned(), source })?;
+        folders.extend(paths.into_iter().map(|path| RunnerFolder { path, kind: Arc::clone(kind) }));
+    }
+    Ok(folders)
+}

@@ -1,0 +1,77 @@
+//! Clusters with Obol's protocol as runners.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use futures::future::BoxFuture;
+use hearth_home::folder::cluster_folders;
+use hearth_types::ForkVersion;
+use tokio_util::sync::CancellationToken;
+
+use super::{Duties, Opening, Runner, RunnerKind};
+use crate::api_handler::ClusterHandles;
+use crate::cluster_runtime::{ObolServices, OpenCluster};
+use crate::driver_error::DriverError;
+use crate::run_error::RunError;
+use crate::services::Services;
+use crate::signing::SignerPlace;
+use crate::status::Membership;
+
+/// Obol's protocol.
+pub(crate) struct ObolKind {
+    pub(crate) signer: SignerPlace,
+    pub(crate) node: ObolServices,
+    pub(crate) commands: ClusterHandles,
+}
+
+impl RunnerKind for ObolKind {
+    fn folders(&self, home: &Path) -> io::Result<Vec<PathBuf>> {
+        cluster_folders(home)
+    }
+
+    fn open<'a>(&'a self, opening: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>> {
+        let Opening { path, home, settings, events } = opening;
+        Box::pin(async move {
+            let cluster = OpenCluster::open(home, path, settings, &self.signer, events).await?;
+            Ok(Box::new(ObolRunner { cluster, node: self.node.clone(), commands: self.commands.clone() }) as _)
+        })
+    }
+}
+
+struct ObolRunner {
+    cluster: OpenCluster,
+    node: ObolServices,
+    commands: ClusterHandles,
+}
+
+impl Runner for ObolRunner {
+    fn membership(&self) -> Membership {
+        self.cluster.membership()
+    }
+
+    fn network(&self) -> ForkVersion {
+        self.cluster.network()
+    }
+
+    fn admitted(&self) {
+        let Self { cluster, node, commands } = self;
+        commands.set_opened(cluster.id(), cluster.keys(), cluster.settings(&node.settings));
+    }
+
+    fn failed(&self) -> BoxFuture<'_, DriverError> {
+        Box::pin(self.cluster.signer_ended())
+    }
+
+    fn start(
+        self: Box<Self>,
+        services: Services,
+        stop: CancellationToken,
+    ) -> BoxFuture<'static, Result<Duties, RunError>> {
+        let (id, Self { cluster, node, commands }) = (self.cluster.id(), *self);
+        Box::pin(async move {
+            let (running, handles) = cluster.start(services, node).await?;
+            commands.set_running(id, handles);
+            Ok(Duties { listener: running.listener(), work: Box::pin(running.run(stop)) })
+        })
+    }
+}
