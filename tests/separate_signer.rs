@@ -11,9 +11,10 @@ use std::time::{Duration, Instant};
 use hearth_api::alerts::AlertKind;
 use hearth_api::view::NodeView;
 use hearth_signer_process::{
-    AnyRequest, Chain, CloseGap, DutyMessages, KeySplitter, Message, OpenHistory, OpenShares, PublicShares,
-    Refusal, Registrations, Sign, SignFree,
+    AnyRequest, Chain, CloseGap, DutyMessages, Message, OpenHistory, OpenShares, PublicShares, Refusal,
+    Registrations, Sign, SignFree,
 };
+use hearth_ssv_owner::KeySplitter;
 use hearth_testkit::{skip, write_program};
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, TIMEOUT, create_cluster, hearth, new_chain, node_commands, open_window,

@@ -1,8 +1,8 @@
 //! Operators who want to restart at the same time.
 
-use hearth_sim::restarts::{Outcome, Setup, run};
-use hearth_sim::world::World;
 use hearth_types::faulty_tolerated;
+use hearth_world::restarts::{Outcome, Setup, run};
+use hearth_world::world::World;
 
 use super::{assert_safe, seeds};
 

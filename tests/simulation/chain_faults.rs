@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hearth_sim::world::{Disturbance, World};
+use hearth_world::world::{Disturbance, World};
 
 use crate::{assert_safe, seeds};
 
@@ -100,7 +100,7 @@ fn wrong_clocks_and_sleeping_computers_cause_no_conflict() {
 #[test]
 fn peers_report_the_lost_history_of_64_validators() {
     let mut world = World::seeded(2).slots_per_epoch(32).validators(64).with_history_queries().start();
-    world.forget(2, (40, 7_000), hearth_sim::world::Loss::Machine(34));
+    world.forget(2, (40, 7_000), hearth_world::world::Loss::Machine(34));
     world.restart(3, 50, 8_000, 300);
     world.run_until(100);
     assert_safe(&world);

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use hearth_sim::world::{Behaviour, Disturbance, Lie, Loss, World};
+use hearth_world::world::{Behaviour, Disturbance, Lie, Loss, World};
 use rand::seq::SliceRandom as _;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use hearth_duties::DrillEnd;
-use hearth_sim::world::World;
 use hearth_testkit::operator;
+use hearth_world::world::World;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 

@@ -8,10 +8,10 @@ use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_duties::DutyEvent;
 use hearth_obol::wire::duty_account::DutyAccount;
 use hearth_obol::wire::timing::first_leader;
-use hearth_sim::world::{Disturbance, World};
 use hearth_status::duty_cause;
 use hearth_testkit::cluster_view;
 use hearth_types::{Duty, DutyKind, OperatorIndex, Slot};
+use hearth_world::world::{Disturbance, World};
 
 use crate::seeds;
 

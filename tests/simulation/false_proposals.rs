@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 
 use hearth_duties::DutyEvent;
-use hearth_sim::world::{Behaviour, Lie, World};
 use hearth_types::Slot;
+use hearth_world::world::{Behaviour, Lie, World};
 
 use crate::{assert_safe, seeds};
 

@@ -15,10 +15,9 @@ use std::collections::BTreeSet;
 use hearth_duties::DutyEvent;
 use hearth_testkit::seeds;
 use hearth_types::Slot;
+use hearth_world::world::{Behaviour, Disturbance, Lie, World};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
-
-use hearth_sim::world::{Behaviour, Disturbance, Lie, World};
 
 const BYZANTINE: [Behaviour; 7] = [
     Behaviour::Mute,

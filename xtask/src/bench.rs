@@ -141,9 +141,9 @@ pub(crate) fn run(filter: &str) -> Result<()> {
         bail!("cannot replay duties; to see why: cargo bench --package hearth-tests --bench replay");
     }
     print_line("\nBytes from one operator to one other in an epoch:\n");
-    let status = cargo(["bench", "--quiet", "--package", "hearth-sim", "--bench", "traffic"]).status()?;
+    let status = cargo(["bench", "--quiet", "--package", "hearth-world", "--bench", "traffic"]).status()?;
     if !status.success() {
-        bail!("cannot count the bytes; to see why: cargo bench --package hearth-sim");
+        bail!("cannot count the bytes; to see why: cargo bench --package hearth-world");
     }
     unknown_peers
 }

@@ -134,7 +134,7 @@ pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
     })??;
     let Exported { lock_hash, operator, validators, history, warnings } = exported;
     // Opening the app must not start a second signer.
-    hearth_node::record_export(&data_dir);
+    hearth_monitor::lifetime::record_export(&data_dir);
     output::line(format!(
         "Created the .charon folder {} for {operator}, with {}.\n  lock hash {lock_hash}\n",
         folder.display(),

@@ -312,7 +312,7 @@ fn conclude(plan: &ChangePlan, result: &DkgResult, old: &Path, new: &Path) {
 /// sign for the same validators. Its owner can start it. A node with several clusters continues without this one.
 fn retire(old: &Path) {
     if node_above(old).is_none() {
-        hearth_node::record_export(old);
+        hearth_monitor::lifetime::record_export(old);
     }
 }
 
@@ -348,7 +348,10 @@ mod tests {
     fn only_the_owner_starts_the_old_node_again() {
         let old = tempfile::tempdir().unwrap();
         retire(old.path());
-        assert_eq!(hearth_node::stop_reason(old.path()), Some(hearth_node::StopReason::Export));
+        assert_eq!(
+            hearth_monitor::lifetime::stop_reason(old.path()),
+            Some(hearth_monitor::lifetime::StopReason::Export)
+        );
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
-use hearth_node::RecentLog;
+use hearth_monitor::recent_log::RecentLog;
 use hearth_types::typed::bare;
 use tracing::Subscriber;
 use tracing::level_filters::LevelFilter;

@@ -19,8 +19,8 @@ pub(crate) enum Command {
 
 pub(crate) fn run(command: Command) -> ExitCode {
     let file = match command {
-        Command::Rules => hearth_node::monitoring::rules(),
-        Command::Dashboard => hearth_node::monitoring::dashboard(),
+        Command::Rules => hearth_monitor::monitoring::rules(),
+        Command::Dashboard => hearth_monitor::monitoring::dashboard(),
     };
     output::line(file.trim_end());
     ExitCode::SUCCESS

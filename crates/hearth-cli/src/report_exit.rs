@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use hearth_home::folder::FolderError;
-use hearth_node::{ExitReport, report_exit};
+use hearth_monitor::channels::{ExitReport, report_exit};
 
 use crate::data_folder::data_folder;
 use crate::given::path;

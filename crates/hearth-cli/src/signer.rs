@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_signer_process::{run_signer, run_splitter};
+use hearth_signer_process::run_signer;
+use hearth_ssv_owner::run_splitter;
 
 use crate::installation::installation_with;
 use crate::run_again::path_of_this_program;

@@ -12,11 +12,11 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
-use hearth_cluster::ssv::{
+use hearth_ssv_owner::KeySplitter;
+use hearth_ssv_owner::commands::{
     KeysharesFile, OperatorKeyFile, OperatorPrivateKey, Operators, OwnerAddress, OwnerNonce, Registration,
     TypedOperators, check_output, check_own_shares, parse_operators, read_keyshares,
 };
-use hearth_signer_process::KeySplitter;
 
 use self::chain::ChainArguments;
 use self::handover::HandoverArguments;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_node::{StopReason, stop_reason};
+use hearth_monitor::lifetime::{StopReason, stop_reason};
 
 use crate::data_folder::data_folder;
 use crate::given::path;

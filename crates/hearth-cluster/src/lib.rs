@@ -26,7 +26,6 @@
 //! old_shares             destroying key shares that were replaced
 //! settings               the file settings.toml
 //! disclosure             decisions about the facts that the other operators see
-//! ssv                    key shares for operators of SSV Network
 //! ```
 //!
 //! All functions block. This crate has no async runtime and no connections to other operators.
@@ -64,7 +63,6 @@ mod report;
 pub mod settings;
 mod show;
 pub mod slashing_data;
-pub mod ssv;
 mod stake_plan;
 mod stopped;
 mod testnet;
@@ -116,4 +114,4 @@ pub use show::{ClusterFacts, OperatorFacts, ValidatorFacts, fee_recipients, show
 pub use stake_plan::{ChainStake, StakePlan, StakeState};
 pub use stopped::{StoppedNode, StoppedNodeError};
 pub use testnet::Testnet;
-pub use verify::{ClusterFileError, FileKind, VerifyOptions, read_bounded, stated_lock_hash};
+pub use verify::{ClusterFileError, FileKind, VerifyOptions, read_bounded, read_lock, stated_lock_hash};

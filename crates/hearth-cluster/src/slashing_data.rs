@@ -176,7 +176,7 @@ pub fn read(path: &Path, keys: &ClusterKeys) -> Result<Foreign, SlashingDataErro
 }
 
 /// Reads a file without a check of its validators. Blocks.
-pub(crate) fn read_file(path: &Path) -> Result<Interchange, SlashingDataError> {
+pub fn read_file(path: &Path) -> Result<Interchange, SlashingDataError> {
     let unreadable = |source| SlashingDataError::Unreadable { path: path.to_owned(), source };
     // Opening a pipe would wait for its writer.
     if !std::fs::metadata(path).map_err(unreadable)?.is_file() {

@@ -242,7 +242,7 @@ pub(crate) fn fork_version(plan: &Definition) -> Option<ForkVersion> {
 }
 
 /// Reads a lock without verifying it.
-pub(crate) fn read_lock(path: &Path) -> Result<Lock, ClusterFileError> {
+pub fn read_lock(path: &Path) -> Result<Lock, ClusterFileError> {
     parse_lock(&read_bounded(path)?, path)
 }
 

@@ -1,7 +1,5 @@
 //! Handler of requests over the local socket.
 
-mod clusters;
-mod explain;
 mod new_keys;
 
 use std::ops::Range;
@@ -62,26 +60,27 @@ use hearth_api::updates::{UpdateRequest, UpdatesView};
 use hearth_api::view::NodeView;
 use hearth_history::History;
 use hearth_home::clock;
+use hearth_monitor::channels::ChannelsHandle;
+use hearth_monitor::checks::Measure;
+use hearth_monitor::status::{DutyFinder, Question};
+use hearth_monitor::watch_list::WatchList;
+use hearth_monitor::{diversity, recent_log};
+use hearth_obol_node::explain;
+use hearth_obol_node::{Contacts, LAST_DUTY, typed_fee_recipient};
 use hearth_runtime::{Mailbox, run_blocking};
 use hearth_setup::forming::{FormingHandle, Order};
 use hearth_setup::{ClusterImporter, DisplayHandle, SettingsHandle};
+use hearth_ssv_owner::SsvTasks;
 use hearth_status::{Publisher, checks, compare, without_this_node};
 use hearth_text::text;
 use hearth_types::{Gwei, LockHash};
 use tokio_util::sync::CancellationToken;
 
-use crate::channels::ChannelsHandle;
-use crate::checks::{Measure, find_beacons, search_home};
-use crate::contacts::Contacts;
-use crate::driver::LAST_DUTY;
-use crate::peer_protocols::typed_fee_recipient;
+use crate::beacon_search::find_beacons;
+use crate::cluster_handles::ClusterHandles;
+use crate::home_search::search_home;
 use crate::restart::RestartHandle;
-use crate::ssv_tasks::SsvTasks;
-use crate::status::{DutyFinder, Question};
 use crate::updates::{UpdatesHandle, settings_may_change};
-use crate::watch_list::WatchList;
-use crate::{diversity, recent_log};
-pub(crate) use clusters::ClusterHandles;
 
 /// Handler of all requests.
 pub(crate) struct ApiHandler {
@@ -165,7 +164,7 @@ impl Handler for ApiHandler {
 
     async fn explain_duty(&self, request: ExplainDutyRequest) -> Result<ExplainDutyReply, UiError> {
         let cluster = self.clusters.running(Some(request.cluster))?;
-        explain::explain(request, &cluster.peer_protocols, &self.past_duties, &self.publisher).await
+        explain(request, &cluster.peer_protocols, &self.past_duties, &self.publisher).await
     }
 
     async fn history(&self, request: HistoryRequest) -> Result<HistoryReply, UiError> {

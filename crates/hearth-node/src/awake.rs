@@ -14,12 +14,11 @@ use std::time::Duration;
 use hearth_api::checks::KeepAwake;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{ClusterStage, NodeView};
+use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_setup::SettingsHandle;
 use tokio::time::Instant;
 
 use crate::battery::BatteryWatch;
-use crate::status::{StatusEvent, StatusSender};
-
 #[cfg(target_os = "linux")]
 pub(crate) use linux::lock;
 #[cfg(target_os = "macos")]
@@ -156,7 +155,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let publisher = Publisher::new(judge(view(Some(ClusterStage::Active))));
         let settings = SettingsHandle::new(folder.path(), Settings::default());
-        let power = watch::channel(crate::checks::Power::default()).1;
+        let power = watch::channel(hearth_monitor::checks::Power::default()).1;
         let battery = BatteryWatch::start(power, settings.clone());
         let (events, mut received) = StatusSender::new();
         let locks = Arc::new(AtomicU32::new(0));

@@ -7,13 +7,12 @@ use std::time::Duration;
 use hearth_api::checks::PowerSource;
 use hearth_api::publish::Watcher;
 use hearth_api::view::NodeView;
+use hearth_monitor::checks::Power;
+use hearth_monitor::status::{ClusterEvent, SigningObstacle, StatusSender};
 use hearth_setup::SettingsHandle;
 use hearth_types::LockHash;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-
-use crate::checks::Power;
-use crate::status::{ClusterEvent, SigningObstacle, StatusSender};
 
 /// Remaining time below which the clusters stop at any charge.
 const LAST_MINUTES: u32 = 5;
@@ -127,12 +126,12 @@ mod tests {
 
     use hearth_api::view::ClusterView;
     use hearth_cluster::settings::Settings;
+    use hearth_monitor::status::StatusEvent;
     use hearth_status::{Publisher, judge};
     use hearth_testkit::cluster_view;
     use tokio::time::Instant;
 
     use super::*;
-    use crate::status::StatusEvent;
 
     const fn battery(percent: u8, minutes_left: Option<u32>) -> Power {
         Power { source: PowerSource::Battery, percent: Some(percent), minutes_left }

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hearth_home::folder::DataFolder;
+use hearth_monitor::lifetime::stop_reason;
 use hearth_update::{Disk, Manager, Next, ProgramFiles, Publisher, this_version};
 use tokio_util::sync::CancellationToken;
 
-use crate::lifetime::stop_reason;
 use crate::runner::RunnerKind;
 
 /// Ends a node, and updates its program.

@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use hearth_api::view::FailedCluster;
-
-use crate::status::{StatusEvent, StatusSender};
+use hearth_monitor::status::{StatusEvent, StatusSender};
 
 /// First and longest pause between two attempts.
 const FIRST_PAUSE: Duration = Duration::from_secs(60);

@@ -8,6 +8,7 @@ use hearth_api::forming::FormingStage;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{NodeState, NodeView};
 use hearth_obol::absence::AbsenceReason;
+use hearth_obol_node::NodeAbsences;
 use hearth_runtime::Mailbox;
 use hearth_setup::forming::{FormingHandle, Order as FormingOrder};
 use hearth_status::without_this_node;
@@ -15,8 +16,6 @@ use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-
-use crate::absences::NodeAbsences;
 
 /// Time between two looks for a good time.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);

@@ -5,12 +5,11 @@ use std::path::PathBuf;
 use hearth_beacon::{ConnectError, InvalidNodeUrl};
 use hearth_cluster::settings::SettingsError;
 use hearth_home::folder::FolderError;
+use hearth_obol_node::ObolError;
+use hearth_runtime::DriverError;
 use hearth_text::text;
 use hearth_types::ForkVersion;
 use thiserror::Error;
-
-use crate::driver_error::DriverError;
-use crate::obol_error::ObolError;
 
 /// Error that stops a node or a cluster.
 #[derive(Debug, Error)]

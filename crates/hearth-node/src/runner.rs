@@ -13,14 +13,14 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use hearth_cluster::settings::Settings;
 use hearth_home::folder::{DataFolder, FolderError};
+use hearth_monitor::Services;
+use hearth_monitor::inclusion::ChainListener;
+use hearth_monitor::status::{Membership, StatusSender};
+use hearth_runtime::DriverError;
 use hearth_types::ForkVersion;
 use tokio_util::sync::CancellationToken;
 
-use crate::driver_error::DriverError;
-use crate::inclusion::ChainListener;
 use crate::run_error::RunError;
-use crate::services::Services;
-use crate::status::{Membership, StatusSender};
 pub(crate) use obol::ObolKind;
 
 /// Protocol that runs validators.

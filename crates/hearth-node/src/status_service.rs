@@ -8,28 +8,29 @@ use std::sync::Arc;
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
 use hearth_history::{ClusterReplacement, History};
+use hearth_monitor::Services;
+use hearth_monitor::channels::{AlertDispatcher, ChannelsHandle};
+use hearth_monitor::checks::MachineMonitor;
+use hearth_monitor::metrics::{Metrics, SsvRunway, StatusMetrics};
+use hearth_monitor::status::{StatusEvent, StatusSender, StatusView};
+use hearth_monitor::watch_list::WatchList;
+use hearth_obol_node::Contacts;
 use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
+use hearth_ssv_owner::SsvTasks;
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, LockHash};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::api_handler::{ApiHandler, ClusterHandles};
+use crate::api_handler::ApiHandler;
 use crate::awake;
 use crate::battery::BatteryWatch;
-use crate::channels::{AlertDispatcher, ChannelsHandle};
-use crate::checks::MachineMonitor;
-use crate::contacts::Contacts;
-use crate::metrics::{Metrics, SsvRunway, StatusMetrics};
+use crate::cluster_handles::ClusterHandles;
 use crate::restart::RestartHandle;
 use crate::runner::Runner;
-use crate::services::Services;
-use crate::ssv_tasks::SsvTasks;
-use crate::status::{StatusEvent, StatusSender, StatusView};
 use crate::updates::{NodeHandles, UpdatesHandle};
-use crate::watch_list::WatchList;
 
 /// Handles for requests that need no running cluster.
 pub(crate) struct SetupHandles {

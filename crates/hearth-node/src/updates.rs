@@ -17,7 +17,9 @@ use hearth_api::updates::{UpdateChoice, UpdateState, UpdatesView};
 use hearth_api::view::NodeView;
 use hearth_cluster::settings::Settings;
 use hearth_home::clock;
+use hearth_monitor::status::{Question, StatusEvent, StatusSender};
 use hearth_obol::absence::AbsenceReason;
+use hearth_obol_node::NodeAbsences;
 use hearth_runtime::Mailbox;
 use hearth_setup::SettingsHandle;
 use hearth_setup::forming::FormingHandle;
@@ -27,11 +29,9 @@ use hearth_update::{Input, Moment, Output, Phase, Timing, UpdateTurn, Updater, W
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 
-use crate::absences::NodeAbsences;
 use crate::battery::BatteryWatch;
 use crate::control::Updates;
 use crate::restart::disturbs_nothing;
-use crate::status::{Question, StatusEvent, StatusSender};
 use trial::{Seen, Trial};
 use turn::TriedByOthers;
 

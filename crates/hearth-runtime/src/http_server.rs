@@ -214,7 +214,7 @@ async fn serve_stream(
     }
 }
 
-/// Serves a connection that sends everything at once. For [`hearth_node::fuzz`].
+/// Serves a connection that sends everything at once. For [`hearth_obol_node::fuzz`].
 pub async fn answer_all(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static, router: Router) {
     let limit = Duration::from_secs(5);
     let mut server = server(limit);

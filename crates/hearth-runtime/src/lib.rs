@@ -3,6 +3,7 @@
 //! This crate knows no protocol and no cluster.
 
 mod blocking;
+mod driver_error;
 pub mod http_server;
 mod mailbox;
 mod sentence;
@@ -11,6 +12,7 @@ mod task_monitor;
 mod tool;
 
 pub use blocking::{absolute, join_within, not_stored, run_blocking};
+pub use driver_error::DriverError;
 pub use mailbox::{Mailbox, WeakMailbox};
 pub use sentence::sentence;
 pub use stored_file::{StoredFile, UnwrittenContent};

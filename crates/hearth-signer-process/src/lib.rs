@@ -25,7 +25,6 @@ mod refusal;
 mod request;
 mod serve;
 mod shares;
-mod splitter;
 mod state;
 
 pub use client::SignerClient;
@@ -38,11 +37,10 @@ pub use history::{
 };
 pub use open_history::{Chain, OpenHistory, OpenedRecord, Registrations};
 pub use perform::Perform;
-pub use pipe::{HexBytes, SignerError};
-pub use process::{SignerHandle, SignerProcess};
+pub use pipe::{HexBytes, SignerError, receive, send, send_json};
+pub use process::{Running, SignerHandle, SignerProcess, separate};
 pub use refusal::Refusal;
 pub use request::{AnyRequest, Request};
 pub use serve::{run_signer, serve};
 pub use shares::{OpenShares, PublicShares};
-pub use splitter::{KeySplitter, OpenedKeystores, SplitterError, run_splitter};
 pub use state::SignerState;

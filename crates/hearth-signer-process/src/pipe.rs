@@ -52,12 +52,12 @@ impl From<io::Error> for SignerError {
 }
 
 /// Sends a message.
-pub(crate) fn send(pipe: &mut impl Write, message: &impl Serialize) -> Result<(), SignerError> {
+pub fn send(pipe: &mut impl Write, message: &impl Serialize) -> Result<(), SignerError> {
     send_json(pipe, &serde_json::to_vec(message)?)
 }
 
 /// Sends a message that is JSON already.
-pub(crate) fn send_json(pipe: &mut impl Write, json: &[u8]) -> Result<(), SignerError> {
+pub fn send_json(pipe: &mut impl Write, json: &[u8]) -> Result<(), SignerError> {
     let bytes = u64::try_from(json.len()).unwrap_or(u64::MAX);
     if bytes > MOST_BYTES {
         return Err(SignerError::TooLong { bytes });
@@ -68,7 +68,7 @@ pub(crate) fn send_json(pipe: &mut impl Write, json: &[u8]) -> Result<(), Signer
 }
 
 /// Receives the JSON of a message.
-pub(crate) fn receive(pipe: &mut impl Read) -> Result<Vec<u8>, SignerError> {
+pub fn receive(pipe: &mut impl Read) -> Result<Vec<u8>, SignerError> {
     let mut length = [0; 8];
     pipe.read_exact(&mut length)?;
     let bytes = u64::from_be_bytes(length);

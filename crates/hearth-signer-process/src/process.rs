@@ -22,7 +22,7 @@ pub struct SignerProcess {
 
 /// Process that ends when it is dropped.
 #[derive(Debug)]
-pub(crate) struct Running(pub(crate) Child);
+pub struct Running(pub Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -62,14 +62,14 @@ impl SignerProcess {
 
 /// Keeps Ctrl-C and other signals of a terminal away from the signer, because the node still finishes a duty.
 #[cfg(unix)]
-pub(crate) fn separate(command: &mut Command) {
+pub fn separate(command: &mut Command) {
     use std::os::unix::process::CommandExt;
     command.process_group(0).arg0("hearth");
 }
 
 /// The same on Windows, where a new console without a window does it.
 #[cfg(windows)]
-pub(crate) fn separate(command: &mut Command) {
+pub fn separate(command: &mut Command) {
     /// Source: Microsoft, "Process Creation Flags".
     const CREATE_NO_WINDOW: u32 = 0x0800_0000;
     std::os::windows::process::CommandExt::creation_flags(command, CREATE_NO_WINDOW);

@@ -19,7 +19,7 @@ use serde::Serialize;
 use branch::Branch;
 pub use service::DutyCounts;
 pub(crate) use service::bytes_of;
-pub(crate) use slashing_detector::SlashableMessage;
+pub use slashing_detector::SlashableMessage;
 use slashing_detector::SlashingDetector;
 use thiserror::Error;
 
@@ -294,7 +294,7 @@ impl Chain {
 
     /// Attestation data of a beacon node for `slot`, which can be in the future if its clock is fast. With
     /// `late`, the node has not received the last reorg.
-    pub(crate) fn vote_as_seen(&self, slot: Slot, late: bool) -> AttestationData {
+    pub fn vote_as_seen(&self, slot: Slot, late: bool) -> AttestationData {
         self.vote_on(self.old_branch.as_ref().filter(|_| late).unwrap_or(&self.branch), slot)
     }
 
@@ -397,7 +397,7 @@ impl Chain {
     }
 
     /// Attestations in the block of `slot`, with their validators.
-    pub(crate) fn votes_in(&self, slot: Slot) -> Vec<(AttestationData, Vec<ValidatorIndex>)> {
+    pub fn votes_in(&self, slot: Slot) -> Vec<(AttestationData, Vec<ValidatorIndex>)> {
         let mut votes: Vec<(AttestationData, Vec<ValidatorIndex>)> = Vec::new();
         for (voted, validator) in self.included_in(slot) {
             let Some(data) = self.vote_in_block(voted, validator) else { continue };
@@ -416,7 +416,7 @@ impl Chain {
 
     /// Adds a message that was never published. Enough key shares have signed it for anyone to create the group
     /// signature.
-    pub(crate) fn add_unpublished(&mut self, validator: ValidatorIndex, signed: SlashableMessage) {
+    pub fn add_unpublished(&mut self, validator: ValidatorIndex, signed: SlashableMessage) {
         self.detector.record(&self.spec, validator, signed);
     }
 
@@ -426,7 +426,7 @@ impl Chain {
     }
 
     /// Remembers a valid signature, so that it is not checked again.
-    pub(crate) fn know(&mut self, validator: ValidatorIndex, root: SigningRoot, signature: SignatureBytes) {
+    pub fn know(&mut self, validator: ValidatorIndex, root: SigningRoot, signature: SignatureBytes) {
         self.proven.insert((validator, root, signature));
     }
 

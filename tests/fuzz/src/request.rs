@@ -2,7 +2,7 @@
 
 use std::cell::OnceCell;
 
-use hearth_node::fuzz::ValidatorApi;
+use hearth_obol_node::fuzz::ValidatorApi;
 
 thread_local! {
     static API: OnceCell<Option<ValidatorApi>> = const { OnceCell::new() };

@@ -57,7 +57,7 @@ pub fn service(input: &[u8]) {
         .unwrap_or(input)
         .clone_into(&mut answer.lock().unwrap_or_else(PoisonError::into_inner));
     runtime.block_on(async {
-        let _offset = hearth_node::fuzz::time_server(address.clone()).await;
+        let _offset = hearth_monitor::fuzz::time_server(address.clone()).await;
         let _body = hearth_p2p::fuzz::http(input.to_vec()).await;
         // The library quotes the server, and the channels clean it.
         let _error = hearth_channels::fuzz::email(input.to_vec()).await;

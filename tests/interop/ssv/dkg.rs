@@ -12,9 +12,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use hearth_cluster::ssv::OperatorPrivateKey;
 use hearth_crypto::k1::{NodeKey, keccak256};
 use hearth_signer::keystore::{Cost, Password};
+use hearth_ssv_owner::commands::OperatorPrivateKey;
 use hearth_testkit::skip;
 use hearth_tests::{Running, TIMEOUT, free_ports, hearth};
 use serde_json::{Value, json};

@@ -13,7 +13,7 @@ use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_cluster::settings::Settings;
 use hearth_home::Installation;
-use hearth_node::NodeEvent;
+use hearth_obol_node::NodeEvent;
 use hearth_types::{LockHash, UnixMillis};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;

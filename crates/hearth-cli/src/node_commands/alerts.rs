@@ -46,7 +46,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     match &arguments.command {
         Some(Command::Fix { code }) => return asking(fix(&arguments.node, code.as_deref())),
         Some(Command::Handbook) => {
-            let page = hearth_node::monitoring::handbook();
+            let page = hearth_monitor::monitoring::handbook();
             if arguments.node.json {
                 print_json(&page);
             } else {

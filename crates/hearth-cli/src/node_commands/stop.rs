@@ -50,7 +50,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         wait_for_the_end(node, &reply).await?;
         if arguments.temporary {
-            hearth_node::allow_start(&arguments.node.folder());
+            hearth_monitor::lifetime::allow_start(&arguments.node.folder());
         }
         if !arguments.node.json {
             output::line(format!("Stopped. `{}` starts it again.", arguments.node.command("hearth run")));

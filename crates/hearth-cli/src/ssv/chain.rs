@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Args, value_parser};
-use hearth_cluster::ssv::{
+use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Coverage, Currency, DepositDue, Funding, KeyShares, KeysharesFile,
     Operator, OperatorId, OwnerAddress, OwnerNonce, Progress, RegistrationPlan, StatusReport, Subject,
     USUAL_DAYS, check_on_chain, check_output, choice_warnings, ether, look_up, operators, plan_registration,

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_cluster::ssv::{Change, OperatorId, parse_signature, read_proofs};
 use hearth_ssv_client::{ClientError, Connections};
+use hearth_ssv_owner::commands::{Change, OperatorId, parse_signature, read_proofs};
 
 use super::registration::{RegistrationArguments, Servers, add_servers, parse_servers};
 use crate::given::path;

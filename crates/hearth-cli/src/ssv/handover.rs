@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use hearth_cluster::Networks;
-use hearth_cluster::ssv::{
+use hearth_ssv_owner::commands::{
     EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters, ssv_network,
 };
 use hearth_types::ValidatorPubkey;

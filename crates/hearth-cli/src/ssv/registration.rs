@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::Args;
 use hearth_cluster::Networks;
-use hearth_cluster::ssv::{
+use hearth_home::clock;
+use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
+use hearth_ssv_owner::commands::{
     NewDeposit, Operator, OperatorId, Operators, OwnerAddress, OwnerNonce, Terms, parse_server, read_servers,
     save_ceremony,
 };
-use hearth_home::clock;
-use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_types::typed::PayeeAddress;
 
 use crate::given::{path, payee};

@@ -9,17 +9,17 @@ use hearth_cluster::{PreviousCluster, left_clusters, previous_clusters, start_ch
 use hearth_history::ClusterReplacement;
 use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
+use hearth_monitor::lifetime::Lifetime;
+use hearth_monitor::status::StatusEvent;
+use hearth_obol_node::ObolError;
 use hearth_setup::ClusterImporter;
 use tokio_util::sync::CancellationToken;
 
 use super::cluster_set::{ClusterSet, Ended};
 use super::waiting::{wait, wait_for_power};
 use crate::left_out::FailedClusters;
-use crate::lifetime::Lifetime;
-use crate::obol_error::ObolError;
 use crate::run_error::RunError;
 use crate::runner::{RunnerFolder, RunnerKind, runner_folders};
-use crate::status::StatusEvent;
 use crate::status_service::StatusService;
 
 /// Parts shared by the clusters of a node, across all attempts to run them.

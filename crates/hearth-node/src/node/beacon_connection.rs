@@ -5,12 +5,12 @@ use std::time::Duration;
 use hearth_beacon::{BeaconNodes, ChainEvent, NodeUrl, Progress, Proposals, Timeouts};
 use hearth_cluster::settings::Settings;
 use hearth_home::clock;
+use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 
 use crate::known_chain::{self, KnownChain};
 use crate::run_error::RunError;
-use crate::status::{StatusEvent, StatusSender};
 
 /// Time between two health checks of the beacon nodes.
 const BEACON_CHECK: Duration = Duration::from_secs(6);

@@ -14,6 +14,11 @@ use hearth_beacon::BeaconNodes;
 use hearth_cluster::settings::Settings;
 use hearth_history::chain_search::ChainSearch;
 use hearth_home::folder::DataFolder;
+use hearth_monitor::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
+use hearth_monitor::metrics::Registered;
+use hearth_monitor::recent_log::CLUSTER_SPAN;
+use hearth_monitor::status::{Followed, Membership, StatusEvent, StatusSender};
+use hearth_runtime::DriverError;
 use hearth_types::{ChainSpec, LockHash, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -21,16 +26,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
 use super::beacon_connection::{Connection, confirm, connect, watch};
-use crate::driver_error::DriverError;
 use crate::fork_restart;
-use crate::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
 use crate::known_chain::KnownChain;
 use crate::left_out::FailedClusters;
-use crate::metrics::Registered;
-use crate::recent_log::CLUSTER_SPAN;
 use crate::run_error::RunError;
 use crate::runner::{Duties, Opening, Runner, RunnerFolder};
-use crate::status::{Followed, Membership, StatusEvent, StatusSender};
 use crate::status_service::StatusService;
 
 /// Reason for the end of running clusters.

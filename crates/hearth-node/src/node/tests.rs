@@ -1,12 +1,13 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use axum::Router;
-use axum::routing::get;
+use axum::routing::{get, post};
 use hearth_api::alerts::Severity;
 use hearth_api::channels::{ChannelTarget, SetChannelRequest};
 use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_cluster::{Creation, Keys, create_cluster};
+use hearth_monitor::status::StatusSender;
 use hearth_testkit::chain_spec;
 use hearth_types::{ForkName, ForkVersion, LockHash};
 use serde_json::{Value, json};
@@ -15,9 +16,7 @@ use tokio::task::JoinHandle;
 
 use super::beacon_connection::connect;
 use super::*;
-use crate::channels::tests::server;
 use crate::known_chain::KnownChain;
-use crate::status::StatusSender;
 
 /// A node with one cluster that fails to start, and a webhook for critical alerts.
 struct Broken {
@@ -44,7 +43,7 @@ impl Broken {
         let (stop, task_monitor) = (CancellationToken::new(), TaskMonitor::default());
         let (stopped, watched, at) = (stop.clone(), task_monitor.clone(), home.clone());
         let node = tokio::spawn(async move {
-            let observer = Arc::new(|_, _, _: &crate::NodeEvent| {});
+            let observer = Arc::new(|_, _, _: &hearth_obol_node::NodeEvent| {});
             run_with((&at, settings, installation), observer, stopped.into(), (&pause, watched)).await
         });
         let (url, messages) = server().await;
@@ -87,6 +86,20 @@ async fn failed_cluster_is_reported_once_across_all_attempts() {
     node.node.await.unwrap().unwrap();
 }
 
+/// Starts a server that receives the messages of a webhook.
+async fn server() -> (String, mpsc::Receiver<Value>) {
+    let (sender, messages) = mpsc::channel(64);
+    let receive = |axum::Json(message)| async move { sender.send(message).await.unwrap() };
+    (serve(Router::new().route("/hunter2", post(receive))).await, messages)
+}
+
+async fn serve(router: Router) -> String {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(async { axum::serve(listener, router).await.unwrap() });
+    url
+}
+
 /// Starts a beacon node that describes a test chain and knows no duties.
 async fn beacon_node(fork: ForkVersion) -> String {
     let reply = |data: Value| get(move || async move { axum::Json(json!({ "data": data })) });
@@ -96,10 +109,7 @@ async fn beacon_node(fork: ForkVersion) -> String {
     let spec = json!({ "GENESIS_FORK_VERSION": &fork, "SECONDS_PER_SLOT": "12", "SLOTS_PER_EPOCH": "32" });
     let router =
         Router::new().route("/eth/v1/beacon/genesis", reply(genesis)).route("/eth/v1/config/spec", reply(spec));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    tokio::spawn(async { axum::serve(listener, router).await.unwrap() });
-    url
+    serve(router).await
 }
 
 // Shows: failed-cluster
@@ -131,8 +141,8 @@ async fn failed_cluster_starts_while_another_runs() {
     let (started, mut starts) = mpsc::unbounded_channel();
     let task_monitor = TaskMonitor::default();
     let loops = task_monitor.clone();
-    let observer = Arc::new(move |_, cluster: LockHash, event: &crate::NodeEvent| {
-        if matches!(event, crate::NodeEvent::Started { .. }) {
+    let observer = Arc::new(move |_, cluster: LockHash, event: &hearth_obol_node::NodeEvent| {
+        if matches!(event, hearth_obol_node::NodeEvent::Started { .. }) {
             // The duties begin when all clusters are open.
             std::thread::sleep(Duration::from_millis(5));
             let _unheard = started.send((cluster, loops.all_progressed_within(Duration::from_millis(1))));
@@ -172,7 +182,7 @@ async fn panicking_task_ends_the_node_with_an_alert() {
     let (state, text) = node.next().await;
     assert!(state == "critical" && text.contains("the task of a test"), "{text}");
     let ended = node.node.await.unwrap().unwrap_err();
-    assert!(matches!(ended, RunError::Broken(crate::DriverError::Part(_))), "{ended}");
+    assert!(matches!(ended, RunError::Broken(hearth_runtime::DriverError::Part(_))), "{ended}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -187,7 +197,7 @@ async fn panic_ends_the_node_with_an_alert_and_a_stop_without() {
         last = node.next().await.1;
     }
     assert!(last.contains("because of a bug"), "{last}");
-    assert!(matches!(node.node.await.unwrap(), Err(RunError::Broken(crate::DriverError::Fault))));
+    assert!(matches!(node.node.await.unwrap(), Err(RunError::Broken(hearth_runtime::DriverError::Fault))));
 
     let mut node = Broken::start(|_| Duration::from_secs(600)).await;
     assert_eq!(node.next().await.0, "critical", "the cluster");

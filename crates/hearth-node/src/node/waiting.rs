@@ -6,16 +6,16 @@ use hearth_api::view::StartStep;
 use hearth_history::chain_search::ChainSearch;
 use hearth_home::clock;
 use hearth_home::folder::FolderError;
+use hearth_monitor::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
+use hearth_monitor::lifetime::Lifetime;
+use hearth_monitor::status::{Followed, StatusEvent};
 use hearth_setup::ClusterImporter;
 use hearth_types::LockHash;
 use tokio_util::sync::CancellationToken;
 
 use super::beacon_connection::{Connection, connect, watch};
-use crate::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
-use crate::lifetime::Lifetime;
 use crate::run_error::RunError;
 use crate::runner::RunnerFolder;
-use crate::status::{Followed, StatusEvent};
 use crate::status_service::StatusService;
 
 /// Waits until the node has a cluster and a beacon node, or is stopped. Meanwhile it shows the state of its

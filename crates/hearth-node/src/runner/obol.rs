@@ -5,17 +5,16 @@ use std::path::{Path, PathBuf};
 
 use futures::future::BoxFuture;
 use hearth_home::folder::cluster_folders;
+use hearth_monitor::Services;
+use hearth_monitor::status::Membership;
+use hearth_obol_node::{ObolServices, OpenCluster, SignerPlace};
+use hearth_runtime::DriverError;
 use hearth_types::ForkVersion;
 use tokio_util::sync::CancellationToken;
 
 use super::{Duties, Opening, Runner, RunnerKind};
-use crate::api_handler::ClusterHandles;
-use crate::cluster_runtime::{ObolServices, OpenCluster};
-use crate::driver_error::DriverError;
+use crate::cluster_handles::ClusterHandles;
 use crate::run_error::RunError;
-use crate::services::Services;
-use crate::signing::SignerPlace;
-use crate::status::Membership;
 
 /// Obol's protocol.
 pub(crate) struct ObolKind {

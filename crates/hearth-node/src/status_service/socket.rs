@@ -8,11 +8,10 @@ use hearth_api::commands::Handler;
 use hearth_api::local::ListenError;
 use hearth_api::publish::Watcher;
 use hearth_api::server::Server;
+use hearth_monitor::status::{StatusEvent, StatusSender};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-
-use crate::status::{StatusEvent, StatusSender};
 
 /// Time between two attempts to open the socket. The alert names this time.
 const AGAIN: Duration = Duration::from_secs(10);

@@ -7,6 +7,8 @@ use hearth_api::duty::{DutyOutcome, DutyRecord, Trace};
 use hearth_api::view::{ClusterView, NetworkView, NodeState, NodeView, OperatorState, OperatorStatus};
 use hearth_cluster::settings::Settings;
 use hearth_home::{Installation, clock};
+use hearth_monitor::status::StatusSender;
+use hearth_obol_node::NodeAbsences;
 use hearth_runtime::Mailbox;
 use hearth_setup::forming::{FormingHandle, LobbyResources};
 use hearth_setup::{ClusterImporter, SettingsHandle};
@@ -20,10 +22,8 @@ use tokio_util::sync::CancellationToken;
 use super::trial::{Seen, Trial};
 use super::turn::programs;
 use super::{NodeHandles, UpdateTask, UpdatesHandle};
-use crate::absences::NodeAbsences;
 use crate::battery::BatteryWatch;
 use crate::control::Updates;
-use crate::status::StatusSender;
 
 const GOOD: Version = Version::new(0, 1, 0);
 /// Newer than every version of this program.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
 use hearth_home::clock;
+use hearth_monitor::status::Question;
 use hearth_runtime::Mailbox;
 use hearth_text::text;
 use hearth_types::{DutyKind, UnixMillis};
@@ -12,7 +13,6 @@ use hearth_update::{ClusterPrograms, OperatorProgram, UpdateTurn, Updater, Versi
 use tokio::time::Instant;
 
 use super::trial;
-use crate::status::Question;
 
 /// Time between two counts of duties.
 const COUNT_AGAIN: Duration = Duration::from_secs(60);

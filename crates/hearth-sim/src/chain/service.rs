@@ -185,7 +185,7 @@ impl Chain {
 
     /// Same as [`Self::produce`], on the head in `parent`, with the state root of one beacon node. Each beacon node selects other
     /// transactions.
-    pub(crate) fn produce_with(
+    pub fn produce_with(
         &self,
         (slot, parent): (Slot, Slot),
         randao_reveal: &SignatureBytes,

@@ -19,10 +19,10 @@ const DOMAIN_BEACON_ATTESTER: [u8; 4] = [1, 0, 0, 0];
 
 /// Signed message that is slashable together with some others.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub(crate) struct SlashableMessage {
+pub struct SlashableMessage {
     kind: Kind,
     /// Signing root.
-    pub(crate) root: Node,
+    pub root: Node,
 }
 
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -35,7 +35,7 @@ impl SlashableMessage {
     /// Attestation. `None` beyond the chain's forks.
     ///
     /// Source: consensus-specs, phase0/validator.md, `get_attestation_signature`.
-    pub(crate) fn vote(spec: &ChainSpec, data: &AttestationData) -> Option<Self> {
+    pub fn vote(spec: &ChainSpec, data: &AttestationData) -> Option<Self> {
         let object = tree(&[
             number(data.slot.get()),
             number(data.index.get()),
@@ -51,7 +51,7 @@ impl SlashableMessage {
     /// Block. `None` beyond the chain's forks.
     ///
     /// Source: consensus-specs, phase0/validator.md, `get_block_signature`.
-    pub(crate) fn block(spec: &ChainSpec, header: &BlockHeader) -> Option<Self> {
+    pub fn block(spec: &ChainSpec, header: &BlockHeader) -> Option<Self> {
         let object = tree(&[
             number(header.slot.get()),
             number(header.proposer_index.get()),

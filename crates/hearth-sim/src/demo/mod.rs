@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use hearth_cluster::CreateError;
-use hearth_node::{describe_clients, tell_everything};
+use hearth_obol_node::{describe_clients, tell_everything};
 use hearth_p2p::free_ports;
 use hearth_types::{
     BeaconClients, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root, ScheduledFork,

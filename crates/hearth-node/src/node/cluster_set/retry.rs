@@ -1,11 +1,11 @@
 //! Starts clusters that failed, while others of the node run.
 
+use hearth_monitor::status::StatusSender;
 use tokio::sync::mpsc;
 
 use super::{ClusterSet, Shared, Work, log_failure};
 use crate::run_error::RunError;
 use crate::runner::RunnerFolder;
-use crate::status::StatusSender;
 
 impl ClusterSet<'_> {
     /// Tries to start the failed clusters, with growing pauses, and sends those that run. Returns after a stop,

@@ -1,0 +1,181 @@
+//! Alerts that outlive a restart of the node, in a small file of the data directory.
+//!
+//! Without it, the owner would receive each lasting alert again after every restart, and no message about the end of
+//! one that is over by then. No duty depends on it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use hearth_api::alerts::{Alert, Severity};
+use hearth_files::state::{ALERTS, StateFile};
+use hearth_runtime::StoredFile;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tokio::task::JoinHandle;
+
+/// Longest wait for the disk.
+const DISK: Duration = Duration::from_secs(5);
+
+/// Alerts, without those that only a newer version can read.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(from = "Vec<Value>")]
+struct Alerts(Vec<Alert>);
+
+impl From<Vec<Value>> for Alerts {
+    fn from(alerts: Vec<Value>) -> Self {
+        Self(alerts.into_iter().filter_map(|alert| serde_json::from_value(alert).ok()).collect())
+    }
+}
+
+/// Content of the file.
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+struct Content {
+    /// Alerts that have not ended.
+    open: Alerts,
+    /// Alerts that notification channels have delivered, until they deliver the end. By the number of the channel.
+    delivered: BTreeMap<u32, Alerts>,
+}
+
+struct State {
+    content: Content,
+    file: StoredFile,
+    /// Latest write.
+    writing: Option<JoinHandle<()>>,
+}
+
+/// Handle of the file. Cheap to clone.
+#[derive(Clone)]
+pub struct AlertStore(Arc<Mutex<State>>);
+
+impl AlertStore {
+    /// Reads the file. A missing or damaged one counts as empty.
+    pub(crate) fn of(folder: &Path) -> Self {
+        let file = StateFile::new(folder, ALERTS);
+        let content = file.load().unwrap_or_default();
+        Self(Arc::new(Mutex::new(State { content, file: StoredFile::new(file.into_raw()), writing: None })))
+    }
+
+    /// Alerts that have not ended.
+    pub(crate) fn open(&self) -> Vec<Alert> {
+        self.lock().content.open.0.clone()
+    }
+
+    /// Stores the current alerts if one has begun, ended or changed its severity. Never waits for the disk.
+    ///
+    /// Ignores events, because the node's incidents survive a restart.
+    pub(crate) fn set_open(&self, current: &[Alert]) {
+        let identify = |alert: &Alert| (alert.key(), alert.severity);
+        let lasting: Vec<&Alert> = current.iter().filter(|alert| !alert.kind.is_event()).collect();
+        let mut state = self.lock();
+        let known: Vec<(String, Severity)> = state.content.open.0.iter().map(identify).collect();
+        if !lasting.iter().map(|alert| identify(alert)).eq(known) {
+            state.content.open = Alerts(lasting.into_iter().map(Alert::without_steps).collect());
+            state.write();
+        }
+    }
+
+    /// Alerts that a channel has delivered, and whose end it has not.
+    pub(crate) fn delivered(&self, channel: u32) -> Vec<Alert> {
+        self.lock().content.delivered.get(&channel).map(|alerts| alerts.0.clone()).unwrap_or_default()
+    }
+
+    /// Stores the delivered alerts of all channels if they have changed. Never waits for the disk.
+    pub(crate) fn set_delivered(&self, channels: impl Iterator<Item = (u32, Vec<Alert>)>) {
+        let channels = channels.filter(|(_, alerts)| !alerts.is_empty());
+        let delivered: BTreeMap<u32, Alerts> =
+            channels.map(|(channel, alerts)| (channel, Alerts(alerts))).collect();
+        let mut state = self.lock();
+        if state.content.delivered != delivered {
+            state.content.delivered = delivered;
+            state.write();
+        }
+    }
+
+    /// Waits until the latest state is on disk, unless the disk hangs.
+    pub(crate) async fn finish(&self) {
+        let writing = self.lock().writing.take();
+        if let Some(writing) = writing {
+            let _in_time = tokio::time::timeout(DISK, writing).await;
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    /// Starts writing the file. Only logs errors, because a restart can then only repeat messages.
+    fn write(&mut self) {
+        let content = serde_json::to_vec(&self.content).map(|json| self.file.next_content(json));
+        self.writing = Some(tokio::task::spawn_blocking(move || {
+            let written = content.map_err(std::io::Error::from).and_then(|content| content.write());
+            if let Err(error) = written {
+                tracing::warn!(%error, file = %ALERTS, "cannot store alerts for a restart");
+            }
+        }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn alert(code: &str, since_ms: u64) -> Alert {
+        serde_json::from_value(json!({"kind": {"code": code}, "cluster": null, "severity": "warning",
+            "since_ms": since_ms, "recovering_since_ms": null, "resolved_ms": null, "title": "t", "text": "",
+            "action": null, "why": "", "rests": null}))
+        .unwrap()
+    }
+
+    #[tokio::test]
+    async fn alerts_survive_a_restart_and_unknown_ones_do_no_harm() {
+        let folder = tempfile::tempdir().unwrap();
+        let (chain, ssv) = (alert("other_chain", 1), alert("ssv_unread", 2));
+        let store = AlertStore::of(folder.path());
+        store.set_open(&[chain.clone(), ssv.clone()]);
+        store.set_delivered([(1, vec![chain.clone()]), (2, Vec::new())].into_iter());
+        store.finish().await;
+        let store = AlertStore::of(folder.path());
+        assert_eq!(
+            (store.open(), store.delivered(1), store.delivered(2)),
+            (vec![chain.clone(), ssv], vec![chain.clone()], vec![])
+        );
+
+        // A newer version has written the file.
+        let path = folder.path().join(ALERTS);
+        let newer = std::fs::read_to_string(&path).unwrap().replace("ssv_unread", "of_a_later_version");
+        std::fs::write(&path, newer).unwrap();
+        assert_eq!(AlertStore::of(folder.path()).open(), [chain]);
+        for damaged in [b"".as_slice(), &[0; 200], b"{\"open\": ["] {
+            std::fs::write(&path, damaged).unwrap();
+            assert_eq!(AlertStore::of(folder.path()).open(), [], "{damaged:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn only_the_start_the_end_and_the_severity_are_written() {
+        let folder = tempfile::tempdir().unwrap();
+        let store = AlertStore::of(folder.path());
+        let first = alert("other_chain", 1);
+        let mut worded = first.clone();
+        worded.text = "other numbers".into();
+        let worse = Alert { severity: Severity::Critical, ..first.clone() };
+        for (name, current, is_written) in [
+            ("none", vec![], false),
+            ("begins", vec![first], true),
+            ("continues", vec![worded], false),
+            ("is worse", vec![worse], true),
+            ("ends", vec![], true),
+        ] {
+            store.set_open(&current);
+            assert_eq!(store.lock().writing.is_some(), is_written, "{name}");
+            store.finish().await;
+        }
+    }
+}

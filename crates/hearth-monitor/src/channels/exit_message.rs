@@ -1,0 +1,81 @@
+//! Last message of a node that exits unexpectedly. It is sent after all other parts of the node have ended.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_channels::{AlertMessage, AlertSender};
+use hearth_home::folder::{DataFolder, FolderError};
+use hearth_home::{Installation, clock};
+use hearth_runtime::run_blocking;
+use hearth_text::text;
+use tokio::task::JoinSet;
+
+use super::deliver;
+use super::store::Store;
+use crate::lifetime::Lifetime;
+
+/// Longest time that the process waits for its last message.
+const TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Result of [`report_exit`].
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum ExitReport {
+    /// At least one channel delivered a message.
+    Sent,
+    /// The exit was reported before, or no channel works.
+    NotSent,
+    /// The exit was requested.
+    Requested,
+}
+
+/// Records an unexpected exit of the node of `folder`, and sends an alert through its channels.
+///
+/// For programs that run after the node's process has ended, such as a service manager. `reason` completes
+/// "Reason: …". Without it, the node's own record decides whether the exit was requested.
+///
+/// Errors: the folder cannot be used, or a node is running on it.
+pub async fn report_exit(
+    folder: &Path,
+    installation: Installation,
+    reason: Option<&str>,
+) -> Result<ExitReport, FolderError> {
+    let folder = DataFolder::open(folder)?;
+    let lifetime = Lifetime::of(folder.path());
+    if !lifetime.save(|record| record.confirm_exit(clock::now().get(), reason)).await {
+        return Ok(ExitReport::Requested);
+    }
+    Ok(send_exit_alert(folder.path(), &Arc::new(installation), &lifetime).await)
+}
+
+/// Sends an alert about the latest unexpected exit, unless it or the crash loop was reported before.
+pub async fn send_exit_alert(
+    folder: &Path,
+    installation: &Arc<Installation>,
+    lifetime: &Lifetime,
+) -> ExitReport {
+    let latest = lifetime.with(|record| {
+        let (exit, times) = record.latest_exit().filter(|_| !record.exit_is_reported())?;
+        let reason = exit.reason.clone().unwrap_or_else(|| text!("message.unknownReason"));
+        Some(AlertMessage::exited(times, &reason))
+    });
+    let Some(message) = latest else { return ExitReport::NotSent };
+    let store = Store::new(folder.to_owned(), Arc::clone(installation));
+    let mut arrived = false;
+    let send = async {
+        let Ok(choices) = run_blocking(move || store.read()).await else { return };
+        let (sender, mut deliveries) = (AlertSender::new(), JoinSet::new());
+        for kept in &choices.channels {
+            deliveries.spawn(deliver(&sender, kept, message.clone()));
+        }
+        while let Some(delivery) = deliveries.join_next().await {
+            arrived |= matches!(delivery, Ok(Ok(())));
+        }
+    };
+    let _in_time = tokio::time::timeout(TIMEOUT, send).await;
+    if !arrived {
+        return ExitReport::NotSent;
+    }
+    lifetime.save(|record| record.set_exit_reported(clock::now().get(), true)).await;
+    ExitReport::Sent
+}

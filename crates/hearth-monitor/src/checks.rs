@@ -1,0 +1,205 @@
+//! Periodic measurements of the node's computer.
+//!
+//! The results go into the status view, and [`hearth_status::checks`] grades them. Unless the owner turned it off,
+//! the node queries time servers every few minutes, and more often while the clock is off. Nothing else leaves
+//! the computer, except for a search for beacon nodes that the owner starts.
+
+mod clock;
+mod machine;
+mod sleep;
+mod trend;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use hearth_api::checks::PowerSource;
+use hearth_home::clock::now;
+use hearth_runtime::Mailbox;
+use hearth_status::Machine;
+use hearth_types::ClockAccuracy;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::{Instant, MissedTickBehavior};
+
+use crate::status::{StatusEvent, StatusSender};
+pub(crate) use clock::offset as clock_offset;
+use trend::FillTrend;
+
+/// Time between two checks for a sleep of the computer.
+const TICK: Duration = Duration::from_secs(10);
+/// Delay of a check that shows a sleep. A computer under load is less late.
+const SLEPT: Duration = Duration::from_secs(60);
+/// Time between two measurements of everything except the clock.
+const MEASURE: Duration = Duration::from_secs(60);
+/// Time between two queries of the public time servers.
+const ASK_TIME: Duration = Duration::from_secs(600);
+/// The same while the clock is off, so that the alert ends soon after a correction. It doubles with each query.
+const ASK_TIME_AGAIN: Duration = Duration::from_secs(64);
+/// Shortest time between two measurements on request.
+const MIN_INTERVAL: Duration = Duration::from_secs(5);
+/// Capacity of the request channel.
+const WAITING: usize = 8;
+
+/// Power supply of the computer, as the checks measure it.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Power {
+    /// Mains or battery.
+    pub source: PowerSource,
+    /// Charge of all batteries together.
+    pub percent: Option<u8>,
+    /// Time until they are empty.
+    pub minutes_left: Option<u32>,
+}
+
+/// Request to measure again, unless the last measurement is recent.
+pub struct Measure(pub oneshot::Sender<Machine>);
+
+/// Task that measures the computer.
+pub struct MachineMonitor {
+    folder: PathBuf,
+    time_servers: Vec<String>,
+    asked: mpsc::Receiver<Measure>,
+    power: watch::Sender<Power>,
+    machine: Machine,
+    trend: FillTrend,
+    measured_at: Option<Instant>,
+    time_asked_at: Option<Instant>,
+    /// Successive queries that found the clock off.
+    times_off: u32,
+}
+
+impl MachineMonitor {
+    /// Task for the disk of this folder, and its mailbox.
+    pub fn new(folder: PathBuf, time_servers: Vec<String>) -> (Self, Mailbox<Measure>) {
+        let (ask, asked) = Mailbox::new(WAITING);
+        let monitor = Self {
+            folder,
+            time_servers,
+            asked,
+            power: watch::Sender::new(Power::default()),
+            machine: Machine::default(),
+            trend: FillTrend::default(),
+            measured_at: None,
+            time_asked_at: None,
+            times_off: 0,
+        };
+        (monitor, ask)
+    }
+
+    /// Measurements of the power supply.
+    pub fn power(&self) -> watch::Receiver<Power> {
+        self.power.subscribe()
+    }
+
+    /// Returns when all mailboxes are dropped.
+    pub async fn run(mut self, events: StatusSender) {
+        let mut ticks = tokio::time::interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut before = now().get();
+        loop {
+            let asked = tokio::select! {
+                asked = self.asked.recv() => match asked {
+                    Some(Measure(reply)) => Some(reply),
+                    None => return,
+                },
+                _ = ticks.tick() => None,
+            };
+            // The wall clock keeps running during a sleep. Other clocks differ between systems.
+            let since = Duration::from_millis(now().get().saturating_sub(before));
+            if since > TICK + SLEPT {
+                self.machine.slept = self.machine.slept.saturating_add(1);
+                tracing::warn!(seconds = since.as_secs(), "computer slept or clock was set forward");
+            }
+            self.poll(asked.is_some()).await;
+            events.send(StatusEvent::Machine(self.machine.clone()));
+            if let Some(reply) = asked {
+                let _unheard = reply.send(self.machine.clone());
+            }
+            before = now().get();
+        }
+    }
+
+    /// Runs all due measurements.
+    async fn poll(&mut self, wanted: bool) {
+        let due = |at: Option<Instant>, every: Duration| at.is_none_or(|at| at.elapsed() >= every);
+        let (measure, ask_time) = if wanted {
+            (due(self.measured_at, MIN_INTERVAL), due(self.time_asked_at, MIN_INTERVAL))
+        } else {
+            (due(self.measured_at, MEASURE), due(self.time_asked_at, self.ask_time_every()))
+        };
+        if measure {
+            self.measured_at = Some(Instant::now());
+            let folder = self.folder.clone();
+            let measured = tokio::task::spawn_blocking(move || machine::measure(&folder));
+            if let (Ok(seen), sleep) = tokio::join!(measured, sleep::setting()) {
+                self.machine.full_in_days = seen.free_mib.and_then(|free| self.trend.take(now().get(), free));
+                self.machine = Machine {
+                    free_mib: seen.free_mib,
+                    available_mib: seen.available_mib,
+                    power: seen.power.source,
+                    minutes_left: seen.power.minutes_left,
+                    sleep,
+                    ..std::mem::take(&mut self.machine)
+                };
+                self.power.send_replace(seen.power);
+            }
+        }
+        if ask_time && !self.time_servers.is_empty() {
+            self.time_asked_at = Some(Instant::now());
+            let offset = clock::offset(&self.time_servers).await;
+            self.take_offset(offset);
+        }
+    }
+
+    fn take_offset(&mut self, offset_ms: Option<i64>) {
+        let accuracy = offset_ms.map(|offset| ClockAccuracy::of(offset.unsigned_abs()));
+        let is_off = accuracy == Some(ClockAccuracy::Wrong);
+        self.times_off = if is_off { self.times_off.saturating_add(1) } else { 0 };
+        self.machine.clock_offset_ms = offset_ms;
+    }
+
+    fn ask_time_every(&self) -> Duration {
+        match self.times_off.checked_sub(1) {
+            None => ASK_TIME,
+            Some(before) => ASK_TIME_AGAIN.saturating_mul(2_u32.saturating_pow(before)).min(ASK_TIME),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn requested_measurement_has_values_of_this_computer() {
+        let folder = tempfile::tempdir().unwrap();
+        let (monitor, mailbox) = MachineMonitor::new(folder.path().to_owned(), Vec::new());
+        let (events, mut received) = StatusSender::new();
+        let measuring = tokio::spawn(monitor.run(events));
+        let machine = mailbox.request(Measure).await.unwrap();
+        assert!(machine.free_mib.is_some_and(|free| free > 0), "{machine:?}");
+        assert!(machine.available_mib.is_some_and(|free| free > 0), "{machine:?}");
+        assert_eq!((machine.clock_offset_ms, machine.slept), (None, 0), "no time server is configured");
+        assert!(matches!(received.recv().await, Some(StatusEvent::Machine(_))));
+        drop(mailbox);
+        measuring.await.unwrap();
+    }
+
+    #[test]
+    fn clock_that_is_off_is_queried_sooner_and_then_ever_later() {
+        let (mut monitor, _mailbox) = MachineMonitor::new(PathBuf::new(), Vec::new());
+        for (offset, seconds) in [
+            (None, 600),
+            (Some(200), 600),
+            (Some(-201), 64),
+            (Some(i64::MIN), 128),
+            (Some(201), 256),
+            (Some(201), 512),
+            (Some(201), 600),
+            (Some(0), 600),
+            (Some(201), 64),
+        ] {
+            monitor.take_offset(offset);
+            assert_eq!(monitor.ask_time_every().as_secs(), seconds, "{offset:?}");
+        }
+    }
+}

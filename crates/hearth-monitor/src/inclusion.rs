@@ -1,0 +1,488 @@
+//! Searches the chain for attestations, blocks and balances of this node's validators, without delaying duties.
+//!
+//! The search runs late in each slot, after its duties. It stays one slot behind the clock, because a reorg
+//! removes the newest block first. If the beacon nodes lack the data, the result stays unknown. No duty depends
+//! on it. Watched validators take the same path without a cluster.
+//!
+//! This module sends the requests. [`hearth_history::chain_search`] chooses them and reads the responses.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use hearth_api::performance::VoteSums;
+use hearth_beacon::{AttestationRewards, BeaconNodes, BlockId, ChainEvent, NodeStatus};
+use hearth_duties::BeaconFailure;
+use hearth_history::chain_search::{
+    BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found,
+    FoundAttestation, PastSearch, Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
+};
+use hearth_history::{History, Whose};
+use hearth_home::clock;
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, UnixMillis, ValidatorIndex};
+use tokio::sync::{mpsc, watch};
+
+use crate::metrics::Metrics;
+use crate::status::{Finding, StatusSender};
+
+/// Most blocks requested in one slot. After an outage, the search catches up gradually.
+const BLOCKS: usize = 8;
+/// Failed requests after which the search of a slot ends.
+const MOST_ERRORS: usize = 3;
+/// Start of the search within a slot, in sixths. Aggregates are sent after four.
+const SIXTHS: u64 = 5;
+
+/// News of the chain for a runner.
+pub enum ChainNews {
+    /// Event of a beacon node.
+    Event(ChainEvent),
+    /// Attestation of its validators, which another program may have made.
+    Attested(FoundAttestation),
+}
+
+/// Passes news to a runner. It must return at once, and may drop them if the runner is busy.
+pub type ChainListener = Arc<dyn Fn(ChainNews) + Send + Sync>;
+
+/// Runner of a cluster and its metrics.
+#[derive(Clone)]
+struct Receiver {
+    listener: ChainListener,
+    metrics: Metrics,
+}
+
+/// Receivers in the running clusters. Cheap to clone.
+#[derive(Clone, Default)]
+pub struct ClusterReceivers(Arc<Mutex<BTreeMap<LockHash, Receiver>>>);
+
+impl ClusterReceivers {
+    /// Adds a cluster that runs.
+    pub fn add(&self, cluster: LockHash, listener: ChainListener, metrics: Metrics) {
+        self.all().insert(cluster, Receiver { listener, metrics });
+    }
+
+    /// Running clusters.
+    pub fn ids(&self) -> Vec<LockHash> {
+        self.all().keys().copied().collect()
+    }
+
+    /// Passes an event to all runners.
+    pub fn send(&self, event: ChainEvent) {
+        self.all().values().for_each(|receiver| (receiver.listener)(ChainNews::Event(event)));
+    }
+
+    fn find(&self, cluster: LockHash) -> Option<Receiver> {
+        self.all().get(&cluster).cloned()
+    }
+
+    fn all(&self) -> MutexGuard<'_, BTreeMap<LockHash, Receiver>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Receivers of results.
+pub struct ResultReceivers {
+    /// The status view.
+    pub events: StatusSender,
+    /// The clusters, which check the attestations.
+    pub clusters: ClusterReceivers,
+    /// Results of past duties. `None`: it cannot be opened.
+    pub history: Option<History>,
+}
+
+impl ResultReceivers {
+    /// Reports the result of a duty. `at_ms`: start of its slot.
+    fn on_chain(&self, Found { whose, duty, on_chain, replaces, unseen }: Found, at_ms: u64) {
+        match (whose, &self.history) {
+            (Whose::Cluster(cluster), _) => {
+                if let Some(Receiver { metrics, .. }) = self.clusters.find(cluster) {
+                    if unseen.is_some() && replaces.is_none() {
+                        metrics.unseen(duty.kind, on_chain.delays.contains(&None));
+                    }
+                    metrics.on_chain(duty, &on_chain, replaces.as_ref());
+                }
+                self.events.of(cluster).found(match unseen {
+                    Some(validators) => Finding::Unseen(duty, validators, on_chain),
+                    None => Finding::OnChain(duty, on_chain),
+                });
+            }
+            (Whose::Watched(_), Some(history)) if on_chain.settled => {
+                let before = replaces.as_ref().map(VoteSums::of).unwrap_or_default();
+                history.add_votes(whose, at_ms, VoteSums::of(&on_chain) - before);
+            }
+            (Whose::Watched(_), _) => {}
+        }
+    }
+
+    /// Marks a slashed validator if it is watched.
+    fn slashed(&self, validator: ValidatorIndex) {
+        if let Some(history) = &self.history {
+            history.mark_slashed(validator);
+        }
+    }
+
+    /// Counts and stores rewards for attestations.
+    fn rewarded(&self, due: &DueRewards, found: &AttestationRewards, balances: &BalanceSearch) {
+        let spec = balances.spec();
+        let at_ms = spec.slot_start(spec.first_slot(due.epoch)).get();
+        for (whose, sums) in due.settle(found, |validator| balances.stake_of(validator)) {
+            if let Whose::Cluster(cluster) = whose
+                && let Some(Receiver { metrics, .. }) = self.clusters.find(cluster)
+            {
+                metrics.rewarded(&sums);
+            }
+            if let Some(history) = &self.history {
+                history.add_votes(whose, at_ms, sums);
+            }
+        }
+    }
+}
+
+/// Runs the requested searches, and those for watched validators. Reports results. Never returns; drop it to
+/// stop.
+pub async fn run_searches(
+    beacon: &BeaconNodes,
+    spec: Arc<ChainSpec>,
+    (mut wanted, watched): (mpsc::Receiver<SearchRequest>, watch::Receiver<Vec<ValidatorIndex>>),
+    finds: &ResultReceivers,
+) {
+    let (mut search, mut epochs) = (Search::new(Arc::clone(&spec)), EpochSearch::default());
+    let mut balances = BalanceSearch::new(Arc::clone(&spec));
+    let mut rewards = RewardSearch::new(Arc::clone(&spec), spec.slot_at(clock::now()).unwrap_or_default());
+    let (mut watches, mut past, mut searched) = (WatchSearch::default(), PastSearch::default(), None);
+    let mut reviewed = None;
+    loop {
+        let now = clock::now();
+        let (slot, pause) = next_search(&spec, now, searched);
+        tokio::select! {
+            Some(query) = wanted.recv() => match query {
+                SearchRequest::Duty(query) => {
+                    rewards.add(&query);
+                    search.add(query);
+                }
+                SearchRequest::Epochs(query) => epochs.add(query),
+                SearchRequest::Balances(query) => balances.add(query),
+            },
+            () = tokio::time::sleep(pause) => {
+                // The clock may have been set back during the sleep.
+                if spec.slot_at(clock::now()) >= Some(slot) {
+                    let epoch = spec.epoch_of(slot);
+                    searched = Some(slot);
+                    // The searches wait for the end of an outage, instead of failing in it.
+                    if !beacon.status().borrow().iter().any(|status| status.usable() && !status.stalled) {
+                        continue;
+                    }
+                    if reviewed.replace(epoch) != Some(epoch) {
+                        review((&mut search, &balances), beacon, epoch).await;
+                    }
+                    balances.set_watched(&watched.borrow());
+                    let others = watches.question(epoch, &watched.borrow(), &balances.ours());
+                    for query in duties_of(others, beacon, epoch).await {
+                        rewards.add(&query);
+                        search.add(query);
+                    }
+                    search_chain((&mut search, &mut balances), beacon, slot, finds).await;
+                    search_epoch((&mut epochs, &mut search), beacon, epoch, (finds, &balances)).await;
+                    if let Some(due) = rewards.question(epoch) {
+                        read_rewards(&due, beacon, (finds, &balances)).await;
+                    }
+                    read_balances(&mut balances, beacon, slot, finds).await;
+                    let watched = watched.borrow().clone();
+                    // On the heap, because few nodes get this far.
+                    Box::pin(read_past(&mut past, beacon, (slot, &watched), (finds, &balances))).await;
+                }
+            }
+        }
+    }
+}
+
+/// Next slot for a search, and the time until then.
+fn next_search(spec: &ChainSpec, now: UnixMillis, searched: Option<Slot>) -> (Slot, Duration) {
+    let current = spec.slot_at(now).unwrap_or(Slot::new(0));
+    let slot = if searched == Some(current) { current.next() } else { current };
+    let at = spec.slot_start(slot).saturating_add(spec.slot_ms() * SIXTHS / 6);
+    (slot, Duration::from_millis(at.millis_since(now)))
+}
+
+/// Latest slot to search: one behind the clock, and not after the head of the beacon nodes. Later slots would look
+/// empty, although the clock may be ahead, or the beacon nodes behind.
+fn newest_block(now: Slot, heads: impl Iterator<Item = Slot>) -> Slot {
+    let newest = now.saturating_sub(1);
+    heads.max().map_or(newest, |head| newest.min(head))
+}
+
+async fn search_chain(
+    (search, balances): (&mut Search, &mut BalanceSearch),
+    beacon: &BeaconNodes,
+    now: Slot,
+    finds: &ResultReceivers,
+) {
+    search.begin_round(now);
+    let newest = newest_block(now, beacon.status().borrow().iter().filter_map(|status| status.head_slot));
+    let (mut blocks, mut errors) = (0, 0);
+    while let Some(question) =
+        search.question(newest).or_else(|| balances.missing_block(newest).map(Question::Block))
+    {
+        if blocks == BLOCKS || errors == MOST_ERRORS {
+            return;
+        }
+        let answered = match question {
+            Question::Committees(slot) => beacon.committees(slot).await.map(|committees| {
+                balances.committees(&committees);
+                search.committees(slot, &committees);
+            }),
+            Question::SyncCommittee(epoch) => match search.known_members(epoch) {
+                Some(members) => Ok(members),
+                None => beacon.sync_committee(epoch, &Vec::from_iter(balances.ours())).await,
+            }
+            .map(|members| search.sync_committee(epoch, members)),
+            Question::Block(slot) => {
+                blocks += 1;
+                beacon.block(BlockId::Slot(slot)).await.map(|block| {
+                    balances.block(slot, block.as_ref());
+                    let (found, attestations) = search.block(slot, block.as_ref());
+                    for found in found {
+                        let at_ms = balances.spec().slot_start(found.duty.slot).get();
+                        finds.on_chain(found, at_ms);
+                    }
+                    for (whose, attestations) in attestations {
+                        // If the queue is full, the next epoch shows another one.
+                        if let Whose::Cluster(cluster) = whose
+                            && let Some(Receiver { listener, .. }) = finds.clusters.find(cluster)
+                        {
+                            listener(ChainNews::Attested(attestations));
+                        }
+                    }
+                })
+            }
+        };
+        if let Err(error) = answered {
+            tracing::debug!(%error, ?question, "chain search failed");
+            errors += 1;
+            search.unanswered(question);
+        }
+    }
+}
+
+/// Requests the duties of watched validators.
+async fn duties_of(
+    validators: Option<Vec<ValidatorIndex>>,
+    beacon: &BeaconNodes,
+    epoch: Epoch,
+) -> Vec<DutyQuery> {
+    let Some(validators) = validators else { return Vec::new() };
+    let duties = beacon.attester_duties(epoch, &validators).await.unwrap_or_else(|error| {
+        tracing::debug!(%error, %epoch, "no duties of watched validators");
+        Vec::new()
+    });
+    WatchSearch::queries(&duties).collect()
+}
+
+/// Runs once in an epoch: follows finality, and looks for proposals that this node did not know.
+async fn review((search, balances): (&mut Search, &BalanceSearch), beacon: &BeaconNodes, now: Epoch) {
+    if !balances.ours().is_empty() {
+        // The search for each known proposal of that epoch still waits for finality.
+        add_proposals((search, balances), beacon, now.saturating_sub(2)).await;
+    }
+    if search.awaits_finality()
+        && let Some(slot) = beacon.finalized_slot().await
+    {
+        search.finalize(slot);
+    }
+}
+
+/// Searches for the blocks of our validators in a past epoch.
+async fn add_proposals((search, balances): (&mut Search, &BalanceSearch), beacon: &BeaconNodes, epoch: Epoch) {
+    for proposer in beacon.proposer_duties(epoch).await.unwrap_or_default() {
+        let (duty, validator) =
+            (Duty { slot: proposer.slot, kind: DutyKind::Proposer }, proposer.validator_index);
+        // The genesis has no block.
+        if let Some(cluster) = balances.cluster_of(validator).filter(|_| duty.slot.get() > 0) {
+            search.add_unseen(unseen(cluster, duty, vec![validator]));
+        }
+    }
+}
+
+const fn unseen(cluster: LockHash, duty: Duty, validators: Vec<ValidatorIndex>) -> DutyQuery {
+    DutyQuery { whose: Whose::Cluster(cluster), duty, validators, is_ours: false }
+}
+
+/// Finds the duties of an epoch in which this node took no part. Requests only one epoch, because the beacon node may
+/// have to compute an old state for it.
+async fn search_epoch(
+    (epochs, search): (&mut EpochSearch, &mut Search),
+    beacon: &BeaconNodes,
+    now: Epoch,
+    (finds, balances): (&ResultReceivers, &BalanceSearch),
+) {
+    let Some((cluster, epoch, validators)) = epochs.question(now).filter(|_| !search.has_unseen()) else {
+        return;
+    };
+    let rewards = beacon.attestation_rewards(epoch, validators).await.map_err(|error| {
+        tracing::debug!(%error, %epoch, "no attestation rewards");
+    });
+    let rewards = rewards.ok();
+    if let Some(rewards) = &rewards {
+        finds.rewarded(
+            &DueRewards::without_us(epoch, cluster, rewards.validators.keys().copied()),
+            rewards,
+            balances,
+        );
+    }
+    add_proposals((search, balances), beacon, epoch).await;
+    if now.saturating_sub(DETAILED_EPOCHS) <= epoch
+        && let Ok(duties) = beacon.attester_duties(epoch, validators).await
+        && duties.len() == validators.len()
+    {
+        let mut by_slot = BTreeMap::<Slot, Vec<ValidatorIndex>>::new();
+        duties.iter().for_each(|duty| by_slot.entry(duty.slot).or_default().push(duty.validator_index));
+        for (slot, mut validators) in by_slot {
+            validators.sort_unstable();
+            search.add_unseen(unseen(cluster, Duty::attester(slot), validators));
+        }
+        let members = beacon.sync_committee(epoch, validators).await.unwrap_or_default();
+        let members = BTreeSet::from_iter(members.iter().map(|member| member.validator_index));
+        let (spec, members) = (balances.spec(), Vec::from_iter(members));
+        // The messages of the last slot belong to the committee of the next epoch.
+        for slot in spec.first_slot(epoch).get()..spec.first_slot(epoch.next()).get() {
+            let duty = Duty { slot: Slot::new(slot).saturating_sub(1), kind: DutyKind::SyncMessage };
+            search.add_unseen(unseen(cluster, duty, members.clone()));
+        }
+        epochs.take_epoch();
+        return;
+    }
+    for (cluster, result) in epochs.answer(rewards.as_ref().map(AttestationRewards::attested)) {
+        if let (Some(Receiver { metrics, .. }), Some(results)) = (finds.clusters.find(cluster), &result.results)
+        {
+            metrics.unseen(DutyKind::Attester, results.values().any(|is_done| !is_done));
+        }
+        finds.events.of(cluster).found(Finding::Attested(result));
+    }
+}
+
+/// Requests the rewards of an epoch. Without an answer they stay unknown.
+async fn read_rewards(
+    due: &DueRewards,
+    beacon: &BeaconNodes,
+    (finds, balances): (&ResultReceivers, &BalanceSearch),
+) {
+    match beacon.attestation_rewards(due.epoch, &due.validators()).await {
+        Ok(rewards) => finds.rewarded(due, &rewards, balances),
+        Err(error) => tracing::debug!(%error, epoch = %due.epoch, "no attestation rewards"),
+    }
+}
+
+/// Requests a vote of a watched validator from before it joined its cluster, at most once a minute.
+async fn read_past(
+    past: &mut PastSearch,
+    beacon: &BeaconNodes,
+    (now, watched): (Slot, &[ValidatorIndex]),
+    (finds, balances): (&ResultReceivers, &BalanceSearch),
+) {
+    // Errors of beacon nodes that are offline do not show that old states are missing.
+    let is_due = past.is_due(now) && beacon.status().borrow().iter().any(NodeStatus::usable);
+    let Some(history) = finds.history.as_ref().filter(|_| is_due) else { return };
+    let spec = balances.spec();
+    let epoch = |at_ms: u64| spec.epoch_of(spec.slot_at(UnixMillis::new(at_ms)).unwrap_or_default());
+    for validator in past.new_among(watched) {
+        let Some(cluster) = balances.cluster_of(validator) else { continue };
+        let joined = history.first_vote(Whose::Cluster(cluster)).await;
+        if let (Ok(Some(joined)), Ok(known)) = (joined, history.first_vote(Whose::Watched(validator)).await) {
+            past.add(validator, epoch(joined), known.map(epoch));
+        }
+    }
+    let Some((validator, epoch)) = past.question(now, watched) else { return };
+    let vote = past_vote(beacon, epoch, validator).await;
+    if past.answer((validator, epoch), vote.is_ok()) {
+        history.lacks_past(validator);
+    }
+    match vote {
+        Ok(Some((slot, sums))) => {
+            history.add_votes(Whose::Watched(validator), spec.slot_start(slot).get(), sums);
+        }
+        Ok(None) => {}
+        Err(error) => tracing::debug!(%error, %epoch, "no vote of a past epoch"),
+    }
+}
+
+/// Vote of a validator in a past epoch with its slot, next to those of the network. `None`: it had none.
+async fn past_vote(
+    beacon: &BeaconNodes,
+    epoch: Epoch,
+    validator: ValidatorIndex,
+) -> Result<Option<(Slot, VoteSums)>, BeaconFailure> {
+    let Some((slot, committees)) = beacon.past_duty(epoch, validator).await? else { return Ok(None) };
+    let mut next = slot;
+    for _ in 0..BLOCKS {
+        next = next.next();
+        if let Some(block) = beacon.block(BlockId::Slot(next)).await? {
+            let on_chain = in_first_block(validator, &committees, (slot, &block));
+            return Ok(Some((slot, VoteSums::of(&on_chain))));
+        }
+    }
+    Ok(None)
+}
+
+/// Requests balances or a sync committee, once an epoch, and reports the earnings.
+async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: Slot, finds: &ResultReceivers) {
+    if let Some((question, validators)) = balances.question(now) {
+        let answered = match question {
+            BalanceQuestion::Balances(slot) => beacon.balances(slot, &validators).await.map(|found| {
+                balances.balances(slot, &found);
+                let slashed = found.iter().filter(|(_, balance)| balance.slashed);
+                slashed.for_each(|(validator, _)| finds.slashed(*validator));
+            }),
+            BalanceQuestion::SyncCommittee(epoch) => {
+                let duties = beacon.sync_committee(epoch, &validators).await;
+                duties.map(|duties| balances.sync_committee(epoch, &duties))
+            }
+        };
+        if let Err(error) = answered {
+            tracing::debug!(%error, ?question, "no balances");
+        }
+        for (cluster, outlook) in balances.outlook(now) {
+            finds.events.of(cluster).found(Finding::Outlook(outlook));
+        }
+    }
+    for (cluster, update) in balances.take_updates() {
+        finds.events.of(cluster).found(Finding::BalancesUpdated(Box::new(update)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::{ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork};
+
+    use super::*;
+
+    #[test]
+    fn each_slot_has_one_search_after_its_duties() {
+        let fork =
+            ScheduledFork { name: ForkName::Fulu, epoch: Epoch::new(0), version: ForkVersion::new([6; 4]) };
+        let forks = ForkSchedule::new(vec![fork], Epoch::FAR_FUTURE).unwrap();
+        let spec = ChainSpec::new(UnixMillis::new(100_000), Root::new([7; 32]), 12_000, 32, forks).unwrap();
+        for (name, at, searched, slot, pause) in [
+            ("before genesis", 90_000, None, 0, 20_000),
+            ("early in a slot", 112_000, Some(0), 1, 10_000),
+            ("late in a slot without a search", 123_000, Some(0), 1, 0),
+            ("late in a slot after its search", 123_000, Some(1), 2, 11_000),
+            ("after a long sleep", 1_300_000, Some(1), 100, 10_000),
+            ("after the clock was set back", 112_000, Some(100), 1, 10_000),
+        ] {
+            let (next, wait) = next_search(&spec, UnixMillis::new(at), searched.map(Slot::new));
+            assert_eq!((next, wait), (Slot::new(slot), Duration::from_millis(pause)), "{name}");
+        }
+    }
+
+    #[test]
+    fn slots_after_the_head_are_not_searched() {
+        for (name, heads, newest) in [
+            ("no known head", vec![], 99),
+            ("as usual", vec![100], 99),
+            ("one beacon node is behind", vec![90, 100], 99),
+            ("the clock is ahead, or all are behind", vec![90, 89], 90),
+        ] {
+            let heads = heads.into_iter().map(Slot::new);
+            assert_eq!(newest_block(Slot::new(100), heads), Slot::new(newest), "{name}");
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! History of the node's runs, in a small file of the data directory.
+//!
+//! It shows whether the last run was stopped, was killed, or ended because the computer was off. The rules are
+//! in `record.rs`.
+
+mod boot;
+mod record;
+mod stopped;
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use hearth_api::incidents::{Downtime, NodeIncidents, UnexpectedExit};
+use hearth_api::view::Mode;
+use hearth_files::state::{LIFETIME, StateFile};
+use hearth_home::clock;
+use hearth_types::UnixMillis;
+use tokio::task::JoinHandle;
+
+use crate::local_time;
+pub use record::Record;
+pub use stopped::{StopReason, allow_start, record_export, stop_reason};
+
+/// Time between two entries of a running node.
+const EVERY: Duration = Duration::from_secs(60);
+
+/// Longest wait for the disk.
+const DISK: Duration = Duration::from_secs(5);
+
+/// Handle of the record. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Lifetime(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    record: Mutex<Record>,
+    /// Locked during a write, so that the newest state is written last.
+    file: Mutex<StateFile<Record>>,
+}
+
+impl Shared {
+    /// Writes the file. Only logs errors, because the node does not depend on it.
+    fn write(&self) {
+        let file = lock(&self.file);
+        let json = serde_json::to_vec(&*lock(&self.record)).map_err(std::io::Error::from);
+        if let Err(error) = json.and_then(|json| file.write_bytes(&json)) {
+            tracing::warn!(%error, file = %LIFETIME, "cannot record that the node runs");
+        }
+    }
+}
+
+impl Lifetime {
+    /// Reads the file. A missing or damaged one counts as empty. No node starts with an unreadable one.
+    pub fn of(folder: &Path) -> Self {
+        let file = StateFile::new(folder, LIFETIME);
+        let record = Mutex::new(file.load().unwrap_or_default());
+        Self(Arc::new(Shared { record, file: Mutex::new(file) }))
+    }
+
+    /// Reads or changes the record in memory. Never waits for the disk.
+    pub(crate) fn with<T>(&self, work: impl FnOnce(&mut Record) -> T) -> T {
+        work(&mut lock(&self.0.record))
+    }
+
+    /// Changes the record and starts writing it. Never waits for the disk.
+    pub(crate) fn change<T>(&self, work: impl FnOnce(&mut Record) -> T) -> T {
+        let outcome = self.with(work);
+        drop(self.write());
+        outcome
+    }
+
+    /// Changes the record and waits until it is on disk, unless the disk hangs.
+    pub async fn save<T>(&self, work: impl FnOnce(&mut Record) -> T) -> T {
+        let outcome = self.with(work);
+        let _in_time = tokio::time::timeout(DISK, self.write()).await;
+        outcome
+    }
+
+    /// Changes the record and writes it. Blocks.
+    fn save_now(&self, work: impl FnOnce(&mut Record)) {
+        self.with(work);
+        self.0.write();
+    }
+
+    fn write(&self) -> JoinHandle<()> {
+        let shared = Arc::clone(&self.0);
+        tokio::task::spawn_blocking(move || shared.write())
+    }
+
+    /// Whether the node must end at once: its owner stopped it, and a service starts it with the computer.
+    pub async fn stays_stopped(&self, mode: Mode) -> bool {
+        let is_stopped = self.with(|record| record.stop_reason().is_some());
+        is_stopped && mode == Mode::AlwaysOn && boot::is_starting().await
+    }
+
+    /// Records every minute that the node runs. Never returns; drop it to stop.
+    pub async fn keep(self) {
+        loop {
+            tokio::time::sleep(EVERY).await;
+            self.save(|record| record.alive(clock::now().get())).await;
+        }
+    }
+
+    /// Incidents for the status view.
+    pub(crate) fn incidents(&self) -> NodeIncidents {
+        let at = |ms| local_time::local(UnixMillis::new(ms)).clock();
+        self.with(|record| {
+            let exit = record.latest_exit().map(|(exit, times)| UnexpectedExit {
+                at_ms: exit.at_ms,
+                at: at(exit.at_ms),
+                times,
+                reason: exit.reason.clone(),
+                told: record.exit_is_reported(),
+            });
+            let absence = record.gap().map(|gap| Downtime {
+                from_ms: gap.from_ms,
+                from: at(gap.from_ms),
+                to_ms: gap.to_ms,
+                told: gap.told,
+            });
+            NodeIncidents { exit, absence, ..NodeIncidents::default() }
+        })
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn next_start_reports_a_killed_run_even_after_file_damage() {
+        let folder = tempfile::tempdir().unwrap();
+        let start = |at: u64| {
+            let lifetime = Lifetime::of(folder.path());
+            async move {
+                lifetime.save(|record| record.begin(at)).await;
+                lifetime.incidents()
+            }
+        };
+        assert_eq!(start(1_000).await, NodeIncidents::default());
+        let exit = start(2_000).await.exit.unwrap();
+        assert_eq!((exit.at_ms, exit.times, exit.told), (1_000, 1, false));
+        std::fs::write(folder.path().join(LIFETIME), [0; 200]).unwrap();
+        assert_eq!(start(3_000).await, NodeIncidents::default());
+        assert_eq!(start(4_000).await.exit.unwrap().at_ms, 3_000);
+    }
+}

@@ -1,0 +1,349 @@
+//! Rules about runs of the node: unexpected exits, long absences, and which of them were reported to the owner.
+
+use std::collections::VecDeque;
+
+use serde::{Deserialize, Serialize};
+
+use super::StopReason;
+
+const MINUTE: u64 = 60_000;
+const HOUR: u64 = 60 * MINUTE;
+/// Longest absence that is not reported.
+const LONG_ABSENCE_MS: u64 = 30 * MINUTE;
+/// Unexpected exits within an hour that count as a crash loop.
+const KEEPS_EXITING: usize = 3;
+/// Most stored exits. The oldest are dropped first.
+const MOST_EXITS: usize = 20;
+/// A crash loop is reported again after this time.
+const REMIND_MS: u64 = 24 * HOUR;
+/// Longest stored cause.
+const REASON_BYTES: usize = 500;
+
+/// Unexpected exit.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Exit {
+    pub(crate) at_ms: u64,
+    pub(crate) reason: Option<String>,
+    /// Whether the service manager has reported it too.
+    #[serde(default)]
+    confirmed: bool,
+}
+
+/// Long absence.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Gap {
+    pub(crate) from_ms: u64,
+    pub(crate) to_ms: u64,
+    pub(crate) told: bool,
+}
+
+/// Latest message to the owner about exits.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+struct ExitMessage {
+    at_ms: u64,
+    /// Whether it reported a crash loop.
+    looping: bool,
+    /// Whether the message that the node runs again is still due.
+    open: bool,
+}
+
+/// History of the node's runs. Pure: time is an argument.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Record {
+    /// Last time at which the node was running.
+    alive_ms: u64,
+    /// Whether a run has started and not ended.
+    running: bool,
+    /// Whether the owner stopped the node over its socket. The app and the service then leave it stopped.
+    stopped_by_owner: bool,
+    /// Whether its key shares were exported after its last run.
+    exported: bool,
+    exits: VecDeque<Exit>,
+    told: Option<ExitMessage>,
+    gap: Option<Gap>,
+}
+
+impl Record {
+    /// Starts a run. If the last one is still marked as running, it was killed or the power failed.
+    pub fn begin(&mut self, now_ms: u64) {
+        if self.running {
+            self.exit(self.alive_ms, None);
+        }
+        self.confirm();
+        if !std::mem::take(&mut self.stopped_by_owner) {
+            self.notice_gap(now_ms);
+        }
+        (self.running, self.alive_ms, self.exported) = (true, now_ms, false);
+    }
+
+    /// Records that the node runs. A long time since the last call means that the computer slept.
+    pub(crate) fn alive(&mut self, now_ms: u64) {
+        self.notice_gap(now_ms);
+        self.alive_ms = now_ms;
+    }
+
+    /// Ends the run as requested.
+    pub fn stop(&mut self, now_ms: u64, by_owner: bool) {
+        (self.running, self.alive_ms, self.stopped_by_owner) = (false, now_ms, by_owner);
+    }
+
+    /// Records that another program has the key shares.
+    pub(crate) fn export(&mut self) {
+        self.exported = true;
+    }
+
+    /// Lets the app and the service start the node again.
+    pub(crate) fn allow_start(&mut self) {
+        (self.stopped_by_owner, self.exported) = (false, false);
+    }
+
+    /// Why only the owner may start the node. `None`: the app and the service may, too.
+    pub const fn stop_reason(&self) -> Option<StopReason> {
+        match (self.exported, self.stopped_by_owner) {
+            (true, _) => Some(StopReason::Export),
+            (false, true) => Some(StopReason::Owner),
+            (false, false) => None,
+        }
+    }
+
+    /// Ends the run with an unexpected exit.
+    pub fn exit(&mut self, at_ms: u64, reason: Option<&str>) {
+        let quiet = self.exits.back().is_none_or(|last| at_ms.saturating_sub(last.at_ms) > HOUR);
+        let old = |told: &mut ExitMessage| quiet || at_ms.saturating_sub(told.at_ms) > REMIND_MS;
+        self.told.take_if(old);
+        let reason = reason.map(|reason| hearth_api::text::plain(reason, REASON_BYTES));
+        self.exits.push_back(Exit { at_ms, reason, confirmed: false });
+        while self.exits.len() > MOST_EXITS {
+            self.exits.pop_front();
+        }
+        (self.running, self.alive_ms) = (false, at_ms);
+    }
+
+    /// Records that the service manager saw the process end. The node may have recorded the exit and its cause
+    /// already.
+    ///
+    /// Returns whether the exit was unexpected. Without a `reason`, the record decides this.
+    pub(crate) fn confirm_exit(&mut self, now_ms: u64, reason: Option<&str>) -> bool {
+        let recorded = !self.running && self.exits.back().is_some_and(|last| !last.confirmed);
+        let unexpected = recorded || self.running || reason.is_some();
+        if unexpected && !recorded {
+            self.exit(now_ms, reason);
+        }
+        self.confirm();
+        unexpected
+    }
+
+    fn confirm(&mut self) {
+        if let Some(last) = self.exits.back_mut() {
+            last.confirmed = true;
+        }
+    }
+
+    fn notice_gap(&mut self, now_ms: u64) {
+        if self.alive_ms > 0 && now_ms.saturating_sub(self.alive_ms) > LONG_ABSENCE_MS {
+            self.gap = Some(Gap { from_ms: self.alive_ms, to_ms: now_ms, told: false });
+        }
+    }
+
+    /// Latest unexpected exit, with the number of exits within the hour before it.
+    pub(crate) fn latest_exit(&self) -> Option<(&Exit, u32)> {
+        let last = self.exits.back()?;
+        let within = |exit: &&Exit| last.at_ms.saturating_sub(exit.at_ms) <= HOUR;
+        Some((last, u32::try_from(self.exits.iter().filter(within).count()).unwrap_or(u32::MAX)))
+    }
+
+    fn is_looping(&self) -> bool {
+        self.latest_exit()
+            .is_some_and(|(_, times)| usize::try_from(times).is_ok_and(|times| times >= KEEPS_EXITING))
+    }
+
+    /// Whether the latest exit needs no further message. Only the first and the third exit of an hour are
+    /// reported.
+    pub(crate) fn exit_is_reported(&self) -> bool {
+        self.told.is_some_and(|told| told.looping || !self.is_looping())
+    }
+
+    /// Records that a message about the latest exit arrived. `open`: it was sent while the node was down.
+    pub(crate) fn set_exit_reported(&mut self, now_ms: u64, open: bool) {
+        let looping = self.is_looping();
+        self.told = Some(ExitMessage { at_ms: now_ms, looping, open: open || looping });
+    }
+
+    /// Whether to report that the node runs again. This is due at once, or an hour after the last exit of a
+    /// crash loop. Returns `true` once.
+    pub(crate) fn take_recovery(&mut self, now_ms: u64) -> bool {
+        let last_ms = self.exits.back().map_or(0, |last| last.at_ms);
+        let stable = now_ms.saturating_sub(last_ms) > HOUR;
+        let Some(told) = &mut self.told else { return false };
+        let due = self.running && told.open && (!told.looping || stable);
+        told.open &= !due;
+        due
+    }
+
+    pub(crate) const fn gap(&self) -> Option<Gap> {
+        self.gap
+    }
+
+    /// Records that a message about the latest absence arrived.
+    pub(crate) fn set_gap_reported(&mut self) {
+        if let Some(gap) = &mut self.gap {
+            gap.told = true;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const START: u64 = 1_000 * HOUR;
+
+    /// Runs for a minute, is killed and starts again.
+    fn crash(record: &mut Record, now_ms: &mut u64) {
+        *now_ms += MINUTE;
+        record.alive(*now_ms);
+        record.begin(*now_ms);
+    }
+
+    #[test]
+    fn crash_loop_reports_two_exits_and_its_end() {
+        let (mut record, mut now_ms) = (Record::default(), START);
+        record.begin(now_ms);
+        assert!(record.latest_exit().is_none() && record.gap().is_none(), "the first start");
+        for (exit, reported) in [(1, false), (2, true), (3, false), (4, true), (5, true)] {
+            crash(&mut record, &mut now_ms);
+            assert_eq!(record.latest_exit().map(|(_, times)| times), Some(exit));
+            assert_eq!(record.exit_is_reported(), reported, "exit {exit}");
+            if !reported {
+                record.set_exit_reported(now_ms, false);
+            }
+            assert!(!record.take_recovery(now_ms));
+        }
+        assert!(record.take_recovery(now_ms + HOUR + 1));
+        assert!(!record.take_recovery(now_ms + HOUR + 1), "once");
+        now_ms += 2 * HOUR;
+        record.alive(now_ms);
+        crash(&mut record, &mut now_ms);
+        assert!(!record.exit_is_reported(), "another exit after a quiet time");
+    }
+
+    #[test]
+    fn recovery_is_reported_at_the_next_start() {
+        let mut record = Record::default();
+        record.begin(START);
+        record.exit(START + MINUTE, Some("the signing thread ended"));
+        record.set_exit_reported(START + MINUTE, true);
+        assert!(!record.take_recovery(START + MINUTE), "it is still down");
+        record.begin(START + 2 * MINUTE);
+        assert!(record.exit_is_reported() && record.take_recovery(START + 2 * MINUTE));
+    }
+
+    #[test]
+    fn exit_reported_by_node_and_service_manager_counts_once() {
+        let mut record = Record::default();
+        record.begin(START);
+        record.exit(START, Some("a fault"));
+        assert!(record.confirm_exit(START, Some("it ended with code 1")));
+        let latest =
+            |record: &Record| record.latest_exit().map(|(exit, times)| (exit.reason.clone().unwrap(), times));
+        assert_eq!(latest(&record), Some(("a fault".into(), 1)));
+        record.confirm_exit(START + MINUTE, Some("it ended with code 1"));
+        assert_eq!(latest(&record), Some(("it ended with code 1".into(), 2)), "it failed at the start");
+        record.begin(START + MINUTE);
+        record.confirm_exit(START + 2 * MINUTE, Some("memory ran out"));
+        assert_eq!(latest(&record), Some(("memory ran out".into(), 3)));
+        record.begin(START + 3 * MINUTE);
+        assert_eq!(latest(&record).unwrap().1, 3, "the exit is already recorded");
+    }
+
+    #[test]
+    fn record_tells_a_stop_from_a_crash_without_a_reason() {
+        type End = fn(&mut Record);
+        let ends: [(&str, End, bool); 4] = [
+            ("stopped", |record| record.stop(START, false), false),
+            ("killed", |_| {}, true),
+            ("a fault", |record| record.exit(START, Some("a fault")), true),
+            (
+                "stopped after a fault",
+                |record| {
+                    record.exit(START, Some("a fault"));
+                    record.begin(START);
+                    record.stop(START, false);
+                },
+                false,
+            ),
+        ];
+        for (name, end, unexpected) in ends {
+            let mut record = Record::default();
+            record.begin(START);
+            end(&mut record);
+            assert_eq!(record.confirm_exit(START, None), unexpected, "{name}");
+        }
+    }
+
+    #[test]
+    fn long_absence_is_recorded_unless_the_owner_stopped_the_node() {
+        let sleep = |from: u64, to: u64| {
+            let mut record = Record::default();
+            record.begin(START + from);
+            record.alive(START + to);
+            record
+        };
+        assert_eq!(sleep(0, 30 * MINUTE).gap(), None);
+        let night = Gap { from_ms: START, to_ms: START + 9 * HOUR, told: false };
+        assert_eq!(sleep(0, 9 * HOUR).gap(), Some(night));
+        for (by_owner, gap) in [(false, Some(night)), (true, None)] {
+            let mut record = Record::default();
+            record.begin(START);
+            record.stop(START, by_owner);
+            record.begin(START + 9 * HOUR);
+            assert_eq!(record.gap(), gap, "stopped by the owner: {by_owner}");
+            assert!(record.latest_exit().is_none());
+        }
+    }
+
+    #[test]
+    fn stopped_node_stays_stopped_until_its_owner_starts_it() {
+        type End = fn(&mut Record);
+        let ends: [(&str, End, Option<StopReason>); 6] = [
+            ("stopped by the owner", |record| record.stop(START, true), Some(StopReason::Owner)),
+            ("the computer was shut down", |record| record.stop(START, false), None),
+            ("killed", |_| {}, None),
+            ("a fault", |record| record.exit(START, Some("a fault")), None),
+            (
+                "exported after a stop",
+                |record| {
+                    record.stop(START, false);
+                    record.export();
+                },
+                Some(StopReason::Export),
+            ),
+            (
+                "stopped for an update",
+                |record| {
+                    record.stop(START, true);
+                    record.allow_start();
+                },
+                None,
+            ),
+        ];
+        for (name, end, reason) in ends {
+            let mut record = Record::default();
+            record.begin(START);
+            end(&mut record);
+            assert_eq!(record.stop_reason(), reason, "{name}");
+            record.begin(START);
+            assert_eq!(record.stop_reason(), None, "{name}: started again");
+        }
+    }
+
+    #[test]
+    fn record_has_a_size_limit() {
+        let mut record = Record::default();
+        for minute in 0..1_000 {
+            record.exit(START + minute * MINUTE, Some(&"x".repeat(9_000)));
+        }
+        assert!(serde_json::to_vec(&record).unwrap().len() < 2 * MOST_EXITS * REASON_BYTES);
+    }
+}

@@ -1,0 +1,95 @@
+//! Prometheus metrics of the node and all its clusters. They have Charon's names if the meaning is the same.
+
+mod cluster;
+mod diversity;
+pub(crate) mod names;
+mod page;
+mod ssv_runway;
+mod status;
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hearth_status::Publisher;
+use hearth_types::LockHash;
+use prometheus_client::registry::Registry;
+
+pub use cluster::Fraction;
+pub use cluster::Metrics;
+use diversity::DiversityMetrics;
+pub use ssv_runway::SsvRunway;
+pub use status::StatusMetrics;
+pub(crate) use status::severity_label;
+
+/// Registry with the metrics of all clusters. Clusters can be added while it is served.
+#[derive(Default)]
+pub struct Registered {
+    registry: Arc<Mutex<Registry>>,
+    clusters: BTreeMap<LockHash, Metrics>,
+}
+
+impl Registered {
+    /// Adds a cluster. Another attempt to start it gets the same metrics.
+    pub fn cluster(&mut self, id: LockHash, name: &str) -> Metrics {
+        let register = || {
+            let labels = [("cluster_hash", id.to_string()), ("cluster_name", name.to_owned())];
+            let labels = labels.map(|(label, value)| (Cow::Borrowed(label), Cow::Owned(value)));
+            Metrics::register(lock(&self.registry).sub_registry_with_labels(labels.into_iter()))
+        };
+        self.clusters.entry(id).or_insert_with(register).clone()
+    }
+
+    /// Adds the balances in SSV Network.
+    pub fn ssv(&mut self, runway: &SsvRunway) {
+        runway.register(&mut lock(&self.registry));
+    }
+
+    /// Adds the risks that operators share.
+    pub fn diversity(&mut self, publisher: Publisher) {
+        lock(&self.registry).register_collector(Box::new(DiversityMetrics(publisher)));
+    }
+
+    /// Adds the alerts and the spare operators of the status view.
+    pub fn status(&mut self, metrics: &StatusMetrics) {
+        metrics.register(&mut lock(&self.registry));
+    }
+}
+
+fn lock(registry: &Mutex<Registry>) -> MutexGuard<'_, Registry> {
+    registry.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_duties::DutyEvent;
+    use hearth_testkit::operator;
+    use hearth_types::{Duty, DutyKind, Slot};
+
+    use super::*;
+
+    #[test]
+    fn another_attempt_to_start_a_cluster_adds_no_second_metrics() {
+        let mut registered = Registered::default();
+        let mut start = || registered.cluster(LockHash::new([1; 32]), "office");
+        start().readiness(&hearth_slashing::SigningReadiness::Halted { slashed: 1 });
+        start().readiness(&hearth_slashing::SigningReadiness::Ready);
+        let text = registered.text();
+        let shown: Vec<_> = text.lines().filter(|line| line.starts_with(names::MAY_SIGN)).collect();
+        assert!(matches!(shown[..], [one] if one.ends_with("} 1")), "{shown:?}");
+    }
+
+    /// Dashboards of users have its name. No demo has this metric, so `tests/recorded/metrics.txt` lacks it.
+    #[test]
+    fn withheld_proposals_are_counted_by_their_leader() {
+        let mut registered = Registered::default();
+        let (duty, leader) = (Duty { slot: Slot::new(5), kind: DutyKind::Proposer }, operator(1));
+        let event = DutyEvent::PrepareWithheld { duty, leader, reason: "another chain".into() };
+        registered.cluster(LockHash::new([1; 32]), "office").duty(&event);
+        let text = registered.text();
+        let name = "hearth_consensus_withheld_total{";
+        let shown: Vec<_> = text.lines().filter(|line| line.starts_with(name)).collect();
+        let [one] = shown[..] else { panic!("{shown:?}") };
+        assert!(one.contains("peer=\"2\"") && one.ends_with("} 1"), "{one}");
+    }
+}

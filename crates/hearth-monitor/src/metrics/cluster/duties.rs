@@ -1,0 +1,86 @@
+//! Progress and results of duties.
+
+use std::sync::PoisonError;
+
+use hearth_api::duty::{DUTY_UNKNOWN, is_judged_by_chain};
+use hearth_duties::{DutyEvent, Stage};
+use hearth_types::DutyKind;
+
+use super::{ContributionLabel, DutyLabel, FailureLabel, Metrics, peer};
+
+/// Most duties that wait for their result on the chain.
+const MOST_AWAITED: usize = 4_096;
+
+impl Metrics {
+    /// Counts the progress of a duty.
+    pub fn duty(&self, report: &DutyEvent) {
+        match report {
+            DutyEvent::Decided { duty, round, after_ms, .. } => {
+                let label = DutyLabel { duty: duty.kind.name() };
+                self.consensus_duration.get_or_create(&label).observe(secs(*after_ms));
+                let round = i64::try_from(round.get()).unwrap_or(i64::MAX);
+                self.consensus_decided_rounds.get_or_create(&label).set(round);
+            }
+            DutyEvent::Submitted { duty, after_ms, .. } => {
+                let label = DutyLabel { duty: duty.kind.name() };
+                self.broadcast_delay.get_or_create(&label).observe(secs(*after_ms));
+            }
+            DutyEvent::Finished { duty, failure, signers, .. } => {
+                for share in signers {
+                    let label = ContributionLabel { duty: duty.kind.name(), peer: share.get() };
+                    self.contributions.get_or_create(&label).inc();
+                }
+                if duty.kind == DutyKind::Attester && !signers.is_empty() {
+                    self.signed_by(signers);
+                }
+                self.expected.get_or_create(&DutyLabel { duty: duty.kind.name() }).inc();
+                // Other operators may have done it, and an accepted block may still be lost.
+                let code = failure.as_ref().map(|failure| failure.code);
+                if duty.kind == DutyKind::Proposer || (code.is_some() && is_judged_by_chain(duty.kind)) {
+                    let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
+                    awaited.insert(*duty, code);
+                    if awaited.len() > MOST_AWAITED {
+                        awaited.pop_first();
+                    }
+                } else if duty.kind == DutyKind::Payload
+                    || failure.as_ref().is_none_or(|failure| failure.stage != Stage::Submit)
+                {
+                    self.ended(duty.kind, code);
+                }
+            }
+            DutyEvent::Refused { .. } => {
+                self.refused.inc();
+            }
+            DutyEvent::PrepareWithheld { leader, .. } => {
+                self.withheld.get_or_create(&peer(*leader)).inc();
+            }
+            DutyEvent::Misbehaved { operator, .. } | DutyEvent::Equivocated { operator, .. } => {
+                self.misbehaved.get_or_create(&peer(*operator)).inc();
+            }
+            DutyEvent::Signed { .. }
+            | DutyEvent::Completed { .. }
+            | DutyEvent::BuildersNotNotified { .. }
+            | DutyEvent::OtherPreferences { .. }
+            | DutyEvent::Leaving { .. }
+            | DutyEvent::ChainTrouble { .. } => {}
+        }
+    }
+
+    pub(super) fn ended(&self, kind: DutyKind, failure: Option<&'static str>) {
+        let duty = kind.name();
+        match failure {
+            None => self.success.get_or_create(&DutyLabel { duty }).inc(),
+            Some(reason) => self.failed.get_or_create(&FailureLabel { duty, reason }).inc(),
+        };
+    }
+
+    /// Counts a duty in which this node took no part.
+    pub(crate) fn unseen(&self, kind: DutyKind, is_missed: bool) {
+        self.expected.get_or_create(&DutyLabel { duty: kind.name() }).inc();
+        self.ended(kind, is_missed.then_some(DUTY_UNKNOWN));
+    }
+}
+
+fn secs(millis: u64) -> f64 {
+    std::time::Duration::from_millis(millis).as_secs_f64()
+}

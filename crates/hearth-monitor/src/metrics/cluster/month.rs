@@ -1,0 +1,70 @@
+//! Metrics of the current month: the budget of the charter, and the duties that each operator signed.
+
+use std::sync::atomic::AtomicU64;
+
+use hearth_types::OperatorIndex;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+
+use super::names::BUDGET_LEFT;
+use super::{Metrics, PeerLabel, peer};
+
+type Ratio = Gauge<f64, AtomicU64>;
+type NoLabel = [(&'static str, &'static str); 0];
+
+/// Metrics of the current month. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub(super) struct MonthMetrics {
+    /// Absent without a charter.
+    budget_left: Family<NoLabel, Ratio>,
+    participation: Family<PeerLabel, Ratio>,
+}
+
+impl MonthMetrics {
+    pub(super) fn register(&self, registry: &mut Registry) {
+        registry.register(
+            BUDGET_LEFT,
+            "Part of this month's budget for late and missing votes that is left. Negative if more is used. Absent without a charter",
+            self.budget_left.clone(),
+        );
+        registry.register(
+            "hearth_operator_participation_ratio",
+            "Part of this month's duties that an operator signed, by its number, as the others saw it",
+            self.participation.clone(),
+        );
+    }
+}
+
+/// Part of a whole.
+#[derive(Clone, Copy, Debug)]
+pub struct Fraction {
+    /// The part, which may be negative.
+    pub part: i128,
+    /// The whole.
+    pub whole: u64,
+}
+
+impl Fraction {
+    /// Ratio with six decimals. `None`: the whole is zero.
+    fn ratio(self) -> Option<f64> {
+        let millionths = self.part.saturating_mul(1_000_000).checked_div(self.whole.into())?;
+        let millionths = millionths.clamp(i32::MIN.into(), i32::MAX.into());
+        Some(f64::from(i32::try_from(millionths).ok()?) / 1_000_000.0)
+    }
+}
+
+impl Metrics {
+    /// Replaces the numbers of the current month: the budget that is left, and the duties that each operator signed.
+    pub fn month(&self, left: Option<Fraction>, signed: impl Iterator<Item = (OperatorIndex, Fraction)>) {
+        let MonthMetrics { budget_left, participation } = &self.month;
+        budget_left.clear();
+        participation.clear();
+        if let Some(left) = left.and_then(Fraction::ratio) {
+            budget_left.get_or_create(&[]).set(left);
+        }
+        for (operator, signed) in signed.filter_map(|(operator, signed)| Some((operator, signed.ratio()?))) {
+            participation.get_or_create(&peer(operator)).set(signed);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! HTTP page with all metrics, and the health checks for containers.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
+use axum::routing::get;
+use hearth_api::health::HealthState;
+use hearth_api::view::NodeView;
+use hearth_runtime::http_server::{self, Bounds};
+use hearth_status::Publisher;
+use hearth_text::text;
+use prometheus_client::encoding::text::encode;
+use prometheus_client::registry::Registry;
+use tokio_util::sync::CancellationToken;
+
+use super::{Registered, lock};
+
+/// Limits for the few programs that read metrics.
+const BOUNDS: Bounds =
+    Bounds { connections: 16, idle: Duration::from_secs(5), answer: Duration::from_secs(10) };
+
+impl Registered {
+    /// Content of the page.
+    pub fn text(&self) -> String {
+        encoded(&lock(&self.registry))
+    }
+
+    /// Serves `/metrics`, `/livez` and `/readyz` until `stop`. Errors: the address is not available.
+    pub async fn serve(
+        &self,
+        address: SocketAddr,
+        view: Publisher,
+        stop: CancellationToken,
+    ) -> std::io::Result<()> {
+        let listener = tokio::net::TcpListener::bind(address).await?;
+        let page = Arc::new(Page { registry: Arc::clone(&self.registry), turn: Arc::default() });
+        let router = Router::new().route("/metrics", get(read_page)).with_state(page);
+        let router = router.route("/livez", get(|| async { "ok" }));
+        let router = router.route("/readyz", get(|| async move { readiness(&view.current()) }));
+        if !address.ip().is_loopback() {
+            tracing::warn!("metrics are readable from the network");
+        }
+        tokio::spawn(http_server::serve(listener, router, BOUNDS, stop));
+        Ok(())
+    }
+}
+
+/// Whether the node can perform its duties, or the reason why it cannot.
+fn readiness(view: &NodeView) -> (StatusCode, String) {
+    let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() == Some(true));
+    let signs = view.clusters.iter().all(|cluster| cluster.refuses.is_none());
+    match view.health.flame {
+        HealthState::Lit | HealthState::Low | HealthState::NeedsYou if signs => match has_beacon_node {
+            true => (StatusCode::OK, "ok".to_owned()),
+            false => (StatusCode::SERVICE_UNAVAILABLE, text!("alert.noBeaconNode.title")),
+        },
+        _ => (StatusCode::SERVICE_UNAVAILABLE, view.health.sentence.clone()),
+    }
+}
+
+/// Page with all metrics.
+struct Page {
+    registry: Arc<Mutex<Registry>>,
+    /// Held while the page is written. Several clients at once therefore use one processor at most.
+    turn: Arc<tokio::sync::Mutex<()>>,
+}
+
+/// Writes the page outside of the threads that perform duties, because this takes milliseconds.
+async fn read_page(State(page): State<Arc<Page>>) -> ([(axum::http::HeaderName, &'static str); 1], String) {
+    let turn = Arc::clone(&page.turn).lock_owned().await;
+    let written = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        encoded(&lock(&page.registry))
+    });
+    let text = written.await.unwrap_or_default();
+    ([(CONTENT_TYPE, "application/openmetrics-text; version=1.0.0; charset=utf-8")], text)
+}
+
+fn encoded(registry: &Registry) -> String {
+    let mut text = String::new();
+    // Writing to a `String` cannot fail.
+    let _written = encode(&mut text, registry);
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::{Receiver, channel};
+
+    use prometheus_client::collector::Collector;
+    use prometheus_client::encoding::DescriptorEncoder;
+
+    use super::*;
+
+    /// Metric that is written once the test sends a message.
+    #[derive(Debug)]
+    struct Slow(Mutex<Receiver<()>>);
+
+    impl Collector for Slow {
+        fn encode(&self, _: DescriptorEncoder<'_>) -> Result<(), std::fmt::Error> {
+            let longest = Duration::from_secs(30);
+            self.0.lock().unwrap().recv_timeout(longest).map_err(|_| std::fmt::Error)
+        }
+    }
+
+    #[test]
+    fn node_is_ready_only_while_it_can_sign() {
+        use hearth_api::beacons::{BeaconState, BeaconView};
+        for (flame, state, refuses, status) in [
+            (HealthState::Lit, BeaconState::Ready, None, 200),
+            (HealthState::Low, BeaconState::Ready, None, 200),
+            (HealthState::NeedsYou, BeaconState::Ready, None, 200),
+            (HealthState::NeedsYou, BeaconState::Ready, Some("its disk is full"), 503),
+            (HealthState::Lit, BeaconState::Stalled, None, 503),
+            (HealthState::Working, BeaconState::Ready, None, 503),
+            (HealthState::Dark, BeaconState::Ready, None, 503),
+        ] {
+            let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
+            (view.health.flame, view.clusters[0].refuses) = (flame, refuses.map(str::to_owned));
+            view.beacons.push(BeaconView { state, ..BeaconView::default() });
+            assert_eq!(readiness(&view).0, status, "{flame:?} {state:?} {refuses:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn page_does_not_use_the_threads_of_duties() {
+        let (sender, receiver) = channel();
+        let mut registry = Registry::default();
+        registry.register_collector(Box::new(Slow(Mutex::new(receiver))));
+        let page = Arc::new(Page { registry: Arc::new(Mutex::new(registry)), turn: Arc::default() });
+        // Both run on one thread, and the page is first.
+        let ((_, text), sent) = tokio::join!(read_page(State(page)), async { sender.send(()) });
+        assert!(sent.is_ok() && text.ends_with("# EOF\n"), "{text}");
+    }
+}

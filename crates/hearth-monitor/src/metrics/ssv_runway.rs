@@ -1,0 +1,44 @@
+//! Metric of the days until validators in SSV Network can be liquidated.
+
+use hearth_status::{SsvBalance, SsvStatus};
+use hearth_types::UnixMillis;
+use prometheus_client::encoding::EncodeLabelSet;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
+#[derive(Clone, Debug, Hash, PartialEq, Eq, EncodeLabelSet)]
+struct SsvLabel {
+    owner: String,
+    operators: String,
+}
+
+/// Days that the balances of followed accounts in SSV Network last. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct SsvRunway(Family<SsvLabel, Gauge>);
+
+impl SsvRunway {
+    pub(super) fn register(&self, registry: &mut Registry) {
+        registry.register(
+            "hearth_ssv_runway_days",
+            "Days until validators in SSV Network can be liquidated, by their account and operators",
+            self.0.clone(),
+        );
+    }
+
+    /// Replaces all values.
+    pub fn show(&self, status: &SsvStatus, now: UnixMillis) {
+        self.0.clear();
+        for cluster in &status.clusters {
+            let days = match cluster.balance {
+                SsvBalance::LastsUntil(until_ms) => UnixMillis::new(until_ms).millis_since(now) / DAY_MS,
+                SsvBalance::Liquidated => 0,
+                SsvBalance::Unlimited => continue,
+            };
+            let label = SsvLabel { owner: cluster.owner.clone(), operators: cluster.operator_numbers() };
+            self.0.get_or_create(&label).set(i64::try_from(days).unwrap_or(i64::MAX));
+        }
+    }
+}

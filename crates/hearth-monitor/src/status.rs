@@ -1,0 +1,538 @@
+//! Status view of the node, updated without delaying duties.
+//!
+//! Other parts report events through a [`StatusSender`], which never waits. One task owns the view, the latest
+//! duties and the alerts. It publishes the view and answers requests about it.
+
+mod absence;
+mod alert_tracker;
+mod chain_access;
+mod cluster_state;
+mod dependencies;
+mod deposit;
+mod duty_finder;
+mod duty_log;
+mod epochs;
+mod event;
+mod finding;
+mod membership;
+mod peers;
+mod question;
+mod view_part;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use hearth_api::beacons::{BeaconState, BeaconView};
+use hearth_api::commands::DutiesRequest;
+use hearth_api::deposit::ChainCheck;
+use hearth_api::duty::DutyRecord;
+use hearth_api::earnings::Coin;
+use hearth_api::incidents::NodeIncidents;
+use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView};
+use hearth_beacon::{NodeStatus, Progress};
+use hearth_duties::DutyEvent;
+use hearth_history::chain_search::DutyQuery;
+use hearth_history::{BalanceUpdate, History, Whose};
+use hearth_home::clock;
+use hearth_runtime::{Mailbox, TaskMonitor, join_within};
+use hearth_status::{Machine, Publisher, checks, judge, restart_time};
+use hearth_text::text;
+use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, LockHash, Network, UnixMillis};
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, MissedTickBehavior};
+
+use crate::alert_store::AlertStore;
+use crate::channels::ChannelState;
+use alert_tracker::AlertTracker;
+pub use chain_access::OwnChain;
+use cluster_state::ClusterState;
+pub use dependencies::Descriptions;
+pub use duty_finder::DutyFinder;
+use duty_log::{DutyResult, SEARCHED_EPOCHS, is_unsettled};
+pub use event::ClusterEvent;
+pub use event::ClusterStatusSender;
+pub use event::Followed;
+pub use event::PlannedStart;
+pub use event::SigningObstacle;
+pub use event::StatusEvent;
+pub use event::StatusSender;
+pub use finding::Finding;
+pub use membership::Membership;
+pub use peers::GloasFit;
+pub use peers::PeerProgram;
+pub use question::Question;
+pub use view_part::KeyShareCheck;
+pub use view_part::ViewPart;
+
+const QUESTIONS_WAITING: usize = 64;
+/// Time between two updates of everything that changes without an event, such as the slot or a silent operator.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Time between two updates from the history.
+const ADD_UP: Duration = Duration::from_secs(60);
+/// Longest time that a stop waits for the history.
+const CLOSING: Duration = Duration::from_secs(10);
+
+/// Status view of a running node.
+pub struct StatusView {
+    /// Sends events to it.
+    pub events: StatusSender,
+    /// Has the latest view.
+    pub publisher: Publisher,
+    /// Sends requests to it.
+    pub questions: Mailbox<Question>,
+    task: JoinHandle<()>,
+    alert_store: AlertStore,
+    /// `None`: it cannot be opened.
+    history: Option<(History, std::thread::JoinHandle<()>)>,
+}
+
+impl StatusView {
+    /// Starts the task that owns the view. `channel_state`: state of the notification channels. The first view has the
+    /// alerts from before this start, because observers report the end of those that are not in a view.
+    ///
+    /// If the history cannot be opened, this logs a warning. Duties do not depend on it.
+    pub fn open(
+        folder: &Path,
+        mode: Mode,
+        (channel_state, alert_store): (watch::Receiver<ChannelState>, AlertStore),
+        task_monitor: &TaskMonitor,
+    ) -> Self {
+        let (events, received) = StatusSender::new();
+        let (questions, asked) = Mailbox::new(QUESTIONS_WAITING);
+        let now = clock::now();
+        let alerts = AlertTracker::recall(now.get(), alert_store.open());
+        let view = NodeView {
+            at_ms: now.get(),
+            alerts: alerts.current(),
+            node: NodeInfo {
+                version: env!("CARGO_PKG_VERSION").into(),
+                mode,
+                started_ms: now.get(),
+                ..NodeInfo::default()
+            },
+            ..NodeView::default()
+        };
+        let publisher = Publisher::new(judge(view.clone()));
+        let history = History::open(folder).map_err(|error| {
+            tracing::warn!(%error, "cannot open the history, duties continue");
+        });
+        let history = history.ok();
+        let status_task = StatusTask {
+            events: events.clone(),
+            history: history.as_ref().map(|(history, _)| history.clone()),
+            add_up_at: Instant::now(),
+            view,
+            states: BTreeMap::new(),
+            publisher: publisher.clone(),
+            alerts,
+            alert_store: alert_store.clone(),
+            followed: None,
+            machine: Machine::default(),
+            channel_state,
+            socket_failed: None,
+        };
+        let task = task_monitor.spawn("the view", status_task.run(received, asked));
+        Self { events, publisher, questions, task, alert_store, history }
+    }
+
+    /// Results of past duties. `None`: the history cannot be opened.
+    pub fn history(&self) -> Option<History> {
+        self.history.as_ref().map(|(history, _)| history.clone())
+    }
+
+    /// Finds past duties. Drop it before [`Self::close`].
+    pub fn duty_finder(&self) -> DutyFinder {
+        DutyFinder::new(self.history(), self.questions.clone(), self.publisher.watch())
+    }
+
+    /// Stops the task. Observers learn that the view has ended.
+    pub async fn close(self) {
+        drop((self.events, self.questions));
+        self.task.abort();
+        let _ended = self.task.await;
+        self.alert_store.finish().await;
+        if let Some((history, thread)) = self.history {
+            drop(history);
+            // Pending entries are still written, unless the disk hangs.
+            let _joined = join_within(thread, CLOSING).await;
+        }
+    }
+}
+
+/// Task that owns the status view.
+struct StatusTask {
+    events: StatusSender,
+    history: Option<History>,
+    add_up_at: Instant,
+    view: NodeView,
+    /// State of each cluster in the view.
+    states: BTreeMap<LockHash, ClusterState>,
+    publisher: Publisher,
+    alerts: AlertTracker,
+    alert_store: AlertStore,
+    followed: Option<Followed>,
+    machine: Machine,
+    channel_state: watch::Receiver<ChannelState>,
+    /// Error of the local socket.
+    socket_failed: Option<String>,
+}
+
+impl StatusTask {
+    async fn run(mut self, mut received: mpsc::Receiver<StatusEvent>, mut questions: mpsc::Receiver<Question>) {
+        let mut polls = tokio::time::interval(POLL_INTERVAL);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        self.recall_alerts();
+        loop {
+            tokio::select! {
+                event = received.recv() => match event {
+                    Some(event) => self.handle(event, clock::now()),
+                    None => return,
+                },
+                Some(question) = questions.recv() => {
+                    question.answer(&self.states, &mut self.alerts);
+                    continue;
+                }
+                _ = polls.tick() => {}
+            }
+            while let Ok(event) = received.try_recv() {
+                self.handle(event, clock::now());
+            }
+            self.show(clock::now());
+        }
+    }
+
+    fn handle(&mut self, event: StatusEvent, now: UnixMillis) {
+        match event {
+            StatusEvent::Starting(step) => {
+                self.view.node.state = step.into();
+                self.alerts.set_start_step(step);
+            }
+            StatusEvent::Running => self.view.node.state = NodeState::Running,
+            StatusEvent::Stopping => self.view.node.state = NodeState::Stopping,
+            StatusEvent::ClusterOpened(membership) => {
+                let cluster = membership.view();
+                self.load_history(cluster.id);
+                self.states.insert(cluster.id, ClusterState::new(*membership));
+                self.view.clusters.push(cluster);
+            }
+            StatusEvent::ClusterClosed(id) => {
+                self.states.remove(&id);
+                self.view.clusters.retain(|cluster| cluster.id != id);
+                self.alerts.close(now.get(), id);
+            }
+            StatusEvent::LeftOut(left_out) => self.view.left_out = left_out,
+            StatusEvent::Beacon(progress) => {
+                let heard = connecting(progress);
+                match self.view.beacons.iter_mut().find(|beacon| beacon.url == heard.url) {
+                    Some(beacon) => *beacon = heard,
+                    None => self.view.beacons.push(heard),
+                }
+            }
+            StatusEvent::NoChain => {
+                (self.view.network, self.view.slot, self.followed) = (None, None, None);
+                self.view.beacons.clear();
+            }
+            StatusEvent::Chain(followed) => {
+                self.view.network = Some(network_view(&followed.spec));
+                self.followed = Some(followed);
+                self.states.values().for_each(|state| self.search_duties(state.duty_log().newest_first(), now));
+            }
+            StatusEvent::Machine(machine) => self.machine = machine,
+            StatusEvent::Awake(awake) => self.view.node.awake = awake,
+            StatusEvent::Updates(updates) => self.view.node.updates = *updates,
+            StatusEvent::Socket(failed) => self.socket_failed = failed,
+            StatusEvent::PastAlerts(past) => self.alerts.add_past(past),
+            StatusEvent::Ssv(status) => self.alerts.follow_ssv(status),
+            StatusEvent::Cluster(id, event) => self.handle_cluster(id, event, now),
+            StatusEvent::Found(id, finding) => self.handle_finding(id, finding, now),
+        }
+    }
+
+    /// Handles an event of a cluster. Ignores clusters that are not in the view.
+    fn handle_cluster(&mut self, id: LockHash, event: ClusterEvent, now: UnixMillis) {
+        match &event {
+            ClusterEvent::SsvRead(is_read) => self.alerts.read_ssv(id, *is_read),
+            ClusterEvent::ConnectionsRejected(count, source) => {
+                self.alerts.store_rejections(id, *count, source.clone())
+            }
+            ClusterEvent::Duty(DutyEvent::Refused { duty, reason, .. }) if duty.kind == DutyKind::Attester => {
+                self.alerts.refused(id, reason);
+            }
+            _ => {}
+        }
+        let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);
+        let (Some(state), Some(cluster)) = (self.states.get_mut(&id), cluster) else { return };
+        if let (ClusterEvent::Program(operator, program), Some(history)) = (&event, &self.history) {
+            let (number, nickname) = (operator.share().get(), &program.nickname);
+            let known = cluster.seats.iter().find(|seat| seat.number == number);
+            let is_new = known.is_some_and(|seat| seat.nickname.as_ref() != Some(nickname));
+            if is_new && !nickname.is_empty() {
+                history.set_nickname(id, number, nickname.clone());
+            }
+        }
+        let has_validators = matches!(event, ClusterEvent::Validators(_));
+        let result = state.apply(cluster, event, self.followed.as_ref().map(|followed| &*followed.spec), now);
+        if has_validators {
+            self.search_balances(id);
+        }
+        self.keep(result, now);
+    }
+
+    /// Handles the result of a search. Ignores clusters that are not in the view.
+    fn handle_finding(&mut self, id: LockHash, finding: Finding, now: UnixMillis) {
+        let finding = match finding {
+            Finding::Attested(attested) => return self.handle_attested(id, attested),
+            Finding::BalancesUpdated(update) => return self.store_balances(id, *update),
+            other => other,
+        };
+        let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);
+        let (Some(state), Some(cluster)) = (self.states.get_mut(&id), cluster) else { return };
+        let (has_duties, has_balances) =
+            (matches!(finding, Finding::Past(_)), matches!(finding, Finding::Balances(_)));
+        let result = state.add(cluster, finding, self.followed.as_ref().map(|followed| &*followed.spec));
+        if has_balances {
+            self.search_balances(id);
+        }
+        if let (true, Some(state)) = (has_duties, self.states.get(&id)) {
+            self.search_duties(state.duty_log().newest_first(), now);
+        }
+        self.keep(result, now);
+    }
+
+    /// Starts the search for the balances of a cluster, once its validators and their last balances are known.
+    fn search_balances(&self, id: LockHash) {
+        if let Some(Followed { chain_search: Some(chain_search), .. }) = &self.followed
+            && let Some(query) = self.states.get(&id).and_then(ClusterState::balances_query)
+        {
+            chain_search.search_balances(query);
+        }
+    }
+
+    /// Passes the result of a duty to the alerts, the search and the history.
+    fn keep(&mut self, result: Option<DutyResult>, now: UnixMillis) {
+        let record = match result {
+            None => return,
+            Some(DutyResult::Finished(record)) => {
+                self.alerts.signers(&record);
+                self.search_duties(std::iter::once(&record), now);
+                record
+            }
+            Some(DutyResult::Unseen(record)) if record.kind == DutyKind::Attester => {
+                self.settle_unseen(&record);
+                record
+            }
+            Some(DutyResult::Corrected(record) | DutyResult::Unseen(record)) => record,
+        };
+        if let Some(history) = &self.history {
+            history.keep(record);
+        }
+    }
+
+    /// Starts the search for the latest of these duties on the chain. Repeated requests have no effect.
+    fn search_duties<'a>(&self, newest_first: impl Iterator<Item = &'a DutyRecord>, now: UnixMillis) {
+        let Some(Followed { spec, chain_search: Some(chain_search), .. }) = &self.followed else { return };
+        let Some(now) = spec.slot_at(now) else { return };
+        // The search for older duties has ended.
+        let oldest = now.saturating_sub(SEARCHED_EPOCHS * spec.slots_per_epoch());
+        let unfinalized = now.saturating_sub(3 * spec.slots_per_epoch());
+        let young = newest_first.take_while(|record| record.slot >= oldest);
+        for DutyRecord { cluster, slot, kind, validators, signers, .. } in
+            young.filter(|record| is_unsettled(record, unfinalized))
+        {
+            let (duty, validators) = (Duty { slot: *slot, kind: *kind }, validators.clone());
+            let is_ours = self.states.get(cluster).is_some_and(|state| signers.contains(&state.number()));
+            chain_search.search_duty(DutyQuery { whose: Whose::Cluster(*cluster), duty, validators, is_ours });
+        }
+    }
+
+    /// Loads alerts that ended before this start.
+    fn recall_alerts(&self) {
+        let Some(history) = self.history.clone() else { return };
+        let events = self.events.clone();
+        tokio::spawn(async move {
+            if let Ok(past) = history.alerts().await {
+                events.send(StatusEvent::PastAlerts(past));
+            }
+        });
+    }
+
+    /// Loads duties, nicknames and balances from before this start.
+    fn load_history(&self, cluster: LockHash) {
+        let events = self.events.of(cluster);
+        let Some(history) = self.history.clone() else { return events.found(Finding::Checked(None)) };
+        tokio::spawn(async move {
+            events.found(Finding::Nicknames(history.nicknames(cluster).await.unwrap_or_default()));
+            let request = DutiesRequest { cluster: Some(cluster), ..DutiesRequest::default() };
+            if let Ok(reply) = history.duties(request).await {
+                events.found(Finding::Past(reply.duties));
+            }
+            events.found(Finding::Checked(history.checked(cluster).await.unwrap_or_default()));
+            events.found(Finding::Balances(history.balances(cluster).await.unwrap_or_default()));
+        });
+    }
+
+    /// Stores balances and earnings. The view shows them at once.
+    fn store_balances(&mut self, cluster: LockHash, update: BalanceUpdate) {
+        if let Some(history) = &self.history {
+            history.store_balances(cluster, update);
+            self.add_up_at = Instant::now();
+        }
+    }
+
+    /// Updates effectiveness and earnings from the history when it is due.
+    fn add_up(&mut self, now: UnixMillis) {
+        if Instant::now() < self.add_up_at || self.view.clusters.is_empty() {
+            return;
+        }
+        let Some(history) = self.history.clone() else { return };
+        self.add_up_at = Instant::now() + ADD_UP;
+        for cluster in &self.view.clusters {
+            let (history, cluster, events) = (history.clone(), cluster.id, self.events.of(cluster.id));
+            tokio::spawn(async move {
+                if let Ok(effectiveness) = history.effectiveness(cluster, now.get()).await {
+                    events.found(Finding::Effectiveness(effectiveness));
+                }
+                if let Ok(earnings) = history.earnings(cluster, now.get()).await {
+                    events.found(Finding::Earnings(Box::new(earnings)));
+                }
+            });
+        }
+    }
+
+    /// Updates everything that changes without an event, then publishes the view.
+    fn show(&mut self, now: UnixMillis) {
+        self.add_up(now);
+        if let Some(Followed { spec, statuses, .. }) = &self.followed {
+            self.view.slot = spec.slot_at(now);
+            let statuses = statuses.borrow();
+            let epoch = spec.epoch_of(self.view.slot.unwrap_or_default());
+            self.view.beacons = statuses.iter().map(|status| beacon_view(status, epoch)).collect();
+            if let Some(network) = &mut self.view.network {
+                // Without a usable beacon node, its last report still applies.
+                let is_reported = statuses.iter().any(NodeStatus::usable);
+                let known = network.unknown_from_ms.filter(|_| !is_reported);
+                network.unknown_from_ms = known.or_else(|| unknown_from(spec, &statuses));
+            }
+        }
+        // The clock may have been ahead at the start.
+        let started_ms = self.view.node.started_ms.min(now.get());
+        self.view.node.started_ms = started_ms;
+        let spec = self.followed.as_ref().map(|followed| &*followed.spec);
+        let own_chain = ChainCheck::of(self.view.beacons.iter().map(|beacon| beacon.state));
+        for cluster in &mut self.view.clusters {
+            peers::mark_silent_peers(cluster, started_ms, now);
+            let Some(state) = self.states.get_mut(&cluster.id) else { continue };
+            cluster.gloas.from_ms = spec.and_then(gloas_from);
+            cluster.asks_disclosure = state.asks_disclosure(cluster);
+            cluster.refuses = state.refuses(cluster.stage, spec, now);
+            cluster.pause = state.pause(now);
+            self.alerts.plan_pause(cluster.id, cluster.pause.is_some());
+            self.alerts.set_stopped(cluster.id, state.stopped_validators());
+            for record in spec.map(|spec| state.take_results(spec, now)).unwrap_or_default() {
+                self.alerts.duty(record);
+            }
+            state.show_deposit(cluster, own_chain);
+            state.show_dependencies(cluster, &self.view.beacons);
+        }
+        self.check_epochs(now);
+        // Checks and alerts contain names and versions from peers.
+        self.view.make_plain();
+        self.view.checks = checks(&self.view, &self.machine);
+        let ChannelState { channels, telling, quiet, incidents } = self.channel_state.borrow().clone();
+        let signer_in_node = self.states.values().find_map(|state| state.signer_in_node.clone());
+        self.view.node.incidents =
+            NodeIncidents { socket_failed: self.socket_failed.clone(), signer_in_node, ..incidents };
+        (self.view.channels, self.view.telling, self.view.node.quiet) = (channels, telling, quiet);
+        self.alerts.update(now.get(), &mut self.view);
+        let ended = self.alerts.take_unsaved();
+        if let Some(history) = &self.history {
+            ended.into_iter().for_each(|alert| history.keep_alert(alert));
+        }
+        self.view.alerts = self.alerts.current();
+        self.alert_store.set_open(&self.view.alerts);
+        self.view.at_ms = now.get();
+        let local = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), now);
+        self.view.node.restart = restart_time(&self.view, local);
+        self.publisher.publish(judge(self.view.clone()));
+    }
+}
+
+/// Time of the first fork that this version does not support, if a beacon node announces one.
+fn unknown_from(spec: &ChainSpec, statuses: &[NodeStatus]) -> Option<u64> {
+    let announced = statuses.iter().filter(|status| status.usable()).map(|status| status.unknown_from);
+    let first = announced.chain([spec.forks.horizon()]).min()?;
+    (first != Epoch::FAR_FUTURE).then(|| spec.slot_start(spec.first_slot(first)).get())
+}
+
+/// Start of Gloas, if it is scheduled.
+fn gloas_from(spec: &ChainSpec) -> Option<u64> {
+    let gloas = spec.forks.forks().iter().find(|fork| fork.name == ForkName::Gloas)?;
+    Some(spec.slot_start(spec.first_slot(gloas.epoch)).get())
+}
+
+/// Network of a chain, as people see it.
+pub fn network_view(spec: &ChainSpec) -> NetworkView {
+    let genesis = spec.forks.forks().first().map(|fork| fork.version);
+    let network = Network::public().find(|network| Some(network.fork_version) == genesis);
+    let name = network.map_or_else(|| text!("network.own"), |network| network.name);
+    let coin = Coin::of(&name);
+    NetworkView {
+        test: !matches!(name.as_str(), "mainnet" | "gnosis"),
+        name,
+        genesis_ms: spec.slot_start(hearth_types::Slot::new(0)).get(),
+        slot_ms: spec.slot_ms(),
+        slots_per_epoch: spec.slots_per_epoch(),
+        coin,
+        unknown_from_ms: None,
+    }
+}
+
+fn connecting(progress: Progress) -> BeaconView {
+    match progress {
+        Progress::Waiting { node, reason } => BeaconView {
+            url: node.to_string(),
+            state: BeaconState::Silent,
+            last_error: Some(reason),
+            ..BeaconView::default()
+        },
+        Progress::Found { node, version } => {
+            BeaconView { url: node.to_string(), version, ..BeaconView::default() }
+        }
+    }
+}
+
+/// Whether a beacon node can be used in this epoch.
+fn beacon_state(status: &NodeStatus, epoch: Epoch) -> BeaconState {
+    let was_checked = status.reachable || status.last_error.is_some();
+    match status {
+        _ if !was_checked => BeaconState::Unknown,
+        status if !status.reachable => BeaconState::Silent,
+        status if !status.network_ok && status.version.is_some() => BeaconState::OtherNetwork,
+        // Without its execution client, it never finishes syncing.
+        status if status.head_slot.is_some() && !status.execution_online => BeaconState::NoExecution,
+        status if !status.synced => BeaconState::Syncing,
+        status if !status.network_ok => BeaconState::Silent,
+        status if !status.shares_chain_at(Some(epoch)) => BeaconState::Outdated,
+        status if status.stalled => BeaconState::Stalled,
+        status if status.refusing => BeaconState::Refusing,
+        _ => BeaconState::Ready,
+    }
+}
+
+fn beacon_view(status: &NodeStatus, epoch: Epoch) -> BeaconView {
+    BeaconView {
+        url: status.url.to_string(),
+        version: status.version.clone(),
+        execution_client: status.execution_client.clone(),
+        state: beacon_state(status, epoch),
+        head_slot: status.head_slot,
+        latency_ms: status.latency_ms,
+        head_delay_ms: status.head_delay_ms,
+        last_error: status.last_error.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests;

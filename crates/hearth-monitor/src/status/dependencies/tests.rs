@@ -1,0 +1,157 @@
+use super::super::membership::tests::cluster;
+use super::*;
+
+/// Own beacon node with these reports.
+fn beacon(version: Option<&str>, execution_client: Option<&str>) -> BeaconView {
+    BeaconView {
+        version: version.map(str::to_owned),
+        execution_client: execution_client.map(str::to_owned),
+        ..BeaconView::default()
+    }
+}
+
+/// Names and source of a dependency of an operator. Maya, the first one, is this node.
+fn shown(
+    facts: &DependencyFacts,
+    beacons: &[BeaconView],
+    operator: u8,
+    on: Dependency,
+) -> Option<(String, DependencySource)> {
+    let mut cluster = cluster();
+    cluster.router =
+        RouterState::Open { outside: vec!["203.0.113.7:3610".into(), "[2001:db8:1::5]:3610".into()] };
+    facts.show(&mut cluster, beacons);
+    let seat = cluster.seats.iter().find(|seat| seat.number == operator)?;
+    let known = seat.dependencies.iter().find(|known| known.on == on)?;
+    let names = known.values.iter().map(|name| name.as_deref().unwrap_or("?"));
+    Some((names.collect::<Vec<_>>().join(", "), known.source))
+}
+
+#[test]
+fn own_clients_are_measured_and_gaps_are_described() {
+    use Dependency::{ConsensusClient, Country, ExecutionClient, NodeProgram, Provider, Signer, System};
+    use DependencySource::{Measured, Owner};
+    let beacons = [beacon(Some("teku/v25.1.0/linux"), Some("go-ethereum")), beacon(Some("Nimbus/v25"), None)];
+    let mut facts = DependencyFacts::default();
+    let own = |facts: &DependencyFacts, on| shown(facts, &beacons, 1, on);
+    let known = |names: &str, source| Some((names.to_owned(), source));
+    assert_eq!(own(&facts, ConsensusClient), known("Teku, Nimbus", Measured));
+    assert_eq!(own(&facts, ExecutionClient), known("Geth, ?", Measured));
+    assert_eq!(own(&facts, Signer), known("Hearth", Measured));
+    assert!(own(&facts, System).is_some() && own(&facts, NodeProgram).is_some());
+    assert_eq!((own(&facts, Provider), own(&facts, Country)), (None, None));
+
+    facts.described.set(1, ExecutionClient, vec!["Besu".into()]);
+    facts.described.set(1, ConsensusClient, vec!["Prysm".into()]);
+    facts.described.set(1, Country, vec!["DE".into()]);
+    facts.has_validator_client = true;
+    assert_eq!(own(&facts, ExecutionClient), known("Geth, Besu", Owner));
+    assert_eq!(own(&facts, ConsensusClient), known("Teku, Nimbus", Measured), "a measured client counts");
+    assert_eq!(own(&facts, Country), known("DE", Owner));
+    assert_eq!(own(&facts, Signer), known("validator client", Measured));
+    assert_eq!(shown(&facts, &[], 1, ExecutionClient), known("Besu", Owner), "without a beacon node");
+}
+
+#[test]
+fn report_of_an_operator_counts_more_than_the_owners_description() {
+    use DependencySource::{Owner, Reported};
+    let on = Dependency::ConsensusClient;
+    let mut facts = DependencyFacts::default();
+    let found = |facts: &DependencyFacts, on| shown(facts, &[], 2, on);
+    assert_eq!(found(&facts, on), None);
+    facts.described.set(2, on, vec!["Lighthouse".into()]);
+    assert_eq!(found(&facts, on), Some(("Lighthouse".into(), Owner)));
+    let node = |consensus: &str| BeaconClients { consensus: Some(consensus.into()), execution: None };
+    let beacon_nodes = vec![node("teku/v25"), node("My own client")];
+    let provider = Some("Telekom".to_owned());
+    facts.reported.insert(2, OperatorClients { beacon_nodes, provider, ..OperatorClients::default() });
+    assert_eq!(found(&facts, on), Some(("Teku, My own client".into(), Reported)));
+    assert_eq!(found(&facts, Dependency::Provider), Some(("Telekom".into(), Reported)));
+    assert_eq!(found(&facts, Dependency::ExecutionClient), None);
+}
+
+#[test]
+fn addresses_show_who_shares_a_connection_or_a_provider() {
+    use Dependency::{Connection, Provider};
+    for (name, addresses, connections, providers) in [
+        ("one home", ["203.0.113.9", "203.0.113.9", "198.51.100.1"], ["1", "2", "2", "4"], ["1", "1", "1", ""]),
+        ("this home", ["203.0.113.7", "192.0.2.1", "198.51.100.1"], ["1", "1", "3", "4"], ["1", "1", "", ""]),
+        (
+            "one IPv6 home",
+            ["2001:db8:2:1ff::1", "2001:db8:2:100::1", "2001:db8:2:200::1"],
+            ["1", "2", "2", "4"],
+            ["", "2", "2", "2"],
+        ),
+        ("private addresses", ["10.0.0.2", "10.0.0.2", "100.64.0.1"], ["1", "", "", ""], ["", "", "", ""]),
+    ] {
+        let mut facts = DependencyFacts::default();
+        for (operator, address) in (2..).zip(addresses) {
+            let kind = if address.contains(':') { "ip6" } else { "ip4" };
+            facts.connected(operator, "/ip4/8.8.8.8/tcp/1/p2p/16Uiu2/p2p-circuit");
+            facts.connected(operator, &format!("/{kind}/{address}/udp/3610/quic-v1"));
+        }
+        for (operator, (connection, provider)) in (1..).zip(connections.into_iter().zip(providers)) {
+            let found = |on| shown(&facts, &[], operator, on).map(|(name, _)| name).unwrap_or_default();
+            let expected = |kind: &str, number: &str| {
+                if number.is_empty() { String::new() } else { format!("{kind} {number}") }
+            };
+            assert_eq!(found(Connection), expected("line", connection), "{name}: operator {operator}");
+            assert_eq!(found(Provider), expected("network", provider), "{name}: operator {operator}");
+        }
+    }
+}
+
+#[test]
+fn provider_of_a_neighbor_counts_until_the_operator_names_another() {
+    let on = Dependency::Provider;
+    let mut facts = DependencyFacts::default();
+    facts.connected(2, "/ip4/198.51.100.1/tcp/3610");
+    facts.connected(3, "/ip4/198.51.100.2/tcp/3610");
+    facts.described.set(3, on, vec!["Telekom".into()]);
+    let names = |facts: &DependencyFacts| [2, 3].map(|operator| shown(facts, &[], operator, on).unwrap().0);
+    assert_eq!(names(&facts), ["Telekom", "Telekom"]);
+    facts.described.set(2, on, vec!["Vodafone".into()]);
+    assert_eq!(names(&facts), ["Vodafone", "Telekom"]);
+}
+
+#[test]
+fn dns_name_of_a_peer_is_no_address() {
+    for multiaddr in
+        ["/dns4/maya.example/tcp/3610", "", "/ip4", "/ip4/x", "/ip4/1.2.3.4/tcp/1/p2p/a/p2p-circuit/p2p/b"]
+    {
+        assert_eq!(direct_address(multiaddr), None, "{multiaddr}");
+    }
+    assert_eq!(direct_address("/ip6/::ffff:192.0.2.1/tcp/3610"), Some([192, 0, 2, 1].into()));
+}
+
+#[test]
+fn demo_shows_the_verdict_on_each_mix_of_clients() {
+    for (clients, expected) in [
+        (
+            ["Lighthouse/Geth", "Lighthouse/Nethermind", "Lighthouse/Besu", "Teku/Erigon"],
+            "If Lighthouse follows a wrong chain, 3 of you attest to it, and 3 are enough.",
+        ),
+        (
+            ["Lighthouse/Geth", "Lighthouse/Nethermind", "Nimbus/Besu", "Teku/Erigon"],
+            "If Lighthouse fails, 2 of you are left and 3 are needed.",
+        ),
+        (
+            ["Lighthouse/Geth", "Nimbus/Geth", "Teku/Geth", "Lodestar/Geth"],
+            "If Geth follows a wrong chain, 4 of you attest to it, and 3 are enough.",
+        ),
+        (
+            ["Lighthouse/Geth", "Nimbus/Nethermind", "Teku/Besu", "Lodestar/Erigon"],
+            "Any client, provider or connection can fail, and enough of you are left. \
+             That is as far as we know.",
+        ),
+    ] {
+        let clients = clients.map(|pair| {
+            let (consensus, execution) = pair.split_once('/').unwrap();
+            BeaconClients { consensus: Some(consensus.into()), execution: Some(execution.into()) }
+        });
+        let described = Descriptions::of_clients(&clients);
+        let mut cluster = cluster();
+        DependencyFacts { described, ..DependencyFacts::default() }.show(&mut cluster, &[]);
+        assert_eq!(hearth_status::diversity(&cluster).sentence, expected);
+    }
+}

@@ -1,0 +1,189 @@
+//! Connections and programs of the other operators' nodes in the view of a cluster.
+
+use std::time::Duration;
+
+use hearth_api::deposit::ChainCheck;
+use hearth_api::view::{ClusterView, ConnectionPath, OperatorState, OperatorStatus};
+use hearth_types::{OperatorIndex, UnixMillis};
+
+/// A longer round-trip time counts as slow.
+const SLOW: Duration = Duration::from_millis(235);
+/// Silence after which a peer counts as offline.
+const SILENCE_MS: u64 = 60_000;
+/// The same for a peer that was never connected since the start.
+const FIRST_SEARCH_MS: u64 = 30_000;
+
+fn seat(cluster: &mut ClusterView, operator: OperatorIndex) -> Option<&mut OperatorStatus> {
+    cluster.seats.get_mut(operator.position()).filter(|seat| !seat.me)
+}
+
+pub(super) fn connected(cluster: &mut ClusterView, operator: OperatorIndex, address: &str, now: UnixMillis) {
+    if let Some(seat) = seat(cluster, operator) {
+        seat.state = OperatorState::Here;
+        seat.path =
+            if address.contains("/p2p-circuit") { ConnectionPath::Relay } else { ConnectionPath::Direct };
+        seat.last_seen_ms = Some(now.get());
+    }
+}
+
+pub(super) fn contradicted(cluster: &mut ClusterView, operator: OperatorIndex, now: UnixMillis) {
+    if let Some(seat) = seat(cluster, operator) {
+        seat.contradicted_ms = Some(now.get());
+    }
+}
+
+pub(super) fn away(cluster: &mut ClusterView, operator: OperatorIndex) {
+    if let Some(seat) = seat(cluster, operator) {
+        (seat.state, seat.path, seat.rtt_ms) = (OperatorState::Offline, ConnectionPath::None, None);
+    }
+}
+
+pub(super) fn ping(
+    cluster: &mut ClusterView,
+    operator: OperatorIndex,
+    rtt: Duration,
+    inbound: bool,
+    now: UnixMillis,
+) {
+    if let Some(seat) = seat(cluster, operator) {
+        seat.state = if rtt > SLOW { OperatorState::Slow } else { OperatorState::Here };
+        seat.dialed_in |= inbound;
+        seat.rtt_ms = u32::try_from(rtt.as_millis()).ok();
+        seat.last_seen_ms = Some(now.get());
+    }
+}
+
+/// Program of another operator, as it describes itself.
+#[derive(Clone, Debug, Default)]
+pub struct PeerProgram {
+    /// Name of the program.
+    pub client: String,
+    /// Its version.
+    pub version: String,
+    /// Name of the operator. May be empty.
+    pub nickname: String,
+    /// Time of its start.
+    pub started_at: UnixMillis,
+    /// Lead of its clock over ours.
+    pub clock_offset_ms: i64,
+    /// Whether it belongs to another cluster.
+    pub has_other_cluster: bool,
+    /// Incompatibility with this node. The two still connect.
+    pub misfit: Option<String>,
+    /// Whether it follows the chain. `None`: it does not report that.
+    pub chain: Option<ChainCheck>,
+    /// Its support for Gloas.
+    pub gloas: GloasFit,
+}
+
+/// Support of another program for Gloas.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub enum GloasFit {
+    /// No problem is known.
+    #[default]
+    Fits,
+    /// It needs an update.
+    Outdated,
+    /// It exchanges blocks in another form.
+    OtherBlocks,
+}
+
+pub(super) fn describe(cluster: &mut ClusterView, operator: OperatorIndex, program: PeerProgram) {
+    let (number, gloas) = (operator.share().get(), &mut cluster.gloas);
+    for (numbers, fit) in
+        [(&mut gloas.outdated, GloasFit::Outdated), (&mut gloas.other_blocks, GloasFit::OtherBlocks)]
+    {
+        numbers.retain(|known| *known != number);
+        numbers.extend((program.gloas == fit).then_some(number));
+        numbers.sort_unstable();
+    }
+    if let Some(seat) = seat(cluster, operator) {
+        seat.version = Some(program.version);
+        seat.started_ms = Some(program.started_at.get());
+        seat.misfit = program.misfit;
+        seat.nickname = Some(program.nickname).filter(|name| !name.is_empty());
+        seat.client = Some(program.client);
+        seat.clock_offset_ms = Some(program.clock_offset_ms);
+    }
+}
+
+/// Marks silent peers as offline. There is no event for a peer that never connects, and other events can be
+/// lost.
+pub(super) fn mark_silent_peers(cluster: &mut ClusterView, started_ms: u64, now: UnixMillis) {
+    for seat in cluster.seats.iter_mut().filter(|seat| !seat.me) {
+        // The clock may have been ahead.
+        seat.last_seen_ms = seat.last_seen_ms.map(|seen| seen.min(now.get()));
+        let gone = match seat.last_seen_ms {
+            Some(seen) => now.get().saturating_sub(seen) > SILENCE_MS,
+            None => now.get().saturating_sub(started_ms) > FIRST_SEARCH_MS,
+        };
+        if gone && seat.state != OperatorState::Offline {
+            (seat.state, seat.path, seat.rtt_ms) = (OperatorState::Offline, ConnectionPath::None, None);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::membership::tests::{cluster, operator};
+    use super::*;
+
+    const START: u64 = 1_000_000;
+
+    fn at(ms: u64) -> UnixMillis {
+        UnixMillis::new(START + ms)
+    }
+
+    fn states(cluster: &ClusterView) -> Vec<OperatorState> {
+        cluster.seats.iter().map(|seat| seat.state).collect()
+    }
+
+    #[test]
+    fn operator_is_unknown_until_it_connects_or_is_overdue() {
+        use OperatorState::{Here, Offline, Slow, Unknown};
+        let mut cluster = cluster();
+        assert_eq!(states(&cluster), [Here, Unknown, Unknown, Unknown]);
+        connected(&mut cluster, operator(1), "/ip4/10.0.0.2/tcp/3610", at(10));
+        away(&mut cluster, operator(2));
+        ping(&mut cluster, operator(1), Duration::from_millis(236), false, at(20));
+        assert_eq!(states(&cluster), [Here, Slow, Offline, Unknown]);
+        mark_silent_peers(&mut cluster, START, at(FIRST_SEARCH_MS));
+        assert_eq!(states(&cluster), [Here, Slow, Offline, Unknown]);
+        mark_silent_peers(&mut cluster, START, at(FIRST_SEARCH_MS + 1));
+        assert_eq!(states(&cluster), [Here, Slow, Offline, Offline]);
+        mark_silent_peers(&mut cluster, START, at(SILENCE_MS + 21));
+        assert_eq!(states(&cluster), [Here, Offline, Offline, Offline]);
+    }
+
+    #[test]
+    fn peer_events_do_not_change_our_own_status() {
+        let (mut cluster, before) = (cluster(), cluster());
+        away(&mut cluster, operator(0));
+        ping(&mut cluster, operator(0), Duration::from_secs(9), true, at(1));
+        away(&mut cluster, operator(200));
+        assert_eq!(cluster, before);
+    }
+
+    #[test]
+    fn successful_dial_in_is_remembered() {
+        let (mut cluster, rtt) = (cluster(), Duration::from_millis(9));
+        for (came_in, known) in [(false, false), (true, true), (false, true)] {
+            ping(&mut cluster, operator(1), rtt, came_in, at(1));
+            assert_eq!(cluster.seats[1].dialed_in, known);
+        }
+        away(&mut cluster, operator(1));
+        assert!(cluster.seats[1].dialed_in);
+    }
+
+    #[test]
+    fn address_tells_a_relayed_from_a_direct_path() {
+        let mut cluster = cluster();
+        for (address, path) in [
+            ("/ip4/10.0.0.2/tcp/3610", ConnectionPath::Direct),
+            ("/dns4/relay.example/tcp/443/p2p/16Uiu2/p2p-circuit", ConnectionPath::Relay),
+        ] {
+            connected(&mut cluster, operator(1), address, at(1));
+            assert_eq!(cluster.seats[1].path, path, "{address}");
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Requests about the status view.
+
+use std::collections::BTreeMap;
+
+use hearth_api::alerts::{SetCauseRequest, SnoozeRequest};
+use hearth_api::cluster::{ClusterReply, ClusterRequest};
+use hearth_api::commands::{AlertsReply, AlertsRequest, DutiesReply, DutiesRequest};
+use hearth_api::duty::DutyRecord;
+use hearth_api::error::UiError;
+use hearth_types::LockHash;
+use tokio::sync::oneshot;
+
+use super::alert_tracker::AlertTracker;
+use super::cluster_state::ClusterState;
+use super::duty_log::DutyLog;
+
+/// Ended alerts in the reply to a new cause.
+const PAST_ALERTS: u32 = 50;
+
+/// Request that only the task with the view can answer.
+pub enum Question {
+    /// Latest duties.
+    Duties(DutiesRequest, oneshot::Sender<DutiesReply>),
+    /// Duties without a result.
+    Pending(DutiesRequest, oneshot::Sender<Vec<DutyRecord>>),
+    /// Details of a cluster.
+    Cluster(ClusterRequest, oneshot::Sender<Option<ClusterReply>>),
+    /// Current and past alerts.
+    Alerts(AlertsRequest, oneshot::Sender<AlertsReply>),
+    /// Snoozes an alert.
+    Snooze(SnoozeRequest, oneshot::Sender<Result<AlertsReply, UiError>>),
+    /// Stores the cause of a past alert.
+    SetCause(SetCauseRequest, oneshot::Sender<Result<AlertsReply, UiError>>),
+}
+
+impl Question {
+    /// Replies to the request. The client may have disconnected.
+    pub(super) fn answer(self, states: &BTreeMap<LockHash, ClusterState>, alerts: &mut AlertTracker) {
+        let duty_logs = || states.values().map(ClusterState::duty_log);
+        match self {
+            Self::Duties(request, reply) => {
+                let all = newest_first(duty_logs().flat_map(DutyLog::newest_first));
+                let _unheard = reply.send(request.answer(all.into_iter().cloned()));
+            }
+            Self::Pending(request, reply) => {
+                let pending = newest_first(duty_logs().flat_map(DutyLog::pending));
+                let wanted = pending.into_iter().filter(|duty| request.wants(duty));
+                let _unheard = reply.send(wanted.cloned().collect());
+            }
+            Self::Cluster(request, reply) => {
+                let mut all = states.values().map(ClusterState::facts);
+                let _unheard = reply.send(match request.cluster {
+                    Some(wanted) => all.find(|facts| facts.cluster == wanted).cloned(),
+                    None => all.next().filter(|_| states.len() == 1).cloned(),
+                });
+            }
+            Self::Alerts(request, reply) => {
+                let _unheard = reply.send(alerts.reply(request.past));
+            }
+            Self::Snooze(request, reply) => {
+                let _unheard = reply.send(alerts.snooze(&request).map(|()| alerts.reply(0)));
+            }
+            Self::SetCause(request, reply) => {
+                let _unheard = reply.send(alerts.set_cause(&request).map(|()| alerts.reply(PAST_ALERTS)));
+            }
+        }
+    }
+}
+
+/// Sorts duties of several clusters, newest first.
+fn newest_first<'a>(duties: impl Iterator<Item = &'a DutyRecord>) -> Vec<&'a DutyRecord> {
+    let mut duties: Vec<_> = duties.collect();
+    duties.sort_by_key(|duty| std::cmp::Reverse((duty.slot, duty.kind)));
+    duties
+}

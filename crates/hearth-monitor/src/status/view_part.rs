@@ -1,0 +1,64 @@
+//! Finished parts of a cluster's view, for features that only some runners have.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_api::absence::AbsencesView;
+use hearth_api::charter::BudgetStatus;
+use hearth_api::checks::RouterState;
+use hearth_api::contact::ContactView;
+use hearth_api::deposit::{DepositQueue, DepositStep, DepositWord};
+use hearth_api::disclosure::NodeCondition;
+use hearth_api::fee_recipient::FeeRecipientProposal;
+use hearth_types::{Gwei, OperatorClients, OperatorIndex, ValidatorPubkey};
+
+use super::dependencies::Descriptions;
+
+/// Part of a cluster's view. It replaces the earlier one of its kind.
+pub enum ViewPart {
+    /// The owner uses builders, but has listed none for the time from Gloas on.
+    LacksBuilders,
+    /// State of the port mapping.
+    Router(RouterState),
+    /// Proposal for a new fee recipient, if there is one.
+    FeeProposal(Option<FeeRecipientProposal>),
+    /// Next step of the deposit by the state of the chain, the smallest stake of a validator, the progress of a
+    /// deposit in the queue, and the first validators that need the next one.
+    Stake(DepositStep, Gwei, Option<DepositQueue>, Vec<ValidatorPubkey>),
+    /// Facts that operators report about their nodes.
+    About(BTreeMap<u8, OperatorClients>),
+    /// Conditions that nodes of operators report, by their numbers.
+    States(BTreeMap<u8, NodeCondition>),
+    /// Absences of the operators, and live drills.
+    Absences(Box<AbsencesView>),
+    /// Ways to send messages to operators, and those who have got one.
+    Contacts(Vec<ContactView>, Vec<u8>),
+    /// Whether the owner has decided which facts about this node the other operators see.
+    DisclosureDecided(bool),
+    /// Deposits that operators announce, each with the stake that its author saw before it.
+    DepositNotes(Vec<(DepositWord, Gwei)>),
+    /// Result of a key share challenge.
+    KeyShares(OperatorIndex, KeyShareCheck),
+    /// Numbers of operators whose lock the owner has confirmed as identical.
+    Confirmed(BTreeSet<u8>),
+    /// Programs and surroundings of the operators' nodes that the owner has typed in.
+    Described(Descriptions),
+    /// A validator client has the key shares of this operator.
+    HasValidatorClient,
+    /// Votes that the charter allows to be late or missing. `None`: no charter applies.
+    Budget(Option<BudgetStatus>),
+}
+
+/// Result of a key share challenge.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum KeyShareCheck {
+    /// The operator has proved its key shares.
+    Held,
+    /// It has those of another cluster.
+    OfAnotherCluster,
+    /// It has none.
+    Missing,
+    /// Its validator client has them.
+    InValidatorClient,
+    /// The operator's program does not support challenges.
+    Unable,
+}

@@ -1,0 +1,69 @@
+//! Search for beacon nodes on this computer or at given addresses.
+
+use hearth_api::beacons::{BeaconState, FindBeaconsReply, FindBeaconsRequest, FoundBeacon};
+use hearth_api::error::UiError;
+use hearth_beacon::{FoundNode, NodeUrl, Timeouts, USUAL_PORTS, check_nodes};
+use hearth_duties::STALLED_SLOTS;
+use hearth_obol::cluster::Networks;
+use hearth_setup::url_remedy;
+use hearth_text::text;
+use hearth_types::typed::items;
+
+/// Checks the given addresses, or the usual ones of this computer.
+///
+/// Errors: an invalid address, or too many.
+pub(crate) async fn find_beacons(request: FindBeaconsRequest) -> Result<FindBeaconsReply, UiError> {
+    let given = items(&request.urls);
+    if given.len() > FindBeaconsRequest::MOST {
+        return Err(UiError::value_refused(text!("beaconSearch.tooMany")));
+    }
+    let named = !given.is_empty();
+    let local = || USUAL_PORTS.map(|port| format!("http://127.0.0.1:{port}")).to_vec();
+    let urls = if named { given } else { local() };
+    let urls = urls.iter().map(|url| url.parse()).collect::<Result<Vec<NodeUrl>, _>>();
+    let urls = urls.map_err(|error| UiError::value_refused(url_remedy(error)))?;
+    let looked_at = urls.iter().map(ToString::to_string).collect();
+    let all = check_nodes(urls, Timeouts::default()).await;
+    let found = all.into_iter().filter(|node| named || node.network.is_some()).map(found).collect();
+    Ok(FindBeaconsReply { found, looked_at })
+}
+
+/// Beacon node for the reply.
+pub(crate) fn found(node: FoundNode) -> FoundBeacon {
+    let known = Networks::known();
+    let network = node.network.and_then(|version| known.by_fork_version(version));
+    let state = match (node.network, node.syncing) {
+        (None, _) | (_, None) => BeaconState::Silent,
+        (_, Some(syncing)) if syncing.el_offline => BeaconState::NoExecution,
+        (_, Some(syncing)) if syncing.is_syncing || syncing.is_optimistic => BeaconState::Syncing,
+        (_, Some(syncing)) if syncing.sync_distance >= STALLED_SLOTS => BeaconState::Stalled,
+        _ => BeaconState::Ready,
+    };
+    FoundBeacon {
+        url: node.url.to_string(),
+        state,
+        version: node.version.map(|version| hearth_api::text::plain(&version, 200)),
+        network: network.map(|network| network.name.clone()),
+        latency_ms: node.latency_ms,
+        error: node.error.map(|error| hearth_api::text::plain(&error, 300)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn closed_port_is_silent_and_invalid_address_is_rejected() {
+        let free = hearth_p2p::free_ports(1).unwrap()[0];
+        let urls = vec![format!("http://user:hunter2@127.0.0.1:{free}")];
+        let reply = find_beacons(FindBeaconsRequest { urls }).await.unwrap();
+        assert_eq!(reply.found[0].state, BeaconState::Silent);
+        assert!(reply.found[0].error.is_some());
+        assert!(!format!("{reply:?}").contains("hunter2"));
+        for urls in [vec!["127.0.0.1:5052".to_owned()], vec!["http://a".to_owned(); 17]] {
+            let refused = find_beacons(FindBeaconsRequest { urls }).await.unwrap_err();
+            assert_eq!(refused.code, hearth_api::error::ErrorCode::ValueRefused);
+        }
+    }
+}

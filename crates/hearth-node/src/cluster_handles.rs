@@ -1,0 +1,151 @@
+//! Handles for requests about one of several clusters.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_obol_node::{NodeAbsences, RunningHandles};
+use hearth_setup::{KeysHandle, SettingsHandle};
+use hearth_text::{listed, text};
+use hearth_types::LockHash;
+
+/// Handles of all clusters. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct ClusterHandles {
+    /// Replies while there is no cluster.
+    no_cluster: KeysHandle,
+    /// Requests absences in those that run.
+    pub(crate) absences: NodeAbsences,
+    each: Arc<Mutex<Vec<ClusterHandle>>>,
+}
+
+struct ClusterHandle {
+    id: LockHash,
+    name: String,
+    /// `None`: its runner has no such commands.
+    keys: Option<KeysHandle>,
+    /// `None`: it has those of the node.
+    settings: Option<SettingsHandle>,
+    /// `None`: the cluster is not running yet.
+    running: Option<Arc<RunningHandles>>,
+}
+
+impl ClusterHandles {
+    pub(crate) fn new(no_cluster: KeysHandle) -> Self {
+        Self { no_cluster, absences: NodeAbsences::default(), each: Arc::default() }
+    }
+
+    pub(crate) fn add(&self, id: LockHash, name: &str) {
+        self.each().push(ClusterHandle {
+            id,
+            name: name.to_owned(),
+            keys: None,
+            settings: None,
+            running: None,
+        });
+    }
+
+    pub(crate) fn remove(&self, id: LockHash) {
+        self.each().retain(|handle| handle.id != id);
+        self.absences.remove(id);
+    }
+
+    /// Accepts requests about the files of a cluster.
+    pub(crate) fn set_opened(&self, id: LockHash, keys: KeysHandle, settings: SettingsHandle) {
+        if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
+            (handle.keys, handle.settings) = (Some(keys), Some(settings));
+        }
+    }
+
+    /// Accepts requests that need a running cluster, such as exits.
+    pub(crate) fn set_running(&self, id: LockHash, handles: RunningHandles) {
+        self.absences.add(id, handles.absence.clone());
+        if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
+            handle.running = Some(Arc::new(handles));
+        }
+    }
+
+    /// Lock hash of a cluster, or of the only one. `None`: there is no cluster.
+    pub(crate) fn id(&self, wanted: Option<LockHash>) -> Result<Option<LockHash>, UiError> {
+        let each = self.each();
+        Ok(which(&each, wanted)?.map(|handle| handle.id))
+    }
+
+    /// Handle for the key shares of a cluster.
+    pub(crate) fn keys(&self, wanted: Option<LockHash>) -> Result<KeysHandle, UiError> {
+        let each = self.each();
+        Ok(which(&each, wanted)?
+            .and_then(|handle| handle.keys.clone())
+            .unwrap_or_else(|| self.no_cluster.clone()))
+    }
+
+    /// Handle for the settings of a cluster. `None`: no cluster was requested.
+    pub(crate) fn settings(&self, wanted: Option<LockHash>) -> Result<Option<SettingsHandle>, UiError> {
+        let each = self.each();
+        let handle = wanted.map(|_| which(&each, wanted)).transpose()?.flatten();
+        Ok(handle.and_then(|handle| handle.settings.clone()))
+    }
+
+    /// Handles of a running cluster.
+    pub(crate) fn running(&self, wanted: Option<LockHash>) -> Result<Arc<RunningHandles>, UiError> {
+        let closed = || UiError::because(ErrorCode::NotReady, text!("node.clusterStarts"));
+        let each = self.each();
+        which(&each, wanted)?.and_then(|handle| handle.running.clone()).ok_or_else(closed)
+    }
+
+    fn each(&self) -> MutexGuard<'_, Vec<ClusterHandle>> {
+        self.each.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Cluster with this id, or the only cluster if no id is given. `None`: there is no cluster.
+fn which(each: &[ClusterHandle], wanted: Option<LockHash>) -> Result<Option<&ClusterHandle>, UiError> {
+    match (wanted, each) {
+        (Some(wanted), _) => {
+            let absent = || UiError::because(ErrorCode::NotReady, text!("node.unknownCluster"));
+            each.iter().find(|handle| handle.id == wanted).map(Some).ok_or_else(absent)
+        }
+        (None, []) => Ok(None),
+        (None, [only]) => Ok(Some(only)),
+        (None, several) => {
+            let names: Vec<_> = several.iter().map(|handle| handle.name.as_str()).collect();
+            let remedy = text!("node.nameCluster", names = listed(&names));
+            Err(UiError::value_refused(remedy))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use hearth_cluster::VerifyOptions;
+    use hearth_cluster::settings::Settings;
+    use hearth_home::Installation;
+
+    use super::*;
+
+    #[test]
+    fn cluster_must_be_named_only_if_there_are_several() {
+        let folder = tempfile::tempdir().unwrap();
+        let installation = Arc::new(Installation::at(folder.path().to_owned()));
+        let keys = || KeysHandle::new(Path::new(""), None, VerifyOptions::default(), Arc::clone(&installation));
+        let settings = || SettingsHandle::new(Path::new(""), Settings::default());
+        let (handles, id) = (ClusterHandles::new(keys()), |id| LockHash::new([id; 32]));
+        let code = |wanted| handles.keys(wanted).err().map(|error| error.code);
+        assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
+        handles.add(id(1), "one");
+        handles.set_opened(id(1), keys(), settings());
+        assert_eq!((code(None), code(Some(id(1))), code(Some(id(2)))), (None, None, Some(ErrorCode::NotReady)));
+        assert_eq!(
+            handles.running(None).err().map(|error| error.code),
+            Some(ErrorCode::NotReady),
+            "not open yet"
+        );
+        handles.add(id(2), "two");
+        handles.set_opened(id(2), keys(), settings());
+        assert_eq!((code(None), code(Some(id(2)))), (Some(ErrorCode::ValueRefused), None));
+        assert!(handles.keys(None).unwrap_err().remedy.contains("one and two"));
+        handles.remove(id(1));
+        assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
+    }
+}

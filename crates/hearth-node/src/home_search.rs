@@ -1,0 +1,133 @@
+//! Search for beacon nodes in the home network, one part for each request.
+
+use std::collections::BTreeSet;
+use std::net::{Ipv4Addr, SocketAddr};
+
+use hearth_api::beacons::{SearchHomeReply, SearchHomeRequest};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_beacon::{USUAL_PORTS, search};
+use hearth_p2p::{PrivateNetwork, private_networks};
+
+use crate::beacon_search::found;
+
+/// Searched networks. A computer rarely has more, except for those of containers.
+const MOST_NETWORKS: usize = 4;
+/// Leading bits of the searched part of a network: the 256 addresses around our own.
+const LEAST_PREFIX: u8 = 24;
+/// Computers in one part. It takes about a second, so that the caller can show the progress and stop.
+const PART: usize = 16;
+
+/// Searches the next part of the home network.
+pub(crate) async fn search_home(request: SearchHomeRequest) -> Result<SearchHomeReply, UiError> {
+    let networks = tokio::task::spawn_blocking(private_networks).await;
+    let mut networks = networks.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
+    networks.truncate(MOST_NETWORKS);
+    let reply = search_part(&hosts(&networks), &USUAL_PORTS, request.checked).await;
+    Ok(SearchHomeReply { networks: networks.iter().map(range).collect(), ..reply })
+}
+
+/// Searches these ports of the next computers after the first `checked` ones.
+async fn search_part(hosts: &[Ipv4Addr], ports: &[u16], checked: u32) -> SearchHomeReply {
+    let checked = usize::try_from(checked).unwrap_or(usize::MAX).min(hosts.len());
+    let part: Vec<Ipv4Addr> = hosts.iter().skip(checked).take(PART).copied().collect();
+    let addresses = part.iter().flat_map(|host| ports.iter().map(move |port| SocketAddr::from((*host, *port))));
+    let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
+    SearchHomeReply {
+        found: search(addresses.collect()).await.into_iter().map(found).collect(),
+        checked: count(checked + part.len()),
+        total: count(hosts.len()),
+        networks: Vec::new(),
+    }
+}
+
+/// First and last address of the searched part of a network.
+fn bounds(network: &PrivateNetwork) -> (u32, u32) {
+    let others = u32::MAX.checked_shr(network.prefix.max(LEAST_PREFIX).into()).unwrap_or_default();
+    let own = network.own.to_bits();
+    (own & !others, own | others)
+}
+
+fn range(network: &PrivateNetwork) -> String {
+    format!("{}/{}", Ipv4Addr::from_bits(bounds(network).0), network.prefix.max(LEAST_PREFIX))
+}
+
+/// Addresses of other computers in these networks, each once.
+fn hosts(networks: &[PrivateNetwork]) -> Vec<Ipv4Addr> {
+    let mut seen: BTreeSet<Ipv4Addr> = networks.iter().map(|network| network.own).collect();
+    let mut hosts = Vec::new();
+    for network in networks {
+        // The first address names the network, and the last one means all computers in it.
+        let (first, last) = bounds(network);
+        let inner = (first.saturating_add(1)..last).map(Ipv4Addr::from_bits);
+        hosts.extend(inner.filter(|host| seen.insert(*host)));
+    }
+    hosts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn network(own: [u8; 4], prefix: u8) -> PrivateNetwork {
+        PrivateNetwork { own: own.into(), prefix }
+    }
+
+    #[test]
+    fn only_addresses_around_our_own_are_searched() {
+        let home = network([192, 168, 1, 20], 24);
+        for (name, networks, searched, count, first, last) in [
+            ("none", vec![], vec![], 0, None, None),
+            (
+                "a home",
+                vec![home],
+                vec!["192.168.1.0/24"],
+                253,
+                Some([192, 168, 1, 1]),
+                Some([192, 168, 1, 254]),
+            ),
+            (
+                "a large network",
+                vec![network([10, 7, 8, 9], 8)],
+                vec!["10.7.8.0/24"],
+                253,
+                Some([10, 7, 8, 1]),
+                Some([10, 7, 8, 254]),
+            ),
+            (
+                "a small one",
+                vec![network([172, 16, 0, 5], 30)],
+                vec!["172.16.0.4/30"],
+                1,
+                Some([172, 16, 0, 6]),
+                Some([172, 16, 0, 6]),
+            ),
+            ("a single address", vec![network([10, 0, 0, 1], 32)], vec!["10.0.0.1/32"], 0, None, None),
+            ("any prefix", vec![network([10, 0, 0, 1], 255)], vec!["10.0.0.1/255"], 0, None, None),
+            (
+                "by cable and by radio",
+                vec![home, network([192, 168, 1, 21], 24)],
+                vec!["192.168.1.0/24", "192.168.1.0/24"],
+                252,
+                Some([192, 168, 1, 1]),
+                Some([192, 168, 1, 254]),
+            ),
+        ] {
+            assert_eq!(networks.iter().map(range).collect::<Vec<_>>(), searched, "{name}");
+            let hosts = hosts(&networks);
+            let ends = (hosts.first().copied(), hosts.last().copied());
+            assert_eq!((hosts.len(), ends), (count, (first.map(Into::into), last.map(Into::into))), "{name}");
+            assert!(networks.iter().all(|network| !hosts.contains(&network.own)), "{name}");
+        }
+    }
+
+    #[tokio::test]
+    async fn each_request_searches_the_next_part() {
+        // Only loopback addresses. No program listens at this port.
+        let free = hearth_p2p::free_ports(1).unwrap()[0];
+        let hosts: Vec<Ipv4Addr> = (1..=40).map(|last| Ipv4Addr::new(127, 0, 0, last)).collect();
+        for (checked, expected) in [(0, 16), (32, 40), (40, 40), (u32::MAX, 40)] {
+            let reply = search_part(&hosts, &[free], checked).await;
+            assert_eq!((reply.checked, reply.total, reply.found.len()), (expected, 40, 0), "{checked}");
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Absences of the node in all its clusters.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hearth_api::absence::AwayReply;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_home::clock;
+use hearth_obol::absence::AbsenceReason;
+use hearth_text::text;
+use hearth_types::{LockHash, UnixMillis};
+
+use super::{AbsenceHandle, turned_off};
+
+/// Longest announced absence.
+const MOST_MS: u64 = 72 * 3_600_000;
+
+/// Requests absences in all running clusters. Cheap to clone.
+#[derive(Clone, Default)]
+pub struct NodeAbsences(Arc<Mutex<BTreeMap<LockHash, AbsenceHandle>>>);
+
+impl NodeAbsences {
+    /// Adds a cluster that runs.
+    pub fn add(&self, cluster: LockHash, handle: AbsenceHandle) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(cluster, handle);
+    }
+
+    /// Removes a cluster that has stopped.
+    pub fn remove(&self, cluster: LockHash) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&cluster);
+    }
+
+    fn handles(&self) -> Vec<AbsenceHandle> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+    }
+
+    /// Requests an absence for a restart. Returns whether the node may restart now.
+    ///
+    /// All nodes ask their clusters in the same order. So two nodes with the same clusters never wait for each
+    /// other.
+    pub async fn may_restart(&self, reason: AbsenceReason) -> bool {
+        for handle in self.handles() {
+            if !handle.may_restart(reason, clock::now()).await {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Withdraws the request for a restart.
+    pub async fn cancel(&self, reason: AbsenceReason) {
+        for handle in self.handles() {
+            handle.cancel(reason).await;
+        }
+    }
+
+    /// Announces an absence, or ends it.
+    pub async fn announce(&self, until_ms: Option<u64>) -> Result<AwayReply, UiError> {
+        let (handles, now) = (self.handles(), clock::now());
+        if handles.is_empty() {
+            return Err(UiError::because(ErrorCode::NotReady, text!("node.clusterStarts")));
+        }
+        let until = until_ms.map(UnixMillis::new);
+        if until.is_some_and(|until| until <= now || until > now.saturating_add(MOST_MS)) {
+            return Err(UiError::value_refused(text!("away.tooLong")));
+        }
+        if until.is_some() && handles.iter().all(AbsenceHandle::abstains) {
+            return Err(turned_off());
+        }
+        for handle in handles.iter().filter(|handle| until.is_none() || !handle.abstains()) {
+            handle.announce(until).await?;
+        }
+        let sentence = match until {
+            Some(until) => text!("away.asked", at = clock::time_of_day(until, now)),
+            None => text!("away.back"),
+        };
+        Ok(AwayReply { sentence })
+    }
+}

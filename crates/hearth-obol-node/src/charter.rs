@@ -1,0 +1,287 @@
+//! Charter of a cluster and its monthly reports.
+//!
+//! The owner signs charters. From then on, a task reports every hour whose signatures this node saw, and
+//! follows the budget of the month. No duty depends on it.
+
+mod observations;
+mod reports;
+mod view;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_api::charter::{CharterChange, CharterForm, CharterReply, ReportReply, ReportRequest};
+use hearth_api::error::UiError;
+use hearth_api::publish::Watcher;
+use hearth_api::text::plain;
+use hearth_api::view::NodeView;
+use hearth_duties::Cluster;
+use hearth_history::History;
+use hearth_home::clock;
+use hearth_monitor::metrics::Metrics;
+use hearth_monitor::status::{ClusterStatusSender, ViewPart};
+use hearth_obol::charter::{Charters, ClusterSize, with_known_signatures};
+use hearth_obol::month::Month;
+use hearth_obol::wire::CLIENT;
+use hearth_obol::wire::absence_note::{ABSENCE_NOTE, PERMISSION_NOTE};
+use hearth_obol::wire::charter_note::{
+    CHARTER_NOTE, Charter, CharterNote, CharterSignature, MOST_CHARTER_LINE_BYTES,
+};
+use hearth_obol::wire::drill_note::DRILL_NOTE;
+use hearth_obol::wire::notes::{ExportedNote, Note};
+use hearth_obol::wire::seen_note::SEEN_NOTE;
+use hearth_runtime::sentence;
+use hearth_status::describe_charters;
+use hearth_text::text;
+use hearth_types::{
+    Approved, ChainSpec, LockHash, OperatorIndex, Root, ShareIndex, Slot, UnixMillis, operators_needed,
+};
+use tokio::sync::Notify;
+
+use self::view::ClusterCharter;
+use crate::peer_protocols::PeerProtocolsHandle;
+use reports::ReportFolder;
+
+/// Kinds of notes from which charters and reports follow.
+const KINDS: &[&str] = &[CHARTER_NOTE, SEEN_NOTE, ABSENCE_NOTE, PERMISSION_NOTE, DRILL_NOTE];
+/// Time between two checks of the notes. The first one is after the others have sent theirs.
+const POLL_INTERVAL: Duration = Duration::from_secs(300);
+
+/// Handles requests about charters and reports.
+pub struct CharterHandle {
+    cluster: ClusterSize,
+    me: OperatorIndex,
+    reports: ReportFolder,
+    peers: PeerProtocolsHandle,
+    /// `None`: it cannot be opened.
+    history: Option<History>,
+    changed: Notify,
+}
+
+impl CharterHandle {
+    pub(crate) fn new(
+        folder: &Path,
+        (id, cluster, spec): (LockHash, &Cluster, &ChainSpec),
+        peers: PeerProtocolsHandle,
+        history: Option<History>,
+    ) -> Self {
+        let threshold = u8::try_from(cluster.threshold.count()).unwrap_or(u8::MAX);
+        let size = ClusterSize {
+            id,
+            operators: cluster.operators,
+            needed: operators_needed(cluster.operators, threshold),
+            genesis: spec.slot_start(Slot::new(0)),
+            epoch_ms: spec.slot_ms().saturating_mul(spec.slots_per_epoch()),
+        };
+        let (me, reports) = (cluster.me, ReportFolder::of(folder));
+        Self { cluster: size, me, reports, peers, history, changed: Notify::new() }
+    }
+
+    /// All charters with their signatures.
+    pub async fn show(&self, view: &NodeView) -> Result<CharterReply, UiError> {
+        let notes = self.peers.notes(KINDS).await?;
+        let charters = Charters::read(&self.cluster, by_author(&notes));
+        let mut reply = view::reply(&self.cluster, self.me, &charters, clock::now());
+        let epoch =
+            view.network.as_ref().map(|network| network.slot_ms.saturating_mul(network.slots_per_epoch));
+        describe_charters(&mut reply, epoch);
+        Ok(reply)
+    }
+
+    /// Proposes, signs or leaves a charter.
+    pub async fn change(&self, change: CharterChange, view: &NodeView) -> Result<CharterReply, UiError> {
+        let (notes, now) = (self.peers.notes(KINDS).await?, clock::now());
+        let charters = Charters::read(&self.cluster, by_author(&notes));
+        let cluster = self.cluster.id;
+        let signed = match change {
+            CharterChange::Propose { form } => {
+                let month = Month::of(now).next();
+                let own = charters.of_operator(self.me, month);
+                let before = own.or_else(|| charters.of_cluster(&self.cluster, month));
+                let charter = charter_of(form, before.copied());
+                charter.check().map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
+                // The owner's request has the whole form. The node adds only the hash of the charter before.
+                let approved = Approved::asked(ClusterCharter { charter, cluster }, |_| Ok::<_, UiError>(()))?;
+                vec![self.signed(&approved, &notes, (view, now))]
+            }
+            CharterChange::Sign { hash } => {
+                let known =
+                    charters.get(&hash).map(|known| ClusterCharter { charter: known.charter.clone(), cluster });
+                let approved = known.and_then(|known| Approved::seen(known, hash));
+                let approved = approved.ok_or_else(|| UiError::value_refused(text!("charter.unknown")))?;
+                vec![self.signed(&approved, &notes, (view, now))]
+            }
+            CharterChange::Leave => {
+                let left = self.left(&notes, now);
+                if left.is_empty() {
+                    return Err(UiError::value_refused(text!("charter.notSigned")));
+                }
+                left
+            }
+        };
+        for note in signed {
+            self.peers.write_note(note.note(&self.cluster.id, now)).await?;
+        }
+        self.changed.notify_one();
+        let reply = self.show(view).await?;
+        let mut signatures = reply.charters.iter().flat_map(|charter| &charter.signatures);
+        if signatures.any(|signer| signer.operator == reply.me) {
+            Ok(reply)
+        } else {
+            Err(UiError::value_refused(text!("charter.tooManyOperators")))
+        }
+    }
+
+    /// Own note that signs a charter. An earlier signature keeps its time.
+    fn signed(
+        &self,
+        approved: &Approved<ClusterCharter>,
+        notes: &[ExportedNote],
+        (view, now): (&NodeView, UnixMillis),
+    ) -> CharterNote {
+        let charter = approved.charter.clone();
+        let own = self.own_notes(notes).into_iter().find(|own| own.charter == charter);
+        let mut note =
+            own.unwrap_or(CharterNote { charter, signatures: BTreeMap::new(), hearths: BTreeSet::new() });
+        let own = note.signatures.entry(self.me).or_insert(CharterSignature { signed: now, left: None });
+        own.left = None;
+        note.hearths = self.hearths(view);
+        with_known_signatures(&note, self.me, &self.charter_notes(notes), now).unwrap_or(note)
+    }
+
+    /// Own notes that leave all signed charters.
+    fn left(&self, notes: &[ExportedNote], now: UnixMillis) -> Vec<CharterNote> {
+        let mut own = self.own_notes(notes);
+        own.retain_mut(|note| match note.signatures.get_mut(&self.me) {
+            Some(signature) if signature.left.is_none() => {
+                signature.left = Some(now);
+                true
+            }
+            _ => false,
+        });
+        own
+    }
+
+    /// Operators that run Hearth, as far as this node knows.
+    fn hearths(&self, view: &NodeView) -> BTreeSet<OperatorIndex> {
+        let clusters = view.clusters.iter().filter(|cluster| cluster.id == self.cluster.id);
+        let seats = clusters.flat_map(|cluster| &cluster.seats);
+        let hearths = seats.filter(|seat| seat.me || seat.client.as_deref() == Some(CLIENT));
+        hearths.filter_map(|seat| ShareIndex::new(seat.number)).map(ShareIndex::operator).collect()
+    }
+
+    fn charter_notes(&self, notes: &[ExportedNote]) -> Vec<(OperatorIndex, CharterNote)> {
+        let read = |exported: &ExportedNote| {
+            CharterNote::read(&exported.note, &self.cluster.id).map(|(_, note)| (exported.author, note))
+        };
+        notes.iter().filter_map(read).collect()
+    }
+
+    fn own_notes(&self, notes: &[ExportedNote]) -> Vec<CharterNote> {
+        let own = self.charter_notes(notes).into_iter().filter(|(author, _)| *author == self.me);
+        own.map(|(_, note)| note).collect()
+    }
+
+    /// Report of a month, from the notes or from the file of an earlier month.
+    pub async fn report(&self, request: ReportRequest) -> Result<ReportReply, UiError> {
+        let (notes, now) = (self.peers.notes(KINDS).await?, clock::now());
+        self.reports.reply(self.cluster, notes, (request, now)).await
+    }
+
+    /// Reports observations, and follows the budget, until it is dropped.
+    pub(crate) async fn run(self: Arc<Self>, mut view: Watcher, events: ClusterStatusSender, metrics: Metrics) {
+        loop {
+            tokio::select! {
+                () = tokio::time::sleep(POLL_INTERVAL) => {}
+                () = self.changed.notified() => {}
+            }
+            let Ok(notes) = self.peers.notes(KINDS).await else { return };
+            let now = clock::now();
+            let own = self.own_notes(&notes);
+            let others = self.charter_notes(&notes);
+            let hearths = self.hearths(&view.current());
+            for note in &own {
+                if let Some(next) = with_known_signatures(note, self.me, &others, now) {
+                    let next = CharterNote { hearths: hearths.clone(), ..next };
+                    if self.peers.write_note(next.note(&self.cluster.id, now)).await.is_err() {
+                        return;
+                    }
+                }
+            }
+            if let (Some(history), Some(since)) = (&self.history, signed_since(&own, self.me)) {
+                self.report_observations(history, &notes, (since, now)).await;
+            }
+            self.reports.keep_last(self.cluster, &notes, now).await;
+            let budget = self.follow_budget(notes, &metrics, now).await;
+            events.show(ViewPart::Budget(budget));
+        }
+    }
+}
+
+/// Since when this operator is bound by a charter. `None`: it signed none, or has left all.
+fn signed_since(own: &[CharterNote], me: OperatorIndex) -> Option<UnixMillis> {
+    let signatures = own.iter().filter_map(|note| note.signatures.get(&me));
+    signatures.filter(|signature| signature.left.is_none()).map(|signature| signature.signed).min()
+}
+
+fn by_author(notes: &[ExportedNote]) -> impl Iterator<Item = (OperatorIndex, &Note)> + Clone {
+    notes.iter().map(|exported| (exported.author, &exported.note))
+}
+
+/// Charter that the owner typed in. Its lines are cleaned like other texts, so that all operators read the
+/// same.
+fn charter_of(form: CharterForm, before: Option<Root>) -> Charter {
+    let line = |text: String| plain(text.trim(), 2 * MOST_CHARTER_LINE_BYTES).trim().to_owned();
+    let lines = |texts: Vec<String>| texts.into_iter().map(line).filter(|line| !line.is_empty()).collect();
+    Charter {
+        before,
+        late_votes: form.late_votes,
+        signed_duties: form.signed_duties,
+        answer_hours: form.answer_hours,
+        urgent_answer_hours: form.urgent_answer_hours,
+        absence_hours: form.absence_hours,
+        drills: form.drills,
+        notice_days: form.notice_days,
+        successor: line(form.successor),
+        tasks: lines(form.tasks),
+        money: lines(form.money),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ME: OperatorIndex = ShareIndex::new(2).unwrap().operator();
+
+    #[test]
+    fn observations_are_reported_only_while_a_charter_is_signed() {
+        let signed = |share, left: Option<u64>| {
+            let signature = CharterSignature { signed: UnixMillis::new(5), left: left.map(UnixMillis::new) };
+            let signatures = BTreeMap::from([(ShareIndex::new(share).unwrap().operator(), signature)]);
+            CharterNote { charter: Charter::default(), signatures, hearths: BTreeSet::new() }
+        };
+        for (name, own, since) in [
+            ("no charter", vec![], None),
+            ("signed by another operator", vec![signed(1, None)], None),
+            ("signed", vec![signed(2, None)], Some(UnixMillis::new(5))),
+            ("left", vec![signed(2, Some(9))], None),
+            ("one of two left", vec![signed(2, Some(9)), signed(2, None)], Some(UnixMillis::new(5))),
+        ] {
+            assert_eq!(signed_since(&own, ME), since, "{name}");
+        }
+    }
+
+    #[test]
+    fn typed_lines_are_cleaned() {
+        let form = CharterForm {
+            successor: " Ada\u{202e}\n".into(),
+            tasks: vec!["  ".into(), "Updates: Maya ".into()],
+            ..CharterForm::default()
+        };
+        let charter = charter_of(form, None);
+        assert_eq!((charter.successor.as_str(), charter.tasks), ("Ada", vec!["Updates: Maya".to_owned()]));
+    }
+}

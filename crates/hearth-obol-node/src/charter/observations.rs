@@ -1,0 +1,271 @@
+//! Observations of this node: reported to the other operators, and compared with the budget.
+
+use std::collections::BTreeMap;
+
+use hearth_api::charter::{BudgetStatus, VoteBudget};
+use hearth_api::error::UiError;
+use hearth_api::performance::VoteSums;
+use hearth_history::{History, HourCounts};
+use hearth_monitor::metrics::Metrics;
+use hearth_obol::charter::{Budget, Charters, VoteTotals, monthly_report};
+use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
+use hearth_obol::wire::notes::ExportedNote;
+use hearth_obol::wire::seen_note::{MILLION, SEEN_NOTE, SeenHour, SeenNote, seen_day};
+use hearth_runtime::run_blocking;
+use hearth_types::{OperatorIndex, UnixMillis};
+
+use super::{CharterHandle, by_author};
+use crate::facts;
+
+/// Hours until the results of an hour are complete: that hour, and one for the chain.
+const SETTLING_HOURS: u64 = 2;
+
+impl CharterHandle {
+    /// Sends the observations of each day that the other operators lack. `since`: signature of the first
+    /// charter.
+    pub(super) async fn report_observations(
+        &self,
+        history: &History,
+        notes: &[ExportedNote],
+        (since, now): (UnixMillis, UnixMillis),
+    ) {
+        let own = notes.iter().filter(|exported| exported.author == self.me && exported.note.kind == SEEN_NOTE);
+        let sent = own.filter_map(|exported| Some((seen_day(&exported.note.subject)?, exported.note.at)));
+        for day in due_days(since, now, &sent.collect()) {
+            let settled = (now.get() / HOUR_MS + 1).saturating_sub(SETTLING_HOURS);
+            let hours = day * DAY_HOURS..((day + 1) * DAY_HOURS).min(settled);
+            let Ok(counts) = history.hours(self.cluster.id, hours).await else { return };
+            let note = observations(day, &counts, self.cluster.operators).note(now);
+            if !counts.is_empty() && self.peers.write_note(note).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Budget of the current month. `None`: no charter applies.
+    pub(super) async fn follow_budget(
+        &self,
+        notes: Vec<ExportedNote>,
+        metrics: &Metrics,
+        now: UnixMillis,
+    ) -> Option<BudgetStatus> {
+        let (cluster, month) = (self.cluster, Month::of(now));
+        let work = move || {
+            let notes = by_author(&notes);
+            let report = monthly_report(&cluster, month, notes.clone());
+            let charters = Charters::read(&cluster, notes);
+            let charter = report.charter.and_then(|hash| charters.get(&hash));
+            let target = charter.map(|signed| signed.charter.late_votes);
+            Ok::<_, UiError>((report, target))
+        };
+        let (report, target) = run_blocking(work).await.ok()?;
+        facts::show_month(&report, metrics);
+        let (budget, target) = (report.budget?, target?);
+        let hour = now.get() / HOUR_MS + 1;
+        let day = hour.saturating_sub(DAY_HOURS)..hour;
+        let counts = self.history.as_ref()?.hours(self.cluster.id, day).await.ok()?;
+        let day: VoteTotals = counts.values().map(|counts| vote_totals(&counts.votes)).sum();
+        Some(BudgetStatus { month: shown(budget), day: day_budget(day, month, target) })
+    }
+}
+
+/// Budget of a whole month with as many votes as on this day, and the part that this day took.
+fn day_budget(day: VoteTotals, month: Month, target: u32) -> VoteBudget {
+    let hours = month.hours();
+    let days = (hours.end - hours.start) / DAY_HOURS;
+    let whole = VoteTotals { votes: day.votes.saturating_mul(days), ..VoteTotals::default() };
+    VoteBudget { allowed: whole.budget(target).allowed, used: day.budget(target).used }
+}
+
+fn shown(Budget { allowed, used }: Budget) -> VoteBudget {
+    VoteBudget { allowed, used }
+}
+
+/// Days whose note is missing or incomplete. `sent`: time of the last note about each day.
+fn due_days(since: UnixMillis, now: UnixMillis, sent: &BTreeMap<u64, UnixMillis>) -> Vec<u64> {
+    let (hour, month) = (now.get() / HOUR_MS, Month::of(now));
+    // The report of the last month stays open for some days.
+    let first = if now < month.previous().closes() { month.previous() } else { month };
+    let first = first.start().max(since).get() / HOUR_MS / DAY_HOURS;
+    let last = hour.saturating_sub(SETTLING_HOURS) / DAY_HOURS;
+    let is_due = |day: &u64| {
+        let complete = (day + 1) * DAY_HOURS + SETTLING_HOURS - 1;
+        sent.get(day).is_none_or(|at| at.get() / HOUR_MS < hour.min(complete))
+    };
+    (first..=last).filter(is_due).collect()
+}
+
+fn observations(day: u64, counts: &BTreeMap<u64, HourCounts>, operators: u8) -> SeenNote {
+    let hour = |hour| {
+        let HourCounts { duties, signed, votes } = counts.get(&hour).cloned().unwrap_or_default();
+        let signed_by =
+            |operator: OperatorIndex| signed.get(&operator.share().get()).copied().unwrap_or_default();
+        SeenHour {
+            duties,
+            votes: count(votes.votes),
+            on_time: count(votes.on_time),
+            network_on_time: network_on_time(&votes),
+            signed: OperatorIndex::all(operators).map(signed_by).collect(),
+        }
+    };
+    SeenNote { day, hours: (day * DAY_HOURS..(day + 1) * DAY_HOURS).map(hour).collect() }
+}
+
+fn vote_totals(sums: &VoteSums) -> VoteTotals {
+    let votes = u64::from(count(sums.votes));
+    let network_missed = votes * u64::from(MILLION.saturating_sub(network_on_time(sums)));
+    VoteTotals { votes, on_time: count(sums.on_time).into(), network_missed }
+}
+
+/// Share of the network's attestations that were on time, in millionths.
+fn network_on_time(votes: &VoteSums) -> u32 {
+    let part = i128::from(votes.network_on_time).saturating_mul(MILLION.into());
+    let share = part.checked_div(votes.network_votes.into()).unwrap_or_default();
+    u32::try_from(share.clamp(0, MILLION.into())).unwrap_or_default()
+}
+
+fn count(number: i64) -> u32 {
+    u32::try_from(number.max(0)).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::charter::ReportReply;
+    use hearth_api::duty::{DutyOutcome, DutyRecord, NetworkVotes, OnChain, Trace};
+    use hearth_cluster::make_report;
+    use hearth_obol::charter::ClusterSize;
+    use hearth_obol::wire::charter_note::{Charter, CharterNote, CharterSignature};
+    use hearth_obol::wire::notes::Note;
+    use hearth_status::describe_report;
+    use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
+
+    use super::*;
+
+    /// Hour of November 2026, counted from its start.
+    fn hour(hour: u64) -> UnixMillis {
+        let month: Month = "2026-11".parse().unwrap();
+        month.start().saturating_add(hour * HOUR_MS + 5)
+    }
+
+    fn day(day: u64) -> u64 {
+        hour(0).get() / HOUR_MS / DAY_HOURS + day
+    }
+
+    #[test]
+    fn each_hour_has_one_note_and_each_day_is_completed() {
+        let (since, mut sent, mut notes) = (hour(0), BTreeMap::new(), Vec::new());
+        for now in 0..100 {
+            // The node checks several times an hour.
+            for _ in 0..3 {
+                for day in due_days(since, hour(now), &sent) {
+                    sent.insert(day, hour(now));
+                    notes.push((now, day));
+                }
+            }
+        }
+        assert_eq!(notes.len(), 98, "one an hour, after two hours");
+        let last_of_first_day = notes.iter().rfind(|(_, of)| *of == day(0)).map(|(now, _)| *now);
+        assert_eq!(last_of_first_day, Some(25), "an hour after its last hour");
+    }
+
+    #[test]
+    fn missing_days_are_sent_while_their_report_is_open() {
+        let sent = BTreeMap::from([(day(1), hour(60))]);
+        let due =
+            |since, now| due_days(since, now, &sent).into_iter().map(|of| of - day(0)).collect::<Vec<_>>();
+        assert_eq!(due(hour(0), hour(75)), [0, 2, 3]);
+        assert_eq!(due(hour(60), hour(75)), [2, 3], "not before the first signature");
+        // 3 and 4 December.
+        assert_eq!(due(hour(0), hour(32 * 24 + 5)).len(), 32);
+        assert_eq!(due(hour(0), hour(33 * 24 + 5)), [30, 31, 32, 33]);
+    }
+
+    #[test]
+    fn observations_have_the_counts_of_the_history() {
+        let votes = VoteSums {
+            votes: 9,
+            on_time: 8,
+            network_votes: 270_000,
+            network_on_time: 266_220,
+            ..VoteSums::default()
+        };
+        let counts = HourCounts { duties: 9, signed: BTreeMap::from([(1, 9), (3, 7)]), votes };
+        let seen = observations(5, &BTreeMap::from([(5 * 24 + 2, counts)]), 4);
+        let expected =
+            SeenHour { duties: 9, votes: 9, on_time: 8, network_on_time: 986_000, signed: vec![9, 0, 7, 0] };
+        assert_eq!(seen.hours[2], expected);
+        assert_eq!(seen.hours[3], SeenHour { signed: vec![0; 4], ..SeenHour::default() });
+        assert_eq!(vote_totals(&votes), VoteTotals { votes: 9, on_time: 8, network_missed: 126_000 });
+        assert_eq!(vote_totals(&VoteSums::default()).budget(100), Budget { allowed: 0, used: 0 });
+    }
+
+    #[test]
+    fn day_is_compared_with_the_budget_of_a_month() {
+        let day = VoteTotals { votes: 225, on_time: 205, network_missed: 3_000_000 };
+        let budget = day_budget(day, Month::of(hour(0)), 100);
+        assert_eq!(budget, VoteBudget { allowed: 67_500, used: 17_000 });
+    }
+
+    /// Attestation of the only validator. Operator 3 misses one in 33, and one in 48 is late.
+    fn attestation(cluster: LockHash, epoch: u64, due: UnixMillis) -> DutyRecord {
+        let delay = if epoch % 48 == 47 { 2 } else { 1 };
+        let network = Some(NetworkVotes { on_time: 29_580, of: 30_000 });
+        DutyRecord {
+            cluster,
+            slot: Slot::new(epoch * 32),
+            kind: DutyKind::Attester,
+            due_ms: due.get(),
+            validator_count: 1,
+            validators: vec![ValidatorIndex::new(7)],
+            trace: Trace { sent_ms: Some(40), ..Trace::default() },
+            leader: None,
+            round: None,
+            signers: if epoch % 33 == 32 { vec![1, 2, 4] } else { vec![1, 2, 3, 4] },
+            outcome: DutyOutcome::Sent,
+            on_chain: Some(OnChain { delays: vec![Some(delay)], best: Some(1), settled: true, network }),
+        }
+    }
+
+    /// Charter that all operators signed in October.
+    fn charter(cluster: &ClusterSize) -> Note {
+        let signature = CharterSignature { signed: hour(0).saturating_sub(HOUR_MS), left: None };
+        let signatures = OperatorIndex::all(4).map(|operator| (operator, signature)).collect();
+        let hearths = OperatorIndex::all(4).collect();
+        CharterNote { charter: Charter::default(), signatures, hearths }.note(&cluster.id, hour(0))
+    }
+
+    #[tokio::test]
+    async fn recorded_month_gives_its_report() {
+        const EPOCH_MS: u64 = 384_000;
+        let folder = tempfile::tempdir().unwrap();
+        let (history, _thread) = History::open(folder.path()).unwrap();
+        let (id, month) = (LockHash::new([7; 32]), Month::of(hour(0)));
+        let cluster =
+            ClusterSize { id, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: EPOCH_MS };
+        for epoch in 0..6_750 {
+            history.keep(attestation(id, epoch, month.start().saturating_add(epoch * EPOCH_MS)));
+            if epoch % 100 == 0 {
+                // Waits for the thread, whose queue is short.
+                history.hours(id, 0..1).await.unwrap();
+            }
+        }
+        let counts = history.hours(id, month.hours()).await.unwrap();
+        let notes = (day(0)..day(30)).map(|day| observations(day, &counts, 4).note(hour(30 * 24)));
+        let notes: Vec<Note> = notes.chain([charter(&cluster)]).collect();
+        let of_operator = |author| {
+            notes.iter().map(move |note| ExportedNote { author, note: note.clone(), signature: Vec::new() })
+        };
+        let all: Vec<ExportedNote> = OperatorIndex::all(4).flat_map(of_operator).collect();
+        let report = make_report(&cluster, month, &all).report;
+        let mut reply = ReportReply { report, ..ReportReply::default() };
+        describe_report(&mut reply, &month.name());
+        let ReportReply { report, sentence, .. } = reply;
+        assert_eq!((report.votes, report.on_time), (6_750, 6_610));
+        assert_eq!(report.budget, Some(VoteBudget { allowed: 67_500, used: 45_500 }));
+        let signed: Vec<u64> = report.operators.iter().map(|of| of.signed).collect();
+        assert_eq!(signed, [6_750, 6_750, 6_546, 6_750]);
+        let expected =
+            "97.9 % of your votes were on time, 98.6 % of the network's. That took 46 of 67 allowed.";
+        assert!(sentence.ends_with(expected), "{sentence}");
+    }
+}

@@ -1,0 +1,202 @@
+//! Tasks and commands of a cluster next to its duties.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use hearth_cluster::settings::Settings;
+use hearth_cluster::{ClusterMember, RegistrationFile};
+use hearth_duties::PartialSet;
+use hearth_home::folder::DataFolder;
+use hearth_monitor::Services;
+use hearth_ssv::contract::SsvNetwork;
+use hearth_ssv_owner::commands::ssv_network;
+use hearth_types::operators_needed;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+
+use super::start::ObolServices;
+use crate::absences::{AbsenceHandle, AbsenceTask, CoordinatedCluster};
+use crate::charter::CharterHandle;
+use crate::contacts::ContactTask;
+use crate::deposit::{DepositHandle, StakeLink, StakeWatch};
+use crate::descriptions::DescriptionsHandle;
+use crate::disclosure::DisclosureHandle;
+use crate::exits::ExitHandle;
+use crate::obol_api::ObolApi;
+use crate::peer_protocols::{PeerProtocols, PeerProtocolsHandle};
+use crate::registration_watch::RegistrationWatch;
+use crate::signing::Work;
+use crate::signing_history::RecordHandle;
+use crate::ssv_watch::{REMOVAL, SsvWatch};
+use crate::task_result::TaskResult;
+
+/// Handles of a running cluster.
+pub struct RunningHandles {
+    /// Signing history.
+    pub record: RecordHandle,
+    /// Voluntary exits.
+    pub exits: ExitHandle,
+    /// Facts that the other operators see.
+    pub disclosure: DisclosureHandle,
+    /// Absences and live drills.
+    pub absence: AbsenceHandle,
+    /// The deposit.
+    pub deposits: DepositHandle,
+    /// The owner's descriptions of the operators.
+    pub descriptions: DescriptionsHandle,
+    /// Exchanges with operators who run Charon.
+    pub obol_api: Arc<ObolApi>,
+    /// Charter and monthly reports.
+    pub charter: Arc<CharterHandle>,
+    /// Exchanges with the other nodes.
+    pub peer_protocols: PeerProtocolsHandle,
+}
+
+/// Cluster that starts, as its features need it.
+pub(super) struct Features<'a> {
+    pub(super) folder: &'a DataFolder,
+    pub(super) member: &'a ClusterMember,
+    pub(super) settings: &'a Settings,
+    pub(super) services: &'a Services,
+    pub(super) node: &'a ObolServices,
+    pub(super) protocols: &'a PeerProtocols,
+    /// Sends commands to these.
+    pub(super) peers: PeerProtocolsHandle,
+    pub(super) driver: mpsc::Sender<TaskResult>,
+    pub(super) signing: mpsc::WeakSender<Work>,
+    /// They end when this is dropped.
+    pub(super) tasks: &'a mut JoinSet<()>,
+}
+
+impl Features<'_> {
+    /// Starts all of them. `signed_exits`: partial exits of this operator.
+    pub(super) fn start(mut self, signed_exits: mpsc::Receiver<PartialSet>) -> RunningHandles {
+        let Self { folder, member, services, .. } = self;
+        let (path, cluster, events) = (folder.path(), &member.cluster, &services.events);
+        let exits = ExitHandle::new(path, cluster.validators.keys().copied(), self.driver.clone());
+        exits.resume();
+        let own = (member.lock_hash, cluster.me.share().get());
+        let disclosure = DisclosureHandle::new(path, own, self.protocols.switch.destroyed(), events.clone());
+        self.tasks.spawn(disclosure.clone().run(services.view.clone(), self.peers.clone()));
+        let identities = (member.lock_hash, cluster, &*services.spec);
+        let charter =
+            Arc::new(CharterHandle::new(path, identities, self.peers.clone(), services.history.clone()));
+        self.tasks.spawn(Arc::clone(&charter).run(
+            services.view.clone(),
+            events.clone(),
+            services.metrics.clone(),
+        ));
+        self.watch_ssv();
+        let (keys, spec) = (Arc::clone(&member.keys), Arc::clone(&services.spec));
+        RunningHandles {
+            deposits: self.deposits(),
+            absence: self.absences(),
+            obol_api: self.obol_api(signed_exits),
+            descriptions: DescriptionsHandle::new(path, cluster.operators, events.clone()),
+            record: RecordHandle::new(self.signing, self.driver, folder.slashing(), keys, spec),
+            peer_protocols: self.peers,
+            exits,
+            disclosure,
+            charter,
+        }
+    }
+
+    /// Follows the stake on the chain.
+    fn deposits(&mut self) -> DepositHandle {
+        let (Services { spec, beacon, events, .. }, link) = (self.services, Arc::new(StakeLink::default()));
+        let watch = StakeWatch {
+            plan: self.member.stake.clone(),
+            beacon: Arc::clone(beacon),
+            spec: Arc::clone(spec),
+            status: events.clone(),
+            link: Arc::clone(&link),
+        };
+        self.tasks.spawn(watch.run());
+        DepositHandle::new(
+            self.folder.path(),
+            self.member.cluster.operators,
+            self.peers.clone(),
+            events.clone(),
+            link,
+        )
+    }
+
+    /// Agrees on absences, and tells operators that their nodes are offline.
+    fn absences(&mut self) -> AbsenceHandle {
+        let ClusterMember { cluster, lock_hash, facts, .. } = self.member;
+        let Services { spec, beacon, events, metrics, view, history, .. } = self.services;
+        let (coordination, handle) = AbsenceTask::new(CoordinatedCluster {
+            id: *lock_hash,
+            me: cluster.me,
+            operators: cluster.operators,
+            needed: operators_needed(cluster.operators, facts.needed),
+            spec: Arc::clone(spec),
+            beacon: Arc::clone(beacon),
+            driver: self.driver.clone(),
+            peers: self.peers.clone(),
+            notes: self.protocols.operator_notes(),
+            view: view.clone(),
+            history: history.clone(),
+            events: events.clone(),
+            metrics: metrics.clone(),
+        });
+        self.tasks.spawn(coordination.run());
+        let informing = ContactTask {
+            cluster: *lock_hash,
+            me: cluster.me,
+            contacts: self.node.contacts.clone(),
+            view: view.clone(),
+            notes: self.protocols.operator_notes(),
+            events: events.clone(),
+        };
+        self.tasks.spawn(informing.run());
+        handle
+    }
+
+    /// Watches whether SSV Network runs one of the validators, if there is an execution client.
+    fn watch_ssv(&mut self) {
+        let Some(source) = ssv_source(self.member, self.settings) else { return };
+        let watch = SsvWatch {
+            source,
+            folder: self.folder.path().to_owned(),
+            validators: self.member.cluster.validators.keys().copied().collect(),
+            spec: Arc::clone(&self.services.spec),
+            signing: self.signing.clone(),
+            driver: self.driver.clone(),
+            events: self.services.events.clone(),
+            metrics: self.services.metrics.clone(),
+            removal: REMOVAL,
+            found: Mutex::default(),
+        };
+        self.tasks.spawn(watch.run());
+    }
+
+    /// Exchanges exits and fee recipients with operators who run Charon.
+    fn obol_api(&mut self, signed_exits: mpsc::Receiver<PartialSet>) -> Arc<ObolApi> {
+        let (member, spec) = (self.member, &self.services.spec);
+        let registrations = RegistrationFile::in_folder(self.folder.path(), member.fork_version);
+        let pause = Duration::from_millis(spec.slot_ms());
+        self.tasks
+            .spawn(RegistrationWatch { file: registrations.clone(), pause, driver: self.driver.clone() }.run());
+        let api = Arc::new(ObolApi {
+            settings: self.node.settings.clone(),
+            options: self.settings.verify_options(),
+            folder: self.folder.path().to_owned(),
+            id: member.lock_hash,
+            identity: Arc::clone(&member.identity),
+            cluster: member.cluster.clone(),
+            plan: member.stake.clone(),
+            registrations,
+            spec: Arc::clone(spec),
+            signing: self.signing.clone().into(),
+        });
+        self.tasks.spawn(Arc::clone(&api).exchange_exits(signed_exits, self.driver.clone()));
+        self.tasks.spawn(Arc::clone(&api).follow_fee_recipients());
+        api
+    }
+}
+
+/// SSV Network on the chain of a cluster, and the execution client that shows it.
+pub(super) fn ssv_source(member: &ClusterMember, settings: &Settings) -> Option<(SsvNetwork, String)> {
+    ssv_network(member.fork_version).zip(settings.execution_client.clone())
+}

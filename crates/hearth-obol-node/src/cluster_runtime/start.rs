@@ -1,0 +1,295 @@
+//! Starts the duties of an opened cluster: its signing history, its connections and its event loop.
+
+use std::sync::Arc;
+
+use hearth_beacon::ChainEvent;
+use hearth_cluster::disclosure::DisclosureSettings;
+use hearth_cluster::{ClusterMember, KeyGuard, LONGEST_SWITCH_MS, PreviousCluster, RegistrationFile};
+use hearth_duties::{ConsensusGuard, Input, Workflow};
+use hearth_home::clock;
+use hearth_home::folder::DataFolder;
+use hearth_monitor::Services;
+use hearth_monitor::inclusion::{ChainListener, ChainNews};
+use hearth_monitor::status::{ClusterEvent, OwnChain, PlannedStart, ViewPart};
+use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL};
+use hearth_obol::wire::signing_history::{LEDGER_PROTOCOL, signing_history_frame_bytes};
+use hearth_obol::wire::{
+    CONSENSUS_FRAME_BYTES, CONSENSUS_PROTOCOL, ConsensusCodec, DutyGater, NEW_PARTIALS_PROTOCOL, ObolProtocol,
+    PARTIALS_PROTOCOL, partials_frame_bytes,
+};
+use hearth_p2p::{HostConfig, Pattern, PeerConfig, Protocol};
+use hearth_runtime::DriverError;
+use hearth_setup::{RelayQuery, SettingsHandle, find_relays};
+use hearth_signer_process::{Chain, OpenHistory, Registrations};
+use hearth_types::{ChainSpec, OperatorIndex};
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use super::OpenCluster;
+use super::features::{Features, RunningHandles, ssv_source};
+use crate::contacts::Contacts;
+use crate::driver::{Consensus, Driver, LocalOperator, MessageStore, Network, SigningGate, TaskChannel};
+use crate::event::{NodeEvent, Observer};
+use crate::evidence::EvidenceFolder;
+use crate::exits::ReceivedExits;
+use crate::infosync::InfosyncHandle;
+use crate::obol_error::ObolError;
+use crate::peer_protocols::{AccountSource, Members, PeerProtocols, PeerProtocolsHandle};
+use crate::rollback_marker::RollbackMarkerFile;
+use crate::signing::SigningCluster;
+use crate::ssv_watch::recall_registered;
+use crate::startup_check::{StartupCheckTask, epoch_at};
+use crate::task_result::TaskResult;
+use crate::validator_api::ClientHandle;
+
+/// Parts of the node that only clusters with Obol's protocol use.
+#[derive(Clone)]
+pub struct ObolServices {
+    /// Settings of the node.
+    pub settings: SettingsHandle,
+    /// Messages to operators whose nodes are offline.
+    pub contacts: Contacts,
+    /// Receives all events.
+    pub observer: Arc<dyn Observer>,
+}
+
+/// Network protocols of a cluster with this number of validators, without those of [`PeerProtocols`].
+fn protocols(validators: usize) -> [Protocol; 5] {
+    use Pattern::{OneWayCompressed, RequestResponse};
+    [
+        (CONSENSUS_PROTOCOL, CONSENSUS_FRAME_BYTES, OneWayCompressed),
+        (PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
+        (NEW_PARTIALS_PROTOCOL, partials_frame_bytes(validators), OneWayCompressed),
+        (PRIORITY_PROTOCOL, PRIORITY_FRAME_BYTES, RequestResponse),
+        (LEDGER_PROTOCOL, signing_history_frame_bytes(validators), RequestResponse),
+    ]
+    .map(|(id, max_frame_bytes, pattern)| Protocol { id, max_frame_bytes, pattern })
+}
+
+impl OpenCluster {
+    /// Opens the signing history and the network. The result is ready to perform duties.
+    pub async fn start(
+        self,
+        services: Services,
+        node: ObolServices,
+    ) -> Result<(RunningCluster, RunningHandles), ObolError> {
+        let (results, protocol_events) = (TaskChannel::new(), TaskChannel::new());
+        let prepared = async {
+            let gate = self.open_history(&services, &results.sender).await?;
+            let mut protocols = self.open_protocols(&services, &node);
+            let config = self.host_config(&mut protocols, &services.spec);
+            let client = self.settings.validator_api.map(|_| {
+                services.events.show(ViewPart::HasValidatorClient);
+                let chain = (Arc::clone(&services.beacon), Arc::clone(&services.spec));
+                ClientHandle::new(&self.member.cluster, chain, results.sender.clone())
+            });
+            // Has its own stop signal, because the last duty still needs the peers.
+            let network = hearth_p2p::start(config, CancellationToken::new()).await?;
+            let serving = self.serve_validator_api(client.as_ref()).await?;
+            Ok((gate, protocols, client, network, serving))
+        };
+        let (gate, peer_protocols, client, (host, network), serving) = match prepared.await {
+            Ok(prepared) => prepared,
+            Err(error) => {
+                // The next attempt opens the signing history again, and needs the lock of the marker.
+                self.signing.close().await?;
+                return Err(error);
+            }
+        };
+        let Self { folder, settings, member, guard, signing, .. } = self;
+        let mut tasks =
+            find_relays(&host, &settings.relays, &RelayQuery::new(member.lock_hash.as_bytes(), &member.uuid));
+        // Each message has all exits of an epoch.
+        let (signed_exits, exits_to_exchange) = mpsc::channel(1);
+        let features = Features {
+            folder: &folder,
+            member: &member,
+            settings: &settings,
+            services: &services,
+            node: &node,
+            protocols: &peer_protocols,
+            peers: PeerProtocolsHandle::new(protocol_events.sender.clone()),
+            driver: results.sender.clone(),
+            signing: signing.others(),
+            tasks: &mut tasks,
+        };
+        let handles = features.start(exits_to_exchange);
+
+        let ClusterMember { identity, mut cluster, operators, lock_hash, facts, fork_version, .. } = member;
+        let Services { spec, beacon, events, metrics, task_monitor, .. } = services;
+        let received_exits = ReceivedExits::in_folder(folder.path());
+        let kept = received_exits.read(&cluster, &DutyGater::new(&spec, clock::now()));
+        // The channel is still almost empty.
+        let _room = results.sender.try_send(TaskResult::Input(Input::KeptExits(kept)));
+        let registrations = RegistrationFile::in_folder(folder.path(), fork_version);
+        if let Some((agreed, agreed_s)) = peer_protocols.fee_recipient.agreed() {
+            cluster.pay(agreed, agreed_s);
+            events.send(ClusterEvent::FeeRecipients(cluster.fee_recipients()));
+        }
+
+        if settings.builders && settings.builder_urls.is_empty() {
+            events.show(ViewPart::LacksBuilders);
+        }
+
+        let infosync = InfosyncHandle::new(&cluster, &operators, &spec, settings.builders);
+        let evidence = EvidenceFolder::in_folder(folder.path(), lock_hash, Arc::new(cluster.clone()));
+        let (me, size, validators) = (cluster.me, cluster.operators, cluster.validators.len());
+        let listening = host.listen_addresses();
+        tracing::info!(operator = me.share().get(), validators, cluster = facts.name, ?listening, "ready");
+        let consensus_guard = ConsensusGuard::new(spec.slot_at(clock::now()));
+        let driver = Driver {
+            workflow: Workflow::new(cluster.clone(), ChainSpec::clone(&spec), ObolProtocol::default())
+                .on_leader_mismatch(settings.if_leader_differs)
+                .on_builders(settings.builders)
+                .with_terms(settings.proposal_terms(folder.path())),
+            consensus: Consensus::new(ConsensusCodec::new(operators), consensus_guard, settings.early_votes),
+            infosync,
+            local: LocalOperator::new(lock_hash, identity, cluster),
+            spec,
+            beacon,
+            network: Network::new(host, network, size),
+            signing,
+            task_monitor,
+            client,
+            results,
+            message_store: MessageStore::new(evidence, received_exits, registrations, signed_exits),
+            replaced: None,
+            peer_protocols,
+            protocol_events,
+            gate,
+            drill: None,
+            metrics,
+            observer: node.observer,
+            events,
+        };
+        driver.observe(&NodeEvent::Started { operator: me, validators, listening });
+        let guards = Guards { _guard: guard, _folder: folder, _tasks: tasks, _serving: serving };
+        Ok((RunningCluster { driver, guards }, handles))
+    }
+
+    /// Opens the signing history, and begins the check whether it is complete.
+    async fn open_history(
+        &self,
+        services: &Services,
+        results: &mpsc::Sender<TaskResult>,
+    ) -> Result<SigningGate, ObolError> {
+        let (Services { spec, events, .. }, cluster) = (services, &self.member.cluster);
+        let marker = RollbackMarkerFile::of(&self.installation, self.id(), cluster.me.share())?;
+        let changed = PreviousCluster::read(self.path());
+        let request = OpenHistory {
+            chain: Chain::from(&**spec),
+            marker: marker.mark().cloned(),
+            epoch: epoch_at(spec, clock::now()),
+            now: clock::now(),
+            registered: match ssv_source(&self.member, &self.settings) {
+                Some(_) => recall_registered(self.path()),
+                None => Registrations::Unwatched,
+            },
+            knows_previous: changed.is_some(),
+        };
+        let signed = SigningCluster { results: results.clone(), marker, spec: Arc::clone(spec) };
+        let record = self.signing.open_history(request, signed).await?.map_err(ObolError::Signer)?;
+        events.send(ClusterEvent::SignedElsewhere(record.stopped.clone()));
+        events.send(ClusterEvent::SsvRead(record.knows_registered));
+        let epoch_ms = spec.slot_ms().saturating_mul(spec.slots_per_epoch());
+        if let Some(at) = changed.and_then(|previous| previous.planned_start(epoch_ms)) {
+            events.send(ClusterEvent::PlannedStart(PlannedStart { at, longest_ms: LONGEST_SWITCH_MS }));
+        }
+        let history = (&record.history, record.last_agreed);
+        Ok(SigningGate::new(|now| StartupCheckTask::new((cluster, spec), history, now), record.stopped.clone()))
+    }
+
+    fn open_protocols(&self, services: &Services, node: &ObolServices) -> PeerProtocols {
+        let Services { spec, beacon, events, view, duties, .. } = services;
+        let members =
+            Members { id: self.id(), cluster: &self.member.cluster, node_keys: &self.member.operators };
+        let mut protocols =
+            PeerProtocols::open(self.path(), &self.installation, members, &self.settings, spec, events);
+        protocols.switch.follow(Arc::clone(beacon), view.clone());
+        protocols.peer_info.report_chain(OwnChain { statuses: beacon.status(), spec: Arc::clone(spec) });
+        protocols.duty_accounts.open(AccountSource {
+            duties: duties.clone(),
+            settings: node.settings.clone(),
+            agreed: DisclosureSettings::load(self.path()).announced,
+        });
+        protocols
+    }
+
+    /// Connections with the other operators, and with those who have left while they still take part in a switch.
+    fn host_config(&self, exchanges: &mut PeerProtocols, spec: &ChainSpec) -> HostConfig {
+        let Self { member, settings, .. } = self;
+        let protocols =
+            [protocols(member.cluster.validators.len()).as_slice(), &exchanges.protocols()].concat();
+        let longest = protocols.iter().map(|protocol| protocol.max_frame_bytes).max().unwrap_or_default();
+        let guests =
+            OperatorIndex::all(u8::MAX).skip(member.operators.len()).zip(exchanges.switch.guests(spec));
+        let guests = guests.map(|(operator, key)| PeerConfig {
+            operator,
+            public_key: key.to_bytes(),
+            addresses: Vec::new(),
+        });
+        HostConfig {
+            secret_key: member.identity.to_bytes(),
+            listen: settings.listen.clone(),
+            quic: settings.quic,
+            map_ports: settings.map_ports,
+            peers: self.peers.iter().cloned().chain(guests).collect(),
+            relays: settings.relays.clone(),
+            protocols,
+            agent: concat!("hearth/", env!("CARGO_PKG_VERSION")).into(),
+            timing: hearth_p2p::Timing::default(),
+            // A peer can fill the memory with at most two messages of the longest kind.
+            limits: hearth_p2p::Limits { inbound_bytes_per_peer: 2 * longest, ..hearth_p2p::Limits::default() },
+        }
+    }
+
+    /// Serves the validator API until the result is dropped, if a validator client signs.
+    async fn serve_validator_api(&self, client: Option<&ClientHandle>) -> Result<Option<DropGuard>, ObolError> {
+        let Some((address, client)) = self.settings.validator_api.zip(client) else { return Ok(None) };
+        let failed =
+            |source| ObolError::System { what: format!("serving the validator API on {address}"), source };
+        client.serve(address, self.settings.validator_api_token.clone()).await.map(Some).map_err(failed)
+    }
+}
+
+/// Cluster that is ready to perform duties.
+pub struct RunningCluster {
+    driver: Driver,
+    guards: Guards,
+}
+
+/// Locks and tasks of a running cluster. Drop them only after all its work has ended.
+struct Guards {
+    _guard: Option<KeyGuard>,
+    _folder: Arc<DataFolder>,
+    _tasks: JoinSet<()>,
+    /// Serves the validator API.
+    _serving: Option<DropGuard>,
+}
+
+impl RunningCluster {
+    /// Passes news of the chain to the event loop. If its queue is full, it attests at the deadline, and gets new
+    /// duties in the next epoch.
+    pub fn listener(&self) -> ChainListener {
+        let driver = self.driver.results.sender.clone();
+        Arc::new(move |news| {
+            drop(driver.try_send(match news {
+                ChainNews::Event(ChainEvent::BlockCame(slot)) => TaskResult::Input(Input::HeadReceived(slot)),
+                ChainNews::Event(ChainEvent::Head(slot, root)) => TaskResult::Input(Input::Head(slot, root)),
+                ChainNews::Event(ChainEvent::ProposersChanged) => TaskResult::Input(Input::Reorganised),
+                ChainNews::Attested(found) => TaskResult::OnChain(found),
+            }));
+        })
+    }
+
+    /// Performs the duties until `stop`.
+    pub async fn run(self, stop: CancellationToken) -> Result<(), DriverError> {
+        let outcome = self.driver.run(stop).await;
+        if outcome == Err(DriverError::Disk) {
+            // The signer still has the database open, so the folder stays locked until the process ends.
+            std::mem::forget(self.guards);
+        }
+        outcome
+    }
+}

@@ -1,0 +1,115 @@
+//! State of a cluster's deposit: what the chain has received, who makes it, and which operators have the same
+//! lock.
+
+mod watch;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hearth_api::deposit::{
+    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest,
+    DepositProgress, DepositReply,
+};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_files::state::{CONFIRMED_OPERATORS, StateFile};
+use hearth_home::clock;
+use hearth_monitor::status::{ClusterStatusSender, ViewPart};
+use hearth_obol::wire::deposit_note::{self, DepositNote};
+use hearth_runtime::run_blocking;
+use hearth_text::text;
+use hearth_types::Gwei;
+use serde::{Deserialize, Serialize};
+
+use crate::peer_protocols::PeerProtocolsHandle;
+pub(crate) use watch::{StakeLink, StakeWatch};
+
+/// Content of [`CONFIRMED_OPERATORS`].
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+struct ConfirmedOperators {
+    /// Numbers of the operators that have the same lock, as confirmed by the owner.
+    operators: BTreeSet<u8>,
+}
+
+/// Handles requests about the deposit.
+pub struct DepositHandle {
+    file: StateFile<ConfirmedOperators>,
+    operators: u8,
+    peer_protocols: PeerProtocolsHandle,
+    status: ClusterStatusSender,
+    link: Arc<StakeLink>,
+    /// Held while the file changes.
+    confirmed: Arc<Mutex<ConfirmedOperators>>,
+}
+
+impl DepositHandle {
+    /// Loads earlier confirmations.
+    pub(crate) fn new(
+        folder: &Path,
+        operators: u8,
+        peer_protocols: PeerProtocolsHandle,
+        status: ClusterStatusSender,
+        link: Arc<StakeLink>,
+    ) -> Self {
+        let file = StateFile::new(folder, CONFIRMED_OPERATORS);
+        let confirmed: ConfirmedOperators = file.load().unwrap_or_default();
+        status.show(ViewPart::Confirmed(confirmed.operators.clone()));
+        let confirmed = Arc::new(Mutex::new(confirmed));
+        Self { file, operators, peer_protocols, status, link, confirmed }
+    }
+
+    /// Requests fresh data from the chain because a user opened the deposit page.
+    pub fn refresh(&self) {
+        self.link.wanted.notify_one();
+    }
+
+    /// Removes the validators that need no deposit from the file for the next one.
+    pub async fn only_needed(&self, mut reply: DepositReply) -> Result<DepositReply, UiError> {
+        let needed = self.link.needed.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let Some((amount, needed)) = needed else { return Ok(reply) };
+        run_blocking(move || hearth_cluster::leave_out_funded(&mut reply, (amount, &needed)).map(|()| reply))
+            .await
+    }
+
+    /// Sends the progress to the other operators. `stake` is the current stake of the validators.
+    pub async fn announce(
+        &self,
+        request: AnnounceDepositRequest,
+        stake: Gwei,
+    ) -> Result<AnnounceDepositReply, UiError> {
+        let progress = match request.progress {
+            DepositProgress::NotMade => deposit_note::DepositProgress::NotMade,
+            DepositProgress::Making => deposit_note::DepositProgress::Making,
+            DepositProgress::Made => deposit_note::DepositProgress::Made,
+        };
+        let note = DepositNote { progress, stake_before: stake }.note(clock::now());
+        self.peer_protocols.write_note(note).await?;
+        self.refresh();
+        Ok(AnnounceDepositReply {})
+    }
+
+    /// Stores or removes the confirmation that an operator has the same lock.
+    pub async fn confirm(&self, request: ConfirmOperatorRequest) -> Result<ConfirmOperatorReply, UiError> {
+        let ConfirmOperatorRequest { seat, confirmed, .. } = request;
+        if seat == 0 || seat > self.operators {
+            let remedy = text!("deposit.operator", most = self.operators);
+            return Err(UiError::value_refused(remedy));
+        }
+        let (file, kept) = (self.file.clone(), Arc::clone(&self.confirmed));
+        let operators = run_blocking(move || {
+            let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut changed = kept.clone();
+            if confirmed {
+                changed.operators.insert(seat);
+            } else {
+                changed.operators.remove(&seat);
+            }
+            file.write(&changed).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+            *kept = changed;
+            Ok::<_, UiError>(kept.operators.clone())
+        })
+        .await?;
+        self.status.show(ViewPart::Confirmed(operators));
+        Ok(ConfirmOperatorReply {})
+    }
+}

@@ -1,0 +1,137 @@
+//! Watches a cluster's stake on the chain, for the next deposit step and for wrong withdrawal addresses.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use hearth_api::deposit::{DepositQueue, DepositStep};
+use hearth_beacon::{BeaconNodes, PendingDeposits};
+use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
+use hearth_duties::BeaconFailure;
+use hearth_home::clock;
+use hearth_monitor::status::{ClusterStatusSender, ViewPart};
+use hearth_types::{ChainSpec, Gwei, UnixMillis, ValidatorPubkey};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, sleep_until};
+
+/// Epochs between two checks once the planned stake is deposited.
+const EPOCHS_WHEN_COMPLETE: u32 = 8;
+/// Longest wait for the first duty that is shown: ten years. No queue is that long, and windows cannot show any
+/// time.
+const LONGEST_WAIT_MS: u64 = 10 * 365 * 86_400_000;
+
+/// Most validators that are named for the next deposit, as many as the app shows.
+const MOST_NAMED: usize = 10;
+
+/// Link between the watch and the requests about the deposit.
+#[derive(Default)]
+pub(crate) struct StakeLink {
+    /// Signals that a user opened the deposit page, so data older than a slot must be refreshed.
+    pub(super) wanted: Notify,
+    /// Amount of the next deposit, and all validators that need it.
+    pub(super) needed: Mutex<Option<(Gwei, BTreeSet<ValidatorPubkey>)>>,
+}
+
+/// Checks the stake repeatedly. Failed requests do not lower the rating of a beacon node.
+pub(crate) struct StakeWatch {
+    pub(crate) plan: StakePlan,
+    pub(crate) beacon: Arc<BeaconNodes>,
+    pub(crate) spec: Arc<ChainSpec>,
+    pub(crate) status: ClusterStatusSender,
+    pub(crate) link: Arc<StakeLink>,
+}
+
+impl StakeWatch {
+    /// Runs until it is dropped.
+    pub(crate) async fn run(self) {
+        let slot = Duration::from_millis(self.spec.slot_ms());
+        let epoch = slot.saturating_mul(u32::try_from(self.spec.slots_per_epoch()).unwrap_or(u32::MAX));
+        let mut before = None;
+        loop {
+            let polled = Instant::now();
+            let pause = match self.poll().await {
+                Ok(StakeState { step, least, mut validators, start }) => {
+                    *self.link.needed.lock().unwrap_or_else(PoisonError::into_inner) = match step {
+                        DepositStep::First { amount, .. } | DepositStep::Rest { amount, .. } => {
+                            Some((amount, validators.iter().copied().collect()))
+                        }
+                        _ => None,
+                    };
+                    validators.truncate(MOST_NAMED);
+                    let pause = match step {
+                        DepositStep::Complete => epoch.saturating_mul(EPOCHS_WHEN_COMPLETE),
+                        _ => epoch,
+                    };
+                    if before.as_ref() != Some(&step) {
+                        log(&step);
+                        before = Some(step.clone());
+                    }
+                    let queue = start.map(|start| progress(start, &self.spec, clock::now()));
+                    self.status.show(ViewPart::Stake(step, least, queue, validators));
+                    pause
+                }
+                Err(failure) => {
+                    tracing::debug!(%failure, "cannot read the stake");
+                    slot
+                }
+            };
+            tokio::select! {
+                () = sleep(pause) => {}
+                () = self.link.wanted.notified() => sleep_until(polled + slot).await,
+            }
+        }
+    }
+
+    async fn poll(&self) -> Result<StakeState, BeaconFailure> {
+        let validators = self.plan.validators();
+        let stakes = self.beacon.stakes(&validators).await?;
+        if let Some(state) = self.plan.judge_without_pending(&stakes) {
+            return Ok(state);
+        }
+        let pending = self.beacon.pending_deposits(&validators).await?;
+        let finalized = self.beacon.finalized_slot().await;
+        let (pending, amounts) =
+            pending.map(|PendingDeposits { requested, amounts }| (requested, amounts)).unzip();
+        let is_deposited = !stakes.is_empty() || pending.as_ref().is_some_and(|pending| !pending.is_empty());
+        // Before Electra the chain has no such queue, and activates validators by other rules.
+        let queue = match amounts {
+            Some(amounts) if is_deposited => self.queue(amounts).await,
+            _ => None,
+        };
+        Ok(self.plan.judge(&ChainStake { stakes, pending, finalized, queue }))
+    }
+
+    /// Deposit queue of the chain. Without its speed, only the place of a deposit is known.
+    async fn queue(&self, amounts: Vec<Gwei>) -> Option<QueueState> {
+        let slot = self.spec.slot_at(clock::now())?;
+        match self.beacon.queue_pace(slot.saturating_sub(1)).await {
+            Ok(pace) => Some(QueueState { amounts, pace, now: self.spec.epoch_of(slot) }),
+            Err(failure) => {
+                tracing::debug!(%failure, "cannot read the speed of the deposit queue");
+                None
+            }
+        }
+    }
+}
+
+/// Progress of a deposit for the view.
+fn progress(ExpectedStart { place, epoch }: ExpectedStart, spec: &ChainSpec, now: UnixMillis) -> DepositQueue {
+    let active_ms = epoch.map(|epoch| spec.slot_start(spec.first_slot(epoch)).get());
+    let latest = now.saturating_add(LONGEST_WAIT_MS).get();
+    DepositQueue { place, active_ms: active_ms.filter(|active_ms| *active_ms <= latest) }
+}
+
+fn log(step: &DepositStep) {
+    match step {
+        DepositStep::Elsewhere { validators, found, planned } => {
+            tracing::error!(validators, found, planned, "chain has another withdrawal address, do not deposit")
+        }
+        DepositStep::First { validators, .. } => tracing::info!(validators, "first deposit missing"),
+        DepositStep::Settling { validators } => tracing::info!(validators, "first deposit not finalized yet"),
+        DepositStep::Rest { validators, .. } => {
+            tracing::info!(validators, "withdrawal address confirmed, stake incomplete");
+        }
+        DepositStep::Complete => tracing::debug!("planned stake deposited"),
+        DepositStep::Unknown => {}
+    }
+}

@@ -1,0 +1,304 @@
+//! Facts about this node that the other operators see, and agreements with them.
+//!
+//! The owner decides about each fact, and whether the node takes part in agreements about absences. A task
+//! compares the current facts with the last ones that it sent, and sends new notes. No duty depends on them.
+
+mod facts;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use hearth_api::disclosure::{DiscloseRequest, DisclosureChange, DisclosureReply, MOST_FACT_BYTES, NodeFact};
+use hearth_api::diversity::{Dependency, DescribeOperatorRequest};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::publish::Watcher;
+use hearth_api::text::plain;
+use hearth_api::view::{NodeState, NodeView};
+use hearth_channels::Contact;
+use hearth_cluster::BackupNotes;
+use hearth_cluster::disclosure::DisclosureSettings;
+use hearth_monitor::status::{ClusterStatusSender, ViewPart};
+use hearth_obol::wire::about_note::MOST_WAKE_BYTES;
+use hearth_obol::wire::notes::Note;
+use hearth_runtime::run_blocking;
+use hearth_text::text;
+use hearth_types::{LockHash, UnixMillis};
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep};
+
+use crate::descriptions::DescriptionsHandle;
+use crate::peer_protocols::PeerProtocolsHandle;
+use facts::OwnFacts;
+
+/// Time between two checks of the facts.
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// Shortest time between two notes of a kind. Peers accept one a minute.
+const PAUSE: Duration = Duration::from_secs(61);
+/// Time after which the same note is sent again. The condition of a node is outdated after 15 minutes.
+const REPEAT: Duration = Duration::from_secs(300);
+/// Time after the start in which the node finds out most facts.
+const SETTLING_MS: u64 = 30_000;
+
+/// Lets a node tell the other operators all facts from its first start on, and explain missed duties. For demos.
+///
+/// Errors: the file cannot be written.
+pub fn tell_everything(folder: &Path) -> std::io::Result<()> {
+    DisclosureSettings::announce(folder)?;
+    let mut settings = DisclosureSettings::load(folder);
+    settings.apply(NodeFact::ALL.map(|fact| DisclosureChange { fact, told: true, value: None }).into());
+    settings.save(folder)
+}
+
+/// Decisions of the owner. Cheap to clone.
+#[derive(Clone)]
+pub struct DisclosureHandle {
+    folder: PathBuf,
+    cluster: LockHash,
+    me: u8,
+    status: ClusterStatusSender,
+    /// Locks of earlier key generations whose key shares this operator has destroyed.
+    destroyed: watch::Receiver<Vec<LockHash>>,
+    /// Held while the file changes.
+    settings: Arc<Mutex<DisclosureSettings>>,
+    changed: Arc<Notify>,
+}
+
+impl DisclosureHandle {
+    /// Loads the decisions for a cluster, in which this operator has the number `me`. `destroyed`: locks of
+    /// earlier key generations whose key shares it has destroyed.
+    pub(crate) fn new(
+        folder: &Path,
+        (cluster, me): (LockHash, u8),
+        destroyed: watch::Receiver<Vec<LockHash>>,
+        status: ClusterStatusSender,
+    ) -> Self {
+        let settings = DisclosureSettings::load(folder);
+        status.show(ViewPart::DisclosureDecided(settings.decided));
+        let (settings, changed) = (Arc::new(Mutex::new(settings)), Arc::default());
+        Self { folder: folder.to_owned(), cluster, me, status, destroyed, settings, changed }
+    }
+
+    /// Everything that the other operators could see. `None`: the cluster is not in the view.
+    async fn facts(&self, view: &NodeView) -> Result<Option<(OwnFacts, DisclosureSettings)>, UiError> {
+        let folder = self.folder.clone();
+        let backup = run_blocking(move || Ok::<_, UiError>(BackupNotes::of(&folder))).await?;
+        let stored = (backup, self.destroyed.borrow().clone());
+        let settings = self.settings.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let cluster = view.clusters.iter().find(|cluster| cluster.id == self.cluster);
+        Ok(cluster.map(|cluster| (OwnFacts::new((view, cluster), &settings, stored), settings)))
+    }
+
+    /// Whether this node takes no part in agreements about absences.
+    fn abstains(&self) -> bool {
+        self.settings.lock().unwrap_or_else(PoisonError::into_inner).abstains
+    }
+
+    /// Lists all facts with their exact content.
+    pub async fn show(&self, view: &NodeView) -> Result<DisclosureReply, UiError> {
+        let now = UnixMillis::new(view.at_ms);
+        let facts = self.facts(view).await?;
+        let lines = facts.map(|(facts, settings)| facts.lines(&settings, now)).unwrap_or_default();
+        Ok(DisclosureReply { lines, abstains: self.abstains() })
+    }
+
+    /// Stores decisions of the owner, and lists all facts.
+    pub async fn change(
+        &self,
+        DiscloseRequest { changes, abstains, .. }: DiscloseRequest,
+        descriptions: &DescriptionsHandle,
+        view: &NodeView,
+    ) -> Result<DisclosureReply, UiError> {
+        let mut changes = changes.into_iter().map(cleaned).collect::<Result<Vec<_>, _>>()?;
+        let mut described = BTreeMap::new();
+        for change in &mut changes {
+            // Programs and surroundings are stored with those of the other operators.
+            if let Some(on) = dependency(change.fact)
+                && let Some(value) = change.value.take()
+            {
+                described.insert(change.fact, value.clone());
+                let (cluster, operator) = (Some(self.cluster), self.me);
+                descriptions.describe(DescribeOperatorRequest { cluster, operator, on, value }).await?;
+            }
+        }
+        self.store(changes, abstains).await?;
+        let mut reply = self.show(view).await?;
+        for line in &mut reply.lines {
+            // The view has these texts a moment later.
+            if let Some(text) = described.remove(&line.fact) {
+                line.text = text;
+            }
+        }
+        Ok(reply)
+    }
+
+    async fn store(&self, changes: Vec<DisclosureChange>, abstains: Option<bool>) -> Result<(), UiError> {
+        let (folder, settings) = (self.folder.clone(), Arc::clone(&self.settings));
+        run_blocking(move || {
+            let mut settings = settings.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut changed = settings.clone();
+            changed.apply(changes);
+            changed.abstains = abstains.unwrap_or(changed.abstains);
+            changed.save(&folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+            *settings = changed;
+            Ok::<_, UiError>(())
+        })
+        .await?;
+        self.status.show(ViewPart::DisclosureDecided(true));
+        self.changed.notify_one();
+        Ok(())
+    }
+
+    /// Tells the other operators about changes until it is dropped.
+    pub(crate) async fn run(self, mut view: Watcher, peers: PeerProtocolsHandle) {
+        let mut last = [LastNote::default(), LastNote::default()];
+        loop {
+            if peers.set_abstains(self.abstains()).await.is_err() {
+                return;
+            }
+            let view = view.current();
+            if is_settled(&view)
+                && let Ok(Some((facts, settings))) = self.facts(&view).await
+            {
+                let notes = facts.notes(&settings, UnixMillis::new(view.at_ms));
+                for (note, last) in notes.into_iter().zip(&mut last) {
+                    if last.is_replaced_by(&note) && peers.disclose(note).await.is_err() {
+                        return;
+                    }
+                }
+            }
+            tokio::select! {
+                () = sleep(POLL_INTERVAL) => {}
+                () = self.changed.notified() => {}
+            }
+        }
+    }
+}
+
+/// Whether the node has found out the facts about itself. Earlier notes would miss some of them.
+fn is_settled(view: &NodeView) -> bool {
+    view.node.state == NodeState::Running && view.at_ms.saturating_sub(view.node.started_ms) >= SETTLING_MS
+}
+
+/// Last note of a kind.
+#[derive(Default)]
+struct LastNote(Option<(Vec<u8>, Instant)>);
+
+impl LastNote {
+    /// Whether the others should get this note now. Then it is the last one.
+    fn is_replaced_by(&mut self, note: &Note) -> bool {
+        let is_due = self
+            .0
+            .as_ref()
+            .is_none_or(|(body, at)| at.elapsed() >= if *body == note.body { REPEAT } else { PAUSE });
+        if is_due {
+            self.0 = Some((note.body.clone(), Instant::now()));
+        }
+        is_due
+    }
+}
+
+/// Part of an operator's node that has the same meaning for the diversity of a cluster.
+fn dependency(fact: NodeFact) -> Option<Dependency> {
+    match fact {
+        NodeFact::ConsensusClient => Some(Dependency::ConsensusClient),
+        NodeFact::ExecutionClient => Some(Dependency::ExecutionClient),
+        NodeFact::Signer => Some(Dependency::Signer),
+        NodeFact::System => Some(Dependency::System),
+        NodeFact::Provider => Some(Dependency::Provider),
+        NodeFact::Country => Some(Dependency::Country),
+        _ => None,
+    }
+}
+
+/// Cleans up a text of the owner, and checks it.
+fn cleaned(change: DisclosureChange) -> Result<DisclosureChange, UiError> {
+    let Some(value) = change.value.as_deref() else { return Ok(change) };
+    let value = plain(value.trim(), usize::MAX);
+    let refused = match change.fact {
+        NodeFact::Wake => !value.is_empty() && !is_contact(&value),
+        NodeFact::Connection => value.len() > MOST_FACT_BYTES,
+        fact if dependency(fact).is_some() => value.len() > MOST_FACT_BYTES,
+        _ => return Err(UiError::value_refused(text!("disclosure.measured"))),
+    };
+    if refused {
+        let is_contact = change.fact == NodeFact::Wake;
+        let remedy = if is_contact { text!("disclosure.contact") } else { text!("disclosure.tooLong") };
+        return Err(UiError::value_refused(remedy));
+    }
+    Ok(DisclosureChange { value: Some(value), ..change })
+}
+
+/// Whether a text is an email address, or the topic of an ntfy server that other operators can reach.
+fn is_contact(text: &str) -> bool {
+    text.len() <= MOST_WAKE_BYTES && Contact::parse(text).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn contact_is_an_email_address_or_a_topic_on_the_internet() {
+        for (text, is_valid) in [
+            ("maya@example.org", true),
+            ("https://ntfy.sh/maya-7k2p", true),
+            ("https://ntfy.example:8443/maya-7k2p", true),
+            ("https://[2001:db8::7]/maya-7k2p", true),
+            ("http://ntfy.sh/maya-7k2p", false),
+            ("https://ntfy.sh/", false),
+            ("https://hooks.example/services/abc", false),
+            ("https://hooks.example/a?b=c", false),
+            ("https://localhost/maya-7k2p", false),
+            ("https://192.168.1.5:80/maya-7k2p", false),
+            ("https://[::1]/maya-7k2p", false),
+            ("https://maya@192.168.1.5/maya-7k2p", false),
+            ("maya", false),
+            ("Maya <maya@example.org>", false),
+            ("a@b.c\r\nBcc: d@b.c", false),
+        ] {
+            assert_eq!(is_contact(text), is_valid, "{text:?}");
+        }
+    }
+
+    #[test]
+    fn only_texts_that_the_node_does_not_measure_can_be_typed_in() {
+        let change = |fact, value: &str| {
+            let change = DisclosureChange { fact, told: true, value: Some(value.to_owned()) };
+            cleaned(change).map(|change| change.value.unwrap_or_default()).ok()
+        };
+        assert_eq!(change(NodeFact::Country, " DE\u{202e}\n").as_deref(), Some("DE"));
+        assert_eq!(change(NodeFact::Wake, " ").as_deref(), Some(""), "removes it");
+        assert_eq!(change(NodeFact::Provider, &"é".repeat(33)), None);
+        assert_eq!(change(NodeFact::Wake, "maya"), None);
+        assert_eq!(change(NodeFact::Disk, "full"), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn notes_are_sent_after_changes_but_not_more_than_once_a_minute() {
+        let note = |byte| Note {
+            kind: "state".into(),
+            subject: Vec::new(),
+            at: UnixMillis::new(0),
+            until: UnixMillis::new(0),
+            body: vec![byte],
+        };
+        let mut last = LastNote::default();
+        let mut sent = Vec::new();
+        // The body changes after 10 s, after 200 s, and every 10 s from 800 s on.
+        for second in (0..1_000_u64).step_by(10) {
+            let byte = match second {
+                0 => 0,
+                10..200 => 1,
+                200..800 => 2,
+                _ => u8::try_from(second / 10).unwrap(),
+            };
+            if last.is_replaced_by(&note(byte)) {
+                sent.push(second);
+            }
+            tokio::time::advance(Duration::from_secs(10)).await;
+        }
+        assert_eq!(sent, [0, 70, 200, 500, 800, 870, 940]);
+    }
+}

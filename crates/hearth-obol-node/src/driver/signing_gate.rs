@@ -1,0 +1,240 @@
+//! Permission to sign in the event loop: stores the fence, watches the chain for other programs, and shows why this
+//! node waits.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_beacon::NodeStatus;
+use hearth_history::chain_search::FoundAttestation;
+use hearth_home::clock;
+use hearth_monitor::status::{ClusterEvent, SigningObstacle};
+use hearth_signer_process::{CloseGap, Request, Resume, SeeOnChain};
+use hearth_slashing::{Activity, SigningReadiness, StorageError};
+use hearth_types::{Duty, Epoch, UnsignedAttestation, ValidatorPubkey, unsigned_attestation};
+use tokio::time::{Instant, Sleep, sleep_until};
+use tokio_util::task::TaskTracker;
+
+use super::Driver;
+use crate::signing::Work;
+use crate::startup_check::{Moment, POLL_MS, StartupCheckTask};
+use crate::task_result::{GateEvent, TaskResult};
+
+/// Startup check with its clock.
+pub(crate) struct SigningGate {
+    pub(super) task: StartupCheckTask,
+    started: Instant,
+    /// Time of the next check.
+    due: Instant,
+    doubts_clock: bool,
+    /// Validators for which another program is known to sign. It may never stop, so the others do not wait for it.
+    stopped: BTreeSet<ValidatorPubkey>,
+    /// The owner has acknowledged foreign attestations up to this epoch.
+    acknowledged_until: Option<Epoch>,
+}
+
+impl SigningGate {
+    pub(crate) fn new(
+        task: impl FnOnce(Moment) -> StartupCheckTask,
+        stopped: BTreeSet<ValidatorPubkey>,
+    ) -> Self {
+        let task = task(Moment { now: clock::now(), passed_ms: 0 });
+        let started = Instant::now();
+        Self { task, started, due: started, doubts_clock: false, stopped, acknowledged_until: None }
+    }
+
+    /// Waits for the next check. Dropping the future is safe, because the check stays due.
+    pub(super) fn next_poll(&self) -> Sleep {
+        sleep_until(self.due)
+    }
+
+    /// Runs the next check at once, because something has changed.
+    pub(super) fn wake(&mut self) {
+        self.due = Instant::now();
+    }
+
+    pub(super) fn passed_ms(&self) -> u64 {
+        u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+}
+
+impl Driver {
+    /// Whether this node may support and sign an attestation or a block.
+    pub(super) fn may_sign(&self, duty: Duty) -> bool {
+        self.gate.task.check.may_sign(self.spec.epoch_of(duty.slot))
+    }
+
+    /// Runs the startup check if it is due.
+    pub(super) fn check_gate(&mut self, tasks: &TaskTracker) {
+        if Instant::now() < self.gate.due {
+            return;
+        }
+        self.gate.due = Instant::now() + Duration::from_millis(POLL_MS);
+        self.gate.task.check.follow_earlier(self.peer_protocols.switch.first_epoch(&self.spec));
+        let head_of = |status: &NodeStatus| status.head_slot.filter(|_| status.network_ok);
+        let head = self.beacon.status().borrow().iter().filter_map(head_of).max().unwrap_or_default();
+        let elsewhere = self.spec.slot_start(head).max(self.peer_protocols.peer_info.latest_time());
+        let moment = Moment { now: clock::now(), passed_ms: self.gate.passed_ms() };
+        if self.gate.task.poll(moment, elsewhere) {
+            tracing::info!("clock jumped, querying signing history from peers");
+            self.consensus.forget_votes(self.spec.slot_at(moment.now));
+        }
+        self.store_fence();
+        self.watch_chain(tasks);
+        for (peer, question) in self.gate.task.queries() {
+            self.query_history(peer, question, tasks);
+        }
+        self.show_readiness();
+    }
+
+    fn show_readiness(&mut self) {
+        let doubts_clock = self.gate.task.doubts_clock();
+        if std::mem::replace(&mut self.gate.doubts_clock, doubts_clock) != doubts_clock {
+            if doubts_clock {
+                tracing::warn!(
+                    remedy = "check date, time and internet connection",
+                    "not signing, clock may be ahead"
+                );
+            }
+            self.events.send(ClusterEvent::Obstacle(SigningObstacle::Clock, doubts_clock.then(String::new)));
+        }
+        let Some(readiness) = self.gate.task.changed_readiness() else { return };
+        match readiness {
+            SigningReadiness::Asking { heard, needed, .. } => {
+                tracing::info!(heard, needed, "querying signing history of this node from peers");
+            }
+            SigningReadiness::Waiting { gap, last } => {
+                tracing::warn!(until_epoch = %last, reason = %gap, "not signing yet");
+            }
+            SigningReadiness::Watching { attested: false } => {
+                tracing::info!("checking the chain for another program")
+            }
+            SigningReadiness::Watching { attested: true } => {
+                tracing::warn!(
+                    remedy = "stop the other program permanently",
+                    "not signing, another program may attest"
+                );
+            }
+            SigningReadiness::Halted { slashed } => {
+                let remedy = "find the cause, then run: hearth resume";
+                tracing::error!(slashed, remedy, "not signing, validators were slashed");
+            }
+            SigningReadiness::SourceUnconfirmed => {
+                let remedy = "wait for all operators, or run: hearth resume";
+                tracing::warn!(remedy, "not attesting, earlier attestations are unconfirmed");
+            }
+            SigningReadiness::Ready => tracing::info!("signing history is complete, signing starts"),
+        }
+        self.metrics.readiness(&readiness);
+        self.events.send(ClusterEvent::SigningReadiness(readiness));
+    }
+
+    fn store_fence(&mut self) {
+        let Some((update, agreed)) = self.gate.task.begin_storing() else { return };
+        let agreed = agreed.into_iter().map(|agreed| self.with_duties(agreed)).collect();
+        let validators = self.local.cluster().validators.keys().copied().collect();
+        let results = self.results.sender.clone();
+        let stored = Work::new(CloseGap { agreed, validators, update }, move |stored| {
+            let _unheard = results.blocking_send(TaskResult::Gate(GateEvent::Stored(stored)));
+        });
+        if !self.signing.queue(stored) {
+            self.gate.task.end_storing(false);
+        }
+    }
+
+    /// Asks the beacon nodes whether the validators have attested, unless the cluster has a recent decision.
+    fn watch_chain(&mut self, tasks: &TaskTracker) {
+        let Some((past, now)) = self.gate.task.begin_watch() else { return };
+        let stopped = self.gate.stopped.clone();
+        let validators =
+            self.local.cluster().validators.keys().filter(|validator| !stopped.contains(validator));
+        let validators: Vec<ValidatorPubkey> = validators.copied().collect();
+        let (beacon, results) = (Arc::clone(&self.beacon), self.results.sender.clone());
+        tasks.spawn(async move {
+            let activity = match beacon.has_attested(&validators, past, now).await {
+                Ok(Some(true)) => Some(Activity::Attested),
+                Ok(Some(false)) => Some(Activity::Silent),
+                Ok(None) => Some(Activity::Unknown),
+                Err(error) => {
+                    tracing::debug!(%error, epoch = %past, "no report of past attestations");
+                    None
+                }
+            };
+            let _unheard =
+                results.send(TaskResult::Gate(GateEvent::Watched((past, now), stopped, activity))).await;
+        });
+    }
+
+    pub(super) fn handle_gate(&mut self, event: GateEvent) {
+        self.gate.wake();
+        match event {
+            GateEvent::Stored(outcome) => {
+                self.gate.task.end_storing(outcome.is_ok());
+                if let Err(error) = &outcome {
+                    tracing::error!(%error, "not signing, cannot write signing history");
+                }
+                self.events.send(ClusterEvent::Obstacle(
+                    SigningObstacle::Record,
+                    outcome.err().map(|error| error.to_string()),
+                ));
+            }
+            GateEvent::Watched(epochs, without, activity) => {
+                self.gate.task.end_watch(epochs, activity.filter(|_| without == self.gate.stopped));
+            }
+            GateEvent::Stopped(validators) => {
+                self.gate.task.check.forget_activity();
+                self.gate.stopped.clone_from(&validators);
+                self.events.send(ClusterEvent::SignedElsewhere(validators));
+            }
+            GateEvent::Resumed(reply) => {
+                let now = self.gate.task.epoch();
+                let (slashed, results) = (self.gate.task.check.resume(now), self.results.sender.clone());
+                self.note(Resume { slashed }, move |still_stopped| {
+                    // Those that SSV Network runs stay stopped.
+                    let stopped = GateEvent::Stopped(still_stopped.validators.clone());
+                    let _unheard = results.blocking_send(TaskResult::Gate(stopped));
+                    let _unheard = reply.send(still_stopped);
+                });
+                self.gate.acknowledged_until = Some(now);
+            }
+        }
+    }
+
+    /// Checks attestations on the chain against the signing history. A foreign one shows that another program
+    /// has the complete validator key. Its next attestation may conflict with ours.
+    pub(super) fn check_against_history(&self, found: &FoundAttestation) {
+        let Ok(vote) = unsigned_attestation(&self.spec, &found.data) else { return };
+        // A beacon node may return a wrong validator index, so the duty must match too.
+        let ours = found.validators.iter().filter_map(|index| self.workflow.attester(found.data.slot, *index));
+        let votes: Vec<(ValidatorPubkey, UnsignedAttestation)> =
+            ours.map(|validator| (validator, vote)).collect();
+        if votes.is_empty() || Some(vote.target) <= self.gate.acknowledged_until {
+            return;
+        }
+        let results = self.results.sender.clone();
+        self.note(SeeOnChain(votes), move |stopped| {
+            for validator in &stopped.validators {
+                tracing::error!(
+                    validator = %validator.abbreviated(),
+                    remedy = "stop the other program, then run: hearth resume",
+                    "another program signs for validator, signing stopped"
+                );
+            }
+            if !stopped.validators.is_empty() {
+                let _unheard = results.blocking_send(TaskResult::Gate(GateEvent::Stopped(stopped.all)));
+            }
+        });
+    }
+
+    /// Sends a request that changes the signing history. `then` receives the result if that succeeds.
+    fn note<T>(
+        &self,
+        request: impl Request<Reply = Result<T, StorageError>> + Send + 'static,
+        then: impl FnOnce(T) + Send + 'static,
+    ) {
+        self.signing.queue(Work::new(request, |written| match written {
+            Ok(result) => then(result),
+            Err(error) => tracing::error!(%error, "cannot write signing history"),
+        }));
+    }
+}

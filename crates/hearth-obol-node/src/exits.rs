@@ -1,0 +1,206 @@
+//! Voluntary exits that the owner requests. A request is on disk before anything is signed, and resumes after a
+//! restart.
+
+mod received;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::exit::{ExitReply, ExitRequest};
+use hearth_duties::Input;
+use hearth_files::state::{EXITS, StateFile};
+use hearth_runtime::{not_stored, run_blocking};
+use hearth_text::text;
+use hearth_types::{Approved, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use crate::task_result::TaskResult;
+pub(crate) use received::ReceivedExits;
+
+/// Time for the owner to confirm an exit.
+const CONFIRM_WITHIN: Duration = Duration::from_secs(600);
+
+/// Content of the file.
+#[derive(Default, Deserialize, Serialize)]
+struct RequestedExits {
+    validators: BTreeSet<ValidatorPubkey>,
+}
+
+/// Exit that waits for its confirmation.
+struct PendingExit {
+    validators: Vec<ValidatorPubkey>,
+    nonce: String,
+    until: Instant,
+}
+
+/// Receives exit requests of the owner.
+pub struct ExitHandle {
+    file: StateFile<RequestedExits>,
+    validators: BTreeSet<ValidatorPubkey>,
+    workflow: mpsc::Sender<TaskResult>,
+    asked: Mutex<Option<PendingExit>>,
+    /// Held while the file changes.
+    writing: Arc<Mutex<()>>,
+}
+
+impl ExitHandle {
+    pub(crate) fn new(
+        folder: &Path,
+        validators: impl IntoIterator<Item = ValidatorPubkey>,
+        workflow: mpsc::Sender<TaskResult>,
+    ) -> Self {
+        let validators = validators.into_iter().collect();
+        let file = StateFile::new(folder, EXITS);
+        Self { file, validators, workflow, asked: Mutex::default(), writing: Arc::default() }
+    }
+
+    /// Resumes exits that were requested before this start.
+    pub(crate) fn resume(&self) {
+        match self.file.read().map(Option::unwrap_or_default) {
+            Ok(RequestedExits { validators }) if validators.is_empty() => {}
+            Ok(RequestedExits { validators }) => {
+                tracing::info!(validators = validators.len(), "resuming voluntary exits");
+                let requested = TaskResult::Input(Input::ExitRequested(validators.into_iter().collect()));
+                // The channel is still empty.
+                let _room = self.workflow.try_send(requested);
+            }
+            Err(error) => {
+                let path = self.file.path().display();
+                tracing::warn!(%path, %error, "exit requests unreadable, repeat pending exits");
+            }
+        }
+    }
+
+    /// Returns a nonce. The exit starts when the same request comes back with it.
+    pub async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {
+        let ExitRequest { cluster: _, validators, nonce } = request;
+        if validators.is_empty() || !validators.iter().all(|key| self.validators.contains(key)) {
+            return Err(UiError::value_refused(text!("exit.validators")));
+        }
+        let Some(nonce) = nonce else { return Ok(self.ask(validators)) };
+        let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let fits = |asked: &PendingExit| {
+            asked.nonce == nonce && asked.validators == validators && Instant::now() < asked.until
+        };
+        if !asked.as_ref().is_some_and(fits) {
+            return Err(UiError::value_refused(text!("exit.expired")));
+        }
+        self.begin(Approved::stated(validators)).await
+    }
+
+    async fn begin(&self, approved: Approved<Vec<ValidatorPubkey>>) -> Result<ExitReply, UiError> {
+        let validators = approved.to_vec();
+        let (file, writing, new) = (self.file.clone(), Arc::clone(&self.writing), validators.clone());
+        let written = run_blocking(move || {
+            let _turn = writing.lock().unwrap_or_else(PoisonError::into_inner);
+            // A damaged file is replaced. The log told the owner to repeat pending exits.
+            let mut known = file.load().unwrap_or_default();
+            known.validators.extend(new);
+            file.write(&known).map_err(not_stored)
+        });
+        written.await?;
+        tracing::warn!(validators = validators.len(), "voluntary exit requested");
+        let stopping = |_| UiError::because(ErrorCode::NotReady, text!("exit.stopping"));
+        self.workflow.send(TaskResult::Input(Input::ExitRequested(validators))).await.map_err(stopping)?;
+        Ok(ExitReply { agreed: true, nonce: None })
+    }
+
+    fn ask(&self, validators: Vec<ValidatorPubkey>) -> ExitReply {
+        let nonce = format!("{:032x}", rand::random::<u128>());
+        let asked = PendingExit { validators, nonce: nonce.clone(), until: Instant::now() + CONFIRM_WITHIN };
+        *self.asked.lock().unwrap_or_else(PoisonError::into_inner) = Some(asked);
+        ExitReply { agreed: false, nonce: Some(nonce) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn key(byte: u8) -> ValidatorPubkey {
+        ValidatorPubkey::new([byte; 48])
+    }
+
+    fn sent_exits(workflow: &mut mpsc::Receiver<TaskResult>) -> Vec<ValidatorPubkey> {
+        match workflow.try_recv() {
+            Ok(TaskResult::Input(Input::ExitRequested(validators))) => validators,
+            _ => Vec::new(),
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn exit_needs_a_recent_confirmation_of_the_same_validators() {
+        let folder = tempfile::tempdir().unwrap();
+        let (send, mut workflow) = mpsc::channel(4);
+        let handle = ExitHandle::new(folder.path(), [key(1), key(2)], send);
+        let request = |validators: &[u8], nonce: Option<&str>| ExitRequest {
+            cluster: None,
+            validators: validators.iter().copied().map(key).collect(),
+            nonce: nonce.map(str::to_owned),
+        };
+        for (name, asked, answered, wait_s, agreed) in [
+            ("a moment later", &[1][..], &[1][..], 1, true),
+            ("another validator", &[1], &[2], 1, false),
+            ("more of them", &[1], &[1, 2], 1, false),
+            ("too late", &[1], &[1], 601, false),
+        ] {
+            let nonce = handle.exit(request(asked, None)).await.unwrap().nonce.unwrap();
+            assert!(sent_exits(&mut workflow).is_empty(), "{name}: not confirmed yet");
+            tokio::time::advance(Duration::from_secs(wait_s)).await;
+            let reply = handle.exit(request(answered, Some(&nonce))).await;
+            assert_eq!(reply.is_ok_and(|reply| reply.agreed), agreed, "{name}");
+            assert_eq!(sent_exits(&mut workflow).is_empty(), !agreed, "{name}");
+            assert!(handle.exit(request(answered, Some(&nonce))).await.is_err(), "{name}: sent again");
+            assert!(sent_exits(&mut workflow).is_empty(), "{name}: sent again");
+        }
+        for refused in [&[3][..], &[1, 3], &[]] {
+            assert!(handle.exit(request(refused, None)).await.is_err(), "{refused:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn requested_exits_resume_after_a_restart() {
+        let folder = tempfile::tempdir().unwrap();
+        let (send, mut workflow) = mpsc::channel(4);
+        let handle = || ExitHandle::new(folder.path(), [key(1), key(2)], send.clone());
+        handle().resume();
+        assert!(sent_exits(&mut workflow).is_empty(), "nothing was requested");
+        for validator in [2, 1] {
+            let request = |nonce| ExitRequest { cluster: None, validators: vec![key(validator)], nonce };
+            let handle = handle();
+            let nonce = handle.exit(request(None)).await.unwrap().nonce;
+            handle.exit(request(nonce)).await.unwrap();
+            assert_eq!(sent_exits(&mut workflow), [key(validator)]);
+        }
+        handle().resume();
+        assert_eq!(sent_exits(&mut workflow), [key(1), key(2)]);
+        std::fs::write(folder.path().join(EXITS), "{").unwrap();
+        handle().resume();
+        assert!(sent_exits(&mut workflow).is_empty());
+    }
+
+    #[tokio::test]
+    async fn simultaneous_exits_are_all_stored() {
+        let folder = tempfile::tempdir().unwrap();
+        let (send, _workflow) = mpsc::channel(16);
+        let handle = Arc::new(ExitHandle::new(folder.path(), (0..16).map(key), send));
+        let mut confirmed = Vec::new();
+        for validator in 0..16 {
+            let request = |nonce| ExitRequest { cluster: None, validators: vec![key(validator)], nonce };
+            let confirmation = request(handle.exit(request(None)).await.unwrap().nonce);
+            let handle = Arc::clone(&handle);
+            confirmed.push(tokio::spawn(async move { handle.exit(confirmation).await }));
+            // The next request replaces one that waits for its confirmation.
+            tokio::task::yield_now().await;
+        }
+        for reply in confirmed {
+            assert!(reply.await.unwrap().unwrap().agreed);
+        }
+        assert_eq!(StateFile::<RequestedExits>::new(folder.path(), EXITS).load().unwrap().validators.len(), 16);
+    }
+}

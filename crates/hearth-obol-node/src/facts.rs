@@ -1,0 +1,188 @@
+//! Obol's messages as facts for the status view and the metrics.
+
+use std::collections::BTreeSet;
+
+use hearth_api::checks::RouterState;
+use hearth_api::deposit::{ChainCheck, DepositWord};
+use hearth_monitor::metrics::{Fraction, Metrics};
+use hearth_monitor::status::{GloasFit, KeyShareCheck, PeerProgram};
+use hearth_obol::charter::MonthlyReport;
+use hearth_obol::wire::deposit_note::{DepositNote, DepositProgress};
+use hearth_obol::wire::key_shares::KeySharesHeld;
+use hearth_obol::wire::state_note::StateNote;
+use hearth_obol::wire::{ChainAccess, GloasSupport, Incompatible, PeerInfo};
+use hearth_p2p::PortMappingState;
+use hearth_text::text;
+use hearth_types::{Gwei, LockHash, OperatorIndex, UnixMillis};
+
+/// Program of a peer of the cluster `ours`.
+pub(crate) fn program(info: PeerInfo, clock_offset_ms: i64, ours: LockHash) -> PeerProgram {
+    let gloas = match info.gloas() {
+        GloasSupport::Lacking => GloasFit::Outdated,
+        GloasSupport::Obol => GloasFit::OtherBlocks,
+        _ => GloasFit::Fits,
+    };
+    PeerProgram {
+        version: info.own_version().to_owned(),
+        started_at: info.started_at,
+        clock_offset_ms,
+        has_other_cluster: info.lock_hash != Some(ours),
+        misfit: misfit(&info, ours),
+        chain: info.chain.map(chain_check),
+        gloas,
+        nickname: info.nickname,
+        client: info.client,
+    }
+}
+
+/// Incompatibility of a peer's node with ours. The two still connect.
+fn misfit(info: &PeerInfo, ours: LockHash) -> Option<String> {
+    if info.lock_hash != Some(ours) {
+        return Some(text!("misfit.lock"));
+    }
+    match info.compatibility() {
+        Ok(()) => None,
+        Err(Incompatible::Unreadable(version)) => Some(text!("misfit.unreadable", version)),
+        Err(Incompatible::Unsupported(version)) => Some(text!("misfit.tooOld", version)),
+    }
+}
+
+/// Result of the check for a peer that reported this.
+const fn chain_check(access: ChainAccess) -> ChainCheck {
+    match access {
+        ChainAccess::Following => ChainCheck::Following,
+        ChainAccess::NoExecution => ChainCheck::NoExecution,
+        ChainAccess::Syncing => ChainCheck::Syncing,
+        ChainAccess::NoBeaconNode => ChainCheck::NoBeaconNode,
+    }
+}
+
+/// What peers learn of the check of this node.
+pub(crate) const fn chain_access(check: ChainCheck) -> ChainAccess {
+    match check {
+        ChainCheck::Following => ChainAccess::Following,
+        ChainCheck::NoExecution => ChainAccess::NoExecution,
+        ChainCheck::Syncing => ChainAccess::Syncing,
+        _ => ChainAccess::NoBeaconNode,
+    }
+}
+
+pub(crate) const fn key_share_check(held: KeySharesHeld) -> KeyShareCheck {
+    match held {
+        KeySharesHeld::Yes => KeyShareCheck::Held,
+        KeySharesHeld::OtherLock => KeyShareCheck::OfAnotherCluster,
+        KeySharesHeld::No => KeyShareCheck::Missing,
+        KeySharesHeld::InValidatorClient => KeyShareCheck::InValidatorClient,
+    }
+}
+
+/// Announced deposit, with the stake before it. `None`: its author has withdrawn it.
+pub(crate) fn deposit(author: OperatorIndex, note: DepositNote, at: UnixMillis) -> Option<(DepositWord, Gwei)> {
+    let word = DepositWord {
+        seat: author.share().get(),
+        made: note.progress == DepositProgress::Made,
+        at_ms: at.get(),
+    };
+    (note.progress != DepositProgress::NotMade).then_some((word, note.stake_before))
+}
+
+pub(crate) fn router_state(router: PortMappingState) -> RouterState {
+    match router {
+        PortMappingState::NotAsked | PortMappingState::Searching => RouterState::Unknown,
+        PortMappingState::Silent => RouterState::Silent,
+        PortMappingState::Refuses(reason) => RouterState::Refuses { reason },
+        PortMappingState::Nested(address) => RouterState::Nested { address: address.to_string() },
+        PortMappingState::Open(opened) => {
+            let outside: BTreeSet<String> = opened.iter().map(|at| at.outside.to_string()).collect();
+            RouterState::Open { outside: outside.into_iter().collect() }
+        }
+    }
+}
+
+/// Shows the report of the current month in the metrics.
+pub(crate) fn show_month(report: &MonthlyReport, metrics: &Metrics) {
+    let left = report.budget.map(|budget| Fraction {
+        part: i128::from(budget.allowed) - i128::from(budget.used),
+        whole: budget.allowed,
+    });
+    let signed =
+        report.operators.iter().map(|of| (of.operator, Fraction { part: of.signed.into(), whole: of.duties }));
+    metrics.month(left, signed);
+}
+
+/// Reported numbers with their names. Times are in seconds since 1970.
+pub(crate) fn state_fields(state: &StateNote) -> [(&'static str, Option<i64>); 10] {
+    let count = |number: usize| i64::try_from(number).unwrap_or(i64::MAX);
+    let seconds = |at: UnixMillis| i64::try_from(at.get() / 1_000).unwrap_or(i64::MAX);
+    let critical = |alerts: &Vec<(String, u32)>| alerts.iter().filter(|(_, severity)| *severity >= 3).count();
+    let (made, tested) = state.backup.unwrap_or_default();
+    [
+        ("started_seconds", state.program.as_ref().map(|(_, started)| seconds(*started))),
+        ("alerts", state.alerts.as_ref().map(|alerts| count(alerts.len()))),
+        ("critical_alerts", state.alerts.as_ref().map(|alerts| count(critical(alerts)))),
+        ("failed_checks", state.checks.map(|[.., failed]| failed.into())),
+        ("usable_beacon_nodes", state.beacon_nodes.map(|(usable, _)| usable.into())),
+        ("beacon_nodes", state.beacon_nodes.map(|(_, all)| all.into())),
+        ("disk_full_in_days", state.disk_full_in_days.flatten().map(i64::from)),
+        ("backup_seconds", made.map(seconds)),
+        ("backup_test_seconds", tested.map(seconds)),
+        ("unseen_operators", state.unseen.as_ref().map(|unseen| count(unseen.len()))),
+    ]
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_monitor::metrics::Registered;
+    use hearth_obol::charter::{Budget, ClusterSize, monthly_report};
+    use hearth_testkit::operator;
+
+    use super::*;
+
+    #[test]
+    fn withdrawn_deposit_is_not_announced() {
+        use DepositProgress::{Made, Making, NotMade};
+        for (progress, made) in [(NotMade, None), (Making, Some(false)), (Made, Some(true))] {
+            let note = DepositNote { progress, stake_before: Gwei::new(5) };
+            let expected = made.map(|made| (DepositWord { seat: 2, made, at_ms: 7 }, Gwei::new(5)));
+            assert_eq!(deposit(operator(1), note, UnixMillis::new(7)), expected);
+        }
+    }
+
+    #[test]
+    fn peer_sees_the_access_to_the_chain_that_a_node_has() {
+        use ChainCheck::{Following, NoBeaconNode, NoExecution, Syncing};
+        for check in [Following, NoExecution, Syncing, NoBeaconNode] {
+            assert_eq!(chain_check(chain_access(check)), check);
+        }
+    }
+
+    #[test]
+    fn only_reported_conditions_have_numbers() {
+        let state = StateNote { beacon_nodes: Some((1, 2)), ..StateNote::default() };
+        let fields: Vec<_> = state_fields(&state).into_iter().filter(|(_, value)| value.is_some()).collect();
+        assert_eq!(fields, [("usable_beacon_nodes", Some(1)), ("beacon_nodes", Some(2))]);
+    }
+
+    #[test]
+    fn budget_is_shown_only_with_a_charter() {
+        let id = LockHash::new([7; 32]);
+        let cluster =
+            ClusterSize { id, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: 384_000 };
+        let mut registered = Registered::default();
+        let metrics = registered.cluster(id, "four");
+        let mut report = monthly_report(&cluster, "2026-11".parse().unwrap(), []);
+        (report.operators[2].duties, report.operators[2].signed) = (6_750, 6_480);
+        let ratios = |report: &MonthlyReport| {
+            show_month(report, &metrics);
+            let page = registered.text();
+            let lines = page.lines().filter(|line| line.contains("_ratio{"));
+            lines.map(|line| line.rsplit(' ').next().unwrap().to_owned()).collect::<Vec<_>>()
+        };
+        assert_eq!(ratios(&report), ["0.96"]);
+        assert!(registered.text().contains("peer=\"3\"} 0.96"));
+        for (used, left) in [(45_500, "0.325925"), (135_000, "-1.0")] {
+            report.budget = Some(Budget { allowed: 67_500, used });
+            assert_eq!(ratios(&report), [left, "0.96"]);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Deposits that the operators sign after the key ceremony.
+
+use std::sync::Arc;
+
+use futures::{StreamExt, TryStreamExt, stream};
+use hearth_api::deposit::{
+    FetchDepositsReply, PlanDepositsReply, PlanDepositsRequest, SignDepositsReply, SignDepositsRequest,
+};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_beacon::WebService;
+use hearth_cluster::add_deposits;
+use hearth_monitor::status::network_view;
+use hearth_obol::cluster::{Collected, Deposit, read_collected_deposits};
+use hearth_runtime::run_blocking;
+use hearth_text::text;
+use hearth_types::{
+    Approvable, Approved, DepositMessage, Gwei, NonSlashableMessage, SignedObject, ValidatorPubkey,
+};
+
+use super::new_deposits::NewDeposits;
+use super::{ObolApi, ObolApiError, call};
+
+/// Requests at a time.
+const AT_ONCE: usize = 8;
+
+impl ObolApi {
+    /// Deposits that the owner can sign.
+    pub fn plan_deposits(&self, request: &PlanDepositsRequest) -> Result<PlanDepositsReply, UiError> {
+        Ok(self.new_deposits(&request.validators, &request.amounts)?.view())
+    }
+
+    fn new_deposits(&self, validators: &[ValidatorPubkey], amounts: &[Gwei]) -> Result<NewDeposits, UiError> {
+        let deposits = self.plan.new_deposits(validators, amounts);
+        let messages = deposits.map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
+        Ok(NewDeposits { messages, coin: network_view(&self.spec).coin })
+    }
+
+    /// Signs deposits and submits the partial signatures.
+    pub async fn sign_deposits(&self, request: SignDepositsRequest) -> Result<SignDepositsReply, UiError> {
+        let SignDepositsRequest { cluster: _, validators, amounts, seen } = request;
+        let service = self.needed_service()?;
+        let deposits = self.new_deposits(&validators, &amounts)?;
+        // A script approves the deposits for the addresses of the lock without a look.
+        let seen = seen.unwrap_or_else(|| deposits.digest());
+        let deposits = Approved::seen(deposits, seen);
+        self.sign_approved(
+            &service,
+            deposits.ok_or_else(|| UiError::value_refused(text!("newDeposits.changed")))?,
+        )
+        .await
+    }
+
+    async fn sign_approved(
+        &self,
+        service: &WebService,
+        approved: Approved<NewDeposits>,
+    ) -> Result<SignDepositsReply, UiError> {
+        let deposits = &approved.messages;
+        let message = |deposit: &DepositMessage| (deposit.pubkey, NonSlashableMessage::Deposit(*deposit));
+        let signatures = self.sign(deposits.iter().map(message).collect()).await?;
+        let signed: Vec<_> = deposits
+            .iter()
+            .copied()
+            .zip(signatures)
+            .map(|(message, signature)| SignedObject { message, signature: signature.to_bytes() })
+            .collect();
+        self.submit(service, "partial deposits", self.user().submit_deposits(&signed)).await?;
+        Ok(SignDepositsReply { deposits: u32::try_from(signed.len()).unwrap_or(u32::MAX) })
+    }
+
+    /// Combines the partial signatures of all operators, and stores the deposits.
+    pub async fn fetch_deposits(self: &Arc<Self>) -> Result<FetchDepositsReply, UiError> {
+        let service = self.needed_service()?;
+        let fetch = |validator: &ValidatorPubkey| {
+            let (service, validator, request) = (&service, *validator, self.user().fetch_deposits(*validator));
+            async move {
+                let reply = call(service, "deposits", request).await?;
+                let deposits = reply.map(|reply| read_collected_deposits(&reply, validator)).transpose()?;
+                Ok::<_, ObolApiError>(deposits.unwrap_or_default())
+            }
+        };
+        let requests: Vec<_> = self.cluster.validators.keys().map(fetch).collect();
+        let fetched: Vec<_> = stream::iter(requests).buffered(AT_ONCE).try_collect().await?;
+        let api = Arc::clone(self);
+        run_blocking(move || api.store_deposits(fetched.into_iter().flatten())).await
+    }
+
+    fn store_deposits(
+        &self,
+        collected: impl Iterator<Item = Collected<DepositMessage>>,
+    ) -> Result<FetchDepositsReply, UiError> {
+        let (mut complete, mut reply) = (Vec::new(), FetchDepositsReply::default());
+        for deposit in collected {
+            let DepositMessage { pubkey, withdrawal_credentials, amount } = deposit.message;
+            let Some(keys) = self.cluster.validators.get(&pubkey) else { continue };
+            let root = deposit.message.signing_root(self.plan.genesis());
+            if !self.plan.allows(&deposit.message) {
+                reply.elsewhere += 1;
+            } else if let Some(signature) = deposit.combine(keys, self.cluster.threshold, &root) {
+                complete.push(Deposit {
+                    public_key: pubkey.as_bytes().to_vec(),
+                    withdrawal_credentials: withdrawal_credentials.to_vec(),
+                    amount,
+                    signature: signature.to_bytes().as_bytes().to_vec(),
+                });
+            } else {
+                reply.incomplete += 1;
+            }
+        }
+        let files = add_deposits(&self.folder, &self.options, &self.plan, complete)?;
+        Ok(FetchDepositsReply { files: files.iter().map(|path| path.display().to_string()).collect(), ..reply })
+    }
+}

@@ -1,0 +1,305 @@
+//! Accounts of missed duties: the operators tell each other when their nodes passed each stage.
+//!
+//! A node asks only when its owner opens a missed duty. It neither asks nor answers if the owner has turned this
+//! off, or if the cluster never agreed to it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::future::join_all;
+use hearth_api::duty::{DutyOutcome, Trace};
+use hearth_api::error::UiError;
+use hearth_api::explain::{Account, OperatorAccount};
+use hearth_api::settings::ExplainDuties;
+use hearth_monitor::status::DutyFinder;
+use hearth_obol::wire::duty_account::{DUTY_FRAME_BYTES, DUTY_PROTOCOL, DutyAccount, ask, read_request};
+use hearth_p2p::{Host, Reply, SendError};
+use hearth_setup::SettingsHandle;
+use hearth_types::{Duty, LockHash, OperatorIndex};
+use tokio::sync::oneshot;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
+
+/// Shortest time between two answers to one operator.
+const PAUSE: Duration = Duration::from_secs(1);
+/// Time limit for the account of an operator.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Parts of the node that give accounts.
+pub(crate) struct AccountSource {
+    pub(crate) duties: DutyFinder,
+    /// Settings of the node.
+    pub(crate) settings: SettingsHandle,
+    /// Whether the operators agreed to this when they formed the cluster.
+    pub(crate) agreed: bool,
+}
+
+impl AccountSource {
+    fn is_on(&self) -> bool {
+        match self.settings.in_effect().explain_duties {
+            ExplainDuties::Never => false,
+            ExplainDuties::Agreed => self.agreed,
+            ExplainDuties::Always => true,
+        }
+    }
+}
+
+/// Gives accounts of past duties to the other operators, and requests theirs.
+#[derive(Default)]
+pub(crate) struct DutyAccounts {
+    /// `None` until the cluster is open. Then nothing leaves.
+    source: Option<AccountSource>,
+    /// Time of the last answer to each operator.
+    answered: BTreeMap<OperatorIndex, Instant>,
+}
+
+impl DutyAccounts {
+    pub(crate) fn open(&mut self, source: AccountSource) {
+        self.source = Some(source);
+    }
+
+    fn is_on(&self) -> bool {
+        self.source.as_ref().is_some_and(AccountSource::is_on)
+    }
+
+    /// Whether an operator gets another answer now.
+    fn may_answer(&mut self, from: OperatorIndex, now: Instant) -> bool {
+        let is_early = self.answered.get(&from).is_some_and(|before| now.duration_since(*before) < PAUSE);
+        if !is_early {
+            self.answered.insert(from, now);
+        }
+        !is_early
+    }
+
+    /// Finds out which account an operator gets now. All other requests end here: they start no task and read no
+    /// history, so that they delay no duty.
+    fn accept(&mut self, from: OperatorIndex, question: &[u8], now: Instant) -> Option<(DutyFinder, Duty)> {
+        if !self.may_answer(from, now) {
+            return None;
+        }
+        let source = self.source.as_ref().filter(|source| source.is_on())?;
+        Some((source.duties.clone(), read_request(question)?))
+    }
+
+    /// Requests the accounts of all other operators.
+    pub(super) fn explain(
+        &self,
+        duty: Duty,
+        reply: oneshot::Sender<Option<Vec<OperatorAccount>>>,
+        node: &NodeContext<'_>,
+    ) {
+        if !self.is_on() {
+            // The owner may no longer wait.
+            let _unheard = reply.send(None);
+            return;
+        }
+        let (host, peers, operators) = (node.host.clone(), node.peers.to_vec(), node.cluster.operators);
+        node.tasks.spawn(async move {
+            let accounts = join_all(peers.into_iter().map(|peer| request(&host, peer, operators, duty))).await;
+            let _unheard = reply.send(Some(accounts));
+        });
+    }
+}
+
+/// Requests the account of one operator.
+async fn request(host: &Host, peer: OperatorIndex, operators: u8, duty: Duty) -> OperatorAccount {
+    let request = || host.request(peer, DUTY_PROTOCOL, ask(duty));
+    let answer = timeout(TIMEOUT, async {
+        match request().await {
+            // The owner has just opened another duty.
+            Err(SendError::NoAnswer) => {
+                sleep(PAUSE).await;
+                request().await
+            }
+            answer => answer,
+        }
+    });
+    let account = match answer.await {
+        Ok(Ok(answer)) => DutyAccount::read(&answer, operators).map_or(Account::Silent, told),
+        Ok(Err(SendError::NoAnswer)) => Account::Silent,
+        Ok(Err(SendError::Unsupported)) => Account::Unsupported,
+        Ok(Err(_)) | Err(_) => Account::Offline,
+    };
+    OperatorAccount { number: peer.share().get(), account }
+}
+
+/// Account for the owner.
+pub(crate) fn told(account: DutyAccount) -> Account {
+    let DutyAccount { fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms, .. } = account;
+    Account::Told {
+        trace: Trace { fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms },
+        leader: account.leader,
+        round: account.round,
+        signers: account.signers,
+        code: account.code,
+        clock_offset_ms: account.clock_offset_ms.map(i64::from),
+    }
+}
+
+impl PeerProtocolsHandle {
+    /// Requests the accounts of all other operators. `None`: this node does not take part.
+    pub(crate) async fn explain(&self, duty: Duty) -> Result<Option<Vec<OperatorAccount>>, UiError> {
+        self.0.request(|reply| ProtocolEvent::ExplainDuty(duty, reply)).await
+    }
+}
+
+impl PeerProtocol for DutyAccounts {
+    fn protocol(&self) -> (&'static str, usize) {
+        (DUTY_PROTOCOL, DUTY_FRAME_BYTES)
+    }
+
+    fn on_connected(&mut self, _: OperatorIndex, _: &NodeContext<'_>) {}
+
+    /// Replies with our account. Ignores operators that ask too often, and unknown duties.
+    fn on_request(
+        &mut self,
+        from: OperatorIndex,
+        question: &[u8],
+        reply: Reply,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        let ((duties, duty), cluster) = (self.accept(from, question, Instant::now())?, node.id);
+        node.tasks.spawn(async move {
+            if let Some(account) = own_account(&duties, cluster, duty).await {
+                reply.send(account.write());
+            }
+        });
+        None
+    }
+}
+
+/// Our account of a duty. `None`: the node does not know it, or it has no result yet.
+pub(crate) async fn own_account(duties: &DutyFinder, cluster: LockHash, duty: Duty) -> Option<DutyAccount> {
+    let record = duties.find(cluster, duty).await?;
+    let Trace { fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms } = record.trace;
+    let code = match record.outcome {
+        DutyOutcome::Missed { code, .. } => Some(code),
+        DutyOutcome::Waiting | DutyOutcome::Sent => None,
+    };
+    Some(DutyAccount {
+        fetched_ms,
+        agreed_ms,
+        signed_ms,
+        complete_ms,
+        sent_ms,
+        leader: record.leader,
+        round: record.round,
+        signers: record.signers,
+        code,
+        clock_offset_ms: duties.clock_offset_ms().and_then(|offset_ms| i32::try_from(offset_ms).ok()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use hearth_api::commands::DutiesReply;
+    use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage};
+    use hearth_api::view::NodeView;
+    use hearth_cluster::settings::Settings;
+    use hearth_monitor::status::Question;
+    use hearth_p2p::Event;
+    use hearth_runtime::Mailbox;
+    use hearth_status::{Publisher, judge};
+    use hearth_testkit::operator;
+    use hearth_types::{LockHash, Slot};
+
+    use super::super::test_node::TestNode;
+    use super::*;
+
+    /// `cargo xtask bench` compares the duties of a cluster with and without these requests.
+    #[tokio::test]
+    async fn thousand_requests_in_a_second_get_one_answer_and_cause_no_other_work() {
+        let (mut accounts, start) = (accounts(ExplainDuties::Always), Instant::now());
+        let question = ask(Duty::attester(Slot::new(7)));
+        let mut answers = |from| {
+            let moments = (0..1_000).map(|ms| start + Duration::from_millis(ms));
+            moments.filter(|now| accounts.accept(operator(from), &question, *now).is_some()).count()
+        };
+        assert_eq!((answers(1), answers(2)), (1, 1));
+        assert!(accounts.accept(operator(1), &question, start + PAUSE).is_some());
+    }
+
+    fn missed(cluster: LockHash, slot: Slot) -> DutyRecord {
+        let Duty { kind, .. } = Duty::attester(slot);
+        DutyRecord {
+            cluster,
+            slot,
+            kind,
+            due_ms: 0,
+            validator_count: 1,
+            validators: Vec::new(),
+            trace: Trace { fetched_ms: Some(3_100), ..Trace::default() },
+            leader: None,
+            round: None,
+            signers: vec![1, 3],
+            outcome: DutyOutcome::Missed {
+                stage: DutyStage::Agree,
+                code: "no_consensus".into(),
+                sentence: "The operators did not decide.".into(),
+                suggestion: None,
+                detail: "http://192.168.0.7:5052".into(),
+            },
+            on_chain: None,
+        }
+    }
+
+    /// Accounts of a node that has missed all duties.
+    fn accounts(explain_duties: ExplainDuties) -> DutyAccounts {
+        let (questions, mut asked) = Mailbox::new(1);
+        tokio::spawn(async move {
+            while let Some(Question::Duties(request, reply)) = asked.recv().await {
+                let slot = Slot::new(request.before.unwrap().get() - 1);
+                let duties = vec![missed(request.cluster.unwrap(), slot)];
+                let _unheard = reply.send(DutiesReply { duties, more: false });
+            }
+        });
+        let view = Publisher::new(judge(NodeView::default())).watch();
+        let duties = DutyFinder::new(None, questions, view);
+        let settings = Settings { explain_duties, ..Settings::default() };
+        let settings = SettingsHandle::new(Path::new(""), settings);
+        let source = AccountSource { duties, settings, agreed: false };
+        DutyAccounts { source: Some(source), answered: BTreeMap::new() }
+    }
+
+    #[tokio::test]
+    async fn account_leaves_only_if_both_nodes_take_part() {
+        let protocol = DutyAccounts::default().protocol();
+        let [(asked_node, mut events), (asking_node, _events)] = TestNode::pair(protocol).await;
+        let (off, on) = (ExplainDuties::Agreed, ExplainDuties::Always);
+        let account = Account::Told {
+            trace: Trace { fetched_ms: Some(3_100), ..Trace::default() },
+            leader: None,
+            round: None,
+            signers: vec![1, 3],
+            code: Some("no_consensus".into()),
+            clock_offset_ms: None,
+        };
+        let mut requests = Vec::new();
+        // Settings of the asked and of the asking node, and the account.
+        let cases = [(on, off, None), (off, on, Some(Account::Silent)), (on, on, Some(account))];
+        for (slot, (asked, asking, expected)) in (1_u64..).zip(cases) {
+            let (mut asked, asking) = (accounts(asked), accounts(asking));
+            let (reply, received) = oneshot::channel();
+            asking.explain(Duty::attester(Slot::new(slot)), reply, &asking_node.context());
+            let answering = async {
+                while let Some(event) = events.recv().await {
+                    if let Event::Request { from, bytes, reply, .. } = event {
+                        requests.push(read_request(&bytes).unwrap().slot.get());
+                        let _no_effect = asked.on_request(from, &bytes, reply, &asked_node.context());
+                    }
+                }
+            };
+            let received = tokio::select! {
+                received = received => received.unwrap(),
+                () = answering => panic!("the host has stopped"),
+            };
+            let expected = expected.map(|account| vec![OperatorAccount { number: 1, account }]);
+            assert_eq!(received, expected, "case {slot}");
+        }
+        // The second request repeats the first, because the node may only have been busy.
+        assert_eq!(requests, [2, 2, 3], "slots of the requests that left the asking node");
+    }
+}

@@ -1,0 +1,478 @@
+//! Fee recipient of a cluster: stores the operators' proposals, exchanges them, and applies an agreement.
+
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use hearth_api::error::UiError;
+use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply};
+use hearth_cluster::{OldGeneration, PreviousCluster};
+use hearth_crypto::k1::checksum_address;
+use hearth_duties::{Cluster, Input};
+use hearth_files::state::{AGREED_FEES, EARLIER_FEES, StateFile};
+use hearth_home::clock;
+use hearth_monitor::status::ViewPart;
+use hearth_obol::wire::fee_recipient::{
+    FEES_FRAME_BYTES, FEES_PROTOCOL, FeeRecipientVotes, NotWithdrawn, ProposedFeeRecipient,
+};
+use hearth_obol::wire::switch::OldCluster;
+use hearth_p2p::Reply;
+use hearth_runtime::{StoredFile, not_stored, sentence};
+use hearth_text::text;
+use hearth_types::typed::PayeeAddress;
+use hearth_types::{Approved, ExecutionAddress, OperatorIndex, UnixMillis};
+use tokio::sync::oneshot;
+
+use super::rounds::Rounds;
+use super::{Effect, NodeContext, PeerProtocol, PeerProtocolsHandle, ProtocolEvent};
+
+/// Sender for the reply to a proposal.
+type ProposalReply = oneshot::Sender<Result<SetFeeRecipientReply, UiError>>;
+
+/// Proposal of the owner.
+pub(crate) enum FeeRecipientEvent {
+    /// The owner proposes an address. `None`: the owner withdraws the open proposal.
+    Proposed(Option<ExecutionAddress>, ProposalReply),
+    /// The proposal is on disk, or could not be stored. With the time of its signature.
+    Stored(io::Result<(Option<ExecutionAddress>, UnixMillis)>, ProposalReply),
+}
+
+/// Address that the owner has typed.
+pub fn typed_fee_recipient(text: &str) -> Result<Approved<ExecutionAddress>, UiError> {
+    let address = text.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
+    address.map(Approved::stated).map_err(|error| UiError::value_refused(sentence(&error.to_string())))
+}
+
+impl PeerProtocolsHandle {
+    /// Proposes a fee recipient to the other operators. `None`: withdraws the open proposal.
+    pub async fn set_fee_recipient(
+        &self,
+        address: Option<Approved<ExecutionAddress>>,
+    ) -> Result<SetFeeRecipientReply, UiError> {
+        let address = address.as_deref().copied();
+        let proposed = |reply| ProtocolEvent::FeeRecipient(FeeRecipientEvent::Proposed(address, reply));
+        self.0.request(proposed).await?
+    }
+}
+
+/// Votes of all operators, in memory and on disk.
+pub(crate) struct FeeRecipientStore {
+    votes: FeeRecipientVotes,
+    /// When this node learned of the valid change, in seconds since 1970.
+    known_s: u64,
+    /// Agreement from before the last change of the cluster, and its time.
+    earlier: Option<(ExecutionAddress, u64)>,
+    file: StoredFile,
+    /// Number of proposals that tasks are storing for the owner. Other votes wait, because storing them would
+    /// remove these proposals from the file.
+    unstored: usize,
+    /// Whether there are votes to store and to send.
+    is_new: bool,
+    rounds: Rounds,
+}
+
+const fn seconds(time: UnixMillis) -> u64 {
+    time.get() / 1_000
+}
+
+/// Fee recipient that the operators agreed on, and since when, in seconds since 1970. `known_s`: when this node
+/// learned of it.
+fn dated(votes: &FeeRecipientVotes, known_s: u64) -> Option<(ExecutionAddress, u64)> {
+    votes.agreed().map(|agreed| (agreed, votes.agreed_s(known_s).unwrap_or(known_s)))
+}
+
+/// Last agreement of the operators from before the changes of their cluster.
+fn earlier_agreement(folder: &Path) -> Option<(ExecutionAddress, u64)> {
+    let own = OldGeneration::all(folder).into_iter().filter_map(|old| old.own).map(|(folder, _)| folder);
+    std::iter::once(folder.to_owned()).chain(own).find_map(|folder| carried_agreement(&folder))
+}
+
+/// Agreement in the folder of a changed cluster from before that change.
+fn carried_agreement(folder: &Path) -> Option<(ExecutionAddress, u64)> {
+    let bytes = StateFile::raw(folder, EARLIER_FEES).read_bytes().ok()??;
+    let OldCluster { lock, operators, threshold } = PreviousCluster::read(folder)?.switch()?.old().clone();
+    let mut votes = FeeRecipientVotes::new(lock, operators, threshold);
+    votes.receive(&bytes).ok()?;
+    dated(&votes, FeeRecipientVotes::stored_time(&bytes)?)
+}
+
+impl FeeRecipientStore {
+    /// Loads the stored votes.
+    pub(crate) fn in_folder(folder: &Path, mut votes: FeeRecipientVotes) -> Self {
+        let (file, mut known_s) = (StateFile::raw(folder, AGREED_FEES), None);
+        let known = match file.read_bytes() {
+            Ok(None) => Ok(false),
+            Err(error) => Err(error.to_string()),
+            Ok(Some(bytes)) => {
+                known_s = FeeRecipientVotes::stored_time(&bytes);
+                votes.restore(&bytes).map_err(|rejection| rejection.to_string())
+            }
+        };
+        if let Err(error) = known {
+            tracing::warn!(path = %file.path().display(), error, "fee recipient votes unreadable, asking the other operators");
+        }
+        // Earlier versions stored no time. Their change then counts as the latest one.
+        let is_new = known_s.is_none() && votes.agreed().is_some();
+        let (known_s, earlier) = (known_s.unwrap_or_else(|| seconds(clock::now())), earlier_agreement(folder));
+        let (file, rounds) = (StoredFile::new(file), Rounds::default());
+        Self { votes, known_s, earlier, file, unstored: 0, is_new, rounds }
+    }
+
+    /// Fee recipient that the operators agreed on, and since when, in seconds since 1970. `None`: they never
+    /// have.
+    ///
+    /// The time is the same at all nodes, unless only earlier versions signed the change. Then it is the time
+    /// at which this node learned of it.
+    pub(crate) fn agreed(&self) -> Option<(ExecutionAddress, u64)> {
+        dated(&self.votes, self.known_s).or(self.earlier)
+    }
+
+    /// Whether the operators agreed on this address, and no registration has changed it since.
+    fn is_in_force(&self, address: ExecutionAddress, cluster: &Cluster) -> bool {
+        let mut paid = cluster.validators.values().map(|validator| validator.fee_recipient);
+        self.votes.agreed() == Some(address) && paid.all(|paid| paid == Some(address))
+    }
+
+    /// Votes with the operator's vote for this address. A proposal of none, or of the one in force, withdraws its
+    /// open vote.
+    fn with_proposal(
+        &self,
+        address: Option<ExecutionAddress>,
+        now: UnixMillis,
+        node: &NodeContext<'_>,
+    ) -> Result<FeeRecipientVotes, UiError> {
+        let mut votes = self.votes.clone();
+        if let Some(address) = address.filter(|address| !self.is_in_force(*address, node.cluster)) {
+            votes.vote(node.me, node.identity, address, now);
+            votes.confirm(node.me, node.identity, now);
+            return Ok(votes);
+        }
+        match votes.withdraw(node.me, node.identity, now) {
+            Err(NotWithdrawn::Confirmed) => Err(UiError::value_refused(text!("feeRecipient.confirmed"))),
+            Err(NotWithdrawn::NoVote) if address.is_none() => {
+                Err(UiError::value_refused(text!("feeRecipient.noProposal")))
+            }
+            Ok(()) | Err(NotWithdrawn::NoVote) => Ok(votes),
+        }
+    }
+
+    pub(crate) fn news(&self) -> ViewPart {
+        let proposal = |ProposedFeeRecipient { fee_recipient, operators }| FeeRecipientProposal {
+            fee_recipient: checksum_address(&fee_recipient),
+            operators: operators.into_iter().map(|operator| operator.share().get()).collect(),
+        };
+        ViewPart::FeeProposal(self.votes.proposal().map(proposal))
+    }
+
+    /// Handles a proposal of the owner. Nothing is told or sent before it is on disk.
+    pub(super) fn handle(&mut self, event: FeeRecipientEvent, node: &NodeContext<'_>) -> Option<Effect> {
+        match event {
+            FeeRecipientEvent::Proposed(address, reply) => {
+                let now = clock::now();
+                let next = match self.with_proposal(address, now, node) {
+                    Ok(next) => next,
+                    Err(refused) => {
+                        let _unheard = reply.send(Err(refused));
+                        return None;
+                    }
+                };
+                let is_changed = next.changes() > self.votes.changes();
+                let known_s = if is_changed { seconds(now) } else { self.known_s };
+                let (content, results) =
+                    (self.file.next_content(next.write_stored(known_s)), node.results.clone());
+                self.unstored = self.unstored.saturating_add(1);
+                node.tasks.spawn_blocking(move || {
+                    let stored = content.write().map(|()| (address, now));
+                    let stored = FeeRecipientEvent::Stored(stored, reply);
+                    let _stopping = results.blocking_send(ProtocolEvent::FeeRecipient(stored));
+                });
+                None
+            }
+            FeeRecipientEvent::Stored(stored, reply) => {
+                self.unstored = self.unstored.saturating_sub(1);
+                self.answer(stored, reply, node)
+            }
+        }
+    }
+
+    /// Replies to a proposal of the owner, and adds it if it is on disk.
+    fn answer(
+        &mut self,
+        stored: io::Result<(Option<ExecutionAddress>, UnixMillis)>,
+        reply: ProposalReply,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        let stored = stored.inspect_err(|error| tracing::error!(%error, "cannot store fee recipient votes"));
+        // The node may have confirmed the open vote since.
+        let next = |(address, signed_at)| Ok((address, self.with_proposal(address, signed_at, node)?));
+        match stored.map_err(not_stored).and_then(next) {
+            Err(error) => {
+                let _unheard = reply.send(Err(error));
+                None
+            }
+            Ok((address, next)) => {
+                let is_in_force = address.is_some_and(|address| self.is_in_force(address, node.cluster));
+                let before = std::mem::replace(&mut self.votes, next).changes();
+                let is_changed = self.votes.changes() > before;
+                let agreed =
+                    is_in_force || is_changed || address.is_some_and(|one| self.votes.has_enough_votes(one));
+                let operators = match self.news() {
+                    ViewPart::FeeProposal(Some(proposal)) if !agreed => proposal.operators,
+                    _ => Vec::new(),
+                };
+                let _unheard = reply.send(Ok(SetFeeRecipientReply { agreed, operators }));
+                self.follow(before, node)
+            }
+        }
+    }
+
+    /// Adds votes received from another operator.
+    fn receive(&mut self, from: OperatorIndex, bytes: &[u8], node: &NodeContext<'_>) -> Option<Effect> {
+        let before = self.votes.changes();
+        match self.votes.receive(bytes) {
+            // The node confirms its operator's vote once enough operators propose the same address.
+            Ok(new) if self.votes.confirm(node.me, node.identity, clock::now()) || new => {
+                self.follow(before, node)
+            }
+            Ok(_) => None,
+            Err(rejection) => Some(Effect::reject(from, FEES_PROTOCOL, &rejection)),
+        }
+    }
+
+    /// Handles new votes. `before`: number of the change that was valid before them.
+    fn follow(&mut self, before: u64, node: &NodeContext<'_>) -> Option<Effect> {
+        self.is_new = true;
+        node.status.show(self.news());
+        let is_changed = self.votes.changes() > before;
+        if is_changed {
+            self.known_s = seconds(clock::now());
+        }
+        let (fee_recipient, agreed_s) = self.agreed()?;
+        if is_changed {
+            let fee_recipient = checksum_address(&fee_recipient);
+            tracing::warn!(fee_recipient, "operators agreed on a new fee recipient");
+        }
+        // Also without a new change, because new signatures can correct the time of the last one.
+        Some(Effect::Input(Input::FeeRecipientAgreed { fee_recipient, agreed_s }))
+    }
+
+    /// Stores the votes. If that fails, the peers return them after a restart.
+    fn store(&mut self, node: &NodeContext<'_>) {
+        self.is_new = false;
+        let content = self.file.next_content(self.votes.write_stored(self.known_s));
+        node.tasks.spawn_blocking(move || {
+            if let Err(error) = content.write() {
+                tracing::error!(%error, "cannot store fee recipient votes");
+            }
+        });
+    }
+
+    /// Exchanges votes with a peer. An unreachable one gets them when it connects. Charon does not support this
+    /// protocol.
+    fn exchange(&self, peer: OperatorIndex, node: &NodeContext<'_>) {
+        node.request(peer, FEES_PROTOCOL, self.votes.write());
+    }
+}
+
+impl PeerProtocol for FeeRecipientStore {
+    fn protocol(&self) -> (&'static str, usize) {
+        (FEES_PROTOCOL, FEES_FRAME_BYTES)
+    }
+
+    fn on_connected(&mut self, peer: OperatorIndex, node: &NodeContext<'_>) {
+        self.exchange(peer, node);
+    }
+
+    /// Replies with all known votes.
+    fn on_request(
+        &mut self,
+        from: OperatorIndex,
+        question: &[u8],
+        reply: Reply,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        let effect = self.receive(from, question, node);
+        reply.send(self.votes.write());
+        effect
+    }
+
+    fn on_reply(
+        &mut self,
+        from: OperatorIndex,
+        answer: &[u8],
+        _: Duration,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        self.receive(from, answer, node)
+    }
+
+    /// Stores new votes and sends them to all peers.
+    fn on_turn(&mut self, node: &NodeContext<'_>) {
+        if !self.is_new || self.unstored > 0 || !self.rounds.is_due() {
+            return;
+        }
+        self.rounds.begin();
+        self.store(node);
+        for peer in node.peers {
+            self.exchange(*peer, node);
+        }
+    }
+
+    /// Stores new votes. A proposal that is still being stored can be lost. Its request fails, so the owner
+    /// repeats it.
+    fn on_stop(&mut self, node: &NodeContext<'_>) {
+        if self.is_new {
+            self.store(node);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::error::ErrorCode;
+    use hearth_crypto::k1::NodeKey;
+    use hearth_testkit::operator;
+    use tokio::sync::mpsc;
+
+    use super::super::test_node::TestNode;
+    use super::*;
+
+    #[tokio::test]
+    async fn proposal_is_on_disk_before_it_is_answered_and_sent() {
+        let folder = tempfile::tempdir().unwrap();
+        let (node, mut results) = TestNode::start().await;
+        let open = || {
+            let votes = FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
+            FeeRecipientStore::in_folder(folder.path(), votes)
+        };
+        let mut store = open();
+        let (reply, mut answer) = oneshot::channel();
+        let proposed = FeeRecipientEvent::Proposed(Some(ExecutionAddress::new([7; 20])), reply);
+        assert!(store.handle(proposed, &node.context()).is_none());
+        let Some(ProtocolEvent::FeeRecipient(stored)) = results.recv().await else { panic!("not stored") };
+        assert!(open().votes.proposal().is_some(), "on disk");
+        assert!(answer.try_recv().is_err(), "answered too early");
+        assert!(store.votes.proposal().is_none() && !store.is_new, "sent too early");
+        store.is_new = true;
+        store.on_turn(&node.context());
+        assert!(store.is_new, "other votes would replace the proposal on disk");
+        assert!(store.handle(stored, &node.context()).is_none(), "one operator is not enough");
+        let expected = SetFeeRecipientReply { agreed: false, operators: vec![1] };
+        assert_eq!(answer.try_recv().unwrap(), Ok(expected));
+        assert!(store.votes.proposal().is_some() && store.is_new, "sent in the next turn");
+        store.on_turn(&node.context());
+        assert!(!store.is_new);
+    }
+
+    #[tokio::test]
+    async fn last_votes_before_a_stop_outlast_earlier_writes() {
+        let folder = tempfile::tempdir().unwrap();
+        let (node, _results) = TestNode::start().await;
+        let open = || {
+            let votes = FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
+            FeeRecipientStore::in_folder(folder.path(), votes)
+        };
+        let (mut store, address) = (open(), |number| ExecutionAddress::new([number; 20]));
+        for number in 1..=64 {
+            store.votes = store.with_proposal(Some(address(number)), clock::now(), &node.context()).unwrap();
+            store.is_new = true;
+            store.on_stop(&node.context());
+        }
+        node.context().tasks.close();
+        node.context().tasks.wait().await;
+        assert_eq!(open().votes.proposal().unwrap().fee_recipient, address(64));
+    }
+
+    /// Votes of three operators for an address, signed and confirmed at this time.
+    fn agreed_votes(node: &TestNode, paid: ExecutionAddress, at: UnixMillis) -> FeeRecipientVotes {
+        let mut votes = FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
+        let key = |position: u8| NodeKey::from_bytes(&[position + 1; 32]).unwrap();
+        (0..3).for_each(|position| votes.vote(operator(position), &key(position), paid, at));
+        for position in 0..3 {
+            assert!(votes.confirm(operator(position), &key(position), at));
+        }
+        votes
+    }
+
+    // Shows: withdrawn-vote
+    #[tokio::test]
+    async fn proposal_of_the_address_in_force_withdraws_the_open_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut node, _results) = TestNode::start().await;
+        let (paid, regretted, now) =
+            (ExecutionAddress::new([7; 20]), ExecutionAddress::new([8; 20]), clock::now());
+        node.cluster.validators.values_mut().for_each(|validator| validator.fee_recipient = Some(paid));
+        let mut store = FeeRecipientStore::in_folder(folder.path(), agreed_votes(&node, paid, now));
+        assert!(store.with_proposal(None, now, &node.context()).is_err(), "there is none to withdraw");
+        for address in [regretted, paid] {
+            store.votes = store.with_proposal(Some(address), now, &node.context()).unwrap();
+        }
+        for position in [1, 3] {
+            let key = NodeKey::from_bytes(&[position + 1; 32]).unwrap();
+            store.votes.vote(operator(position), &key, regretted, now);
+        }
+        assert!(!store.votes.has_enough_votes(regretted));
+        assert_eq!(store.votes.agreed(), Some(paid));
+    }
+
+    #[tokio::test]
+    async fn all_nodes_date_an_agreement_alike() {
+        const SIGNED_S: u64 = 1_700_000_000;
+        let folder = tempfile::tempdir().unwrap();
+        let (node, _results) = TestNode::start().await;
+        let open = || {
+            let votes = FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
+            FeeRecipientStore::in_folder(folder.path(), votes)
+        };
+        let (paid, file) = (ExecutionAddress::new([7; 20]), folder.path().join(AGREED_FEES));
+        let votes = agreed_votes(&node, paid, UnixMillis::new(SIGNED_S * 1_000));
+        let agreed_s = votes.agreed_s(SIGNED_S).unwrap();
+        let mut late = open();
+        assert_eq!(late.agreed(), None);
+        let effect = late.receive(operator(1), &votes.write(), &node.context());
+        let Some(Effect::Input(Input::FeeRecipientAgreed { fee_recipient, agreed_s: received_s })) = effect
+        else {
+            panic!("no agreement")
+        };
+        assert_eq!((fee_recipient, received_s), (paid, agreed_s), "learned years later");
+        for known_s in [SIGNED_S, SIGNED_S + 90_000] {
+            std::fs::write(&file, votes.write_stored(known_s)).unwrap();
+            assert_eq!(open().agreed(), Some((paid, agreed_s)), "after a restart");
+        }
+        // Earlier versions signed no time. Before that, they also stored none.
+        let votes = agreed_votes(&node, paid, UnixMillis::new(0));
+        std::fs::write(&file, votes.write_stored(SIGNED_S)).unwrap();
+        assert_eq!(open().agreed(), Some((paid, SIGNED_S)));
+        std::fs::write(&file, votes.write()).unwrap();
+        let upgraded = open();
+        assert!(upgraded.is_new && upgraded.agreed().unwrap().1 > SIGNED_S);
+    }
+
+    #[tokio::test]
+    async fn fee_recipient_without_an_owner_is_rejected() {
+        let (driver, mut asked) = mpsc::channel(1);
+        let handle = PeerProtocolsHandle::new(driver);
+        let good = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+        let zero = format!("0x{}", "0".repeat(40));
+        for (wrong, reason) in
+            [(good.replace("BeAed", "BeAeb"), "checksum"), (zero, "lost"), ("maya.eth".into(), "hex")]
+        {
+            let refused = typed_fee_recipient(&wrong).unwrap_err();
+            assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
+            assert!(refused.remedy.contains(reason), "{wrong}: {}", refused.remedy);
+        }
+        for form in [good, &good.to_lowercase(), &good.to_uppercase(), &format!(" <{good}>\n")] {
+            let taken = async {
+                match asked.recv().await {
+                    Some(ProtocolEvent::FeeRecipient(FeeRecipientEvent::Proposed(address, _))) => {
+                        address.map(|address| address.to_string())
+                    }
+                    _ => None,
+                }
+            };
+            let (_unanswered, taken) =
+                tokio::join!(handle.set_fee_recipient(Some(typed_fee_recipient(form).unwrap())), taken);
+            assert_eq!(taken, Some(good.to_lowercase()), "{form:?}");
+        }
+    }
+}

@@ -1,0 +1,426 @@
+//! Exchange of peerinfo once a minute, and detection of duplicate instances and restarts.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use hearth_crypto::k1::{NodeKey, NodePublicKey};
+use hearth_home::clock;
+use hearth_monitor::status::{ClusterEvent, OwnChain};
+use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId, PeerInstances, Presence};
+use hearth_obol::wire::{
+    CLIENT, PEERINFO_FRAME_BYTES, PEERINFO_PROTOCOL, PeerInfo, PeerInfoRejection, announced_version,
+};
+use hearth_p2p::Reply;
+use hearth_text::text;
+use hearth_types::{ChainSpec, ForkName, LockHash, OperatorIndex, UnixMillis};
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
+
+use super::peer_programs::PeerPrograms;
+use super::{Effect, NodeContext, PeerProtocol};
+use crate::event::NodeEvent;
+use crate::evidence::EquivocationProof;
+use crate::facts;
+
+/// Reason for not signing while another program uses this node's key.
+pub(crate) fn runs_twice() -> String {
+    text!("refuses.runsTwice")
+}
+
+/// Time between two rounds of requests. Source: obol-p2p.md 6.
+const ROUND: Duration = Duration::from_secs(60);
+/// Epochs without a sign of the duplicate instance before signing resumes. Its last signatures are outdated by
+/// then.
+const QUIET_EPOCHS: u64 = 2;
+/// Shortest such wait in rounds of requests.
+const QUIET_ROUNDS: u64 = 3;
+
+/// Sends peerinfo requests and replies to those of peers.
+pub(crate) struct PeerInfoHandle {
+    lock_hash: LockHash,
+    nickname: String,
+    /// Whether this node uses blocks of builders.
+    builders: bool,
+    me: OperatorIndex,
+    operators: Vec<NodePublicKey>,
+    instances: BTreeMap<OperatorIndex, PeerInstances>,
+    duplicates: DuplicateDetector,
+    /// Whether a duplicate instance was reported to the owner.
+    has_duplicate: bool,
+    /// Beacon nodes whose state peers receive.
+    chain: Option<OwnChain>,
+    programs: PeerPrograms,
+    /// Latest time in a reply, by the clock of its sender.
+    latest_time: UnixMillis,
+    rounds: Interval,
+}
+
+/// Time without a sign of the duplicate instance before signing resumes. It covers several rounds even on
+/// chains with short epochs.
+fn quiet_ms(spec: &ChainSpec) -> u64 {
+    let epochs = spec.slot_ms().saturating_mul(spec.slots_per_epoch()).saturating_mul(QUIET_EPOCHS);
+    epochs.max(QUIET_ROUNDS * 1_000 * ROUND.as_secs())
+}
+
+/// Peerinfo received from a peer.
+struct ReceivedPeerInfo {
+    info: PeerInfo,
+    /// Lead of the peer's clock over ours.
+    offset_ms: i64,
+    has_duplicate: bool,
+}
+
+impl PeerInfoHandle {
+    /// `builders`: whether this node uses blocks of builders. `now`: start of this program. `number`: random
+    /// number of this instance.
+    pub(crate) fn new(
+        (lock_hash, me, operators): (LockHash, OperatorIndex, Vec<NodePublicKey>),
+        (nickname, builders): (String, bool),
+        spec: &ChainSpec,
+        (now, number): (UnixMillis, [u8; 16]),
+    ) -> Self {
+        let mut rounds = interval_at(Instant::now() + ROUND, ROUND);
+        rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let duplicates = DuplicateDetector::new(InstanceId { started: now, number }, quiet_ms(spec));
+        let (instances, has_duplicate, chain) = (BTreeMap::new(), false, None);
+        Self {
+            lock_hash,
+            nickname,
+            builders,
+            me,
+            operators,
+            instances,
+            duplicates,
+            has_duplicate,
+            chain,
+            programs: PeerPrograms::default(),
+            latest_time: UnixMillis::default(),
+            rounds,
+        }
+    }
+
+    /// Reports the state of these beacon nodes to the peers.
+    pub(crate) fn report_chain(&mut self, chain: OwnChain) {
+        self.chain = Some(chain);
+    }
+
+    /// Encodes our peerinfo. `duplicate`: last statement of a duplicate instance of the recipient. Only replies have
+    /// `peer_addresses`.
+    fn info(
+        &self,
+        now: UnixMillis,
+        key: &NodeKey,
+        duplicate: Vec<u8>,
+        peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
+    ) -> Vec<u8> {
+        let presence = self.duplicates.presence(now).map(|presence| presence.sign(self.lock_hash, key));
+        PeerInfo {
+            version: announced_version(),
+            client: CLIENT.into(),
+            git_hash: "unknown".into(),
+            lock_hash: Some(self.lock_hash),
+            sent_at: now,
+            started_at: self.duplicates.instance().started,
+            builder_api: self.builders,
+            nickname: self.nickname.clone(),
+            presence: presence.unwrap_or_default(),
+            duplicate_instance: duplicate,
+            chain: self.chain.as_ref().map(|chain| facts::chain_access(chain.access(now))),
+            peer_addresses,
+            latest_fork: ForkName::LATEST.number(),
+        }
+        .encode()
+    }
+
+    /// Reply to a peer's request, which may be malformed, and whether that peer has a duplicate instance.
+    ///
+    /// `peer_addresses`: public addresses of the connected peers. Two homes can get new addresses at the same time.
+    /// Then neither finds the other by itself.
+    fn answer(
+        &mut self,
+        (from, question): (OperatorIndex, &[u8]),
+        peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
+        now: UnixMillis,
+        key: &NodeKey,
+    ) -> (Vec<u8>, bool) {
+        let presence = PeerInfo::decode(question).ok().map(|info| info.presence).unwrap_or_default();
+        let (has_duplicate, duplicate) = self.hear_of(from, &presence);
+        (self.info(now, key, duplicate, peer_addresses), has_duplicate)
+    }
+
+    /// Handles peerinfo from `from`. It may contain a statement of our own duplicate instance.
+    fn take(
+        &mut self,
+        (from, answer): (OperatorIndex, &[u8]),
+        now: UnixMillis,
+        rtt: Duration,
+    ) -> Result<ReceivedPeerInfo, PeerInfoRejection> {
+        let info = PeerInfo::decode(answer)?;
+        self.latest_time = self.latest_time.max(info.sent_at);
+        let own = self.operators.get(self.me.position());
+        if let Some(presence) =
+            own.and_then(|own| Presence::read(&info.duplicate_instance, self.lock_hash, own))
+        {
+            self.duplicates.receive(now, presence);
+        }
+        let (has_duplicate, _) = self.hear_of(from, &info.presence);
+        let rtt_ms = u64::try_from(rtt.as_millis()).unwrap_or(u64::MAX);
+        let offset_ms = info.clock_offset_ms(now, rtt_ms);
+        Ok(ReceivedPeerInfo { info, offset_ms, has_duplicate })
+    }
+
+    /// Records a message that another instance signed with our node key.
+    pub(crate) fn report_unknown_signature(&mut self, node: &NodeContext<'_>) {
+        self.duplicates.report_unknown_signature(clock::now());
+        self.report_duplicate_instance(node);
+    }
+
+    /// Reports to the owner when signing stops or resumes because of a duplicate instance.
+    fn report_duplicate_instance(&mut self, node: &NodeContext<'_>) {
+        let waits = self.gives_way(clock::now());
+        if waits.is_some() != self.has_duplicate {
+            self.has_duplicate = waits.is_some();
+            match waits {
+                Some(_) => tracing::error!(reason = runs_twice(), "not signing"),
+                None => tracing::info!("no duplicate instance left, resuming signing"),
+            }
+            let event = NodeEvent::DuplicateInstance { waits: self.has_duplicate };
+            node.observer.observe(clock::now(), node.id, &event);
+            node.status.send(ClusterEvent::DuplicateInstance(waits.map(|_| runs_twice())));
+        }
+    }
+
+    /// Whether an operator runs another program than Hearth.
+    pub(crate) fn has_other_programs(&self) -> bool {
+        self.programs.has_others()
+    }
+
+    /// Operators whose programs have Obol's forms for Gloas.
+    pub(crate) fn with_obols_gloas(&self) -> Vec<OperatorIndex> {
+        self.programs.with_obols_gloas.iter().copied().collect()
+    }
+
+    /// Returns an accusation that no restart of the peer can explain. Otherwise requests peerinfo, which tells.
+    pub(crate) fn accuse(
+        &mut self,
+        accusation: EquivocationProof,
+        node: &NodeContext<'_>,
+    ) -> Option<EquivocationProof> {
+        let operator = accusation.operator;
+        let proven = self.programs.accuse(accusation, node.spec);
+        if self.programs.awaits(operator) {
+            self.ask(operator, node);
+        }
+        proven
+    }
+
+    /// Latest time that a peer has sent, by its own clock.
+    pub(crate) const fn latest_time(&self) -> UnixMillis {
+        self.latest_time
+    }
+
+    /// End of the wait if this node must not sign because of a duplicate instance.
+    pub(crate) fn gives_way(&self, now: UnixMillis) -> Option<UnixMillis> {
+        self.duplicates.signs_nothing_until(now)
+    }
+
+    /// Whether `from` has a duplicate instance, and the last statement of that instance.
+    fn hear_of(&mut self, from: OperatorIndex, statement: &[u8]) -> (bool, Vec<u8>) {
+        let operator = self.operators.get(from.position());
+        let read = operator.and_then(|operator| Presence::read(statement, self.lock_hash, operator));
+        let instances = self.instances.entry(from).or_default();
+        let twice = read.is_some_and(|presence| instances.receive(presence, statement));
+        // A waiting instance sends no statement, but must still learn whether the other one runs.
+        let instance = read.map(|presence| presence.instance);
+        (twice, instances.latest_of_others(instance.as_ref()).unwrap_or_default().to_vec())
+    }
+
+    /// Waits for the next round. Dropping the future is safe, because the round stays due.
+    pub(crate) async fn next_round(&mut self) {
+        self.rounds.tick().await;
+    }
+
+    /// Requests peerinfo from a peer.
+    fn ask(&self, peer: OperatorIndex, node: &NodeContext<'_>) {
+        let info = self.info(clock::now(), node.identity, Vec::new(), BTreeMap::new());
+        node.request(peer, PEERINFO_PROTOCOL, info);
+    }
+}
+
+/// Reports a peer that has a duplicate instance.
+fn report_peer(peer: OperatorIndex, has_duplicate: bool) -> Option<Effect> {
+    has_duplicate.then(|| Effect::Misbehaved(peer, "two programs use its node key".to_owned()))
+}
+
+impl PeerProtocol for PeerInfoHandle {
+    fn protocol(&self) -> (&'static str, usize) {
+        (PEERINFO_PROTOCOL, PEERINFO_FRAME_BYTES)
+    }
+
+    fn on_connected(&mut self, peer: OperatorIndex, node: &NodeContext<'_>) {
+        self.ask(peer, node);
+    }
+
+    fn on_request(
+        &mut self,
+        from: OperatorIndex,
+        question: &[u8],
+        reply: Reply,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        let links = node.host.links().into_iter().filter(|(_, link)| !link.addresses.is_empty());
+        let addresses = links.map(|(operator, link)| (operator, link.addresses)).collect();
+        let (answer, has_duplicate) = self.answer((from, question), addresses, clock::now(), node.identity);
+        reply.send(answer);
+        report_peer(from, has_duplicate)
+    }
+
+    fn on_reply(
+        &mut self,
+        from: OperatorIndex,
+        answer: &[u8],
+        rtt: Duration,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        let effect = match self.take((from, answer), clock::now(), rtt) {
+            Ok(ReceivedPeerInfo { info, offset_ms, has_duplicate }) => {
+                tracing::debug!(peer = %from, version = info.version, nickname = info.nickname, "peer");
+                for (operator, addresses) in &info.peer_addresses {
+                    node.host.store_shared_addresses(from, *operator, addresses);
+                }
+                let accusation = self.programs.record(from, (&info, offset_ms), node.spec);
+                node.status
+                    .send(ClusterEvent::Program(from, Box::new(facts::program(info, offset_ms, node.id))));
+                // A duplicate instance explains two votes.
+                report_peer(from, has_duplicate).or(accusation.map(Effect::Accuse))
+            }
+            Err(error) => {
+                tracing::debug!(peer = %from, %error, "invalid peerinfo");
+                None
+            }
+        };
+        self.report_duplicate_instance(node);
+        effect
+    }
+
+    fn on_minute(&mut self, node: &NodeContext<'_>) {
+        for peer in node.peers {
+            self.ask(*peer, node);
+        }
+        self.report_duplicate_instance(node);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::chain_spec;
+
+    use super::*;
+
+    const LOCK: LockHash = LockHash::new([3; 32]);
+    const MAYA: OperatorIndex = OperatorIndex::new(0).unwrap();
+    const SAM: OperatorIndex = OperatorIndex::new(1).unwrap();
+
+    fn key(of: OperatorIndex) -> NodeKey {
+        NodeKey::from_bytes(&[of.share().get(); 32]).unwrap()
+    }
+
+    fn at(seconds: u64) -> UnixMillis {
+        UnixMillis::new(1_700_000_000_000 + seconds * 1_000)
+    }
+
+    fn handle(me: OperatorIndex, started: u64) -> PeerInfoHandle {
+        with_builders(me, started, false)
+    }
+
+    fn with_builders(me: OperatorIndex, started: u64, builders: bool) -> PeerInfoHandle {
+        let operators = [MAYA, SAM].map(|of| key(of).public()).to_vec();
+        let instance = (at(started), [u8::try_from(started % 256).unwrap(); 16]);
+        let spec = chain_spec(ForkName::Electra, 32);
+        PeerInfoHandle::new((LOCK, me, operators), ("a name".into(), builders), &spec, instance)
+    }
+
+    /// Peerinfo as the node of this operator sends it with a request.
+    fn request(handle: &PeerInfoHandle, of: OperatorIndex, second: u64) -> Vec<u8> {
+        handle.info(at(second), &key(of), Vec::new(), BTreeMap::new())
+    }
+
+    /// Charon warns every minute while the settings differ.
+    #[tokio::test]
+    async fn peers_receive_the_real_setting_for_builders() {
+        for builders in [false, true] {
+            let sent = request(&with_builders(MAYA, 0, builders), MAYA, 1);
+            assert_eq!(PeerInfo::decode(&sent).unwrap().builder_api, builders);
+        }
+    }
+
+    /// Maya's node requests peerinfo from Sam's. Returns whether Sam's node sees a duplicate instance of
+    /// Maya's.
+    fn asks(maya: &mut PeerInfoHandle, sam: &mut PeerInfoHandle, second: u64) -> bool {
+        let question = request(maya, MAYA, second);
+        let (answer, twice) = sam.answer((MAYA, &question), BTreeMap::new(), at(second), &key(SAM));
+        let told = maya.take((SAM, &answer), at(second), Duration::from_millis(4)).unwrap();
+        assert!(!told.has_duplicate, "Sam has one instance");
+        twice
+    }
+
+    // Shows: copied-folder, duplicate-instance, two-copies
+    #[tokio::test]
+    async fn duplicate_instances_stop_until_only_the_newer_one_runs() {
+        let (mut sam, mut maya, mut copy) = (handle(SAM, 0), handle(MAYA, 0), handle(MAYA, 1_000));
+        let waits = |handle: &PeerInfoHandle, second| handle.gives_way(at(second)).is_some();
+        assert!(
+            !asks(&mut maya, &mut sam, 990) && !asks(&mut copy, &mut sam, 1_001),
+            "this looks like a restart"
+        );
+        assert!(!waits(&copy, 1_001));
+        assert!(asks(&mut maya, &mut sam, 1_050), "the older one still runs");
+        assert!(waits(&maya, 1_050), "the older one stops at once");
+        assert!(asks(&mut copy, &mut sam, 1_061));
+        assert!(waits(&copy, 1_061));
+        let quiet = quiet_ms(&chain_spec(ForkName::Electra, 32)) / 1_000;
+        for round in 0..=quiet / 60 + 1 {
+            asks(&mut maya, &mut sam, 1_110 + round * 60);
+            asks(&mut copy, &mut sam, 1_121 + round * 60);
+        }
+        let then = 1_130 + (quiet / 60 + 1) * 60;
+        assert!(waits(&maya, then) && !waits(&copy, then), "the newer one resumes");
+    }
+
+    // Shows: two-address-changes
+    #[tokio::test]
+    async fn operator_learns_the_addresses_of_the_others() {
+        let (mut sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
+        let priya = OperatorIndex::new(2).unwrap();
+        let addresses = BTreeMap::from([(priya, vec!["/ip4/203.0.113.7/tcp/3610".to_owned()])]);
+        let question = request(&maya, MAYA, 1);
+        let (answer, _) = sam.answer((MAYA, &question), addresses.clone(), at(1), &key(SAM));
+        let told = maya.take((SAM, &answer), at(1), Duration::ZERO).unwrap();
+        assert_eq!(told.info.peer_addresses, addresses);
+        assert!(PeerInfo::decode(&request(&sam, SAM, 2)).unwrap().peer_addresses.is_empty());
+    }
+
+    #[tokio::test]
+    async fn latest_time_of_the_peers_is_by_their_own_clocks() {
+        let (sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
+        for (sent, expected) in [(100, 100), (90, 100), (160, 160)] {
+            let answer = request(&sam, SAM, sent);
+            maya.take((SAM, &answer), at(9_000), Duration::ZERO).unwrap();
+            assert_eq!(maya.latest_time(), at(expected));
+        }
+    }
+
+    #[tokio::test]
+    async fn forged_duplicate_is_ignored_and_any_request_gets_a_reply() {
+        let (sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
+        // Sam's key signs a statement about a second instance of Maya's node.
+        let instance = InstanceId { started: at(50), number: [9; 16] };
+        let invented = Presence { instance, said: at(100) }.sign(LOCK, &key(SAM));
+        let answer = sam.info(at(100), &key(SAM), invented, BTreeMap::new());
+        maya.take((SAM, &answer), at(100), Duration::ZERO).unwrap();
+        assert!(maya.gives_way(at(101)).is_none());
+        for question in [&b""[..], b"no message", &[0xff; 40]] {
+            let (answer, twice) = maya.answer((SAM, question), BTreeMap::new(), at(100), &key(MAYA));
+            assert!(!twice && PeerInfo::decode(&answer).is_ok());
+        }
+    }
+}

@@ -1,0 +1,492 @@
+//! Switch from old key shares to new ones: exchanges the signed steps of all operators, and stops the key
+//! shares of this cluster when it is replaced.
+//!
+//! A cluster can be the new one of an earlier switch and the old one of a later switch.
+//! [`hearth_obol::change`] has the rules.
+
+mod steps;
+#[cfg(test)]
+pub(super) mod tests;
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_api::publish::Watcher;
+use hearth_api::updates::UpdateState;
+use hearth_api::view::NodeView;
+use hearth_beacon::BeaconNodes;
+use hearth_cluster::{OldGeneration, Replacement};
+use hearth_crypto::k1::NodePublicKey;
+use hearth_files::state::{SWITCH_STEPS, StateFile};
+use hearth_files::write::parent;
+use hearth_home::folder::LOCK;
+use hearth_home::{Installation, clock};
+use hearth_monitor::status::ClusterEvent;
+use hearth_obol::change::{Holding, Standing, SwitchAction, SwitchStep, next_action};
+use hearth_obol::wire::switch::{
+    OldCluster, SWITCH_FRAME_BYTES, SWITCH_PROTOCOL, SignedSwitch, SwitchRejection, old_lock_in,
+    switch_question,
+};
+use hearth_p2p::Reply;
+use hearth_runtime::UnwrittenContent;
+use hearth_types::{ChainSpec, Epoch, LockHash, OperatorIndex, UnixMillis};
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::task::TaskTracker;
+
+use super::{Effect, NodeContext, PeerProtocol, ProtocolEvent};
+use crate::startup_check::epoch_at;
+use steps::{Found, StoredSteps};
+
+/// Time between two checks of the disk.
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// Most epochs since the last finalized one. New key shares sign no source from before the switch, so they
+/// would have to wait while the chain does not finalize.
+const MOST_UNFINALIZED: u64 = 4;
+
+/// Result of a task.
+pub(crate) enum SwitchEvent {
+    /// State on disk, and whether a switch may begin.
+    Found(Box<Found>, bool),
+    /// Result of stopping the key shares of this cluster permanently, for the cluster with this lock.
+    Stopped(LockHash, io::Result<()>),
+}
+
+/// Switch that led to this cluster, or to an earlier one.
+struct Earlier {
+    steps: StoredSteps,
+    /// The old key shares, as of the last check of the disk.
+    old: OldGeneration,
+}
+
+impl Earlier {
+    /// First epoch that the new key shares may sign for. `None`: old ones may still sign.
+    fn starts_at(&self, spec: &ChainSpec) -> Option<Epoch> {
+        let lost = self.old.cluster.lost_until(clock::now()).into_iter().map(|lost| {
+            let from = epoch_at(spec, UnixMillis::new(lost.confirmed_ms)).next();
+            (lost.share.operator(), from)
+        });
+        self.steps.switch.switch().starts_without(lost)
+    }
+}
+
+/// Switch from this cluster to a new one.
+struct Later {
+    steps: StoredSteps,
+    holding: Holding,
+    /// Folder of the new cluster, if this operator has one.
+    folder: Option<PathBuf>,
+}
+
+/// State of this cluster's key shares.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum KeyShares {
+    InUse,
+    Stopping,
+    /// They could not be stopped. The next check of the disk allows another attempt.
+    NotStopped,
+    /// They have stopped permanently, for the cluster with this lock.
+    Stopped(LockHash),
+}
+
+/// All switches that concern a cluster.
+pub(crate) struct SwitchBook {
+    folder: PathBuf,
+    installation: Arc<Installation>,
+    /// Asked whether the chain finalizes.
+    beacon: Option<Arc<BeaconNodes>>,
+    /// State of this node.
+    view: Option<Watcher>,
+    /// Whether a validator client has the key shares.
+    has_client: bool,
+    /// This cluster, as the old one of a switch.
+    cluster: OldCluster,
+    /// Earlier switches, newest first.
+    before: Vec<Earlier>,
+    /// Switches to later clusters, in the order that [`next_action`] needs.
+    after: Vec<Later>,
+    /// Whether an operator with the files of the new cluster has replied with the stop of this one.
+    is_confirmed: bool,
+    /// Peers that have rejected this node.
+    rejecting: BTreeSet<OperatorIndex>,
+    /// Earlier clusters whose key shares this operator has destroyed, newest first.
+    destroyed: watch::Sender<Vec<LockHash>>,
+    /// Requests with new steps that wait for a reply. Closed, so that [`Self::reported`] can end.
+    unanswered: TaskTracker,
+    key_shares: KeyShares,
+    polled: Instant,
+}
+
+impl SwitchBook {
+    /// Loads the stored steps.
+    pub(super) fn in_folder(
+        folder: &Path,
+        installation: &Arc<Installation>,
+        cluster: OldCluster,
+        has_client: bool,
+    ) -> Self {
+        let earlier = |old: OldGeneration| {
+            let steps = StoredSteps::new(old.switch()?, Some(StateFile::raw(parent(&old.steps), SWITCH_STEPS)));
+            Some(Earlier { steps, old })
+        };
+        let mut book = Self {
+            folder: folder.to_owned(),
+            installation: Arc::clone(installation),
+            beacon: None,
+            view: None,
+            has_client,
+            before: OldGeneration::all(folder).into_iter().filter_map(earlier).collect(),
+            after: Vec::new(),
+            is_confirmed: false,
+            rejecting: BTreeSet::new(),
+            cluster,
+            destroyed: watch::Sender::default(),
+            unanswered: TaskTracker::new(),
+            key_shares: KeyShares::InUse,
+            polled: Instant::now(),
+        };
+        book.unanswered.close();
+        book.update(Found::read(folder, book.cluster.lock), false);
+        book
+    }
+
+    /// Sets the beacon nodes and the view of this node. No switch begins without them.
+    pub(crate) fn follow(&mut self, beacon: Arc<BeaconNodes>, view: Watcher) {
+        (self.beacon, self.view) = (Some(beacon), Some(view));
+    }
+
+    /// First epoch that these key shares may sign for. `None`: those of an earlier generation may still sign.
+    pub(crate) fn first_epoch(&self, spec: &ChainSpec) -> Option<Epoch> {
+        self.before
+            .iter()
+            .try_fold(Epoch::default(), |first, earlier| Some(first.max(earlier.starts_at(spec)?)))
+    }
+
+    /// Node keys of the operators who have left, while the new key shares wait. Their stops count too.
+    pub(crate) fn guests(&self, spec: &ChainSpec) -> Vec<NodePublicKey> {
+        let waiting = self.before.first().filter(|earlier| earlier.starts_at(spec).is_none());
+        let old = waiting.iter().flat_map(|earlier| &earlier.steps.switch.old().operators);
+        old.filter(|key| !self.cluster.operators.contains(key)).copied().collect()
+    }
+
+    /// Number of key shares that can still exist, by the lock of each earlier cluster.
+    pub(crate) fn alive(&self) -> impl Iterator<Item = (LockHash, usize)> + '_ {
+        self.before.iter().map(|earlier| (earlier.old.lock(), earlier.steps.switch.switch().alive()))
+    }
+
+    /// Subscribes to the earlier clusters whose key shares this operator has destroyed, newest first.
+    pub(crate) fn destroyed(&self) -> watch::Receiver<Vec<LockHash>> {
+        self.destroyed.subscribe()
+    }
+
+    /// Whether peers have not replied to new steps yet.
+    pub(crate) fn is_reporting(&self) -> bool {
+        !self.unanswered.is_empty()
+    }
+
+    /// Whether all reachable peers have replied to all steps that this node knows.
+    pub(crate) fn has_reported_all(&self) -> bool {
+        !self.is_reporting() && self.known().all(StoredSteps::is_published)
+    }
+
+    /// Whether this cluster must not end yet, because the others may wait for the stop of this operator. Without the
+    /// files of the new cluster, nothing here could send it after a restart.
+    pub(crate) fn awaits_confirmation(&self) -> bool {
+        let is_followed = |later: &&Later| self.key_shares == KeyShares::Stopped(later.steps.switch.new_lock());
+        let without_files = self.after.iter().find(is_followed).filter(|later| later.folder.is_none());
+        // A new cluster accepts this node only while it waits.
+        without_files.is_some_and(|later| {
+            !self.is_confirmed && self.rejecting.len() <= later.steps.switch.switch().tolerated()
+        })
+    }
+
+    /// Notes that a peer rejects this node.
+    pub(crate) fn note_rejection(&mut self, peer: OperatorIndex) {
+        if self.key_shares != KeyShares::InUse {
+            self.rejecting.insert(peer);
+        }
+    }
+
+    /// Waits until all reachable peers have replied to new steps. Dropping the future is safe.
+    pub(crate) fn reported(&self) -> impl Future<Output = ()> {
+        self.unanswered.wait()
+    }
+
+    fn known(&self) -> impl Iterator<Item = &StoredSteps> + '_ {
+        let before = self.before.iter().map(|earlier| &earlier.steps);
+        before.chain(self.after.iter().map(|later| &later.steps))
+    }
+
+    fn update(&mut self, found: Found, is_good_time: bool) {
+        for Earlier { old, .. } in &mut self.before {
+            if let Some(stored) = found.earlier.iter().find(|stored| stored.lock() == old.lock()) {
+                old.clone_from(stored);
+            }
+        }
+        let destroyed = found.earlier.iter().filter(|old| old.is_destroyed()).map(OldGeneration::lock);
+        self.destroyed.send_replace(destroyed.collect());
+        let mut known = std::mem::take(&mut self.after);
+        let has_files = |lock| found.changes.iter().any(|change| change.switch.new_lock() == lock);
+        let is_unknown =
+            |later: &mut Later| later.folder.is_none() && !has_files(later.steps.switch.new_lock());
+        self.after.extend(known.extract_if(.., is_unknown));
+        for change in found.changes {
+            let may_agree = is_good_time && (change.previous.client_cleared || !self.has_client);
+            let holding = if change.is_set_aside { Holding::SetAside } else { Holding::Latest { may_agree } };
+            // Its latest steps may not be on disk yet.
+            let same = known.extract_if(.., |later| later.folder.as_ref() == Some(&change.folder)).next();
+            let steps =
+                same.map_or_else(|| StoredSteps::in_folder(change.switch, &change.folder), |later| later.steps);
+            self.after.push(Later { steps, holding, folder: Some(change.folder) });
+        }
+    }
+
+    pub(super) fn handle(&mut self, event: SwitchEvent, node: &NodeContext<'_>) -> Option<Effect> {
+        // The duties of this epoch may be in progress.
+        let first = epoch_at(node.spec, clock::now()).next();
+        match event {
+            SwitchEvent::Found(found, _) if found.has_rival => {
+                tracing::warn!("operators follow another change, restarting");
+                return Some(Effect::Restart(first));
+            }
+            SwitchEvent::Found(found, is_good_time) => self.update(*found, is_good_time),
+            SwitchEvent::Stopped(by, Ok(())) => {
+                self.key_shares = KeyShares::Stopped(by);
+                for Later { steps, folder, .. } in &mut self.after {
+                    if steps.switch.new_lock() != by {
+                        continue;
+                    }
+                    if folder.is_some() {
+                        tracing::warn!("key shares of this cluster were replaced and have stopped, restarting");
+                    } else {
+                        tracing::warn!(
+                            "key shares of this cluster were replaced, and this node has no new ones"
+                        );
+                    }
+                    // Before the restart, because operators that leave are only in this cluster.
+                    steps.report(SwitchStep::Stopped(first), node.identity);
+                }
+                return Some(Effect::Restart(first));
+            }
+            SwitchEvent::Stopped(_, Err(error)) => {
+                self.key_shares = KeyShares::NotStopped;
+                tracing::error!(%error, "cannot stop replaced key shares, trying again");
+            }
+        }
+        None
+    }
+
+    /// Takes the next step towards a later cluster.
+    fn act(&mut self, node: &NodeContext<'_>) {
+        // After another change, this owner could not confirm that the key share of an operator that left is lost.
+        let may_sign = self.first_epoch(node.spec).is_some();
+        let standing = |later: &Later| {
+            let holding = match later.holding {
+                Holding::Latest { may_agree } => Holding::Latest { may_agree: may_agree && may_sign },
+                other => other,
+            };
+            Standing::of(later.steps.switch.switch(), node.me, holding, next_epoch(node.spec))
+        };
+        let Some((position, action)) = next_action(&self.after.iter().map(standing).collect::<Vec<_>>()) else {
+            return;
+        };
+        let Some(later) = self.after.get_mut(position) else { return };
+        match action {
+            SwitchAction::Report(step) => {
+                if let Err(error) = later.steps.store_and_report(step, node.identity) {
+                    tracing::error!(%error, "cannot store steps of the switch");
+                    later.holding = Holding::Latest { may_agree: false };
+                }
+            }
+            SwitchAction::Stop => self.stop(position, node),
+        }
+    }
+
+    /// Stops the key shares of this cluster permanently, for the change at this position. Its steps are stored first,
+    /// because the others need their certificate after a restart.
+    fn stop(&mut self, position: usize, node: &NodeContext<'_>) {
+        let Some(Later { steps, holding, folder }) = self.after.get_mut(position) else { return };
+        let lock = folder.as_ref().filter(|_| *holding != Holding::SetAside).map(|folder| folder.join(LOCK));
+        let (by, steps) = (steps.switch.new_lock(), steps.content());
+        self.key_shares = KeyShares::Stopping;
+        let (cluster, share, from) = (self.cluster.lock, node.me.share(), next_epoch(node.spec));
+        let replacement = Replacement { cluster, share, by, from, destroyed: false };
+        let (folder, installation) = (self.folder.clone(), Arc::clone(&self.installation));
+        let results = node.results.clone();
+        node.tasks.spawn_blocking(move || {
+            let stop = || {
+                // The owner may have set the change aside a moment ago.
+                lock.map(std::fs::metadata).transpose()?;
+                steps.map(UnwrittenContent::write).transpose()?;
+                replacement.store(&folder, &installation)
+            };
+            let _stopping = results.blocking_send(ProtocolEvent::Switch(SwitchEvent::Stopped(by, stop())));
+        });
+    }
+
+    /// Looks for a new change, and for key shares that the owner has destroyed.
+    fn poll(&mut self, node: &NodeContext<'_>) {
+        if self.key_shares == KeyShares::NotStopped {
+            self.key_shares = KeyShares::InUse;
+        }
+        let (folder, lock, beacon) = (self.folder.clone(), self.cluster.lock, self.beacon.clone());
+        let (spec, results) = (Arc::clone(node.spec), node.results.clone());
+        let is_proven = self.view.as_mut().is_some_and(|view| is_proven(&view.current()));
+        node.tasks.spawn(async move {
+            let found = tokio::task::spawn_blocking(move || Found::read(&folder, lock)).await;
+            let Ok(found) = found else { return };
+            let is_good_time = is_proven
+                && found.changes.iter().any(|change| !change.is_set_aside)
+                && finalizes(beacon, &spec).await;
+            let found = SwitchEvent::Found(Box::new(found), is_good_time);
+            let _stopping = results.send(ProtocolEvent::Switch(found)).await;
+        });
+    }
+
+    /// Adds the steps in a message. Returns them if they are about this cluster.
+    fn receive(
+        &mut self,
+        message: &[u8],
+        node: &NodeContext<'_>,
+    ) -> Result<Option<SignedSwitch>, SwitchRejection> {
+        let now = epoch_at(node.spec, clock::now());
+        let before = self.before.iter_mut().map(|earlier| &mut earlier.steps);
+        for steps in before.chain(self.after.iter_mut().map(|later| &mut later.steps)) {
+            steps.receive(message, now)?;
+        }
+        let Some(received) = SignedSwitch::unexpected(self.cluster.clone(), message, now)? else {
+            return Ok(None);
+        };
+        // This operator may have left the cluster, or lost the files of the new one.
+        let is_known =
+            |later: &Later| later.folder.is_none() || later.steps.switch.new_lock() == received.new_lock();
+        if received.switch().is_replaced() && !self.after.iter().any(is_known) {
+            let steps = StoredSteps::new(received.clone(), None);
+            self.after.insert(0, Later { steps, holding: Holding::Nothing, folder: None });
+        }
+        let mut without_files = self.after.iter().filter(|later| later.folder.is_none());
+        self.is_confirmed |= without_files.any(|later| !later.steps.switch.switch().needs(node.me));
+        Ok(Some(received))
+    }
+
+    /// Numbers of the operators in this cluster whose old key shares keep the new ones from signing.
+    fn awaited(&self) -> Vec<u8> {
+        let mut awaited = BTreeSet::new();
+        for Earlier { steps: StoredSteps { switch, .. }, old } in &self.before {
+            for operator in old.cluster.awaited(switch.switch(), clock::now()) {
+                let key = switch.old().operators.get(operator.position());
+                let number = (1..).zip(&self.cluster.operators).find(|(_, known)| Some(*known) == key);
+                awaited.extend(number.map(|(number, _)| number));
+            }
+        }
+        awaited.into_iter().collect()
+    }
+
+    /// All steps about the key shares of this cluster or of an earlier one, if this operator has the files of the
+    /// next one.
+    fn steps_of(&self, old: LockHash) -> Option<&SignedSwitch> {
+        let before = self.before.iter().map(|earlier| &earlier.steps.switch);
+        let latest = self.after.last().filter(|later| later.folder.is_some());
+        before.chain(latest.map(|later| &later.steps.switch)).find(|switch| switch.old().lock == old)
+    }
+}
+
+/// Epoch for which the old key shares would sign next. Half a slot earlier, because duties begin with the slot.
+fn next_epoch(spec: &ChainSpec) -> Epoch {
+    epoch_at(spec, clock::now().saturating_add(spec.slot_ms() / 2))
+}
+
+/// Whether this version stays. During its trial, an earlier one can return, and could let the new key shares
+/// sign while old ones still do.
+fn is_proven(view: &NodeView) -> bool {
+    !matches!(view.node.updates.state, UpdateState::Trial { .. })
+}
+
+/// Whether the chain finalizes.
+async fn finalizes(beacon: Option<Arc<BeaconNodes>>, spec: &ChainSpec) -> bool {
+    let Some(beacon) = beacon else { return false };
+    let finalized = beacon.finalized_slot().await.map(|slot| spec.epoch_of(slot));
+    finalized.is_some_and(|epoch| epoch.saturating_add(MOST_UNFINALIZED) >= epoch_at(spec, clock::now()))
+}
+
+impl PeerProtocol for SwitchBook {
+    fn protocol(&self) -> (&'static str, usize) {
+        (SWITCH_PROTOCOL, SWITCH_FRAME_BYTES)
+    }
+
+    /// Sends all known steps, and asks for those of a change that this node does not know. Charon does not
+    /// support this protocol.
+    fn on_connected(&mut self, peer: OperatorIndex, node: &NodeContext<'_>) {
+        for steps in self.known() {
+            node.request(peer, SWITCH_PROTOCOL, steps.switch.write());
+        }
+        if self.after.is_empty() {
+            node.request(peer, SWITCH_PROTOCOL, switch_question(self.cluster.lock));
+        }
+    }
+
+    /// Repeats the exchange while a switch waits for a step, because a message can be lost without a lost
+    /// connection.
+    fn on_minute(&mut self, node: &NodeContext<'_>) {
+        node.status.send(ClusterEvent::AwaitedOperators(self.awaited()));
+        if !self.after.is_empty() || self.first_epoch(node.spec).is_none() {
+            node.peers.iter().for_each(|peer| self.on_connected(*peer, node));
+        }
+    }
+
+    /// Replies with all known steps about the same cluster.
+    fn on_request(
+        &mut self,
+        from: OperatorIndex,
+        question: &[u8],
+        reply: Reply,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        let received = self.receive(question, node);
+        if let Some(switch) = old_lock_in(question).and_then(|old| self.steps_of(old)) {
+            reply.send(switch.write());
+        }
+        received.err().map(|rejection| Effect::reject(from, SWITCH_PROTOCOL, &rejection))
+    }
+
+    fn on_reply(
+        &mut self,
+        from: OperatorIndex,
+        answer: &[u8],
+        _: Duration,
+        node: &NodeContext<'_>,
+    ) -> Option<Effect> {
+        match self.receive(answer, node) {
+            // Only operators with the new files reply with steps.
+            Ok(theirs) => {
+                let has_stop =
+                    |theirs: SignedSwitch| theirs.switch().stopped().any(|stopped| stopped == node.me);
+                self.is_confirmed |= theirs.is_some_and(has_stop);
+                None
+            }
+            Err(rejection) => Some(Effect::reject(from, SWITCH_PROTOCOL, &rejection)),
+        }
+    }
+
+    fn on_turn(&mut self, node: &NodeContext<'_>) {
+        if self.polled.elapsed() >= POLL_INTERVAL {
+            self.polled = Instant::now();
+            self.poll(node);
+        }
+        for Earlier { steps, old } in &mut self.before {
+            if let Some(epoch) = old.cluster.stopped.filter(|_| old.cluster.was_member) {
+                let step =
+                    if old.is_destroyed() { SwitchStep::Destroyed(epoch) } else { SwitchStep::Stopped(epoch) };
+                steps.report(step, node.identity);
+            }
+            steps.publish(node, &self.unanswered);
+        }
+        if self.key_shares == KeyShares::InUse {
+            self.act(node);
+        }
+        self.after.iter_mut().for_each(|later| later.steps.publish(node, &self.unanswered));
+    }
+}

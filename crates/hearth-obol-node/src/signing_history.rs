@@ -1,0 +1,247 @@
+//! Signing history of a running node, accessed between duties.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_api::commands::ResumeReply;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::slashing::{
+    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
+};
+use hearth_cluster::ClusterKeys;
+use hearth_cluster::slashing_data::{
+    SlashingDataError, check_chain, first_in_the_future, read, rename, summarize, write,
+};
+use hearth_home::clock;
+use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
+use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
+use hearth_text::text;
+use hearth_types::{ChainSpec, UnixMillis};
+use tokio::sync::{Mutex, mpsc, oneshot};
+
+use crate::signing::Work;
+use crate::task_result::{GateEvent, TaskResult};
+
+/// Sends requests of the owner to the signer.
+pub struct RecordHandle {
+    /// Weak, so that requests do not keep the signer alive.
+    thread: WeakMailbox<Work>,
+    /// Event loop, which receives decisions of the owner.
+    driver: Mailbox<TaskResult>,
+    /// Database of the signing history.
+    path: PathBuf,
+    keys: Arc<ClusterKeys>,
+    spec: Arc<ChainSpec>,
+    /// Allows one request at a time, so that together they take no longer than one.
+    turn: Mutex<()>,
+}
+
+impl RecordHandle {
+    pub(crate) fn new(
+        thread: mpsc::WeakSender<Work>,
+        driver: mpsc::Sender<TaskResult>,
+        path: PathBuf,
+        keys: Arc<ClusterKeys>,
+        spec: Arc<ChainSpec>,
+    ) -> Self {
+        Self { thread: thread.into(), driver: driver.into(), path, keys, spec, turn: Mutex::const_new(()) }
+    }
+
+    pub async fn slashing(&self) -> Result<SlashingReply, UiError> {
+        let (validators, path) = (self.ask(Summarize {}).await?, self.path.clone());
+        run_blocking(move || Ok::<_, UiError>(summarize(validators, &path))).await
+    }
+
+    /// Resumes signing after a slashing or after foreign signatures, by decision of the owner.
+    ///
+    /// Errors: some validators stay stopped, because SSV Network runs them or may run them.
+    pub async fn resume(&self) -> Result<ResumeReply, UiError> {
+        let resumed = |reply| TaskResult::Gate(GateEvent::Resumed(reply));
+        let StillStopped { validators, are_registered } = self.driver.request(resumed).await?;
+        if validators.is_empty() {
+            return Ok(ResumeReply {});
+        }
+        let n = validators.len();
+        let (message, remedy) = if are_registered {
+            (text!("resume.registered", n), text!("resume.registeredRemedy"))
+        } else {
+            (text!("resume.unread", n), text!("resume.unreadRemedy"))
+        };
+        let stake = text!("resume.stake");
+        Err(UiError { message, stake, remedy, ..UiError::new(ErrorCode::NotReady, None) })
+    }
+
+    pub async fn export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
+        let SlashingExportRequest { cluster: _, path, keys, complete } = request;
+        let (path, cluster) = (absolute(&path)?, Arc::clone(&self.keys));
+        let interchange = self.ask(Export { complete }).await?;
+        run_blocking(move || write(&path, &rename(interchange, &cluster, keys))).await
+    }
+
+    pub async fn import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
+        let SlashingImportRequest { cluster: _, path, confirmed } = request;
+        let (path, cluster) = (absolute(&path)?, Arc::clone(&self.keys));
+        let chain = self.spec.genesis_validators_root;
+        let foreign = run_blocking(move || {
+            let foreign = read(&path, &cluster)?;
+            check_chain(&path, foreign.chain(), Some(chain)).map(|()| foreign)
+        })
+        .await?;
+        let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
+        Ok(foreign.effect(self.ask(Import { file, confirmed }).await?, confirmed))
+    }
+
+    /// Sends a request to the signer when no duty is due. Dropping the future before that cancels it.
+    async fn ask<A: Send + 'static, E: Into<SlashingDataError> + Send + 'static>(
+        &self,
+        request: impl Request<Reply = Result<A, E>> + Send + 'static,
+    ) -> Result<A, UiError> {
+        let _turn = self.turn.lock().await;
+        until_quiet(&self.spec).await;
+        let command = |reply: oneshot::Sender<_>| {
+            Work::new(request, move |answer| {
+                let _unheard = reply.send(answer);
+            })
+        };
+        let reply: Result<A, E> = self.thread.request(command).await?;
+        Ok(reply.map_err(Into::<SlashingDataError>::into)?)
+    }
+}
+
+/// Waits until no duty is due.
+pub(crate) async fn until_quiet(spec: &ChainSpec) {
+    loop {
+        let wait = quiet_from(spec, clock::now());
+        if wait.is_zero() {
+            return;
+        }
+        tokio::time::sleep(wait).await;
+    }
+}
+
+/// Whether no duty is due.
+pub(crate) fn is_quiet(spec: &ChainSpec, now: UnixMillis) -> bool {
+    quiet_from(spec, now).is_zero()
+}
+
+/// Time until a peer's query is answered: after the attestations of this slot, if they are signed about now.
+/// The peer waits longer.
+pub(crate) fn reply_delay(spec: &ChainSpec, now: UnixMillis) -> Duration {
+    let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
+    reply_delay_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
+}
+
+/// Attestations are due after a third of the slot, and from Gloas on after a quarter.
+fn reply_delay_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
+    let (from, to) = (slot_ms / 4, slot_ms / 2);
+    Duration::from_millis(if (from..to).contains(&into_slot_ms) { to - into_slot_ms } else { 0 })
+}
+
+/// Time until no duty is due. Before genesis there is none.
+fn quiet_from(spec: &ChainSpec, now: UnixMillis) -> Duration {
+    let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
+    quiet_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
+}
+
+/// Time until the quiet part of a slot. It is the second half, after the attestation is signed, without the
+/// last twelfth, so that the work ends before the next duty.
+fn quiet_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
+    let (from, to) = (slot_ms / 2, slot_ms - slot_ms / 12);
+    Duration::from_millis(match into_slot_ms {
+        early if early < from => from - early,
+        quiet if quiet < to => 0,
+        late => slot_ms.saturating_sub(late) + from,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn history_is_accessed_late_in_a_slot_but_not_at_its_end() {
+        for (into_ms, wait_ms) in
+            [(0, 6_000), (5_999, 1), (6_000, 0), (10_999, 0), (11_000, 7_000), (11_999, 6_001)]
+        {
+            assert_eq!(quiet_in(into_ms, 12_000), Duration::from_millis(wait_ms), "{into_ms} ms into the slot");
+        }
+    }
+
+    #[test]
+    fn peers_get_no_reply_while_attestations_are_signed() {
+        for (into_ms, wait_ms) in
+            [(0, 0), (2_999, 0), (3_000, 3_000), (4_000, 2_000), (5_999, 1), (6_000, 0), (11_999, 0)]
+        {
+            let delay = reply_delay_in(into_ms, 12_000);
+            assert_eq!(delay, Duration::from_millis(wait_ms), "{into_ms} ms into the slot");
+            assert!(delay < hearth_p2p::Timing::default().responder, "the peer still waits");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn requests_reach_the_signing_thread_without_keeping_it_alive() {
+        use hearth_api::slashing::RecordKeys;
+        use hearth_slashing::{Interchange, SignedAttestation, SigningHistory, SlashingDb};
+        use hearth_testkit::chain_spec;
+        use hearth_types::{Epoch, ForkName, ValidatorPubkey};
+
+        let folder = tempfile::tempdir().unwrap();
+        let (validator, share_key) = (ValidatorPubkey::new([1; 48]), [3; 48]);
+        let keys = ClusterKeys::new([validator].into(), [(share_key, validator)].into());
+        let spec = Arc::new(chain_spec(ForkName::Electra, 32));
+        let record = SlashingDb::in_memory(spec.genesis_validators_root).unwrap();
+        let signer = hearth_signer::Signer::new(hearth_signer::Keyring::new([]), record);
+        let (results, _none) = mpsc::channel(1);
+        let driver = results.clone();
+        let installation = hearth_home::Installation::at(folder.path().join("state"));
+        let share = hearth_types::ShareIndex::new(1).unwrap();
+        let marker = crate::rollback_marker::RollbackMarkerFile::of(
+            &installation,
+            hearth_types::LockHash::new([1; 32]),
+            share,
+        )
+        .unwrap();
+        let cluster = crate::signing::SigningCluster { results, marker, spec: Arc::clone(&spec) };
+        let thread = crate::signing::SigningThread::of(signer, folder.path(), cluster).unwrap();
+        let handle = RecordHandle::new(
+            thread.others(),
+            driver,
+            folder.path().join("slashing.sqlite"),
+            Arc::new(keys),
+            spec,
+        );
+
+        assert_eq!(handle.slashing().await.unwrap(), SlashingReply::default());
+        let file = folder.path().join("in.json");
+        let history = SigningHistory {
+            pubkey: validator,
+            signed_blocks: Vec::new(),
+            signed_attestations: vec![SignedAttestation {
+                source_epoch: Epoch::new(4),
+                target_epoch: Epoch::new(5),
+                signing_root: None,
+            }],
+        };
+        let signed = Interchange::new(handle.spec.genesis_validators_root, vec![history]);
+        write(&file, &signed).unwrap();
+        let request =
+            |confirmed| SlashingImportRequest { cluster: None, path: file.display().to_string(), confirmed };
+        assert!(!handle.import(request(false)).await.unwrap().imported);
+        assert!(handle.import(request(true)).await.unwrap().imported);
+        let relative = SlashingExportRequest {
+            cluster: None,
+            path: "out.json".into(),
+            keys: RecordKeys::Validators,
+            complete: false,
+        };
+        assert_eq!(handle.export(relative).await.unwrap_err().code, ErrorCode::ValueRefused);
+        let out = folder.path().join("out.json").display().to_string();
+        let export =
+            SlashingExportRequest { cluster: None, path: out, keys: RecordKeys::Shares, complete: true };
+        assert_eq!(handle.export(export).await.unwrap().validators, 1);
+
+        thread.close().await.unwrap();
+        assert_eq!(handle.slashing().await.unwrap_err().code, ErrorCode::NotReady);
+    }
+}

@@ -1,0 +1,275 @@
+//! Checks that validators have stopped elsewhere, before operators of SSV Network get their key shares.
+//!
+//! Two signers with one key get it slashed. The owner stops the old one and exports its signing history, and
+//! the chain shows that it is silent.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use hearth_beacon::REWARDS_FINAL_AFTER;
+use hearth_cluster::slashing_data::{SlashingDataError, check_chain, read_file};
+use hearth_cluster::{ClusterFileError, read_lock};
+use hearth_home::clock;
+use hearth_home::folder::{LOCK, cluster_folders};
+use hearth_slashing::Interchange;
+use hearth_ssv::contract::SsvNetwork;
+use hearth_text::text;
+use hearth_types::{Epoch, UnixMillis, ValidatorPubkey};
+use thiserror::Error;
+
+use super::duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
+
+/// Epochs without an attestation after which a validator has stopped.
+const SILENT_EPOCHS: u64 = 2;
+
+/// Evidence that validators have stopped.
+#[derive(Clone, Copy, Debug)]
+pub struct Handover<'a> {
+    /// Data directory of this node.
+    pub home: &'a Path,
+    /// Signing history of the program that ran the validators.
+    pub history: EarlierHistory<'a>,
+    /// URLs of beacon nodes.
+    pub beacon_nodes: &'a [String],
+    /// Network of the operators.
+    pub network: SsvNetwork,
+}
+
+/// Signing history from before the handover.
+#[derive(Clone, Copy, Debug)]
+pub enum EarlierHistory<'a> {
+    /// The owner has not chosen a file.
+    Missing,
+    /// Slashing protection file (EIP-3076).
+    File(&'a Path),
+    /// Operators of SSV Network ran the validators and keep it, so there is no file.
+    WithOperators,
+}
+
+/// Reason why operators must not get key shares yet. Nothing was written.
+#[derive(Debug, Error)]
+pub enum HandoverError {
+    /// A cluster of this node has the validator.
+    #[error("{}", text!(
+        "ssv.handover.ownCluster", validator = validator.abbreviated(), folder = folder.display()
+    ))]
+    OwnCluster {
+        /// The validator.
+        validator: ValidatorPubkey,
+        /// Folder of the cluster.
+        folder: PathBuf,
+    },
+    /// The data directory or a cluster lock in it is unreadable, so a cluster may have one of the validators.
+    #[error("{}", text!("ssv.handover.unreadable", path = path.display(), source))]
+    Unreadable {
+        /// The folder or file.
+        path: PathBuf,
+        /// Why.
+        source: io::Error,
+    },
+    /// The duties of the validators are unknown.
+    #[error(transparent)]
+    Duties(#[from] DutiesError),
+    /// The validator has no duties after its exit.
+    #[error("{}", text!("ssv.handover.exited", validator = .0.abbreviated()))]
+    Exited(ValidatorPubkey),
+    /// The owner gave no signing history.
+    #[error("{}", text!("ssv.handover.noHistory"))]
+    NoHistory,
+    /// The signing history is not usable.
+    #[error(transparent)]
+    History(#[from] SlashingDataError),
+    /// The signing history lacks a validator.
+    #[error("{}", text!("ssv.handover.unlisted", validator = .0.abbreviated()))]
+    Unlisted(ValidatorPubkey),
+    /// The validator signed recently.
+    #[error("{}", text!(
+        "ssv.handover.signed",
+        validator = validator.abbreviated(),
+        at = clock::time_of_day(*ready, clock::now())
+    ))]
+    Signed {
+        /// The validator.
+        validator: ValidatorPubkey,
+        /// Time from which it has been silent for long enough, if it signs nothing from now on.
+        ready: UnixMillis,
+    },
+    /// The validator attested after the signing history was exported.
+    #[error("{}", text!("ssv.handover.outdated", validator = .0.abbreviated()))]
+    Outdated(ValidatorPubkey),
+}
+
+/// Checks that no other program signs for these validators. Those without duties so far need no evidence.
+///
+/// Blocks, and must not be called from a task of an async runtime.
+pub fn check_handover(validators: &[ValidatorPubkey], handover: Handover<'_>) -> Result<(), HandoverError> {
+    let Handover { home, history, beacon_nodes, network } = handover;
+    check_own_clusters(home, validators)?;
+    let report = latest_duties(validators, beacon_nodes, network)?;
+    let exited = report.validators.iter().find(|duties| duties.state == ChainState::Exited);
+    if let Some(ValidatorDuties { validator, .. }) = exited {
+        return Err(HandoverError::Exited(*validator));
+    }
+    if report.validators.iter().all(|duties| duties.state != ChainState::Active) {
+        return Ok(());
+    }
+    let signed = match history {
+        EarlierHistory::Missing => return Err(HandoverError::NoHistory),
+        EarlierHistory::File(path) => {
+            let (history, expected) = (read_file(path)?, report.spec.genesis_validators_root);
+            check_chain(path, history.metadata.genesis_validators_root, Some(expected))?;
+            Some(latest_targets(&history))
+        }
+        EarlierHistory::WithOperators => None,
+    };
+    check_silence(&report, signed.as_ref())
+}
+
+/// Checks that no cluster of the node with this data directory has one of the validators.
+pub fn check_own_clusters(home: &Path, validators: &[ValidatorPubkey]) -> Result<(), HandoverError> {
+    let unreadable = |source| HandoverError::Unreadable { path: home.to_owned(), source };
+    for folder in cluster_folders(home).map_err(unreadable)? {
+        let lock = match read_lock(&folder.join(LOCK)) {
+            Ok(lock) => lock,
+            // The node may run as another user, who can read it.
+            Err(ClusterFileError::Unreadable { path, source })
+                if source.kind() != io::ErrorKind::InvalidData =>
+            {
+                return Err(HandoverError::Unreadable { path, source });
+            }
+            // With a damaged lock, the node cannot sign either.
+            Err(_) => continue,
+        };
+        let has = |validator: &&ValidatorPubkey| {
+            lock.validators.iter().any(|known| known.public_key.as_slice() == validator.as_bytes().as_slice())
+        };
+        if let Some(validator) = validators.iter().find(has) {
+            return Err(HandoverError::OwnCluster { validator: *validator, folder });
+        }
+    }
+    Ok(())
+}
+
+/// Target epoch of the latest attestation of each validator.
+fn latest_targets(history: &Interchange) -> BTreeMap<ValidatorPubkey, Epoch> {
+    let mut latest: BTreeMap<ValidatorPubkey, Epoch> = BTreeMap::new();
+    for signed in &history.data {
+        let target = signed.signed_attestations.iter().map(|signed| signed.target_epoch).max();
+        let known = latest.entry(signed.pubkey).or_default();
+        *known = (*known).max(target.unwrap_or_default());
+    }
+    latest
+}
+
+/// Checks that all active validators are silent, and that their signing history is complete, if there is one.
+fn check_silence(
+    report: &DutyReport,
+    signed: Option<&BTreeMap<ValidatorPubkey, Epoch>>,
+) -> Result<(), HandoverError> {
+    let DutyReport { spec, now, validators } = report;
+    let active = validators.iter().filter(|duties| duties.state == ChainState::Active);
+    let mut latest: Option<(Epoch, ValidatorPubkey)> = None;
+    for ValidatorDuties { validator, attested, .. } in active {
+        let recorded = match signed {
+            Some(signed) => Some(*signed.get(validator).ok_or(HandoverError::Unlisted(*validator))?),
+            None => None,
+        };
+        let on_chain = attested.iter().find(|(_, attested)| *attested).map(|(epoch, _)| *epoch);
+        let known = u64::try_from(attested.len()).unwrap_or(u64::MAX);
+        // A validator that was activated just now may have attested already.
+        let last = if known < SILENT_EPOCHS { *now } else { on_chain.max(recorded).unwrap_or_default() };
+        let ready = last.saturating_add(SILENT_EPOCHS + REWARDS_FINAL_AFTER);
+        if ready > *now {
+            latest = latest.max(Some((ready, *validator)));
+        } else if recorded.is_some() && on_chain > recorded {
+            return Err(HandoverError::Outdated(*validator));
+        }
+    }
+    match latest {
+        Some((ready, validator)) => {
+            Err(HandoverError::Signed { validator, ready: spec.slot_start(spec.first_slot(ready)) })
+        }
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::chain_spec;
+    use hearth_types::ForkName;
+
+    use super::*;
+
+    const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
+    const NOW: u64 = 100;
+
+    /// Report in epoch 100, with the result of the epochs 98, 97, 96 …
+    fn report(state: ChainState, attested: &[bool]) -> DutyReport {
+        let epochs = (0..).map(|back| Epoch::new(NOW - 2 - back));
+        let attested = epochs.zip(attested.iter().copied()).collect();
+        let duties = ValidatorDuties { validator: VALIDATOR, state, attested };
+        DutyReport { spec: chain_spec(ForkName::Electra, 32), now: Epoch::new(NOW), validators: vec![duties] }
+    }
+
+    #[test]
+    fn unreadable_data_folder_is_not_taken_for_an_empty_one() {
+        let home = tempfile::tempdir().unwrap();
+        let clusters = home.path().join("clusters");
+        let lock = clusters.join("a").join(LOCK);
+        let check = || check_own_clusters(home.path(), &[VALIDATOR]);
+        let is_unknown = || matches!(check(), Err(HandoverError::Unreadable { .. }));
+        assert!(check().is_ok(), "no cluster");
+        // Each time, something else is in the place of the folder or the file.
+        std::fs::write(&clusters, "").unwrap();
+        assert!(is_unknown(), "the clusters cannot be listed");
+        std::fs::remove_file(&clusters).unwrap();
+        std::fs::create_dir_all(&lock).unwrap();
+        assert!(is_unknown(), "the lock cannot be read");
+        std::fs::remove_dir(&lock).unwrap();
+        std::fs::write(&lock, "{").unwrap();
+        assert!(check().is_ok(), "the lock is damaged");
+    }
+
+    #[test]
+    fn validator_is_handed_over_only_after_two_silent_epochs() {
+        for (name, attested, recorded, expected) in [
+            ("it signs", &[true, true, true][..], 98, Err(102)),
+            ("it stopped in the epoch before", &[false, true, true], 97, Err(101)),
+            ("two silent epochs", &[false, false, true], 96, Ok(())),
+            ("it signs, but its attestations do not arrive", &[false, false, false], 99, Err(103)),
+            ("it was activated just now", &[false], 0, Err(104)),
+            ("silent for a long time", &[false; 8], 7, Ok(())),
+        ] {
+            let signed = [(VALIDATOR, Epoch::new(recorded))].into();
+            let found = check_silence(&report(ChainState::Active, attested), Some(&signed));
+            let epoch = |error| match error {
+                HandoverError::Signed { ready, .. } => ready,
+                other => panic!("{name}: {other}"),
+            };
+            let spec = chain_spec(ForkName::Electra, 32);
+            let expected = expected.map_err(|epoch| spec.slot_start(spec.first_slot(Epoch::new(epoch))));
+            assert_eq!(found.map_err(epoch), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn signing_history_must_have_the_latest_attestation_of_each_active_validator() {
+        let stopped = [false, false, false, true];
+        let check = |state, signed: &[(ValidatorPubkey, Epoch)]| {
+            check_silence(&report(state, &stopped), Some(&signed.iter().copied().collect()))
+        };
+        assert!(matches!(check(ChainState::Active, &[]), Err(HandoverError::Unlisted(_))));
+        let earlier = [(VALIDATOR, Epoch::new(94))];
+        assert!(matches!(check(ChainState::Active, &earlier), Err(HandoverError::Outdated(_))));
+        assert!(check(ChainState::Active, &[(VALIDATOR, Epoch::new(95))]).is_ok());
+        assert!(check(ChainState::Waiting, &[]).is_ok(), "it has signed nothing yet");
+    }
+
+    #[test]
+    fn without_a_file_the_chain_alone_must_show_the_silence() {
+        let check = |attested: &[bool]| check_silence(&report(ChainState::Active, attested), None);
+        assert!(check(&[false, false, true]).is_ok());
+        assert!(matches!(check(&[false, true, true]), Err(HandoverError::Signed { .. })));
+    }
+}

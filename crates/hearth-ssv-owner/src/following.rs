@@ -1,0 +1,140 @@
+//! Follows the accounts of the owner in SSV Network, for alerts about their validators.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use hearth_cluster::settings::Settings;
+use hearth_home::clock;
+use hearth_home::folder::cluster_folders;
+use hearth_monitor::metrics::SsvRunway;
+use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_setup::SettingsHandle;
+use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
+use hearth_text::text;
+use hearth_types::UnixMillis;
+use tokio::time::sleep;
+
+use crate::commands::{
+    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, OwnerAddress, Progress,
+    RegisteredValidators, follow, short_ether, yearly,
+};
+use crate::reader::{PATIENCE, read_chain};
+
+/// File in the data folder of the node with the events so far.
+const EVENTS: &str = "ssv-accounts.json";
+/// Time between two polls. A balance lasts for days, and each poll takes some requests.
+const PAUSE: Duration = Duration::from_secs(30 * 60);
+/// Time between two blocks.
+const BLOCK_MS: u64 = 12_000;
+
+/// Accounts in SSV Network: those in the settings, and those that registered validators of this node.
+pub struct SsvFollow {
+    /// Data folder of the node.
+    pub folder: PathBuf,
+    /// Settings of the node.
+    pub settings: SettingsHandle,
+    /// Receives the state of the accounts.
+    pub events: StatusSender,
+    /// Metric of their balances.
+    pub runway: SsvRunway,
+}
+
+impl SsvFollow {
+    /// Runs until it is dropped.
+    pub async fn run(self) {
+        let mut status = SsvStatus::default();
+        loop {
+            let began = std::time::Instant::now();
+            status = self.poll(status).await;
+            self.runway.show(&status, clock::now());
+            self.events.send(StatusEvent::Ssv(status.clone()));
+            // With missing events, each poll reads the whole chain.
+            let patience = if status.unknown.is_some() { began.elapsed() * PATIENCE } else { PAUSE };
+            sleep(PAUSE.max(patience)).await;
+        }
+    }
+
+    /// Latest state of the accounts. If it cannot be read, the state before with the reason.
+    async fn poll(&self, before: SsvStatus) -> SsvStatus {
+        // Only the clusters need a restart for another execution client.
+        let execution_client = self.settings.execution_client();
+        let (folder, settings) =
+            (self.folder.clone(), Settings { execution_client, ..self.settings.in_effect() });
+        let read = tokio::task::spawn_blocking(move || accounts(&folder, &settings)).await;
+        let Ok((owners, execution_client)) = read else { return before };
+        if owners.is_empty() {
+            return SsvStatus::default();
+        }
+        let Some(execution_client) = execution_client else {
+            return SsvStatus { unknown: Some(text!("ssv.noExecutionClient")), ..before };
+        };
+        let file = self.folder.join(EVENTS);
+        let read = move |progress: Progress<'_>| follow(&owners, &file, &execution_client, progress);
+        match read_chain(read).await {
+            Ok(accounts) => status_of(accounts, clock::now()),
+            Err(error) => {
+                if before.unknown.is_none() {
+                    tracing::warn!(%error, "cannot follow accounts in SSV Network");
+                }
+                SsvStatus { unknown: Some(error.to_string()), ..before }
+            }
+        }
+    }
+}
+
+/// Accounts to follow, and an execution client that can show them.
+fn accounts(folder: &Path, in_effect: &Settings) -> (BTreeSet<OwnerAddress>, Option<String>) {
+    // New accounts in the file need no restart.
+    let file = Settings::load(folder);
+    let mut owners = file.map_or_else(|_| in_effect.ssv_owners.clone(), |settings| settings.ssv_owners);
+    let mut execution_client = in_effect.execution_client.clone();
+    for cluster in cluster_folders(folder).unwrap_or_default() {
+        owners.extend(RegisteredValidators::load(&cluster).unwrap_or_default().owners());
+        let own = || Settings::load(&cluster).ok()?.execution_client;
+        execution_client = execution_client.or_else(own);
+    }
+    (owners, execution_client)
+}
+
+fn status_of(accounts: FollowedAccounts, now: UnixMillis) -> SsvStatus {
+    let FollowedAccounts { clusters, more_clusters, operators } = accounts;
+    SsvStatus {
+        clusters: clusters.into_iter().map(|cluster| cluster_of(cluster, now)).collect(),
+        operators: operators.into_iter().map(operator_of).collect(),
+        unknown: (more_clusters > 0).then(|| text!("ssv.moreClusters", n = more_clusters)),
+    }
+}
+
+fn cluster_of(FollowedCluster { report, removed }: FollowedCluster, now: UnixMillis) -> SsvCluster {
+    let ClusterReport { cluster, snapshot, funding, .. } = report;
+    let balance = match funding.map(|(_, funding)| funding.runway_blocks()) {
+        Some(Some(blocks)) => {
+            let blocks = u64::try_from(blocks).unwrap_or(u64::MAX);
+            SsvBalance::LastsUntil(now.saturating_add(blocks.saturating_mul(BLOCK_MS)).get())
+        }
+        Some(None) => SsvBalance::Unlimited,
+        None if snapshot.validators > 0 => SsvBalance::Liquidated,
+        None => SsvBalance::Unlimited,
+    };
+    SsvCluster {
+        owner: cluster.owner.to_string(),
+        operators: cluster.operators.ids().iter().map(|operator| operator.get()).collect(),
+        validators: snapshot.validators,
+        balance,
+        removed,
+    }
+}
+
+fn operator_of(FollowedOperator { operator, facts, announced }: FollowedOperator) -> SsvOperator {
+    let changed = announced.filter(|announced| announced.fee != facts.fee && facts.is_active);
+    let shown = |fee: u128| short_ether(yearly(fee));
+    SsvOperator {
+        number: operator.get(),
+        has_left: !facts.is_active,
+        new_fee: changed.map(|announced| (shown(facts.fee), shown(announced.fee))),
+    }
+}
+
+#[cfg(test)]
+mod tests;

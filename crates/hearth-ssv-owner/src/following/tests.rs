@@ -1,0 +1,128 @@
+//! Accounts in SSV Network, from the registration of their validators to their removal.
+
+use std::sync::{Arc, Mutex};
+
+use hearth_home::folder::LOCK;
+use hearth_ssv::contract::{ClusterId, ClusterSnapshot, OwnerAction};
+use hearth_types::ContractCall;
+
+use super::*;
+use crate::commands::KeyShares;
+use crate::ssv_world::logs::network;
+use crate::ssv_world::{COLLATERAL, Contract, FEE, IDS, owner, serve, split};
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// Follows the accounts in the settings of this folder.
+fn following(folder: &Path, execution_client: Option<String>) -> SsvFollow {
+    let settings = Settings { execution_client, ..Settings::default() };
+    SsvFollow {
+        folder: folder.to_owned(),
+        settings: SettingsHandle::new(folder, settings),
+        events: StatusSender::new().0,
+        runway: SsvRunway::default(),
+    }
+}
+
+/// Transaction of the owner for the cluster of these key shares, which has this state.
+fn transaction(
+    action: OwnerAction<'_>,
+    shares: &KeyShares,
+    snapshot: ClusterSnapshot,
+    value: u128,
+) -> ContractCall {
+    let cluster = ClusterId { owner: owner(), operators: shares.operators().set().clone() };
+    network().transaction(action, (&cluster, &snapshot), value)
+}
+
+/// Days that the first cluster lasts.
+fn days(status: &SsvStatus) -> Option<u64> {
+    match status.clusters[0].balance {
+        // The time of the answer is a moment ago.
+        SsvBalance::LastsUntil(until_ms) => {
+            Some(UnixMillis::new(until_ms + HOUR_MS).millis_since(clock::now()) / (24 * HOUR_MS))
+        }
+        SsvBalance::Unlimited | SsvBalance::Liquidated => None,
+    }
+}
+
+#[tokio::test]
+async fn account_is_followed_from_its_registration_to_a_removal() {
+    let folder = tempfile::tempdir().unwrap();
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let follow = following(folder.path(), Some(serve(&contract)));
+    let poll = || follow.poll(SsvStatus::default());
+    assert_eq!(poll().await, SsvStatus::default(), "no account is in the settings");
+    std::fs::write(folder.path().join("settings.toml"), format!("ssv-owners = ['{}']", owner())).unwrap();
+    assert_eq!(poll().await, SsvStatus::default(), "it has no validator");
+
+    let file = split(folder.path(), "keyshares.json", (2, 0));
+    let shares = &file.validators()[0];
+    // Four operators and the network take fees for two validators.
+    let value = 5 * 2 * FEE * 60 * 7_200 + COLLATERAL;
+    let call = transaction(OwnerAction::Register(file.validators()), shares, ClusterSnapshot::NEW, value);
+    contract.lock().unwrap().send(&call).unwrap();
+    let status = poll().await;
+    let SsvCluster { owner: account, operators, validators, .. } = &status.clusters[0];
+    assert_eq!((days(&status), *validators, &operators[..]), (Some(60), 2, &IDS[..]));
+    assert_eq!(*account, owner().to_string());
+
+    contract.lock().unwrap().advance_days(55);
+    contract.lock().unwrap().announced.insert(IDS[1], 2 * FEE);
+    contract.lock().unwrap().leave(IDS[0]);
+    let status = poll().await;
+    assert_eq!(days(&status), Some(5));
+    let news: Vec<_> =
+        status.operators.iter().map(|operator| (operator.has_left, operator.new_fee.is_some())).collect();
+    assert_eq!(news, [(true, false), (false, true), (false, false), (false, false)]);
+
+    contract.lock().unwrap().advance_days(12);
+    contract.lock().unwrap().liquidate();
+    let status = poll().await;
+    assert_eq!(status.clusters[0].balance, SsvBalance::Liquidated);
+
+    let keys: Vec<_> = file.validators().iter().map(KeyShares::validator).collect();
+    let latest = ClusterSnapshot { validators: 2, is_active: false, ..ClusterSnapshot::NEW };
+    let call = transaction(OwnerAction::Remove(&keys), shares, latest, 0);
+    contract.lock().unwrap().send(&call).unwrap();
+    let status = poll().await;
+    assert_eq!((status.clusters[0].removed, status.clusters[0].validators), (2, 0));
+}
+
+#[tokio::test]
+async fn unreadable_state_keeps_the_last_one_with_the_reason() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("settings.toml"), format!("ssv-owners = ['{}']", owner())).unwrap();
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    contract.lock().unwrap().age_ms = HOUR_MS;
+    let cluster = SsvCluster {
+        owner: owner().to_string(),
+        operators: IDS.into(),
+        validators: 1,
+        balance: SsvBalance::LastsUntil(7),
+        removed: 0,
+    };
+    let before = SsvStatus { clusters: vec![cluster], ..SsvStatus::default() };
+    for (client, reason) in [(None, "no execution client"), (Some(serve(&contract)), "60 minutes old")] {
+        let status = following(folder.path(), client).poll(before.clone()).await;
+        assert_eq!(status.clusters, before.clusters);
+        assert!(status.unknown.as_ref().is_some_and(|unknown| unknown.contains(reason)), "{status:?}");
+    }
+}
+
+#[test]
+fn accounts_that_registered_validators_of_this_node_are_followed() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = folder.path().join("clusters/family");
+    std::fs::create_dir_all(&cluster).unwrap();
+    std::fs::write(cluster.join(LOCK), "{}").unwrap();
+    std::fs::write(cluster.join("settings.toml"), "execution-client = 'http://127.0.0.1:8545'").unwrap();
+    let shares = &split(folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+    let registration = hearth_ssv::contract::Registration {
+        cluster: ClusterId { owner: owner(), operators: shares.operators().set().clone() },
+        nonce: shares.nonce(),
+    };
+    RegisteredValidators::from_iter([(shares.validator(), registration)]).save(&cluster).unwrap();
+    let (owners, execution_client) = accounts(folder.path(), &Settings::default());
+    assert_eq!((owners, execution_client.as_deref()), ([owner()].into(), Some("http://127.0.0.1:8545")));
+}

@@ -1,0 +1,33 @@
+//! Validators that their owner hands to operators of SSV Network.
+//!
+//! ```text
+//! commands          key shares, registrations and the state on the chain. All functions block
+//! splitter          process that splits whole keys
+//! tasks             these commands for the window
+//! following         alerts about the owner's accounts
+//! reader            long reads of the chain next to duties
+//! ceremony_server   server of an operator for key ceremonies
+//! ```
+//!
+//! This crate performs no duties.
+
+mod ceremony_server;
+mod following;
+mod reader;
+mod splitter;
+mod tasks;
+// The contract of the tests names this crate.
+#[cfg(test)]
+extern crate self as hearth_ssv_owner;
+
+pub mod commands;
+#[cfg(test)]
+#[allow(dead_code, reason = "other tests use the rest")]
+#[path = "../tests/ssv_world/mod.rs"]
+mod ssv_world;
+
+pub use ceremony_server::run_ssv_operator;
+pub use following::SsvFollow;
+pub use reader::{PATIENCE, read_chain};
+pub use splitter::{KeySplitter, run_splitter};
+pub use tasks::SsvTasks;

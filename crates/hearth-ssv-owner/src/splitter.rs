@@ -1,0 +1,212 @@
+//! Process that splits whole validator keys for SSV Network. It has no network, and its parent never sees a key.
+//!
+//! ```text
+//! parent: password ──► child opens the keystores ──► validators
+//! parent checks the chain: operators ──► child writes the file of key shares
+//! ```
+
+use std::io::{Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use hearth_api::secret::Secret;
+use hearth_cluster::{KeyOrder, KeysError, read_keys_with};
+use hearth_signer_process::{Running, SignerError, give_up_network, receive, send, send_json, separate};
+use hearth_types::ValidatorPubkey;
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+use zeroize::Zeroizing;
+
+use crate::commands::{
+    KeysharesFile, Operators, OwnerNonce, Registration, parse_operator, read_keyshares, split_for_ssv,
+};
+
+/// Receives the finished keys and their total, and returns `false` to stop.
+type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
+
+/// Reason why keys were not split. No file was written.
+#[derive(Debug, Deserialize, Error, Serialize)]
+pub enum SplitterError {
+    /// A keystore or its password is missing.
+    #[error("{0}")]
+    Missing(String),
+    /// The keystores cannot be read.
+    #[error("{0}")]
+    Keystores(String),
+    /// The key shares cannot be made or written.
+    #[error("{0}")]
+    Shares(String),
+    /// The process does not run.
+    #[error("the process that splits the keys has failed: {0}. Try again")]
+    Process(String),
+    /// The caller has stopped it.
+    #[error("stopped")]
+    Interrupted,
+}
+
+impl From<SignerError> for SplitterError {
+    fn from(error: SignerError) -> Self {
+        Self::Process(error.to_string())
+    }
+}
+
+/// Public facts about the opened keystores.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct OpenedKeystores {
+    /// The validators.
+    pub validators: Vec<ValidatorPubkey>,
+    /// Sentences about files that were not used.
+    pub left_out: Vec<String>,
+}
+
+/// A [`Registration`] on the pipe.
+#[derive(Deserialize, Serialize)]
+struct Order {
+    /// Each as `NUMBER=KEY`.
+    operators: Vec<String>,
+    owner: String,
+    first_nonce: OwnerNonce,
+}
+
+/// Message of the child.
+#[derive(Deserialize, Serialize)]
+enum Report {
+    Progress(u64, u64),
+    Opened(OpenedKeystores),
+    Written,
+    Failed(SplitterError),
+}
+
+/// Running `hearth key-splitter`, with open keystores. Dropping it kills the process.
+pub struct KeySplitter {
+    orders: Box<dyn Write + Send>,
+    reports: Box<dyn Read + Send>,
+    output: PathBuf,
+    _process: Option<Running>,
+}
+
+impl KeySplitter {
+    /// Lets `program` open the keystores in a folder, with their password files or with `password`. Without a program,
+    /// as in a simulation, a thread does it.
+    ///
+    /// Errors: [`SplitterError`] with the reason.
+    pub fn open(
+        program: Option<&Path>,
+        keystores: &Path,
+        password: Option<&Secret>,
+        output: &Path,
+        progress: Progress<'_>,
+    ) -> Result<(Self, OpenedKeystores), SplitterError> {
+        let mut splitter = Self::start(program, keystores, output)?;
+        let password = Zeroizing::new(serde_json::to_vec(&password).map_err(SignerError::from)?);
+        send_json(&mut splitter.orders, &password)?;
+        match splitter.outcome(progress)? {
+            Report::Opened(opened) => Ok((splitter, opened)),
+            _ => Err(SignerError::Ended.into()),
+        }
+    }
+
+    fn start(program: Option<&Path>, keystores: &Path, output: &Path) -> Result<Self, SignerError> {
+        let (child_orders, orders) = std::io::pipe()?;
+        let (reports, child_reports) = std::io::pipe()?;
+        let process = if let Some(program) = program {
+            let mut command = Command::new(program);
+            command.args(["key-splitter", "--"]).args([keystores, output]);
+            command.stdin(Stdio::from(child_orders)).stdout(Stdio::from(child_reports));
+            separate(&mut command);
+            Some(Running(command.spawn()?))
+        } else {
+            let (keystores, output) = (keystores.to_owned(), output.to_owned());
+            std::thread::Builder::new()
+                .spawn(move || serve(&keystores, &output, child_orders, child_reports))?;
+            None
+        };
+        Ok(Self {
+            orders: Box::new(orders),
+            reports: Box::new(reports),
+            output: output.to_owned(),
+            _process: process,
+        })
+    }
+
+    /// Lets the process write the key shares, and returns the content of their file.
+    ///
+    /// Errors: [`SplitterError`] with the reason.
+    pub fn split(
+        mut self,
+        registration: &Registration,
+        progress: Progress<'_>,
+    ) -> Result<KeysharesFile, SplitterError> {
+        let Registration { operators, owner, first_nonce } = registration;
+        let operators = operators.iter().map(|(id, key)| format!("{id}={}", key.as_str())).collect();
+        send(&mut self.orders, &Order { operators, owner: owner.to_string(), first_nonce: *first_nonce })?;
+        self.outcome(progress)?;
+        read_keyshares(&self.output).map_err(shares)
+    }
+
+    /// Reports the progress of a step, and returns its last message.
+    fn outcome(&mut self, progress: Progress<'_>) -> Result<Report, SplitterError> {
+        loop {
+            match serde_json::from_slice(&receive(&mut self.reports)?).map_err(SignerError::from)? {
+                Report::Progress(done, total) if progress(done, total) => {}
+                Report::Progress(..) => return Err(SplitterError::Interrupted),
+                Report::Failed(error) => return Err(error),
+                last => return Ok(last),
+            }
+        }
+    }
+}
+
+fn shares(error: impl std::fmt::Display) -> SplitterError {
+    SplitterError::Shares(error.to_string())
+}
+
+/// Runs the process. Its parent is at the other end of standard input and output.
+///
+/// Errors: the parent has ended.
+pub fn run_splitter(keystores: &Path, output: &Path) -> Result<(), SignerError> {
+    give_up_network();
+    serve(keystores, output, std::io::stdin(), std::io::stdout())
+}
+
+fn serve(
+    keystores: &Path,
+    output: &Path,
+    orders: impl Read,
+    mut reports: impl Write + Send,
+) -> Result<(), SignerError> {
+    let last = split(keystores, output, orders, &mut reports).map_or_else(Report::Failed, |()| Report::Written);
+    match send(&mut reports, &last) {
+        // The parent knows why it has stopped.
+        Err(SignerError::Ended) => Ok(()),
+        sent => sent,
+    }
+}
+
+fn split(
+    keystores: &Path,
+    output: &Path,
+    mut orders: impl Read,
+    reports: &mut (impl Write + Send),
+) -> Result<(), SplitterError> {
+    let password = Zeroizing::new(receive(&mut orders)?);
+    let password: Option<Secret> = serde_json::from_slice(&password).map_err(|_| SignerError::Ended)?;
+    let mut progress = |done, total| send(reports, &Report::Progress(done, total)).is_ok();
+    let opened = read_keys_with(password.as_ref(), keystores, KeyOrder::Any, &mut progress);
+    let opened = opened.map_err(|error| match error {
+        KeysError::NoPassword { .. } | KeysError::None(_) => SplitterError::Missing(error.to_string()),
+        _ => SplitterError::Keystores(error.to_string()),
+    })?;
+    let facts = OpenedKeystores { validators: opened.validators(), left_out: opened.left_out };
+    send(reports, &Report::Opened(facts))?;
+
+    let order: Order = serde_json::from_slice(&receive(&mut orders)?).map_err(SignerError::from)?;
+    let operators = order.operators.iter().map(|operator| parse_operator(operator).map_err(shares));
+    let registration = Registration {
+        operators: Operators::new(operators.collect::<Result<_, _>>()?).map_err(shares)?,
+        owner: order.owner.parse().map_err(shares)?,
+        first_nonce: order.first_nonce,
+    };
+    let mut progress = |done, total| send(reports, &Report::Progress(done, total)).is_ok();
+    split_for_ssv(&opened.keys, &registration, output, &mut progress).map(drop).map_err(shares)
+}

@@ -1,0 +1,185 @@
+//! Tasks that make key shares: a key ceremony with the operators, or splitting existing keys.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::ssv::{
+    SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvServer, SsvShares, SsvStep, SsvTerms, SsvValidator,
+};
+use hearth_beacon::block_on;
+use hearth_cluster::Networks;
+use hearth_home::clock;
+use hearth_runtime::{absolute, sentence};
+use hearth_ssv::OperatorId;
+use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};
+use hearth_text::text;
+use hearth_types::typed::PayeeAddress;
+
+use super::failure::Failure;
+use super::worker::{Worker, numbers};
+use crate::commands::{
+    EarlierHistory, Handover, KeyShares, NewDeposit, Operators, OwnerAddress, OwnerNonce, Registration,
+    SsvError, Terms, check_handover, check_output, folder_of_all, look_up, parse_operators, save_ceremony,
+};
+use crate::splitter::KeySplitter;
+
+/// Most validators of one task. Their ceremonies run one after another, and each takes half a minute.
+const MOST_CREATED: u32 = 100;
+
+impl Worker {
+    /// Lets operators create validators.
+    pub(super) fn create(&self, terms: &SsvTerms, ceremony: &SsvCeremony) -> Result<SsvMade, Failure> {
+        let SsvCeremony { servers, validators, folder, .. } = ceremony;
+        let (place, servers) = (absolute(folder)?, addresses(servers)?);
+        if !(1..=MOST_CREATED).contains(validators) {
+            return Err(UiError::value_refused(text!("ssv.validators", most = MOST_CREATED)).into());
+        }
+        let deposit = self.deposit(ceremony)?;
+        let Registration { operators, owner, first_nonce } = self.registration(terms)?;
+        let terms = (0..*validators).map(|number| deposit.terms(owner, first_nonce.plus(number.into())));
+        let terms: Vec<Terms> = terms.collect::<Result<_, _>>()?;
+        let connections = Connections::new(servers)?;
+        let mut progress = self.progress(SsvStep::Ceremony);
+        let failed = |error| Failure::from(UiError::because(ErrorCode::Internal, error));
+        let created = block_on(connections.create_all(&operators, &terms, &mut progress)).map_err(failed)?;
+        let (finished, failure) = created;
+        let warnings = match failure {
+            Some(failure) if finished.is_empty() => return Err(failure.into()),
+            Some(reason) => vec![text!("ssv.someCreated", n = finished.len(), wanted = validators, reason)],
+            None => Vec::new(),
+        };
+        let created: Vec<_> = finished.iter().flat_map(|one| one.validators.iter().cloned()).collect();
+        let folder = save_ceremony(&place, &created)?;
+        // The copies are for the operators alone, so it does not matter whether they accept them.
+        let informed = async {
+            for one in &finished {
+                let _refused = connections.inform(one, clock::now()).await;
+            }
+        };
+        block_on(informed).map_err(failed)?;
+        let files = folder_of_all(&folder, &created);
+        let path = |name: &str| files.join(name).display().to_string();
+        Ok(SsvMade {
+            file: path("keyshares.json"),
+            ceremony: Some(SsvCeremonyFiles {
+                folder: folder.display().to_string(),
+                deposit: path("deposit_data.json"),
+            }),
+            shares: describe(created.iter().map(|validator| &validator.key_shares)),
+            warnings,
+        })
+    }
+
+    /// Splits the keys of validators that have stopped elsewhere.
+    pub(super) fn split(&self, terms: &SsvTerms, keys: &SsvKeys) -> Result<SsvMade, Failure> {
+        let SsvKeys { keystores, password, history, ran_in_ssv_network, file, confirmed } = keys;
+        if !confirmed {
+            return Err(UiError::value_refused(text!("ssv.confirmStopped")).into());
+        }
+        let (keystores, output) = (absolute(keystores)?, absolute(file)?);
+        let history = history.as_deref().map(absolute).transpose()?;
+        check_output(&output)?;
+        let registration = self.registration(terms)?;
+        let typed = Some(password).filter(|password| !password.reveal().is_empty());
+        let mut progress = self.progress(SsvStep::Keystores);
+        let program = self.resources.program.as_deref();
+        let (splitter, opened) = KeySplitter::open(program, &keystores, typed, &output, &mut progress)?;
+        drop(self.progress(SsvStep::Duties));
+        let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
+        let handover = Handover {
+            home: &self.resources.home,
+            history: earlier_history(history.as_deref(), *ran_in_ssv_network),
+            beacon_nodes: &beacon_nodes,
+            network: self.network,
+        };
+        check_handover(&opened.validators, handover)?;
+        let mut progress = self.progress(SsvStep::Encryption);
+        let made = splitter.split(&registration, &mut progress)?;
+        let not_split = |file: String| text!("ssv.notSplit", reason = file);
+        Ok(SsvMade {
+            file: output.display().to_string(),
+            ceremony: None,
+            shares: describe(made.validators()),
+            warnings: opened.left_out.into_iter().map(not_split).collect(),
+        })
+    }
+
+    /// Operators, owner and nonce. The chain has what the owner did not enter.
+    fn registration(&self, terms: &SsvTerms) -> Result<Registration, Failure> {
+        let owner: OwnerAddress = terms.owner.parse()?;
+        let client = self.client()?;
+        let typed = parse_operators(&terms.operators, client.is_some())?;
+        let (mut operators, mut nonce) = (typed.complete, terms.nonce.map(OwnerNonce::after));
+        if let Some(client) = &client {
+            let mut progress = self.progress(SsvStep::Chain);
+            let (known, next) = look_up(&typed.numbers, &owner, self.source(client), &mut progress)?;
+            operators.extend(known);
+            nonce = nonce.or(Some(next));
+        }
+        let first_nonce = nonce.ok_or_else(|| UiError::value_refused(text!("ssv.needsNonce")))?;
+        let operators = Operators::sorted(operators).map_err(SsvError::from)?;
+        Ok(Registration { operators, owner, first_nonce })
+    }
+
+    fn deposit(&self, ceremony: &SsvCeremony) -> Result<NewDeposit, Failure> {
+        let SsvCeremony { withdrawal_address, compounding, amount_eth, .. } = ceremony;
+        let withdrawal_address = withdrawal_address.parse::<PayeeAddress>()?.checked()?.owned()?;
+        let networks = Networks::known();
+        let network = networks.by_name(self.network.name);
+        let network = network.ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))?.fork_version;
+        Ok(NewDeposit { withdrawal_address, compounding: *compounding, amount_eth: *amount_eth, network })
+    }
+}
+
+/// Signing history from before the split. A file counts more than the statement that there is none.
+fn earlier_history(file: Option<&Path>, ran_in_ssv_network: Option<bool>) -> EarlierHistory<'_> {
+    match (file, ran_in_ssv_network) {
+        (Some(file), _) => EarlierHistory::File(file),
+        (None, Some(true)) => EarlierHistory::WithOperators,
+        (None, _) => EarlierHistory::Missing,
+    }
+}
+
+/// Addresses of the operators' servers.
+fn addresses(servers: &[SsvServer]) -> Result<BTreeMap<OperatorId, ServerUrl>, Failure> {
+    let mut addresses = BTreeMap::new();
+    for SsvServer { operator, address } in servers {
+        let refused = |reason: InvalidServerUrl| {
+            UiError::value_refused(text!("ssv.server", operator, reason = sentence(&reason.to_string())))
+        };
+        let url = address.parse::<ServerUrl>().map_err(refused)?;
+        // There is no operator with the number zero, so the ceremony would miss its address.
+        addresses.extend(OperatorId::new(*operator).map(|operator| (operator, url)));
+    }
+    Ok(addresses)
+}
+
+/// Content of key shares for a reply.
+pub(super) fn describe<'a>(shares: impl IntoIterator<Item = &'a KeyShares>) -> SsvShares {
+    let shares: Vec<_> = shares.into_iter().collect();
+    let Some(first) = shares.first() else { return SsvShares::default() };
+    let operators = first.operators().set();
+    let validator =
+        |shares: &&KeyShares| SsvValidator { pubkey: shares.validator(), nonce: shares.nonce().get() };
+    SsvShares {
+        owner: first.owner().to_string(),
+        operators: numbers(operators.ids()),
+        needed: u8::try_from(operators.threshold().count()).unwrap_or(u8::MAX),
+        validators: shares.iter().map(validator).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn signing_history_may_be_missing_only_if_the_validators_ran_in_ssv_network() {
+        let file = Some(Path::new("history.json"));
+        assert!(matches!(earlier_history(file, Some(true)), EarlierHistory::File(_)));
+        assert!(matches!(earlier_history(None, Some(true)), EarlierHistory::WithOperators));
+        assert!(matches!(earlier_history(None, Some(false)), EarlierHistory::Missing));
+        assert!(matches!(earlier_history(None, None), EarlierHistory::Missing));
+    }
+}

@@ -1,0 +1,147 @@
+//! Tasks that read SSV Network: operators, the check before a registration, and registered validators.
+
+use hearth_api::ssv::{
+    SsvChecked, SsvCluster, SsvClusterState, SsvCoverage, SsvDuties, SsvOperator, SsvOperators, SsvShares,
+    SsvStep, SsvTransaction, SsvValidatorState, SsvWatched,
+};
+use hearth_home::clock;
+use hearth_runtime::{absolute, sentence};
+use hearth_ssv::{OperatorId, OperatorSet};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+
+use super::failure::Failure;
+use super::key_shares::describe;
+use super::worker::{Worker, count, numbers};
+use crate::commands::{
+    ChainState, ClusterReport, Coverage, Currency, DepositDue, OperatorReport, Subject, USUAL_DAYS,
+    ValidatorDuties, choice_warnings, ether, latest_duties, operators, plan_registration, read_keyshares,
+    short_ether, status, yearly,
+};
+
+/// Most operators of a validator.
+const MOST_OPERATORS: usize = 13;
+
+impl Worker {
+    /// Reads operators with these numbers, or those with the most validators.
+    pub(super) fn find_operators(&self, mut requested: Vec<u64>) -> Result<SsvOperators, Failure> {
+        requested.sort_unstable();
+        requested.dedup();
+        let wanted: Vec<_> = requested.iter().filter_map(|number| OperatorId::new(*number)).collect();
+        let client = self.needed_client()?;
+        let first = wanted.get(..MOST_OPERATORS).unwrap_or(&wanted);
+        let found = operators(first, self.source(&client), &mut self.progress(SsvStep::Chain))?;
+        let is_unknown = |number: &&OperatorId| found.iter().all(|report| report.operator != **number);
+        let (unknown, set) = (first.iter().find(is_unknown), OperatorSet::new(wanted.clone()));
+        let unusable = match (unknown, &set) {
+            _ if wanted.is_empty() => None,
+            (Some(operator), _) => Some(text!("ssv.unknownOperator", operator)),
+            (None, Err(error)) => Some(sentence(&error.to_string())),
+            (None, Ok(_)) => None,
+        };
+        let needed = set.ok().and_then(|set| u8::try_from(set.threshold().count()).ok());
+        let warnings = if wanted.is_empty() { Vec::new() } else { choice_warnings(&found) };
+        let found = found.iter().map(operator).collect();
+        Ok(SsvOperators { requested, found, unusable, needed, warnings })
+    }
+
+    /// Checks a file immediately before its registration.
+    pub(super) fn check(&self, file: &str, coverage: SsvCoverage) -> Result<SsvChecked, Failure> {
+        let path = absolute(file)?;
+        let content = read_keyshares(&path)?;
+        let (file, shares) = (path.display().to_string(), describe(content.validators()));
+        let Some(client) = self.client()? else {
+            return Ok(SsvChecked { file, shares, remaining: 0, chain: None });
+        };
+        let SsvCoverage { days, stake_eth: stake } = coverage;
+        let (source, mut progress) = (self.source(&client), self.progress(SsvStep::Chain));
+        let plan = plan_registration(&content, Coverage { days, stake }, source, &mut progress)?;
+        let Some(plan) = plan else {
+            let shares = SsvShares { validators: Vec::new(), ..shares };
+            return Ok(SsvChecked { file, shares, remaining: 0, chain: None });
+        };
+        let chain = SsvTransaction {
+            contract: checksum_address(&plan.transaction.to),
+            value: ether(plan.transaction.value_wei),
+            days,
+            lacks_ether: plan.lacks_ether,
+        };
+        let (shares, remaining) = (describe(&plan.validators), count(plan.remaining));
+        Ok(SsvChecked { file, shares, remaining, chain: Some(chain) })
+    }
+
+    /// Reads the state of registered validators, and their latest duties.
+    pub(super) fn watch(&self, subject: &str) -> Result<SsvWatched, Failure> {
+        let wanted: Subject = subject.parse()?;
+        let client = self.needed_client()?;
+        let report = status(wanted, self.source(&client), &mut self.progress(SsvStep::Chain))?;
+        let ignored = report.ignored.iter().map(|(validator, _, because)| {
+            text!("ssv.ignored", validator = validator.abbreviated(), reason = because)
+        });
+        let mut watched = SsvWatched {
+            subject: subject.trim().to_owned(),
+            at_ms: clock::now().get(),
+            clusters: report.clusters.iter().map(cluster).collect(),
+            more_clusters: count(report.more_clusters),
+            ignored: ignored.collect(),
+            validators: Vec::new(),
+            no_duties: None,
+        };
+        if !report.validators.is_empty() {
+            drop(self.progress(SsvStep::Duties));
+            let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
+            match latest_duties(&report.validators, &beacon_nodes, self.network) {
+                Ok(duties) => watched.validators = duties.validators.iter().map(duties_of).collect(),
+                Err(error) => watched.no_duties = Some(sentence(&error.to_string())),
+            }
+        }
+        Ok(watched)
+    }
+}
+
+fn operator(report: &OperatorReport) -> SsvOperator {
+    SsvOperator {
+        number: report.operator.get(),
+        account: checksum_address(&report.facts.owner),
+        fee: short_ether(yearly(report.facts.fee)),
+        validators: count(report.validators),
+        private: report.facts.is_private,
+    }
+}
+
+fn cluster(report: &ClusterReport) -> SsvCluster {
+    let ClusterReport { cluster, snapshot, funding, left } = report;
+    let (currency, balance) =
+        funding.map_or((Currency::Eth, snapshot.balance), |(currency, funding)| (currency, funding.balance));
+    let state = match funding.map(|(_, funding)| funding.deposit_due()) {
+        Some(DepositDue::Later) => SsvClusterState::Funded,
+        Some(DepositDue::Soon) => SsvClusterState::Low,
+        Some(DepositDue::Now) => SsvClusterState::Critical,
+        None if snapshot.validators == 0 => SsvClusterState::Empty,
+        None => SsvClusterState::Liquidated,
+    };
+    let in_ether = funding.filter(|(currency, _)| *currency == Currency::Eth);
+    SsvCluster {
+        owner: cluster.owner.to_string(),
+        operators: numbers(cluster.operators.ids()),
+        left: numbers(left),
+        needed: u8::try_from(cluster.operators.threshold().count()).unwrap_or(u8::MAX),
+        validators: snapshot.validators,
+        balance: format!("{} {}", short_ether(balance), currency.name()),
+        state,
+        runway_days: funding.and_then(|(_, funding)| funding.runway_days()),
+        deposit: in_ether.map(|(_, funding)| (ether(funding.deposit_for(USUAL_DAYS)), USUAL_DAYS)),
+    }
+}
+
+fn duties_of(duties: &ValidatorDuties) -> SsvDuties {
+    let ValidatorDuties { validator, state, attested } = duties;
+    let state = match state {
+        ChainState::Unknown => SsvValidatorState::Unknown,
+        ChainState::Waiting => SsvValidatorState::Waiting,
+        ChainState::Active => SsvValidatorState::Active,
+        ChainState::Exited => SsvValidatorState::Exited,
+    };
+    let on_chain = attested.iter().filter(|(_, attested)| *attested).count();
+    SsvDuties { pubkey: *validator, state, attested: count(on_chain), due: count(attested.len()) }
+}

@@ -1,0 +1,104 @@
+//! Thread of a task: its resources, its progress, and what all tasks ask the chain.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::ssv::{SsvFailure, SsvStep, SsvTask};
+use hearth_ssv::OperatorId;
+use hearth_ssv::contract::SsvNetwork;
+use hearth_text::text;
+
+use super::failure::Failure;
+use super::{Done, Resources, State, kind_of, lock};
+use crate::commands::{ChainSource, check_client};
+
+pub(super) struct Worker {
+    pub(super) resources: Resources,
+    pub(super) network: SsvNetwork,
+    state: Arc<Mutex<State>>,
+    stop: Arc<AtomicBool>,
+}
+
+impl Worker {
+    pub(super) fn new(
+        resources: Resources,
+        network: SsvNetwork,
+        (state, stop): (Arc<Mutex<State>>, Arc<AtomicBool>),
+    ) -> Self {
+        Self { resources, network, state, stop }
+    }
+
+    /// Performs a task and stores its result. A stopped task has none.
+    pub(super) fn run(&self, task: SsvTask) {
+        let kind = kind_of(&task);
+        let outcome = catch_unwind(AssertUnwindSafe(|| self.perform(task)));
+        let outcome = outcome.unwrap_or_else(|_| Err(UiError::new(ErrorCode::Internal, None).into()));
+        let mut state = lock(&self.state);
+        state.reply.running = None;
+        match outcome {
+            Ok(done) => state.finish(done),
+            Err(_) if self.stop.load(Ordering::Relaxed) => {}
+            Err(Failure { error, retry_ms }) => {
+                tracing::info!(reason = error.message, "task for SSV Network failed");
+                state.reply.failed = Some(SsvFailure { task: kind, error, retry_ms });
+            }
+        }
+    }
+
+    fn perform(&self, task: SsvTask) -> Result<Done, Failure> {
+        Ok(match task {
+            SsvTask::Operators { numbers } => Done::Operators(self.find_operators(numbers)?),
+            SsvTask::Create { registration, ceremony } => Done::Made(self.create(&registration, &ceremony)?),
+            SsvTask::Split { registration, keys } => Done::Made(self.split(&registration, &keys)?),
+            SsvTask::Check { file, coverage } => Done::Checked(self.check(&file, coverage)?),
+            SsvTask::Watch { subject } => Done::Watched(self.watch(&subject)?),
+        })
+    }
+
+    /// Callback for the progress of a step. It returns whether to continue.
+    pub(super) fn progress(&self, step: SsvStep) -> impl FnMut(u64, u64) -> bool + Send {
+        let (state, stop) = (Arc::clone(&self.state), Arc::clone(&self.stop));
+        let report = move |done: u64, total: u64| {
+            if let Some(running) = &mut lock(&state).reply.running {
+                (running.step, running.done, running.total) = (step, done, total);
+            }
+            !stop.load(Ordering::Relaxed)
+        };
+        let _begun = report(0, 0);
+        report
+    }
+
+    /// URL of the execution client, if the node has one. Fails if it follows another chain.
+    pub(super) fn client(&self) -> Result<Option<String>, Failure> {
+        let client = self.resources.settings.execution_client();
+        if let Some(url) = &client {
+            check_client(url, self.network)?;
+        }
+        Ok(client)
+    }
+
+    /// As [`Self::client`], for a task that needs it.
+    pub(super) fn needed_client(&self) -> Result<String, Failure> {
+        let client = self.client()?;
+        client.ok_or_else(|| {
+            let (message, remedy) = (text!("ssv.noClient.message"), text!("ssv.noClient.remedy"));
+            UiError { message, remedy, ..UiError::new(ErrorCode::NotReady, None) }.into()
+        })
+    }
+
+    pub(super) fn source<'a>(&'a self, client: &'a str) -> ChainSource<'a> {
+        ChainSource { execution_client: client, installation: &self.resources.installation }
+    }
+}
+
+/// Numbers of operators for a reply.
+pub(super) fn numbers(operators: &[OperatorId]) -> Vec<u64> {
+    operators.iter().map(|operator| operator.get()).collect()
+}
+
+/// Size of a small list for a reply.
+pub(super) fn count(size: usize) -> u32 {
+    u32::try_from(size).unwrap_or(u32::MAX)
+}

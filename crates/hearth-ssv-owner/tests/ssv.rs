@@ -1,0 +1,261 @@
+//! The life of a validator in SSV Network, on an execution client with a contract of the test's own.
+
+#![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test may fail")]
+
+#[allow(dead_code, reason = "other tests use the rest")]
+mod ssv_world;
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use hearth_home::Installation;
+use hearth_ssv::contract::{ClusterId, ClusterSnapshot, FollowError, OwnerAction, RegistrationProblem};
+use hearth_ssv_owner::commands::{
+    ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, Operators, OwnerNonce,
+    StatusReport, Subject, check_on_chain, follow, look_up, operators, plan_registration,
+    registered_validators, ssv_network, status,
+};
+use hearth_types::{ExecutionAddress, ForkVersion};
+
+use ssv_world::logs::{network, validator_added, validator_removed};
+use ssv_world::{Contract, FEE, IDS, owner, serve, split};
+
+#[test]
+fn validators_are_registered_followed_liquidated_and_removed() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    let of_owner = || status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap();
+    let runway = |report: &StatusReport| {
+        report.clusters[0].funding.map(|(currency, funding)| {
+            assert_eq!(currency, Currency::Eth);
+            funding.runway_days().unwrap()
+        })
+    };
+    assert!(of_owner().clusters.is_empty());
+
+    // Registration.
+    let file = split(folder.path(), "keyshares.json", (2, 0));
+    let checked = check_on_chain(&file, source, &mut |_, _| true).unwrap();
+    assert_eq!((checked.registered, checked.missing.len()), (0, 2));
+    let coverage = Coverage { days: 60, stake: 32 };
+    let plan = plan_registration(&file, coverage, source, &mut |_, _| true).unwrap().unwrap();
+    assert_eq!((plan.chain_id, plan.validators.len(), plan.remaining), (560_048, 2, 0));
+    assert_eq!((plan.transaction.to, plan.lacks_ether), (network().contract, false));
+    contract.lock().unwrap().send(&plan.transaction).unwrap();
+    assert!(plan_registration(&file, coverage, source, &mut |_, _| true).unwrap().is_none());
+    let report = of_owner();
+    assert_eq!((runway(&report), report.owner.unwrap().0), (Some(60), OwnerNonce::after(2)));
+    let validator = file.validators()[1].validator();
+    let report = status(Subject::Validator(validator), source, &mut |_, _| true).unwrap();
+    assert_eq!(report.registration.unwrap().nonce, OwnerNonce::after(1));
+
+    // A second group of keys extends the same account.
+    let more = split(folder.path(), "more.json", (1, 2));
+    let plan = plan_registration(&more, coverage, source, &mut |_, _| true).unwrap().unwrap();
+    contract.lock().unwrap().send(&plan.transaction).unwrap();
+    assert_eq!(runway(&of_owner()), Some(60));
+
+    // The balance runs low, and the cluster is liquidated.
+    contract.lock().unwrap().advance_days(41);
+    assert_eq!(runway(&of_owner()), Some(19));
+    contract.lock().unwrap().advance_days(30);
+    contract.lock().unwrap().liquidate();
+    let report = of_owner();
+    assert_eq!((runway(&report), report.clusters[0].snapshot.is_active), (None, false));
+
+    // Removal.
+    let cluster = ClusterId { owner: owner(), operators: more.validators()[0].operators().set().clone() };
+    let keys: Vec<_> = file.validators().iter().chain(more.validators()).map(|one| one.validator()).collect();
+    let latest = report.clusters[0].snapshot;
+    let removal = network().transaction(OwnerAction::Remove(&keys), (&cluster, &latest), 0);
+    contract.lock().unwrap().send(&removal).unwrap();
+    let report = of_owner();
+    assert_eq!((report.clusters.len(), report.owner.unwrap().0), (0, OwnerNonce::after(3)));
+    let report = status(Subject::Validator(validator), source, &mut |_, _| true).unwrap();
+    assert!(report.registration.is_none() && report.ignored.is_empty());
+}
+
+#[test]
+fn file_that_would_be_ignored_is_not_registered() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    let coverage = Coverage { days: 30, stake: 32 };
+    let (first, second) = (split(folder.path(), "a", (1, 0)), split(folder.path(), "b", (1, 0)));
+    let plan = plan_registration(&first, coverage, source, &mut |_, _| true).unwrap().unwrap();
+    let stale = plan_registration(&second, coverage, source, &mut |_, _| true).unwrap().unwrap();
+    contract.lock().unwrap().send(&plan.transaction).unwrap();
+    assert_eq!(contract.lock().unwrap().send(&stale.transaction), Err("12e04c87"));
+    let refused = plan_registration(&second, coverage, source, &mut |_, _| true).unwrap_err();
+    assert!(matches!(refused, ChainError::Problem(RegistrationProblem::Nonce { number: 1, .. })), "{refused}");
+
+    let wanted: Vec<_> = first.validators()[0].operators().iter().map(|(id, _)| id).collect();
+    let (known, nonce) = look_up(&wanted, &owner(), source, &mut |_, _| true).unwrap();
+    assert_eq!((Operators::new(known).unwrap(), nonce.get()), (first.validators()[0].operators().clone(), 1));
+    let listed = operators(&[], source, &mut |_, _| true).unwrap();
+    assert_eq!((listed.len(), listed[0].validators, listed[0].facts.fee), (4, 1, FEE));
+    assert_eq!(operators(&wanted[1..2], source, &mut |_, _| true).unwrap()[0].operator, wanted[1]);
+}
+
+#[test]
+fn only_registrations_with_a_signature_of_the_validator_count() {
+    let folder = tempfile::tempdir().unwrap();
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let file = split(folder.path(), "keyshares.json", (2, 0));
+    let validators: BTreeSet<_> = file.validators().iter().map(|shares| shares.validator()).collect();
+    let saved = folder.path().join("registrations.json");
+    let read = || registered_validators(&validators, &saved, (network(), &url), &mut |_, _| true);
+    let registered = || read().unwrap().keys().collect::<BTreeSet<_>>();
+    let register = |by: &ExecutionAddress, shares: &KeyShares| {
+        let (validator, data) = (shares.validator(), shares.data().to_bytes());
+        let log = validator_added(by, (&IDS, validator.as_bytes(), &data), &ClusterSnapshot::NEW);
+        contract.lock().unwrap().emit(vec![log]);
+    };
+    // Any account can copy the key shares from the chain.
+    register(&ExecutionAddress::new([9; 20]), &file.validators()[0]);
+    assert!(registered().is_empty());
+    register(owner().account(), &file.validators()[0]);
+    assert_eq!(registered(), [file.validators()[0].validator()].into());
+    assert!(saved.exists(), "the next check continues from there");
+    register(owner().account(), &file.validators()[1]);
+    assert_eq!(registered(), validators);
+
+    contract.lock().unwrap().omits_removals = true;
+    let gone = file.validators()[0].validator();
+    let removal = validator_removed(owner().account(), (&IDS, gone.as_bytes()), &ClusterSnapshot::NEW);
+    contract.lock().unwrap().emit(vec![removal]);
+    assert_eq!(registered(), [file.validators()[1].validator()].into(), "the contract has the last word");
+    contract.lock().unwrap().chain_id = 1;
+    let other = read().unwrap_err();
+    assert!(matches!(other, ChainError::ClusterChain { expected: 560_048, found: 1 }), "{other}");
+}
+
+#[test]
+fn followed_account_has_its_runway_its_operators_and_recent_removals() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let (file, saved) = (split(folder.path(), "keyshares.json", (2, 0)), folder.path().join("followed.json"));
+    let followed = || follow(&[owner()].into(), &saved, &url, &mut |_, _| true).unwrap();
+    let nothing = followed();
+    assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
+
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    let plan = plan_registration(&file, Coverage { days: 60, stake: 32 }, source, &mut |_, _| true);
+    contract.lock().unwrap().send(&plan.unwrap().unwrap().transaction).unwrap();
+    contract.lock().unwrap().leave(IDS[3]);
+    contract.lock().unwrap().announced.insert(IDS[0], 2 * FEE);
+    contract.lock().unwrap().advance_days(41);
+    contract.lock().unwrap().requested.clear();
+    let running = followed();
+    let reread = contract.lock().unwrap().requested.iter().map(|(from, _)| *from).min();
+    assert!(reread > Some(240_000), "it continues from there: {reread:?}");
+    let (_, funding) = running.clusters[0].report.funding.unwrap();
+    assert_eq!((funding.runway_days(), running.clusters[0].removed), (Some(18), 0));
+    let shown = |known: &FollowedOperator| {
+        (known.operator.get(), known.facts.is_active, known.announced.map(|announced| announced.fee))
+    };
+    let operators: Vec<_> = running.operators.iter().map(shown).collect();
+    let expected = [(12, true, Some(2 * FEE)), (220, true, None), (221, true, None), (223, false, None)];
+    assert_eq!(operators, expected);
+
+    let keys: Vec<_> = file.validators().iter().map(KeyShares::validator).collect();
+    let running = &running.clusters[0].report;
+    let removal = network().transaction(OwnerAction::Remove(&keys), (&running.cluster, &running.snapshot), 0);
+    contract.lock().unwrap().send(&removal).unwrap();
+    let removed = followed();
+    assert_eq!((removed.clusters[0].removed, removed.operators.len()), (2, 0));
+    contract.lock().unwrap().advance_days(1);
+    assert!(followed().clusters.is_empty(), "it was reported for a day");
+}
+
+#[test]
+fn only_chains_with_the_contract_are_watched() {
+    for (name, version, expected) in [
+        ("hoodi", [0x10, 0x00, 0x09, 0x10], Some(560_048)),
+        ("mainnet", [0; 4], Some(1)),
+        ("sepolia", [0x90, 0x00, 0x00, 0x69], None),
+        ("a test chain", [0xde, 0x30, 0, 0], None),
+    ] {
+        let found = ssv_network(ForkVersion::new(version));
+        assert_eq!(found.map(|network| network.chain_id), expected, "{name}");
+    }
+}
+
+#[test]
+fn unusable_execution_client_is_recognized() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let of = |execution_client: &str| {
+        let source = ChainSource { execution_client, installation: &installation };
+        status(Subject::Owner(owner()), source, &mut |_, _| true).map(drop)
+    };
+    of(&url).unwrap();
+    contract.lock().unwrap().age_ms = 3_600_000;
+    let behind = of(&url).unwrap_err();
+    assert!(
+        matches!(behind, ChainError::Events { source: FollowError::Behind { minutes: 60 }, .. }),
+        "{behind}"
+    );
+    contract.lock().unwrap().chain_id = 5;
+    assert!(matches!(of(&url).unwrap_err(), ChainError::OtherChain(5)));
+    assert!(matches!(of("ftp://127.0.0.1").unwrap_err(), ChainError::Url(_)));
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    contract.lock().unwrap().chain_id = 560_048;
+    contract.lock().unwrap().age_ms = 0;
+    let stopped = status(Subject::Owner(owner()), source, &mut |_, _| false).unwrap_err();
+    assert!(matches!(stopped, ChainError::Interrupted));
+
+    contract.lock().unwrap().logs.clear();
+    let installation = Installation::at(folder.path().join("another state"));
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    let pruned = status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap_err();
+    assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
+}
+
+#[test]
+fn missing_events_are_noticed_until_the_client_has_them() {
+    // Blocks before the newest one, which has the registration.
+    for (name, lost) in [("the registration", 0), ("the last operators", 1), ("an earlier operator", 3)] {
+        let folder = tempfile::tempdir().unwrap();
+        let installation = Installation::at(folder.path().join("state"));
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let url = serve(&contract);
+        let file = split(folder.path(), "keyshares.json", (2, 0));
+        let source = ChainSource { execution_client: &url, installation: &installation };
+        let plan = plan_registration(&file, Coverage { days: 60, stake: 32 }, source, &mut |_, _| true);
+        {
+            let mut contract = contract.lock().unwrap();
+            contract.send(&plan.unwrap().unwrap().transaction).unwrap();
+            let blocks: BTreeSet<u64> = contract.logs.iter().map(|log| log.block.number).collect();
+            contract.lost.extend(blocks.into_iter().nth_back(lost));
+        }
+        let validators: BTreeSet<_> = file.validators().iter().map(KeyShares::validator).collect();
+        let saved = folder.path().join("registrations.json");
+        for check in 0..8 {
+            let guard = registered_validators(&validators, &saved, (network(), &url), &mut |_, _| true);
+            assert!(guard.as_ref().is_err_and(ChainError::is_of_history), "{name}, check {check}: {guard:?}");
+        }
+
+        let installation = Installation::at(folder.path().join("another state"));
+        let source = ChainSource { execution_client: &url, installation: &installation };
+        let of_owner = || status(Subject::Owner(owner()), source, &mut |_, _| true).map(drop);
+        assert!(matches!(of_owner(), Err(ChainError::Gap(_))), "{name}");
+        contract.lock().unwrap().lost.clear();
+        of_owner().unwrap();
+        let installation = Installation::at(folder.path().join("a third state"));
+        contract.lock().unwrap().pruned_before = u64::MAX;
+        let source = ChainSource { execution_client: &url, installation: &installation };
+        let pruned = status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap_err();
+        assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
+    }
+}

@@ -1,0 +1,500 @@
+//! Whole cluster on a seeded clock. It has the workflows, signer and codec of real nodes, and a network with
+//! faults.
+//!
+//! Time is virtual, so a minute of the cluster takes milliseconds. The same seed gives the same run. The chain
+//! judges.
+
+mod beacon_node;
+mod clock;
+mod drills;
+mod faults;
+mod lies;
+mod making;
+mod member;
+mod memo;
+mod memory;
+mod record;
+mod story;
+mod tally;
+mod tricks;
+mod verdict;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+
+use hearth_crypto::SlotOutcome;
+use hearth_duties::{Alarm, Combination, DutyEvent, Input, Output, SignReply};
+use hearth_obol::wire::DutyGater;
+use hearth_obol_node::startup_check::POLL_MS;
+use hearth_sim::chain::Chain;
+use hearth_types::{ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
+use rand::RngExt;
+use rand_chacha::ChaCha20Rng;
+
+use clock::Clock;
+use drills::Drills;
+use faults::Faults;
+pub use faults::{Behaviour, Disturbance};
+pub use lies::Lie;
+pub use making::Builder;
+use member::Member;
+use memo::Memo;
+pub use tally::SignedRoots;
+use tally::Tally;
+
+/// Slot length of mainnet.
+const SLOT_MS: u64 = 12_000;
+/// Default number of slots per epoch. It is small, so that every validator attests often.
+const SLOTS_PER_EPOCH: u64 = 4;
+/// Latency of a good network, in milliseconds.
+const GOOD_NETWORK_MS: Range<u64> = 1..30;
+/// Time from the start of a slot until a beacon node reports its block, in milliseconds.
+const BLOCK_MS: Range<u64> = 50..6_000;
+/// Response time of a beacon node on the same machine, in milliseconds.
+const BEACON_NODE_MS: Range<u64> = 2..40;
+/// Time to store a message and to sign it, in milliseconds.
+const SIGNING_MS: Range<u64> = 1..15;
+/// Time to check the signing history, in milliseconds.
+const CHECKING_MS: Range<u64> = 0..3;
+/// Time to check and combine the partial signatures of a slot, in milliseconds.
+const COMBINING_MS: Range<u64> = 2..20;
+
+/// Fee recipient of the cluster's validators.
+pub const FEE_RECIPIENT: ExecutionAddress = ExecutionAddress::new([0xfe; 20]);
+
+/// Index of a program: the operators in their order, then duplicate instances, then successors.
+type ProgramIndex = usize;
+
+/// Event for one program.
+#[derive(Debug)]
+enum ProgramEvent {
+    /// Input for the instance with this number. Later instances ignore it.
+    Input { instance: u32, input: Input },
+    /// Alarm at the time for which the program has set it.
+    Alarm { instance: u32, at: UnixMillis, alarm: Alarm },
+    /// Message from another operator.
+    Frame { from: OperatorIndex, frame: Frame },
+    /// Power cut.
+    Crash,
+    /// Power cut with a loss of data.
+    Forget(Loss),
+    /// The owner switches to Charon.
+    LeaveForCharon,
+    /// The owner starts the old Hearth folder again.
+    ReturnToHearth,
+    /// The instance with this number checks whether it may sign.
+    Poll { instance: u32 },
+    /// The program reads the block of a slot.
+    ReadBlock(Slot),
+    /// The clock is set to this many milliseconds ahead of the true time.
+    SetClock(i64),
+    /// The computer sleeps for this many milliseconds.
+    Sleep(u64),
+    /// There is a new connection to this operator.
+    Connect(OperatorIndex),
+    /// The owner exits all validators.
+    Exit,
+    /// The owner resumes stopped validators.
+    Resume,
+    /// The operator begins a drill.
+    Drill,
+    /// The computer starts.
+    Start,
+}
+
+/// Event on the chain.
+#[derive(Clone, Copy, Debug)]
+enum ChainEvent {
+    /// Another branch replaces the newest slots.
+    Reorg { depth: u64, justifies: bool },
+    /// A validator is slashed.
+    Slash(ValidatorIndex),
+}
+
+/// Message between operators.
+#[derive(Clone, Debug)]
+enum Frame {
+    Consensus(Vec<u8>),
+    Partials(Vec<u8>),
+    /// The operators are connected.
+    Connected,
+    /// Query for the signing history of the sender.
+    HistoryQuery(Vec<u8>),
+    /// Reply to the query. `None` from a program that does not know it.
+    HistoryReply(Option<Vec<u8>>),
+}
+
+/// Data that an operator loses.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Loss {
+    /// Signing history. The computer still knows that there was one.
+    Record,
+    /// Everything except the keys.
+    Computer,
+    /// Everything in the folder since the start of this slot, because an old copy replaces it. The computer
+    /// knows that there was more.
+    Folder(u64),
+    /// The same for the whole computer, as after the reset of a virtual machine. The computer does not know it.
+    Machine(u64),
+}
+
+/// Running simulation.
+#[derive(Debug)]
+pub struct World {
+    seed: u64,
+    rng: ChaCha20Rng,
+    /// Whether beacon nodes report new blocks.
+    reports_heads: bool,
+    chain: Chain,
+    members: Vec<Member>,
+    faults: Faults,
+    queue: BTreeMap<(UnixMillis, u64), (ProgramIndex, ProgramEvent)>,
+    queued: u64,
+    chain_events: BTreeMap<(UnixMillis, u64), ChainEvent>,
+    clocks: Vec<Clock>,
+    tally: Tally,
+    memo: Memo,
+    /// Whether operators read blocks.
+    reads_blocks: bool,
+    now: UnixMillis,
+    reports: Vec<(OperatorIndex, DutyEvent)>,
+    drills: Drills,
+    traffic: Traffic,
+}
+
+/// Messages between all operators, without the overhead of the network. That is some 60 bytes per message: its
+/// length, its protocol name and the frames of the stream.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Traffic {
+    /// Number of messages.
+    pub messages: u64,
+    /// Bytes of consensus messages.
+    pub consensus: u64,
+    /// Bytes of messages with partial signatures.
+    pub partials: u64,
+}
+
+impl World {
+    /// Runs the simulation until the start of `slot`.
+    pub fn run_until(&mut self, slot: u64) {
+        let end = self.slot_start(slot);
+        while let Some(at) = self.queue.first_key_value().map(|((at, _), _)| *at).filter(|at| *at < end) {
+            self.advance_to(at);
+            if let Some((_, (program, event))) = self.queue.pop_first() {
+                self.handle(program, event);
+            }
+        }
+        self.advance_to(end);
+    }
+
+    /// Advances the chain and the time to this moment.
+    fn advance_to(&mut self, at: UnixMillis) {
+        while let Some(entry) = self.chain_events.first_entry().filter(|entry| entry.key().0 <= at) {
+            let ((at, _), event) = entry.remove_entry();
+            self.advance(at);
+            match event {
+                ChainEvent::Reorg { depth, justifies } => self.chain.reorg(depth, justifies),
+                ChainEvent::Slash(validator) => self.chain.slash(validator),
+            }
+        }
+        self.advance(at);
+    }
+
+    fn advance(&mut self, at: UnixMillis) {
+        self.now = self.now.max(at);
+        let Some(slot) = self.chain.spec().slot_at(self.now) else { return };
+        let new = self.chain.head().get() + 1..=slot.get();
+        self.chain.advance(slot);
+        if !self.reads_blocks {
+            return;
+        }
+        for block in new {
+            // One slot behind the head, when the duties of the slot are done.
+            let at = self.slot_start(block + 1).saturating_add(SLOT_MS * 5 / 6);
+            (0..self.members.len())
+                .for_each(|program| self.schedule(at, program, ProgramEvent::ReadBlock(Slot::new(block))));
+        }
+    }
+
+    /// Chain that judges the simulation.
+    pub fn chain(&self) -> &Chain {
+        &self.chain
+    }
+
+    /// All events that the operators reported, in order.
+    pub fn reports(&self) -> &[(OperatorIndex, DutyEvent)] {
+        &self.reports
+    }
+
+    /// Messages so far.
+    pub const fn traffic(&self) -> Traffic {
+        self.traffic
+    }
+
+    fn slot_start(&self, slot: u64) -> UnixMillis {
+        self.chain.spec().slot_start(Slot::new(slot))
+    }
+
+    fn schedule(&mut self, at: UnixMillis, program: ProgramIndex, event: ProgramEvent) {
+        self.queue.insert((at.max(self.now), self.queued), (program, event));
+        self.queued += 1;
+    }
+
+    fn later(&mut self, range: Range<u64>) -> UnixMillis {
+        self.now.saturating_add(self.rng.random_range(range))
+    }
+
+    fn handle(&mut self, program: ProgramIndex, event: ProgramEvent) {
+        let Some(clock) = self.clocks.get_mut(program) else { return };
+        if let Some(until) = clock.sleeps(self.now) {
+            // A sleeping computer loses messages. Everything else happens when it wakes up.
+            if !matches!(event, ProgramEvent::Frame { .. }) {
+                self.schedule(until, program, event);
+            }
+            return;
+        }
+        let moment = clock.moment(self.now);
+        let now = moment.now;
+        let Some(member) = self.members.get_mut(program) else { return };
+        let outputs = match event {
+            ProgramEvent::Crash => return member.crash(),
+            ProgramEvent::Forget(loss) => {
+                let earlier = match loss {
+                    Loss::Folder(slot) | Loss::Machine(slot) => self.chain.spec().slot_start(Slot::new(slot)),
+                    Loss::Record | Loss::Computer => UnixMillis::default(),
+                };
+                return member.forget(loss, earlier);
+            }
+            ProgramEvent::LeaveForCharon => return member.leave_for_charon(),
+            ProgramEvent::ReturnToHearth => return member.return_to_hearth(),
+            ProgramEvent::Poll { instance } => return self.poll(program, instance),
+            ProgramEvent::ReadBlock(slot) => {
+                let votes = self.chain.votes_in(slot);
+                return votes.iter().for_each(|(data, validators)| member.see_on_chain(data, validators));
+            }
+            ProgramEvent::SetClock(ahead_ms) => return self.change_clock(program, ahead_ms),
+            ProgramEvent::Sleep(for_ms) => return clock.sleep(self.now, for_ms),
+            ProgramEvent::Connect(peer) => member.step(now, member.instance(), Input::Connected(peer)),
+            ProgramEvent::Resume => return member.resume(),
+            ProgramEvent::Drill => self.drills.begin(program, member, now),
+            ProgramEvent::Start => return self.start(program),
+            ProgramEvent::Input { instance, input } => member.step(now, instance, input),
+            ProgramEvent::Alarm { instance, alarm, .. } => member.step(now, instance, Input::Alarm(alarm)),
+            ProgramEvent::Exit => {
+                let all = self.chain.validators().filter_map(|index| self.chain.pubkey_of(index)).collect();
+                member.step(now, member.instance(), Input::ExitRequested(all))
+            }
+            ProgramEvent::Frame { from, frame: Frame::Connected } => {
+                let questions = member.connect(from, moment);
+                return self.ask(program, questions);
+            }
+            ProgramEvent::Frame { from, frame: Frame::HistoryQuery(question) } => {
+                if let Some(answer) = member.answer_query(from, &question, moment) {
+                    self.send(program, from, &Frame::HistoryReply(answer), 0);
+                }
+                return;
+            }
+            ProgramEvent::Frame { from, frame: Frame::HistoryReply(answer) } => {
+                return member.handle_history_reply(from, answer.as_deref(), (&mut self.memo, moment));
+            }
+            ProgramEvent::Frame { from, frame } => {
+                let gate = DutyGater::new(self.chain.spec(), now);
+                member.receive(now, (from, &frame), &gate, &mut self.memo)
+            }
+        };
+        self.perform(program, outputs);
+        self.misbehave(program);
+        self.watch_drill(program);
+    }
+
+    fn start(&mut self, program: ProgramIndex) {
+        let Some((clock, member)) = self.clocks.get(program).zip(self.members.get_mut(program)) else { return };
+        let outputs = member.start(clock.moment(self.now));
+        let (instance, remembers) = (member.instance(), member.is_remembering());
+        if self.reads_blocks {
+            let peers: Vec<OperatorIndex> = member.peers().collect();
+            peers.into_iter().for_each(|peer| self.send(program, peer, &Frame::Connected, 0));
+        }
+        if remembers {
+            self.poll(program, instance);
+        }
+        self.perform(program, outputs);
+    }
+
+    /// Moves the alarms to the changed clock. If it was set back by more than a slot, the program continues
+    /// from the slot that it shows.
+    fn change_clock(&mut self, program: ProgramIndex, ahead_ms: i64) {
+        let Some(clock) = self.clocks.get_mut(program) else { return };
+        let before = clock.shows(self.now);
+        clock.set(ahead_ms);
+        let (clock, shown) = (*clock, clock.shows(self.now));
+        let set_back = shown.saturating_add(SLOT_MS) < before;
+        let alarms: Vec<_> = self
+            .queue
+            .extract_if(.., |_, (of, event)| *of == program && matches!(event, ProgramEvent::Alarm { .. }))
+            .collect();
+        for (_, (_, event)) in alarms {
+            match event {
+                ProgramEvent::Alarm { alarm: Alarm::SlotStart(_), .. } if set_back => {}
+                ProgramEvent::Alarm { at, .. } => self.schedule(clock.reaches(at), program, event),
+                _ => {}
+            }
+        }
+        if set_back && let Some(member) = self.members.get_mut(program) {
+            let outputs = member.start_slots(shown);
+            self.perform(program, outputs);
+        }
+    }
+
+    /// Checks whether anything may be signed, queries the others if that is unknown, and schedules the next
+    /// check.
+    fn poll(&mut self, program: ProgramIndex, instance: u32) {
+        let Some((clock, member)) = self.clocks.get(program).zip(self.members.get_mut(program)) else { return };
+        if member.instance() != instance {
+            return;
+        }
+        let responds = !self.faults.beacon_node(self.now, number_of(program)).refuses;
+        let questions = member.poll(clock.moment(self.now), (self.now, responds.then_some(&self.chain)));
+        self.ask(program, questions);
+        self.schedule(self.now.saturating_add(POLL_MS), program, ProgramEvent::Poll { instance });
+    }
+
+    fn ask(&mut self, program: ProgramIndex, questions: Vec<(OperatorIndex, Vec<u8>)>) {
+        for (to, question) in questions {
+            self.send(program, to, &Frame::HistoryQuery(question), 0);
+        }
+    }
+
+    fn perform(&mut self, program: ProgramIndex, outputs: Vec<Output>) {
+        let Some((clock, member)) = self.clocks.get(program).zip(self.members.get(program)) else { return };
+        let (instance, operator, clock) = (member.instance(), member.me(), *clock);
+        let now = clock.shows(self.now);
+        let mut outputs = VecDeque::from(outputs);
+        while let Some(output) = outputs.pop_front() {
+            match output {
+                Output::SetAlarm { at, alarm } => {
+                    let rings = clock.reaches(at);
+                    if let Alarm::SlotStart(slot) = alarm
+                        && self.reports_heads
+                    {
+                        // The latest ones arrive after the attestation is due.
+                        let comes = rings.saturating_add(self.rng.random_range(BLOCK_MS));
+                        let input = Input::HeadReceived(slot);
+                        self.schedule(comes, program, ProgramEvent::Input { instance, input });
+                    }
+                    self.schedule(rings, program, ProgramEvent::Alarm { instance, at, alarm });
+                }
+                Output::SendBeaconRequest(question) => {
+                    let node = self.faults.beacon_node(self.now, number_of(program));
+                    let at = self.later(BEACON_NODE_MS).saturating_add(node.slower_ms);
+                    let input = Input::Chain(self.answer(question.query, node));
+                    self.schedule(at, program, ProgramEvent::Input { instance, input });
+                }
+                Output::Sign(request) => {
+                    let at = self.later(SIGNING_MS);
+                    let Some(member) = self.members.get_mut(program) else { continue };
+                    let reply: SignReply = member.sign(now, &request);
+                    self.memo.sign(self.chain.spec(), operator.share(), (&request, &reply));
+                    self.schedule(at, program, ProgramEvent::Input { instance, input: Input::Signed(reply) });
+                }
+                Output::Check(request) => {
+                    let at = self.later(CHECKING_MS);
+                    let Some(member) = self.members.get(program) else { continue };
+                    let Some(reply) = member.check(&request) else { continue };
+                    let input = Input::Checked(reply);
+                    self.schedule(at, program, ProgramEvent::Input { instance, input });
+                }
+                Output::StartInfosync(_) => {}
+                Output::Combine(Combination { duty, job }) => {
+                    let at = self.later(COMBINING_MS);
+                    let outcome: SlotOutcome = self.memo.complete(&job, &mut self.rng);
+                    for (validator, signature) in job.validators.iter().zip(&outcome.signatures) {
+                        let index = self.chain.index_of(&ValidatorPubkey::new(validator.group.to_bytes()));
+                        if let Some((index, signature)) = index.zip(*signature) {
+                            self.chain.know(index, job.root, signature);
+                        }
+                    }
+                    self.schedule(
+                        at,
+                        program,
+                        ProgramEvent::Input { instance, input: Input::Combined { duty, outcome } },
+                    );
+                }
+                Output::SendConsensus(draft) => {
+                    let Some(member) = self.members.get_mut(program) else { continue };
+                    let Some((frames, own)) = member.write_consensus(now, draft, &mut self.rng) else {
+                        continue;
+                    };
+                    outputs.extend(member.support(&own));
+                    for (to, bytes) in frames {
+                        self.send(program, to, &Frame::Consensus(bytes), 0);
+                    }
+                    let input = Input::Consensus { via: operator, message: own };
+                    self.schedule(self.now, program, ProgramEvent::Input { instance, input });
+                }
+                Output::SendPartials(set) => {
+                    let Some(member) = self.members.get_mut(program) else { continue };
+                    let frames = member.write_partials(&set);
+                    self.tally.count(program, operator, &set, &mut self.chain);
+                    for (to, bytes) in frames {
+                        self.send(program, to, &Frame::Partials(bytes), 0);
+                    }
+                }
+                Output::RepeatPartials(to, set) => {
+                    let Some(member) = self.members.get_mut(program) else { continue };
+                    let frames = member.write_partials(&set).into_iter().filter(|(peer, _)| *peer == to);
+                    for (to, bytes) in frames.collect::<Vec<_>>() {
+                        self.send(program, to, &Frame::Partials(bytes), 0);
+                    }
+                }
+                Output::StorePeerSignatures(seen) => {
+                    let Some(member) = self.members.get_mut(program) else { continue };
+                    member.keep(now, &seen);
+                }
+                // No validator exits here, and no fee recipient changes.
+                Output::KeepExits(..) | Output::KeepRegistrations(_) | Output::ShowFeeRecipients(_) => {}
+                Output::Report(report) => {
+                    self.drills.record(program, &report, self.chain.spec());
+                    self.reports.push((operator, report));
+                }
+            }
+        }
+    }
+
+    /// Lets a dishonest operator send its own messages after every step.
+    fn misbehave(&mut self, program: ProgramIndex) {
+        let Some(member) = self.members.get_mut(program) else { return };
+        for (after_ms, to, frame) in member.play(&mut self.rng) {
+            self.send(program, to, &frame, after_ms);
+        }
+    }
+
+    fn send(&mut self, from: ProgramIndex, to: OperatorIndex, frame: &Frame, after_ms: u64) {
+        match frame {
+            Frame::Consensus(bytes) => self.traffic.consensus += bytes.len() as u64,
+            Frame::Partials(bytes) => self.traffic.partials += bytes.len() as u64,
+            Frame::Connected | Frame::HistoryQuery(_) | Frame::HistoryReply(_) => {}
+        }
+        self.traffic.messages += 1;
+        let Some(sender) = self.members.get(from).map(Member::me) else { return };
+        let programs: Vec<ProgramIndex> = (0..self.members.len())
+            .filter(|program| self.members.get(*program).is_some_and(|member| member.me() == to))
+            .collect();
+        for program in programs {
+            let route = (number_of(from), number_of(program));
+            for delay in self.faults.travel(self.now, route, GOOD_NETWORK_MS, &mut self.rng) {
+                let at = self.now.saturating_add(delay + after_ms);
+                self.schedule(at, program, ProgramEvent::Frame { from: sender, frame: frame.clone() });
+            }
+        }
+    }
+}
+
+/// Index of the program with this number, from 1.
+fn program_index(number: u8) -> Option<ProgramIndex> {
+    number.checked_sub(1).map(ProgramIndex::from)
+}
+
+fn number_of(program: ProgramIndex) -> u8 {
+    u8::try_from(program + 1).unwrap_or(u8::MAX)
+}

@@ -1,0 +1,266 @@
+//! Setup of a simulation: its programs, keys and chain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_crypto::k1::NodeKey;
+use hearth_crypto::{SecretKey, threshold};
+use hearth_duties::{Cluster, ClusterValidator};
+use hearth_obol::wire::{ConsensusCodec, ObolProtocol};
+use hearth_sim::chain::Chain;
+use hearth_types::{
+    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root, ScheduledFork, Slot, Threshold,
+    UnixMillis, ValidatorPubkey,
+};
+use rand::SeedableRng;
+use rand_chacha::ChaCha20Rng;
+
+use super::clock::Clock;
+use super::drills::Drills;
+use super::faults::{Behaviour, Faults};
+use super::member::{Member, MemberConfig};
+use super::memo::Memo;
+use super::tally::Tally;
+use super::{FEE_RECIPIENT, ProgramEvent, SLOT_MS, SLOTS_PER_EPOCH, Traffic, World};
+
+/// Setup of a simulation. See [`World::seeded`].
+#[derive(Debug)]
+pub struct Builder {
+    seed: u64,
+    operators: u8,
+    validators: u16,
+    behaviours: BTreeMap<u8, Behaviour>,
+    duplicates: Vec<u8>,
+    successors: Vec<(u8, u64)>,
+    slots_per_epoch: u64,
+    remembering: bool,
+    all_duties: bool,
+    blocks: Option<u64>,
+    reports_heads: bool,
+    protocol: ObolProtocol,
+}
+
+impl Builder {
+    /// Sets the number of operators. Default: 4
+    #[must_use]
+    pub fn operators(mut self, operators: u8) -> Self {
+        self.operators = operators;
+        self
+    }
+
+    /// Sets the number of validators. Default: 1
+    #[must_use]
+    pub fn validators(mut self, validators: u16) -> Self {
+        self.validators = validators;
+        self
+    }
+
+    /// Sets the number of slots per epoch. Default: 4
+    #[must_use]
+    pub const fn slots_per_epoch(mut self, slots: u64) -> Self {
+        self.slots_per_epoch = slots;
+        self
+    }
+
+    /// Lets an operator (from 1) run Charon instead of Hearth.
+    #[must_use]
+    pub fn charon(self, number: u8) -> Self {
+        self.byzantine(number, Behaviour::Charon)
+    }
+
+    /// Lets an operator (from 1) also run Hearth with the same keys from this slot on, while its Charon keeps
+    /// running. Successors are numbered after the operators and the duplicate instances.
+    #[must_use]
+    pub fn successor(mut self, of: u8, slot: u64) -> Self {
+        self.successors.push((of, slot));
+        self.charon(of)
+    }
+
+    /// Sets the behavior of an operator (from 1).
+    #[must_use]
+    pub fn byzantine(mut self, number: u8, behaviour: Behaviour) -> Self {
+        self.behaviours.insert(number, behaviour);
+        self
+    }
+
+    /// Runs a second program with the keys of an operator (from 1) and its own signing history. A dishonest
+    /// operator can do nothing worse, because each program follows the protocol. Duplicate instances are
+    /// numbered after the operators.
+    #[must_use]
+    pub fn duplicate(mut self, of: u8) -> Self {
+        self.duplicates.push(of);
+        self
+    }
+
+    /// Lets the operators query each other after every start for what they signed before.
+    #[must_use]
+    pub const fn with_history_queries(mut self) -> Self {
+        self.remembering = true;
+        self
+    }
+
+    /// Assigns all duties: blocks, aggregation and the sync committee as well.
+    #[must_use]
+    pub const fn with_all_duties(mut self) -> Self {
+        self.all_duties = true;
+        self
+    }
+
+    /// Assigns the block of every slot that is a multiple of `slots`, and nothing else except attestations.
+    #[must_use]
+    pub const fn with_blocks_every(mut self, slots: u64) -> Self {
+        self.blocks = Some(slots);
+        self
+    }
+
+    /// Lets the beacon nodes report each new block, at another time to each operator. The operators can then
+    /// attest early.
+    #[must_use]
+    pub const fn with_head_events(mut self) -> Self {
+        self.reports_heads = true;
+        self
+    }
+
+    /// Lets the operators decide on one contribution per validator, as with an operator that runs an older
+    /// version.
+    #[must_use]
+    pub const fn with_older_version(mut self) -> Self {
+        self.protocol = ObolProtocol { several_contributions: false };
+        self
+    }
+
+    /// Creates the keys, and starts all programs at genesis.
+    pub fn start(self) -> World {
+        World::new(&self)
+    }
+
+    /// Operator, behavior and first slot of each program: operators in their order, duplicate instances,
+    /// successors.
+    fn programs(&self) -> Vec<(OperatorIndex, Behaviour, u64)> {
+        let of = |number: &u8| number.checked_sub(1).and_then(OperatorIndex::new);
+        let operators = OperatorIndex::all(self.operators).map(|me| {
+            let usual = if self.duplicates.contains(&me.share().get()) {
+                Behaviour::Duplicate
+            } else {
+                Behaviour::Honest
+            };
+            (me, self.behaviours.get(&me.share().get()).copied().unwrap_or(usual), 0)
+        });
+        let duplicates =
+            self.duplicates.iter().filter_map(|number| Some((of(number)?, Behaviour::Duplicate, 0)));
+        let successors = self.successors.iter();
+        let successors = successors.filter_map(|(number, slot)| Some((of(number)?, Behaviour::Honest, *slot)));
+        operators.chain(duplicates).chain(successors).collect()
+    }
+}
+
+impl World {
+    /// Sets up a simulation that depends only on `seed`.
+    pub fn seeded(seed: u64) -> Builder {
+        let protocol = ObolProtocol { several_contributions: true };
+        Builder {
+            seed,
+            operators: 4,
+            validators: 1,
+            behaviours: BTreeMap::new(),
+            duplicates: Vec::new(),
+            successors: Vec::new(),
+            slots_per_epoch: SLOTS_PER_EPOCH,
+            remembering: false,
+            all_duties: false,
+            blocks: None,
+            reports_heads: false,
+            protocol,
+        }
+    }
+
+    fn new(plan: &Builder) -> Self {
+        let mut rng = ChaCha20Rng::seed_from_u64(plan.seed);
+        let threshold = Threshold::default_for(plan.operators);
+        let spec = spec(plan.slots_per_epoch);
+        let mut validators = BTreeMap::new();
+        let mut shares: Vec<Vec<(ValidatorPubkey, SecretKey)>> =
+            (0..plan.operators).map(|_| Vec::new()).collect();
+        let mut groups = Vec::new();
+        for _ in 0..plan.validators {
+            let secret = SecretKey::generate(&mut rng);
+            let dealt = threshold::split(&secret, threshold, plan.operators, &mut rng);
+            let group = secret.public_key();
+            let pubkey = ValidatorPubkey::new(group.to_bytes());
+            let keys = dealt.iter().map(SecretKey::public_key).collect();
+            let mut validator = ClusterValidator::new(group, keys);
+            validator.fee_recipient = Some(FEE_RECIPIENT);
+            validators.insert(pubkey, validator);
+            groups.push(group);
+            for (of, share) in shares.iter_mut().zip(dealt) {
+                of.push((pubkey, share));
+            }
+        }
+        let chain = Chain::new(spec, groups);
+        let chain = match plan.blocks {
+            _ if plan.all_duties => chain.with_all_duties(),
+            Some(slots) => chain.with_blocks_every(slots),
+            None => chain,
+        };
+        let spec = chain.spec().clone();
+        let keys: Vec<NodeKey> = (0..plan.operators).map(|_| NodeKey::generate(&mut rng)).collect();
+        let codec = ConsensusCodec::new(keys.iter().map(NodeKey::public).collect());
+        let (mut members, mut starts) = (Vec::new(), Vec::new());
+        let programs = plan.programs();
+        let runs_hearth =
+            |(me, behaviour, _): &(OperatorIndex, _, _)| (*behaviour == Behaviour::Honest).then_some(*me);
+        let gullible: Vec<OperatorIndex> = programs.iter().filter_map(runs_hearth).collect();
+        for (me, behaviour, slot) in &programs {
+            let Some((key, shares)) = keys.get(me.position()).zip(shares.get(me.position())) else { continue };
+            let (me, operators, behaviour) = (*me, plan.operators, *behaviour);
+            members.push(Member::new(MemberConfig {
+                cluster: Cluster { me, operators, threshold, validators: validators.clone() },
+                spec: &spec,
+                protocol: plan.protocol,
+                consensus: codec.clone(),
+                key,
+                shares,
+                behaviour,
+                remembering: plan.remembering,
+                alone: programs.iter().filter(|(of, ..)| *of == me).count() == 1,
+                gullible: gullible.clone(),
+            }));
+            starts.push(spec.slot_start(Slot::new(*slot)));
+        }
+        let bad = programs.iter().filter(|(_, behaviour, _)| !behaviour.is_honest()).map(|(me, ..)| *me);
+        let bad: BTreeSet<OperatorIndex> = bad.collect();
+        let mut world = Self {
+            seed: plan.seed,
+            rng,
+            reports_heads: plan.reports_heads,
+            reads_blocks: plan.remembering,
+            tally: Tally::new(threshold.count(), bad, &chain),
+            memo: Memo::default(),
+            chain,
+            faults: Faults::default(),
+            queue: BTreeMap::new(),
+            queued: 0,
+            chain_events: BTreeMap::new(),
+            clocks: vec![Clock::default(); members.len()],
+            now: spec.genesis_time,
+            reports: Vec::new(),
+            drills: Drills::default(),
+            traffic: Traffic::default(),
+            members,
+        };
+        for (program, at) in starts.into_iter().enumerate() {
+            world.schedule(at, program, ProgramEvent::Start);
+        }
+        world
+    }
+}
+
+fn spec(slots_per_epoch: u64) -> ChainSpec {
+    let version = ForkVersion::new([6, 0, 0, 1]);
+    // Exits always use the fork version of Capella.
+    let forks = [(ForkName::Capella, ForkVersion::new([3, 0, 0, 1])), (ForkName::Fulu, version)];
+    let forks = forks.map(|(name, version)| ScheduledFork { name, epoch: Epoch::new(0), version });
+    let forks = ForkSchedule::new(forks.into(), Epoch::FAR_FUTURE).expect("forks at genesis are a schedule");
+    let genesis = UnixMillis::new(1_800_000_000_000);
+    ChainSpec::new(genesis, Root::new([7; 32]), SLOT_MS, slots_per_epoch, forks)
+        .expect("both lengths are in range")
+}

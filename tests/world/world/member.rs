@@ -1,0 +1,549 @@
+//! Program of one operator: its workflow, the data that survives a power cut, and its behavior.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_crypto::k1::NodeKey;
+use hearth_crypto::{SecretKey, Verified};
+use hearth_duties::{
+    BeaconResponse, CheckReply, CheckRequest, Cluster, ConsensusDraft, ConsensusGuard, ConsensusMessage,
+    Digest, DutyEvent, Input, LeaderMismatchPolicy, Output, PartialSet, PeerSignature, Round, SignReply,
+    SignRequest, Signable, Workflow,
+};
+use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId};
+use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, partial};
+use hearth_obol_node::peer_history::{HistoryVerifier, answer, proofs_to_store};
+use hearth_obol_node::startup_check::{Moment, StartupCheckTask};
+use hearth_qbft::MessageKind;
+use hearth_types::{
+    AttestationData, ChainSpec, Duty, DutyKind, OperatorIndex, Slot, UnixMillis, ValidatorIndex,
+    ValidatorPubkey, unsigned_attestation,
+};
+use rand::RngExt;
+use rand_chacha::ChaCha20Rng;
+
+use super::memo::Memo;
+use super::memory::{Memory, Outside};
+use super::record::Record;
+use super::tricks::Tricks;
+use super::{Behaviour, Frame, Loss};
+
+/// Epochs, and minimum milliseconds, in which a program is silent after it has detected another one with its
+/// key.
+const QUIET_EPOCHS: u64 = 2;
+const QUIET_MS: u64 = 900_000;
+
+/// Subject and content of a vote.
+type Subject = (Duty, MessageKind, Round);
+type Content = (Option<Digest>, Option<Round>, Option<Digest>);
+
+/// Recipient and content of a message.
+type Addressed = (OperatorIndex, Vec<u8>);
+
+/// Configuration of a member.
+pub(super) struct MemberConfig<'a> {
+    pub(super) cluster: Cluster,
+    pub(super) spec: &'a ChainSpec,
+    pub(super) protocol: ObolProtocol,
+    pub(super) consensus: ConsensusCodec,
+    pub(super) key: &'a NodeKey,
+    pub(super) shares: &'a [(ValidatorPubkey, SecretKey)],
+    pub(super) behaviour: Behaviour,
+    pub(super) remembering: bool,
+    /// Whether no other program here has the same keys.
+    pub(super) alone: bool,
+    /// Operators that accept proofs of a lying leader.
+    pub(super) gullible: Vec<OperatorIndex>,
+}
+
+/// Program of one operator.
+#[derive(Debug)]
+pub(super) struct Member {
+    cluster: Cluster,
+    spec: ChainSpec,
+    consensus: ConsensusCodec,
+    key: NodeKey,
+    record: Record,
+    behaviour: Behaviour,
+    protocol: ObolProtocol,
+    workflow: Option<Workflow<ObolProtocol>>,
+    guard: ConsensusGuard,
+    memory: Memory,
+    forgotten: bool,
+    /// State of a stopped Hearth node, while another program runs.
+    hearth_state: Option<(Record, Memory)>,
+    alone: bool,
+    detector: Option<DuplicateDetector>,
+    /// All sent votes, over all instances.
+    sent_votes: BTreeMap<Subject, BTreeSet<Content>>,
+    instance: u32,
+    decisions: Vec<(Duty, Digest)>,
+    tricks: Tricks,
+}
+
+impl Member {
+    pub(super) fn new(config: MemberConfig<'_>) -> Self {
+        let MemberConfig {
+            cluster,
+            spec,
+            protocol,
+            consensus,
+            key,
+            shares,
+            behaviour,
+            remembering,
+            alone,
+            gullible,
+        } = config;
+        Self {
+            record: Record::new(spec, shares),
+            spec: spec.clone(),
+            protocol,
+            cluster,
+            consensus,
+            key: NodeKey::from_bytes(&key.to_bytes()).expect("it is one"),
+            behaviour,
+            workflow: None,
+            guard: ConsensusGuard::default(),
+            memory: Memory::new(remembering && behaviour == Behaviour::Honest),
+            forgotten: false,
+            hearth_state: None,
+            alone,
+            detector: None,
+            sent_votes: BTreeMap::new(),
+            instance: 0,
+            decisions: Vec::new(),
+            tricks: Tricks::new(gullible),
+        }
+    }
+
+    /// Operator that runs this program.
+    pub(super) const fn me(&self) -> OperatorIndex {
+        self.cluster.me
+    }
+
+    pub(super) const fn instance(&self) -> u32 {
+        self.instance
+    }
+
+    pub(super) const fn is_honest(&self) -> bool {
+        self.behaviour.is_honest()
+    }
+
+    /// Whether its program runs.
+    pub(super) const fn is_running(&self) -> bool {
+        self.workflow.is_some()
+    }
+
+    /// Whether it knows of a block that a validator of the cluster proposes.
+    pub(super) fn has_block_ahead(&self, now: UnixMillis) -> bool {
+        self.workflow.as_ref().is_some_and(|workflow| workflow.next_block(now).is_some())
+    }
+
+    /// All other operators.
+    pub(super) fn peers(&self) -> impl Iterator<Item = OperatorIndex> {
+        self.cluster.peers()
+    }
+
+    /// Whether it queries the others for what it signed.
+    pub(super) const fn is_remembering(&self) -> bool {
+        self.memory.is_remembering()
+    }
+
+    /// Decisions of this operator, over all instances.
+    pub(super) fn decisions(&self) -> impl Iterator<Item = (Duty, Digest)> {
+        self.decisions.iter().copied()
+    }
+
+    /// Loses everything except the signing history.
+    pub(super) fn crash(&mut self) {
+        self.workflow = None;
+        self.instance += 1;
+    }
+
+    /// Crashes, and replaces the disk by an empty one or by an earlier copy.
+    pub(super) fn forget(&mut self, loss: Loss, earlier: UnixMillis) {
+        self.crash();
+        self.forgotten = true;
+        let (record, mark) = match loss {
+            Loss::Record | Loss::Computer => self.record.as_of(UnixMillis::default()),
+            Loss::Folder(_) | Loss::Machine(_) => self.record.as_of(earlier),
+        };
+        self.record = record;
+        if matches!(loss, Loss::Computer | Loss::Machine(_)) {
+            self.memory.mark = mark;
+        }
+    }
+
+    /// Stops Hearth, and continues with Charon and a copy of the signing history. Hearth's folder does not
+    /// change.
+    pub(super) fn leave_for_charon(&mut self) {
+        self.crash();
+        let (copy, _) = self.record.as_of(UnixMillis::new(u64::MAX));
+        let record = std::mem::replace(&mut self.record, copy);
+        self.hearth_state = Some((record, std::mem::replace(&mut self.memory, Memory::new(false))));
+        self.behaviour = Behaviour::Charon;
+    }
+
+    /// Starts the old Hearth folder again, without changes.
+    pub(super) fn return_to_hearth(&mut self) {
+        self.crash();
+        if let Some((record, memory)) = self.hearth_state.take() {
+            (self.record, self.memory, self.behaviour) = (record, memory, Behaviour::Honest);
+        }
+    }
+
+    pub(super) fn start(&mut self, moment: Moment) -> Vec<Output> {
+        if self.workflow.is_some() {
+            return Vec::new();
+        }
+        self.memory.start(&mut self.record, (&self.cluster, &self.spec), moment);
+        // Without queries, an operator that has lost its history has no protection at all.
+        let is_guarded = moment.now > self.spec.genesis_time && (self.is_remembering() || !self.forgotten);
+        self.guard = ConsensusGuard::new(self.spec.slot_at(moment.now).filter(|_| is_guarded));
+        let epochs = self.spec.slot_ms() * self.spec.slots_per_epoch() * QUIET_EPOCHS;
+        let instance = InstanceId { started: moment.now, number: [0; 16] };
+        self.detector = (!self.alone && self.is_remembering())
+            .then(|| DuplicateDetector::new(instance, epochs.max(QUIET_MS)));
+        let workflow = Workflow::new(self.cluster.clone(), self.spec.clone(), self.protocol);
+        let follows = self.behaviour.supports_everything();
+        let workflow = if follows {
+            workflow.on_leader_mismatch(LeaderMismatchPolicy::Follow).on_builders(true)
+        } else {
+            workflow
+        };
+        self.workflow.insert(workflow).start(moment.now)
+    }
+
+    /// Continues from the slot that the clock shows, after it was set back.
+    pub(super) fn start_slots(&mut self, now: UnixMillis) -> Vec<Output> {
+        self.guard.start_in(self.spec.slot_at(now));
+        self.workflow.as_mut().map_or_else(Vec::new, |workflow| workflow.start(now))
+    }
+
+    pub(super) fn step(&mut self, now: UnixMillis, instance: u32, input: Input) -> Vec<Output> {
+        if let Input::Chain(response) = &input
+            && let Some(StartupCheckTask { check, .. }) =
+                self.memory.task.as_mut().filter(|_| instance == self.instance)
+        {
+            match response {
+                BeaconResponse::Validators(Ok(records)) => {
+                    check.see_slashed(records.iter().filter(|record| record.slashed).count() as u64);
+                }
+                BeaconResponse::AttestationData { data: Ok(data), .. } => check.see_source(data.source.epoch),
+                _ => {}
+            }
+        }
+        match &mut self.workflow {
+            Some(workflow) if instance == self.instance => {
+                let outputs = workflow.step(now, input);
+                self.note(&outputs);
+                outputs
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    pub(super) fn receive(
+        &mut self,
+        now: UnixMillis,
+        (from, frame): (OperatorIndex, &Frame),
+        gate: &DutyGater<'_>,
+        memo: &mut Memo,
+    ) -> Vec<Output> {
+        if self.behaviour == Behaviour::Replayer {
+            self.tricks.remember(frame);
+        }
+        let rejected = |reason: String| vec![Output::Report(DutyEvent::Misbehaved { operator: from, reason })];
+        match frame {
+            Frame::Consensus(bytes) => match memo.decode(&self.consensus, bytes, gate) {
+                Ok(message) => {
+                    self.detect_duplicate(now, &message);
+                    let support = self.support(&message);
+                    let mut outputs = self.step(now, self.instance, Input::Consensus { via: from, message });
+                    outputs.extend(support);
+                    outputs
+                }
+                Err(rejection) => rejected(rejection.to_string()),
+            },
+            Frame::Partials(bytes) => match partial::decode(bytes, &self.cluster, gate) {
+                Ok(set) => self.step(now, self.instance, Input::Partials { from, set }),
+                Err(rejection) => rejected(rejection.to_string()),
+            },
+            Frame::HistoryQuery(_) | Frame::HistoryReply(_) | Frame::Connected => Vec::new(),
+        }
+    }
+
+    fn detect_duplicate(&mut self, now: UnixMillis, message: &ConsensusMessage) {
+        let me = self.cluster.me;
+        // Without its old data, a program cannot recognize its own messages.
+        let duplicate = self.is_honest() && !self.forgotten && self.guard.shows_duplicate_key(me, message);
+        assert!(
+            !duplicate || !self.alone,
+            "{me} takes its own message for one of a duplicate instance: {message:?}"
+        );
+        if duplicate && let Some(detector) = &mut self.detector {
+            detector.report_unknown_signature(now);
+        }
+    }
+
+    /// Prepares the proposal of a duty's first leader, against all objections of the workflow, if this program
+    /// checks nothing.
+    pub(super) fn support(&self, message: &ConsensusMessage) -> Option<Output> {
+        let vote = message.message.signed.vote;
+        let leads = vote.from == hearth_obol::wire::timing::first_leader(message.duty, self.cluster.operators);
+        let proposed = vote.kind == MessageKind::PrePrepare && vote.round == Round::FIRST && leads;
+        (proposed && self.workflow.is_some() && self.behaviour.supports_everything()).then(|| {
+            let vote = hearth_qbft::Vote { kind: MessageKind::Prepare, from: self.cluster.me, ..vote };
+            let draft = hearth_qbft::UnsignedMessage { vote, justification: Vec::new() };
+            Output::SendConsensus(ConsensusDraft { duty: message.duty, draft, values: message.values.clone() })
+        })
+    }
+
+    /// Whether it waits because another program has its key.
+    fn waits_for_duplicate(&self, now: UnixMillis) -> bool {
+        self.detector.is_some_and(|detector| detector.signs_nothing_until(now).is_some())
+    }
+
+    pub(super) fn sign(&mut self, now: UnixMillis, request: &SignRequest) -> SignReply {
+        if matches!(self.behaviour, Behaviour::LyingLeader(_)) {
+            return self.sign_everything(now, request);
+        }
+        let waits =
+            request.duty.kind.can_be_slashed() && !self.memory.may_sign(self.spec.epoch_of(request.duty.slot));
+        if waits || self.waits_for_duplicate(now) {
+            let refused = |(validator, _): &(ValidatorPubkey, Signable)| {
+                (*validator, Err("incomplete signing history or duplicate instance".into()))
+            };
+            return SignReply {
+                duty: request.duty,
+                signatures: request.messages.iter().map(refused).collect(),
+            };
+        }
+        let reply = self.record.sign(now, request);
+        self.memory.has_signed(&mut self.record);
+        reply
+    }
+
+    fn sign_everything(&mut self, now: UnixMillis, request: &SignRequest) -> SignReply {
+        let mut reply = self.record.sign(now, request);
+        for ((validator, signature), (_, message)) in reply.signatures.iter_mut().zip(&request.messages) {
+            let signed = match message {
+                Signable::Vote(vote, _) => self.record.sign_bare(validator, &vote.root),
+                Signable::Block(header) => self.record.sign_bare_block(validator, header),
+                Signable::Free(_) => None,
+            };
+            if let Some(signed) = signed {
+                *signature = Ok(signed);
+            }
+        }
+        reply
+    }
+
+    /// Stores signatures of the others.
+    pub(super) fn keep(&mut self, now: UnixMillis, seen: &[PeerSignature]) {
+        if !self.is_remembering() {
+            return;
+        }
+        for (duty, proofs) in proofs_to_store(&self.cluster, seen) {
+            self.record.store_peer_signatures(now, duty, proofs);
+        }
+    }
+
+    /// Returns queries for what this operator signed.
+    pub(super) fn poll(&mut self, moment: Moment, outside: Outside<'_>) -> Vec<Addressed> {
+        let may_vote = may_vote(self.workflow.as_ref());
+        let (queries, has_jumped) = self.memory.poll(&mut self.record, &may_vote, moment, outside);
+        if has_jumped {
+            self.guard.start_in(self.spec.slot_at(moment.now));
+        }
+        queries
+    }
+
+    /// Returns the query for an operator that has connected.
+    pub(super) fn connect(&mut self, from: OperatorIndex, moment: Moment) -> Vec<Addressed> {
+        self.memory.connect(from, moment).into_iter().collect()
+    }
+
+    /// Replies to a history query, as far as this program knows. `None` sends nothing. `Some(None)` reports
+    /// that the program does not know the query.
+    pub(super) fn answer_query(
+        &mut self,
+        to: OperatorIndex,
+        question: &[u8],
+        moment: Moment,
+    ) -> Option<Option<Vec<u8>>> {
+        self.workflow.as_ref()?;
+        match self.behaviour {
+            Behaviour::LyingLeader(lie) => Some(Some(self.tricks.answer_query(lie))),
+            _ if !self.is_remembering() => Some(None),
+            _ => {
+                self.memory.task.as_mut()?.may_answer(to, moment.passed_ms).then_some(())?;
+                let certain = self.memory.is_certain();
+                let reply = answer(self.record.db(), (to.share(), question), certain);
+                Some(Some(reply.expect("memory is always readable")))
+            }
+        }
+    }
+
+    /// Handles a reply about this operator's signing history.
+    pub(super) fn handle_history_reply(
+        &mut self,
+        from: OperatorIndex,
+        reply: Option<&[u8]>,
+        (memo, moment): (&mut Memo, Moment),
+    ) {
+        let verifier = HistoryVerifier { spec: &self.spec, cluster: &self.cluster, codec: &self.consensus };
+        // Late replies, and those without a query, are ignored.
+        if self.memory.is_asking(from) {
+            let reply = reply.map(|reply| memo.read_answer(reply, verifier));
+            let may_vote = may_vote(self.workflow.as_ref());
+            self.memory.receive(&mut self.record, (from, reply), &may_vote, moment.now);
+        }
+    }
+
+    /// Checks attestations on the chain against the signing history.
+    pub(super) fn see_on_chain(&mut self, data: &AttestationData, validators: &[ValidatorIndex]) {
+        let Some(workflow) = self.workflow.as_ref().filter(|_| self.memory.is_remembering()) else { return };
+        let Ok(vote) = unsigned_attestation(&self.spec, data) else { return };
+        let ours = validators.iter().filter_map(|index| workflow.attester(data.slot, *index));
+        let votes: Vec<_> = ours.map(|validator| (validator, vote)).collect();
+        if !votes.is_empty() {
+            self.record.db().see_on_chain(&votes).expect("memory is always writable");
+        }
+    }
+
+    /// Validators for which it signs nothing, because another program does.
+    pub(super) fn stopped(&mut self) -> BTreeSet<ValidatorPubkey> {
+        self.record.db().stopped().clone()
+    }
+
+    /// Whether it may sign attestations and blocks.
+    pub(super) fn may_sign(&self) -> bool {
+        self.memory.task.as_ref().is_none_or(|task| task.check.may_sign(task.epoch()))
+    }
+
+    /// Resumes stopped validators, as the owner requested.
+    pub(super) fn resume(&mut self) {
+        self.memory.resume(&mut self.record);
+    }
+
+    /// Objections of the signing history to a proposal. `None` if this operator may not sign.
+    pub(super) fn check(&self, request: &CheckRequest) -> Option<CheckReply> {
+        if self.behaviour.supports_everything() {
+            let (duty, round) = (request.duty, request.round);
+            return Some(CheckReply { duty, round, asked: request.messages.len(), objections: Vec::new() });
+        }
+        self.memory.may_sign(self.spec.epoch_of(request.duty.slot)).then(|| self.record.check(request))
+    }
+
+    /// Conflicting votes of this operator.
+    pub(super) fn conflicts(&self) -> impl Iterator<Item = String> {
+        let twice = self.sent_votes.iter().filter(|(_, contents)| contents.len() > 1 && !self.forgotten);
+        twice.map(|(subject, contents)| format!("{subject:?}: {contents:?}"))
+    }
+
+    /// Returns the messages to the others, and the one for this program itself.
+    pub(super) fn write_consensus(
+        &mut self,
+        now: UnixMillis,
+        mut draft: ConsensusDraft,
+        rng: &mut ChaCha20Rng,
+    ) -> Option<(Vec<Addressed>, Verified<ConsensusMessage>)> {
+        if self.waits_for_duplicate(now) {
+            return None;
+        }
+        if let Behaviour::LyingLeader(lie) = self.behaviour {
+            self.tricks.lie((&self.spec, &self.cluster, self.protocol), lie, &mut draft, rng);
+        }
+        let vote = draft.draft.vote;
+        let content = (vote.value, vote.prepared_round, vote.prepared_value);
+        let subject = (draft.duty, vote.kind, vote.round);
+        let prepared = vote.kind == MessageKind::Prepare && self.sent_votes.contains_key(&subject);
+        if prepared && self.behaviour.supports_everything() {
+            return None; // The first one counts.
+        }
+        let checked = self.guard.check(draft.clone()).ok()?;
+        if vote.kind != MessageKind::Decided {
+            self.sent_votes.entry(subject).or_default().insert(content);
+        }
+        let (bytes, own) = self.consensus.encode(&checked, &self.key).ok()?;
+        let peers = self.cluster.peers();
+        let frames = match self.behaviour {
+            Behaviour::Mute => Vec::new(),
+            Behaviour::Equivocator => {
+                let other = Tricks::conflicting_proposal((&self.spec, self.protocol), &draft);
+                let other = other.and_then(|other| self.guard.check(other).ok());
+                let other = other.and_then(|other| self.consensus.encode(&other, &self.key).ok());
+                let other = other.map_or_else(|| bytes.clone(), |(other, _)| other);
+                peers.map(|to| (to, if rng.random_bool(0.5) { bytes.clone() } else { other.clone() })).collect()
+            }
+            Behaviour::LyingLeader(_) => {
+                let victim = self.tricks.victim(draft.duty).filter(|_| vote.kind != MessageKind::PrePrepare);
+                if let Some(victim) = victim {
+                    self.tricks.hold_back(draft.duty, victim, bytes.clone());
+                }
+                peers.filter(|to| Some(*to) != victim).map(|to| (to, bytes.clone())).collect()
+            }
+            _ => peers.map(|to| (to, bytes.clone())).collect(),
+        };
+        Some((frames, own))
+    }
+
+    pub(super) fn write_partials(&mut self, set: &PartialSet) -> Vec<Addressed> {
+        let mut set = set.clone();
+        match self.behaviour {
+            Behaviour::Mute => return Vec::new(),
+            Behaviour::DoubleSigner => {
+                let Ok(other) =
+                    partial::encode(&self.spec, &Tricks::sign_another_head(&self.spec, &self.record, &set))
+                else {
+                    return Vec::new();
+                };
+                let Ok(bytes) = partial::encode(&self.spec, &set) else { return Vec::new() };
+                let both = |to| [(to, bytes.clone()), (to, other.clone())];
+                return self.cluster.peers().flat_map(both).collect();
+            }
+            Behaviour::Forger => set.partials.iter_mut().for_each(|partial| {
+                // Valid signature of another message.
+                partial.signature = Tricks::unknown_signature(&partial.validator);
+            }),
+            _ => {}
+        }
+        let Ok(bytes) = partial::encode(&self.spec, &set) else { return Vec::new() };
+        // It leaves out the operator after it.
+        let left_out = |to: &OperatorIndex| {
+            self.behaviour == Behaviour::Withholder
+                && to.position() == (self.cluster.me.position() + 1) % usize::from(self.cluster.operators)
+        };
+        self.cluster.peers().filter(|to| !left_out(to)).map(|to| (to, bytes.clone())).collect()
+    }
+
+    /// Returns messages that a dishonest operator sends on its own, with their delay in milliseconds.
+    pub(super) fn play(&mut self, rng: &mut ChaCha20Rng) -> Vec<(u64, OperatorIndex, Frame)> {
+        self.tricks.play(&self.cluster, rng)
+    }
+
+    fn note(&mut self, outputs: &[Output]) {
+        for output in outputs {
+            if let Output::Report(DutyEvent::Decided { duty, .. }) = output
+                && let Some(task) = self.memory.task.as_mut().filter(|_| duty.kind.can_be_slashed())
+            {
+                task.check.see_decision(self.spec.epoch_of(duty.slot));
+            }
+            if let Output::Sign(SignRequest { duty, agreed: Some(certificate), .. }) = output {
+                if duty.kind == DutyKind::Attester {
+                    self.decisions.push((*duty, certificate.value.digest));
+                }
+                if matches!(self.behaviour, Behaviour::LyingLeader(_)) {
+                    self.tricks.has_agreed(certificate);
+                }
+            }
+        }
+    }
+}
+
+/// Whether the cluster may have made a validator's vote. It did not if the chain assigns the attestation to
+/// another slot of that epoch.
+fn may_vote(workflow: Option<&Workflow<ObolProtocol>>) -> impl Fn(&ValidatorPubkey, Slot) -> bool + '_ {
+    move |validator, slot| !workflow.is_some_and(|workflow| workflow.attests_elsewhere(validator, slot))
+}

@@ -1,0 +1,157 @@
+//! Startup check of a simulated operator. It is that of a real node, whose signer replies at once.
+
+use std::collections::BTreeMap;
+
+use hearth_duties::Cluster;
+use hearth_obol_node::peer_history::VerifiedReply;
+use hearth_obol_node::startup_check::{Moment, StartupCheckTask};
+use hearth_sim::chain::Chain;
+use hearth_slashing::{Activity, FenceUpdate, PeerStatement, RollbackMarker};
+use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
+
+use super::record::Record;
+
+/// Time limit for a reply, in milliseconds.
+const ANSWER_MS: u64 = 7_000;
+
+/// Recipient and content of a query.
+type Query = (OperatorIndex, Vec<u8>);
+
+/// Whether a validator may have voted in a slot, as far as its duties are known.
+type MayVote<'a> = &'a dyn Fn(&ValidatorPubkey, Slot) -> bool;
+
+/// The true time, and the chain if the beacon node responds.
+pub(super) type Outside<'a> = (UnixMillis, Option<&'a Chain>);
+
+/// Knowledge of an operator about its past, in addition to its signing history.
+#[derive(Debug)]
+pub(super) struct Memory {
+    /// Whether it queries the others.
+    remembering: bool,
+    /// Rollback marker, which the computer stores outside of the folder.
+    pub(super) mark: Option<RollbackMarker>,
+    /// Check since the last start. `None`: the program has none.
+    pub(super) task: Option<StartupCheckTask>,
+    /// Queried operators, with the time limit for their reply.
+    asking: BTreeMap<OperatorIndex, u64>,
+}
+
+impl Memory {
+    pub(super) const fn new(remembering: bool) -> Self {
+        Self { remembering, mark: None, task: None, asking: BTreeMap::new() }
+    }
+
+    pub(super) const fn is_remembering(&self) -> bool {
+        self.remembering
+    }
+
+    pub(super) fn may_sign(&self, epoch: Epoch) -> bool {
+        self.task.as_ref().is_none_or(|task| task.check.may_sign(epoch))
+    }
+
+    /// Whether its signing history is complete.
+    pub(super) fn is_certain(&self) -> bool {
+        self.task.as_ref().is_none_or(|task| task.check.is_certain(task.epoch()))
+    }
+
+    pub(super) fn has_signed(&mut self, record: &mut Record) {
+        if let Some(mark) = &mut self.mark {
+            mark.signed = mark.signed.max(record.db().newest_target());
+        }
+    }
+
+    /// Opens the signing history.
+    pub(super) fn start(
+        &mut self,
+        record: &mut Record,
+        (cluster, spec): (&Cluster, &ChainSpec),
+        moment: Moment,
+    ) {
+        let epoch = spec.epoch_of(spec.slot_at(moment.now).unwrap_or_default());
+        let history = record.open_history(moment.now, self.mark.as_ref(), epoch);
+        let last_agreed = record.db().last_agreed().expect("memory is always readable");
+        self.task =
+            self.remembering.then(|| StartupCheckTask::new((cluster, spec), (&history, last_agreed), moment));
+        if !self.remembering {
+            record.raise_fence(moment.now, FenceUpdate::default());
+        }
+        self.mark = Some(history.mark);
+        self.asking.clear();
+    }
+
+    /// Runs a check. Returns the queries to send, and whether the clock has jumped.
+    pub(super) fn poll(
+        &mut self,
+        record: &mut Record,
+        may_vote: MayVote<'_>,
+        moment: Moment,
+        (truly, chain): Outside<'_>,
+    ) -> (Vec<Query>, bool) {
+        let Some(task) = &mut self.task else { return (Vec::new(), false) };
+        for (peer, _) in self.asking.extract_if(.., |_, until| *until <= moment.passed_ms) {
+            task.end_query(peer, None);
+        }
+        let has_jumped = task.poll(moment, truly);
+        if let Some((update, agreed)) = task.begin_storing() {
+            agreed.into_iter().for_each(|agreed| record.close(moment.now, agreed.with_duties(may_vote)));
+            record.raise_fence(moment.now, update);
+            task.end_storing(true);
+        }
+        while let Some((past, now)) = task.begin_watch() {
+            let synced = chain.filter(|chain| chain.spec().epoch_of(chain.head()) >= now);
+            let activity = synced.map(|chain| {
+                let stopped = record.db().stopped();
+                let is_ours = |index: &_| chain.pubkey_of(*index).is_some_and(|key| !stopped.contains(&key));
+                let has_attested =
+                    chain.validators().filter(is_ours).any(|index| chain.has_attested(index, past));
+                if has_attested { Activity::Attested } else { Activity::Silent }
+            });
+            task.end_watch((past, now), activity);
+        }
+        let queries = task.queries();
+        self.asking.extend(queries.iter().map(|(peer, _)| (*peer, moment.passed_ms.saturating_add(ANSWER_MS))));
+        (queries, has_jumped)
+    }
+
+    /// Returns the query for an operator that has connected.
+    pub(super) fn connect(&mut self, peer: OperatorIndex, moment: Moment) -> Option<Query> {
+        let question = self.task.as_mut()?.query(peer)?;
+        self.asking.insert(peer, moment.passed_ms.saturating_add(ANSWER_MS));
+        Some((peer, question))
+    }
+
+    /// Whether a reply of this operator is expected.
+    pub(super) fn is_asking(&self, peer: OperatorIndex) -> bool {
+        self.asking.contains_key(&peer)
+    }
+
+    /// Handles a reply, even if it cannot be read. `None` if the other program does not know the query.
+    pub(super) fn receive(
+        &mut self,
+        record: &mut Record,
+        (from, reply): (OperatorIndex, Option<Option<VerifiedReply>>),
+        may_vote: MayVote<'_>,
+        now: UnixMillis,
+    ) {
+        let Some(task) = &mut self.task else { return };
+        self.asking.remove(&from);
+        let Some(reply) = reply else { return task.end_unsupported(from) };
+        let statement = reply.map(|VerifiedReply { watching, certain, signed, agreed, .. }| {
+            let forgotten = record.recover_signatures(now, signed, task.epoch());
+            if let Some(agreed) = task.begin_reply(from, agreed) {
+                record.close(now, agreed.with_duties(may_vote));
+            }
+            PeerStatement { watching, certain, forgotten }
+        });
+        task.end_query(from, statement);
+    }
+
+    /// Resumes stopped validators, as the owner requested.
+    pub(super) fn resume(&mut self, record: &mut Record) {
+        if let Some(task) = &mut self.task {
+            let slashed = task.check.resume(task.epoch());
+            record.db().resume(slashed).expect("memory is always writable");
+            task.check.forget_activity();
+        }
+    }
+}

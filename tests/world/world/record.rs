@@ -1,0 +1,157 @@
+//! Disk of one operator, with the signing history of its key shares. It can return to an earlier state.
+
+use hearth_crypto::SecretKey;
+use hearth_duties::{CheckReply, CheckRequest, SignReply, SignRequest};
+use hearth_obol_node::{check_request, sign_request};
+use hearth_signer::{Keyring, Signer};
+use hearth_slashing::{
+    Agreements, EpochStart, FenceUpdate, OpenedHistory, RollbackMarker, SigningHistory, SlashingDb,
+};
+use hearth_types::{
+    BlockHeader, ChainSpec, Duty, Epoch, ShareIndex, SignatureBytes, SigningRoot, UnixMillis, ValidatorPubkey,
+};
+
+const WRITABLE: &str = "memory is always writable";
+
+/// Signer with its signing history.
+#[derive(Debug)]
+pub(super) struct Record {
+    signer: Signer,
+    shares: Vec<(ValidatorPubkey, SecretKey)>,
+    spec: ChainSpec,
+    /// All entries with their time. Earlier copies of the disk are created from them.
+    written: Vec<(UnixMillis, Entry)>,
+}
+
+#[derive(Clone, Debug)]
+enum Entry {
+    Opened(Epoch),
+    Signed(SignRequest),
+    Seen(Duty, Vec<(ShareIndex, Vec<u8>)>),
+    Recovered(Vec<SigningHistory>, Epoch),
+    Closed(Agreements),
+    Fenced(FenceUpdate),
+}
+
+impl Record {
+    /// Creates an empty disk with these key shares.
+    pub(super) fn new(spec: &ChainSpec, shares: &[(ValidatorPubkey, SecretKey)]) -> Self {
+        let copy = |(validator, secret): &(ValidatorPubkey, SecretKey)| {
+            (*validator, SecretKey::from_bytes(&secret.to_bytes()).expect("it is one"))
+        };
+        let record = SlashingDb::in_memory(spec.genesis_validators_root).expect("memory is always available");
+        Self {
+            signer: Signer::new(Keyring::new(shares.iter().map(copy)), record),
+            shares: shares.iter().map(copy).collect(),
+            spec: spec.clone(),
+            written: Vec::new(),
+        }
+    }
+
+    /// Returns the disk as of a moment, with the rollback marker that the computer had outside of the folder.
+    pub(super) fn as_of(&self, moment: UnixMillis) -> (Self, Option<RollbackMarker>) {
+        let mut copy = Self::new(&self.spec, &self.shares);
+        let mut mark = None;
+        for (at, entry) in self.written.iter().filter(|(at, _)| *at < moment).cloned() {
+            let record = copy.signer.record();
+            match &entry {
+                Entry::Opened(epoch) => {
+                    mark = Some(record.open_history(mark.as_ref(), *epoch).expect(WRITABLE).mark);
+                }
+                Entry::Signed(request) => {
+                    let _signed_before = sign_request(&mut copy.signer, &self.spec, request);
+                }
+                Entry::Seen(duty, proofs) => record.store_peer_signatures(*duty, proofs).expect(WRITABLE),
+                Entry::Recovered(signed, now) => {
+                    let _forgotten = record.recover_signatures(signed, *now).expect(WRITABLE);
+                }
+                Entry::Closed(agreed) => record.close(agreed).expect(WRITABLE),
+                Entry::Fenced(update) => copy.store_fence(*update),
+            }
+            copy.written.push((at, entry));
+        }
+        if let Some(mark) = &mut mark {
+            mark.signed = copy.signer.record().newest_target();
+        }
+        (copy, mark)
+    }
+
+    /// Database, for queries and for entries that earlier copies do not need.
+    pub(super) fn db(&mut self) -> &mut SlashingDb {
+        self.signer.record()
+    }
+
+    pub(super) fn open_history(
+        &mut self,
+        now: UnixMillis,
+        mark: Option<&RollbackMarker>,
+        epoch: Epoch,
+    ) -> OpenedHistory {
+        self.written.push((now, Entry::Opened(epoch)));
+        self.db().open_history(mark, epoch).expect(WRITABLE)
+    }
+
+    pub(super) fn sign(&mut self, now: UnixMillis, request: &SignRequest) -> SignReply {
+        if request.duty.kind.can_be_slashed() {
+            self.written.push((now, Entry::Signed(request.clone())));
+        }
+        sign_request(&mut self.signer, &self.spec, request)
+    }
+
+    pub(super) fn check(&self, request: &CheckRequest) -> CheckReply {
+        check_request(&self.signer, &self.spec, request)
+    }
+
+    pub(super) fn store_peer_signatures(
+        &mut self,
+        now: UnixMillis,
+        duty: Duty,
+        proofs: Vec<(ShareIndex, Vec<u8>)>,
+    ) {
+        self.db().store_peer_signatures(duty, &proofs).expect(WRITABLE);
+        self.written.push((now, Entry::Seen(duty, proofs)));
+    }
+
+    /// Returns the latest epoch of forgotten messages, if there are any.
+    pub(super) fn recover_signatures(
+        &mut self,
+        now: UnixMillis,
+        signed: Vec<SigningHistory>,
+        epoch: Epoch,
+    ) -> Option<Epoch> {
+        let forgotten = self.db().recover_signatures(&signed, epoch).expect(WRITABLE);
+        self.written.push((now, Entry::Recovered(signed, epoch)));
+        forgotten
+    }
+
+    pub(super) fn close(&mut self, now: UnixMillis, agreed: Agreements) {
+        self.db().close(&agreed).expect(WRITABLE);
+        self.written.push((now, Entry::Closed(agreed)));
+    }
+
+    pub(super) fn raise_fence(&mut self, now: UnixMillis, update: FenceUpdate) {
+        self.store_fence(update);
+        self.written.push((now, Entry::Fenced(update)));
+    }
+
+    fn store_fence(&mut self, update: FenceUpdate) {
+        let validators: Vec<ValidatorPubkey> = self.shares.iter().map(|(validator, _)| *validator).collect();
+        let start = EpochStart::of(&self.spec, update.fence.epoch);
+        self.db().raise_fence(&validators, update, start).expect(WRITABLE);
+    }
+
+    /// Signs anything, without a check and without an entry.
+    pub(super) fn sign_bare(&self, validator: &ValidatorPubkey, root: &SigningRoot) -> Option<SignatureBytes> {
+        let (_, share) = self.shares.iter().find(|(of, _)| of == validator)?;
+        Some(share.sign(root).to_bytes())
+    }
+
+    /// Same for a block.
+    pub(super) fn sign_bare_block(
+        &self,
+        validator: &ValidatorPubkey,
+        header: &BlockHeader,
+    ) -> Option<SignatureBytes> {
+        self.sign_bare(validator, &header.signing_root(&self.spec).ok()?)
+    }
+}
