@@ -42,7 +42,7 @@ fn main() {
     let duties: Vec<DutyRecord> = (0..MONTH).map(duty).collect();
     let run = |_| {
         let (duties, start) = (duties.clone(), Instant::now());
-        let reply = what_if((&cluster, &coin), &gone, duties, |_| String::new());
+        let reply = what_if(&cluster, &coin, &gone, duties, |_| String::new());
         assert_eq!(u64::from(reply.duties), MONTH);
         start.elapsed()
     };

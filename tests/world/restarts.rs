@@ -152,7 +152,7 @@ impl Run {
     }
 
     fn planner(&self, me: OperatorIndex) -> AbsencePlanner {
-        AbsencePlanner::new(me, (self.setup.operators, self.needed), EPOCH_MS)
+        AbsencePlanner::new(me, self.setup.operators, self.needed, EPOCH_MS)
     }
 
     fn schedule(&mut self, after_ms: u64, to: OperatorIndex, event: Event) {

@@ -88,7 +88,7 @@ impl BeaconNodes {
                 .for_each(|index| self.note_silence(*index));
         }
         if views.0.is_empty() {
-            return self.answer_of(self.ask_these((others, ASK_ANOTHER), errors, epoch, ask).await);
+            return self.answer_of(self.ask_these(others, ASK_ANOTHER, errors, epoch, ask).await);
         }
         let head_of = |index: usize| self.statuses.borrow().get(index)?.head_in(slot);
         let Some(most) = views.most(head_of) else {
@@ -134,7 +134,7 @@ impl BeaconNodes {
         let round = || async {
             self.check_if_none_is_usable(Some(epoch)).await;
             let nodes = ranked_by_head(&self.statuses.borrow(), epoch, slot);
-            let first = self.ask_these((nodes, alone), RequestErrors::default(), Some(epoch), &ask).await;
+            let first = self.ask_these(nodes, alone, RequestErrors::default(), Some(epoch), &ask).await;
             first.map(|FirstAnswer { answer, .. }| answer)
         };
         self.repeat_until(deadline, round).await
@@ -181,14 +181,15 @@ impl BeaconNodes {
     {
         self.check_if_none_is_usable(epoch).await;
         let usable = ranked(&self.statuses.borrow(), epoch);
-        self.ask_these((usable, alone), RequestErrors::default(), epoch, ask).await
+        self.ask_these(usable, alone, RequestErrors::default(), epoch, ask).await
     }
 
     /// Asks these nodes once, in order. The next one is asked when one fails, or in addition when one is silent
     /// for `alone`.
     async fn ask_these<T, Answer>(
         &self,
-        (nodes, alone): (Vec<usize>, Duration),
+        nodes: Vec<usize>,
+        alone: Duration,
         mut errors: RequestErrors,
         epoch: Option<Epoch>,
         ask: impl Fn(Arc<BeaconNode>) -> Answer,

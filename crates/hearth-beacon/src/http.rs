@@ -181,7 +181,8 @@ impl Http {
     pub(crate) async fn post_for_ssz(
         &self,
         route: Route,
-        (path, query): (&str, &str),
+        path: &str,
+        query: &str,
         (body, fork): (Vec<u8>, ForkName),
         timeout: Duration,
     ) -> Result<Ssz, BeaconError> {

@@ -149,7 +149,7 @@ impl BeaconNodes {
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let Proposals { graffiti, builder } = self.proposals;
         let wanted = |builder_boost, builders, alone| {
-            self.make_until((deadline, alone), Order { slot, randao_reveal, graffiti, builder_boost, builders })
+            self.make_until(deadline, alone, Order { slot, randao_reveal, graffiti, builder_boost, builders })
         };
         match builders.filter(|_| builder) {
             // A node that waits for its MEV relays is not silent: another node without relays would answer
@@ -167,7 +167,8 @@ impl BeaconNodes {
     /// it does not hold up the others. Its request continues, because it may wait for MEV relays.
     async fn make_until(
         &self,
-        (deadline, alone): (Instant, Duration),
+        deadline: Instant,
+        alone: Duration,
         order: Order,
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let ended = CancellationToken::new();

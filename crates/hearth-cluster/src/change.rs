@@ -88,7 +88,7 @@ pub fn join_change(
             return Err(ChangeRefusal::HasKeyShares.into());
         }
         Some((Role::Stays | Role::Leaves, share)) => {
-            refuse_replaced(folder, (plan.lock().lock_hash(), share), installation)?;
+            refuse_replaced(folder, plan.lock().lock_hash(), share, installation)?;
             let keys = KeyShareFolder::of(folder, installation)?;
             load(keys.keystores(), &locked_validators(plan.lock()), |_| {})?
         }
@@ -101,7 +101,8 @@ pub fn join_change(
 /// Refuses the key shares of an operator that were replaced, or will be at an agreed epoch.
 fn refuse_replaced(
     folder: &Path,
-    (cluster, share): (LockHash, ShareIndex),
+    cluster: LockHash,
+    share: ShareIndex,
     installation: &Installation,
 ) -> Result<(), ChangeError> {
     let is_copy = || Replacement::on_computer(installation, cluster, share).is_some();

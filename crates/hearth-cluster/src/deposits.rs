@@ -103,7 +103,8 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
 /// offers all deposits of a file if it cannot ask its block explorer.
 pub fn leave_out_funded(
     reply: &mut DepositReply,
-    (amount, needed): (Gwei, &BTreeSet<ValidatorPubkey>),
+    amount: Gwei,
+    needed: &BTreeSet<ValidatorPubkey>,
 ) -> Result<(), UiError> {
     let unwritable = |error: io::Error| UiError::because(ErrorCode::Unwritable, error);
     for file in &mut reply.files {

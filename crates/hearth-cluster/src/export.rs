@@ -112,7 +112,7 @@ pub fn export_charon(
     }
     // The first start would store a gap in the history. A backup has no history.
     warnings.extend(gap_before_first_start(from, PreviousCluster::read(from).is_some()).map(warn_of_gap));
-    let history = write_history(&node.slashing(), &folder, (&lock, me), &mut warnings)?;
+    let history = write_history(&node.slashing(), &folder, &lock, me, &mut warnings)?;
     draft.publish_folder(&folder, to, LOCK)?;
     Ok(Exported {
         lock_hash: lock.lock_hash(),
@@ -128,7 +128,8 @@ pub fn export_charon(
 fn write_history(
     db: &Path,
     folder: &Path,
-    (lock, me): (&UsableLock, OperatorIndex),
+    lock: &UsableLock,
+    me: OperatorIndex,
     warnings: &mut Vec<String>,
 ) -> Result<bool, ExportError> {
     let Some(db) = SlashingDb::open_existing(db)? else { return Ok(false) };
@@ -390,7 +391,7 @@ mod tests {
         ] {
             let mut reply = whole.clone();
             let needed = needed.iter().map(|deposit| deposit.pubkey).collect();
-            crate::leave_out_funded(&mut reply, (first.amount, &needed)).unwrap();
+            crate::leave_out_funded(&mut reply, first.amount, &needed).unwrap();
             assert_eq!(reply.files[0].deposits.iter().collect::<Vec<_>>(), expected);
             let file = fs::read_to_string(&reply.files[0].path).unwrap();
             let has = |deposit: &&hearth_api::deposit::DepositDetail| {

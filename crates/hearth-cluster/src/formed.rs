@@ -125,7 +125,7 @@ pub fn save(
     keystores: Keystores<'_>,
     progress: &mut dyn FnMut(usize, usize),
 ) -> Result<(), SaveError> {
-    save_on(place, formed, network, (keystores, &|place| fs4::available_space(place)), progress)
+    save_on(place, formed, network, keystores, &|place| fs4::available_space(place), progress)
 }
 
 /// Returns the free bytes on the disk of a folder.
@@ -135,7 +135,8 @@ fn save_on(
     place: &Path,
     formed: &CeremonyOutput,
     network: &Network,
-    (keystores, free): (Keystores<'_>, FreeSpace<'_>),
+    keystores: Keystores<'_>,
+    free: FreeSpace<'_>,
     progress: &mut dyn FnMut(usize, usize),
 ) -> Result<(), SaveError> {
     let is_moved = holds(place, formed);
@@ -355,9 +356,8 @@ pub(crate) mod tests {
         let (formed, network) = formed();
         let place = tempfile::tempdir().unwrap();
         let keystores = Keystores { cost: Cost::Insecure, sealing_key: None };
-        let save_with = |free: u64| {
-            save_on(place.path(), &formed, &network, (keystores, &move |_| Ok(free)), &mut |_, _| {})
-        };
+        let save_with =
+            |free: u64| save_on(place.path(), &formed, &network, keystores, &move |_| Ok(free), &mut |_, _| {});
         let full = save_with(5 << 10).unwrap_err();
         let needed = bytes_of(&formed);
         assert!(matches!(full, SaveError::Full { needed: told, free: 5_120, .. } if told == needed), "{full}");

@@ -205,7 +205,7 @@ pub fn import_charon(
     let known = keys_in_history(&cluster, history, options)?;
     let history = history.map(|history| history.file);
     let into = (earlier.as_ref(), folder.as_path());
-    let histories = import_history((&cluster, &known), history, network.as_ref(), into, &mut warnings)?;
+    let histories = import_history(&cluster, &known, history, network.as_ref(), into, &mut warnings)?;
     if earlier.is_some() {
         let keys = draft.folder("keys")?;
         std::fs::rename(folder.join(FOLDER_NAME), keys.join(FOLDER_NAME)).map_err(Unwritable::at(&keys))?;
@@ -266,7 +266,8 @@ fn keys_in_history(
 /// `export charon` left in the folder, and the database of a Hearth node that ran on it. Returns the number of
 /// validators, or `None` without any history.
 fn import_history(
-    (cluster, keys): (&ClusterFolder, &ClusterKeys),
+    cluster: &ClusterFolder,
+    keys: &ClusterKeys,
     history: Option<&Path>,
     network: Option<&Network>,
     (earlier, folder): (Option<&DataFolder>, &Path),

@@ -112,13 +112,14 @@ pub(crate) fn refuse_if_used(
     claimant: &Claimant<'_>,
     waiting: impl FnOnce(),
 ) -> Result<(), KeyGuardError> {
-    watch(path, claimant, (clock::now, std::thread::sleep), waiting)
+    watch(path, claimant, clock::now, std::thread::sleep, waiting)
 }
 
 fn watch(
     path: &Path,
     claimant: &Claimant<'_>,
-    (now, mut pause): (impl Fn() -> UnixMillis, impl FnMut(Duration)),
+    now: impl Fn() -> UnixMillis,
+    mut pause: impl FnMut(Duration),
     waiting: impl FnOnce(),
 ) -> Result<(), KeyGuardError> {
     let in_use = |source| KeyGuardError::InUse { path: path.to_owned(), source };
@@ -234,7 +235,7 @@ mod tests {
         };
         let claimant = Claimant { cluster: Some(hash(1)), machine: Some("here") };
         let reported = std::cell::Cell::new(false);
-        let outcome = watch(&path, &claimant, (now, pause), || reported.set(true));
+        let outcome = watch(&path, &claimant, now, pause, || reported.set(true));
         assert_eq!(reported.get(), passed.get() > 0, "a wait is reported");
         let outcome = outcome.map_err(|error| match error {
             KeyGuardError::InUse { source, .. } => source,
@@ -273,7 +274,7 @@ mod tests {
             UnixMillis::new(NOW)
         };
         let claimant = Claimant { cluster: Some(hash(1)), machine: Some("here") };
-        let outcome = watch(&path, &claimant, (now, |_| {}), || {});
+        let outcome = watch(&path, &claimant, now, |_| {}, || {});
         let is_running = |source: &KeyInUse| matches!(source, KeyInUse::Running { .. });
         assert!(
             matches!(&outcome, Err(KeyGuardError::InUse { source, .. }) if is_running(source)),

@@ -106,7 +106,8 @@ pub fn may_wait(
     spec: &ChainSpec,
     shares: &OwnShares,
     now: Slot,
-    (part, offered): (&Part, &ClientSignature),
+    part: &Part,
+    offered: &ClientSignature,
 ) -> bool {
     let Duty { slot, kind } = part.duty;
     let end_of_next_epoch = spec.first_slot(spec.epoch_of(now).next().next());
@@ -212,7 +213,8 @@ impl ClientWork {
         &mut self,
         spec: &ChainSpec,
         duty: Duty,
-        (validator, root): (&ValidatorPubkey, &SigningRoot),
+        validator: &ValidatorPubkey,
+        root: &SigningRoot,
         signature: SignatureBytes,
     ) {
         let is_it = |wanted: &SignatureRequest| {

@@ -209,7 +209,7 @@ impl Collection {
         }
         if let Some(earlier) = self.stored(&member, share) {
             return Err(if earlier.root != root {
-                self.conflict(validator, earlier, (&message, root, signature))
+                self.conflict(validator, earlier, &message, root, signature)
             } else if earlier.signature != signature {
                 PartialNotStored::OtherSignature(self.duty)
             } else {
@@ -239,7 +239,9 @@ impl Collection {
         &self,
         validator: ValidatorPubkey,
         earlier: &Stored,
-        (message, root, signature): (&DutyMessage, SigningRoot, SignatureBytes),
+        message: &DutyMessage,
+        root: SigningRoot,
+        signature: SignatureBytes,
     ) -> PartialNotStored {
         let vote = |message: &DutyMessage, root, signature| match message {
             DutyMessage::Attestation { data, .. } => {

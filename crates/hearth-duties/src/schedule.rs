@@ -78,7 +78,8 @@ impl Schedule {
     /// validator that the response omits stays known. A slashed one is removed.
     pub(crate) fn update_validators(
         &mut self,
-        (spec, cluster): (&ChainSpec, &Cluster),
+        spec: &ChainSpec,
+        cluster: &Cluster,
         epoch: Epoch,
         records: &[ValidatorRecord],
     ) -> Vec<BeaconRequest> {

@@ -565,7 +565,7 @@ impl<D: DutyProtocol> Workflow<D> {
         match reply {
             BeaconResponse::Validators(Ok(records)) => {
                 let epoch = self.spec.epoch_of(self.now);
-                for query in self.schedule.update_validators((&self.spec, &self.cluster), epoch, &records) {
+                for query in self.schedule.update_validators(&self.spec, &self.cluster, epoch, &records) {
                     self.ask_within_slot(self.now, query, out);
                 }
                 self.announce_fee_recipients(out);

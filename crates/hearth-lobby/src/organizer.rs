@@ -318,7 +318,7 @@ impl Organizer {
             (_, Some(_)) => {}
             (_, None) => self.commit(seat, report.commitment),
         }
-        self.reply((report.has, report.revealed.map(|revealed| revealed.basis)), now)
+        self.reply(report.has, report.revealed.map(|revealed| revealed.basis), now)
     }
 
     fn commit(&mut self, seat: u8, commitment: Option<Bytes32>) {
@@ -365,7 +365,7 @@ impl Organizer {
                 (SeatAccess::Named, _) => None,
             });
         }
-        let mut definition = self.terms.definition(network, &records, (&self.timestamp, ""))?;
+        let mut definition = self.terms.definition(network, &records, &self.timestamp, "")?;
         if self.seats.iter().any(|seat| seat.charon_1_10 == Some(true)) {
             definition = definition.for_charon_1_10()?;
         }
@@ -456,7 +456,7 @@ impl Organizer {
     }
 
     /// Creates a reply. `has` is the hash of the participant's definition and `basis` that of its draft.
-    fn reply(&self, (has, basis): (Option<[u8; 32]>, Option<Bytes32>), now: UnixMillis) -> OrganizerReply {
+    fn reply(&self, has: Option<[u8; 32]>, basis: Option<Bytes32>, now: UnixMillis) -> OrganizerReply {
         let hash = self.hash().map(|hash| *hash.as_bytes());
         let contributions = self.contributions().filter(|_| hash.is_none() || has != hash);
         let draft = contributions.and_then(|contributions| {

@@ -134,7 +134,8 @@ impl ClusterTerms {
         &self,
         network: &Network,
         records: &[String],
-        (timestamp, uuid): (&str, &str),
+        timestamp: &str,
+        uuid: &str,
     ) -> Result<Definition, PlanError> {
         let plan = Plan {
             name: self.name.clone(),

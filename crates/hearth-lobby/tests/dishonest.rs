@@ -121,7 +121,7 @@ fn commitment(bytes: &Bytes32, node: &NodePublicKey) -> Bytes32 {
 fn plan(keys: [u8; 4]) -> Definition {
     let hoodi = Networks::known().by_name("hoodi").expect("a known network").clone();
     let records = keys.map(|number| Enr::create(&key(number)).text().to_owned());
-    terms().definition(&hoodi, &records, ("2026-01-01T00:00:00Z", "")).expect("a sound plan")
+    terms().definition(&hoodi, &records, "2026-01-01T00:00:00Z", "").expect("a sound plan")
 }
 
 /// The same plan with other values in the fields that no invitation contains.

@@ -13,13 +13,20 @@ use hearth_status::{offline_together, offline_without, typed_parts, what_if, wit
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 
-/// View of the node, its history if it can be opened, and the times of live drills. An operator signed nothing
-/// in them on purpose, so their duties do not count.
-pub(crate) type Known<'a> = (&'a NodeView, Option<&'a History>, &'a [Range<u64>]);
+/// What a node knows about the past of its clusters.
+#[derive(Clone, Copy)]
+pub struct Known<'a> {
+    /// View of the node.
+    pub view: &'a NodeView,
+    /// `None`: it cannot be opened.
+    pub history: Option<&'a History>,
+    /// Times of live drills. An operator signed nothing in them on purpose, so their duties do not count.
+    pub drills: &'a [Range<u64>],
+}
 
 /// Verdict on a cluster, also with another part for an operator.
 pub async fn diversity(
-    known @ (view, ..): Known<'_>,
+    known @ Known { view, .. }: Known<'_>,
     DiversityRequest { cluster, what_if }: DiversityRequest,
 ) -> Result<DiversityReply, UiError> {
     let cluster = find(view, cluster)?;
@@ -42,7 +49,7 @@ pub async fn diversity(
 
 /// Replay of the duties of the last 30 days without some operators.
 pub async fn drill(
-    known @ (view, ..): Known<'_>,
+    known @ Known { view, .. }: Known<'_>,
     WhatIfRequest { cluster, operators, client }: WhatIfRequest,
 ) -> Result<WhatIfReply, UiError> {
     let cluster = find(view, cluster)?;
@@ -66,24 +73,24 @@ fn check_operators(cluster: &ClusterView, numbers: &[u8]) -> Result<(), UiError>
 }
 
 async fn replay(
-    (view, history, drills): Known<'_>,
+    Known { view, history, drills }: Known<'_>,
     cluster: &ClusterView,
     gone: BTreeSet<u8>,
 ) -> Result<WhatIfReply, UiError> {
     let coin = view.network.as_ref().map(|network| network.coin.clone()).unwrap_or_default();
     let (id, cluster) = (cluster.id, cluster.clone());
     let date = |at_ms| day(UnixMillis::new(at_ms));
-    let Some(history) = history else { return Ok(what_if((&cluster, &coin), &gone, [], date)) };
+    let Some(history) = history else { return Ok(what_if(&cluster, &coin, &gone, [], date)) };
     let drills = drills.to_vec();
     history
         .read_duties(id, since(view), move |duties| {
-            what_if((&cluster, &coin), &gone, duties.filter(|duty| !duty.is_due_in(&drills)), date)
+            what_if(&cluster, &coin, &gone, duties.filter(|duty| !duty.is_due_in(&drills)), date)
         })
         .await
 }
 
 async fn together(
-    (view, history, drills): Known<'_>,
+    Known { view, history, drills }: Known<'_>,
     cluster: &ClusterView,
 ) -> Result<Vec<OfflineTogether>, UiError> {
     let (Some(history), Some(network)) = (history, &view.network) else { return Ok(Vec::new()) };
@@ -128,7 +135,11 @@ mod tests {
         for (operator, expected) in [(None, true), (Some(4), true), (Some(0), false), (Some(5), false)] {
             let part = OtherPart { operator, on: Dependency::ConsensusClient, value: "nimbus".into() };
             let request = DiversityRequest { cluster: None, what_if: Some(part) };
-            assert_eq!(diversity((&view, None, &[]), request).await.is_ok(), expected, "{operator:?}");
+            assert_eq!(
+                diversity(Known { view: &view, history: None, drills: &[] }, request).await.is_ok(),
+                expected,
+                "{operator:?}"
+            );
         }
     }
 
@@ -145,7 +156,7 @@ mod tests {
         for (value, offline) in [("lighthouse, teku", vec![3, 4]), ("teku, lighthouse", vec![3, 4])] {
             let part = OtherPart { operator: Some(2), on, value: value.into() };
             let request = DiversityRequest { cluster: None, what_if: Some(part) };
-            let reply = diversity((&view, None, &[]), request).await.unwrap();
+            let reply = diversity(Known { view: &view, history: None, drills: &[] }, request).await.unwrap();
             assert_eq!(reply.replay.unwrap().operators, offline, "{value}");
         }
     }
@@ -176,7 +187,7 @@ mod tests {
         let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
         for (drills, duties, lost) in [(&[][..], 3, 2), (&[2..3, 3..4], 1, 0)] {
             let request = WhatIfRequest { operators: vec![2], ..WhatIfRequest::default() };
-            let reply = drill((&view, Some(&history), drills), request).await.unwrap();
+            let reply = drill(Known { view: &view, history: Some(&history), drills }, request).await.unwrap();
             assert_eq!((reply.duties, reply.lost), (duties, lost), "{drills:?}");
         }
     }

@@ -142,7 +142,8 @@ impl ResultReceivers {
 pub async fn run_searches(
     beacon: &BeaconNodes,
     spec: Arc<ChainSpec>,
-    (mut wanted, watched): (mpsc::Receiver<SearchRequest>, watch::Receiver<Vec<ValidatorIndex>>),
+    mut wanted: mpsc::Receiver<SearchRequest>,
+    watched: watch::Receiver<Vec<ValidatorIndex>>,
     finds: &ResultReceivers,
 ) {
     let (mut search, mut epochs) = (Search::new(Arc::clone(&spec)), EpochSearch::default());
@@ -172,7 +173,7 @@ pub async fn run_searches(
                         continue;
                     }
                     if reviewed.replace(epoch) != Some(epoch) {
-                        review((&mut search, &balances), beacon, epoch).await;
+                        review(&mut search, &balances, beacon, epoch).await;
                     }
                     balances.set_watched(&watched.borrow());
                     let others = watches.question(epoch, &watched.borrow(), &balances.ours());
@@ -180,15 +181,15 @@ pub async fn run_searches(
                         rewards.add(&query);
                         search.add(query);
                     }
-                    search_chain((&mut search, &mut balances), beacon, slot, finds).await;
-                    search_epoch((&mut epochs, &mut search), beacon, epoch, (finds, &balances)).await;
+                    search_chain(&mut search, &mut balances, beacon, slot, finds).await;
+                    search_epoch(&mut epochs, &mut search, beacon, epoch, finds, &balances).await;
                     if let Some(due) = rewards.question(epoch) {
-                        read_rewards(&due, beacon, (finds, &balances)).await;
+                        read_rewards(&due, beacon, finds, &balances).await;
                     }
                     read_balances(&mut balances, beacon, slot, finds).await;
                     let watched = watched.borrow().clone();
                     // On the heap, because few nodes get this far.
-                    Box::pin(read_past(&mut past, beacon, (slot, &watched), (finds, &balances))).await;
+                    Box::pin(read_past(&mut past, beacon, slot, &watched, finds, &balances)).await;
                 }
             }
         }
@@ -211,7 +212,8 @@ fn newest_block(now: Slot, heads: impl Iterator<Item = Slot>) -> Slot {
 }
 
 async fn search_chain(
-    (search, balances): (&mut Search, &mut BalanceSearch),
+    search: &mut Search,
+    balances: &mut BalanceSearch,
     beacon: &BeaconNodes,
     now: Slot,
     finds: &ResultReceivers,
@@ -278,10 +280,10 @@ async fn duties_of(
 }
 
 /// Runs once in an epoch: follows finality, and looks for proposals that this node did not know.
-async fn review((search, balances): (&mut Search, &BalanceSearch), beacon: &BeaconNodes, now: Epoch) {
+async fn review(search: &mut Search, balances: &BalanceSearch, beacon: &BeaconNodes, now: Epoch) {
     if !balances.ours().is_empty() {
         // The search for each known proposal of that epoch still waits for finality.
-        add_proposals((search, balances), beacon, now.saturating_sub(2)).await;
+        add_proposals(search, balances, beacon, now.saturating_sub(2)).await;
     }
     if search.awaits_finality()
         && let Some(slot) = beacon.finalized_slot().await
@@ -291,7 +293,7 @@ async fn review((search, balances): (&mut Search, &BalanceSearch), beacon: &Beac
 }
 
 /// Searches for the blocks of our validators in a past epoch.
-async fn add_proposals((search, balances): (&mut Search, &BalanceSearch), beacon: &BeaconNodes, epoch: Epoch) {
+async fn add_proposals(search: &mut Search, balances: &BalanceSearch, beacon: &BeaconNodes, epoch: Epoch) {
     for proposer in beacon.proposer_duties(epoch).await.unwrap_or_default() {
         let (duty, validator) =
             (Duty { slot: proposer.slot, kind: DutyKind::Proposer }, proposer.validator_index);
@@ -309,10 +311,12 @@ const fn unseen(cluster: LockHash, duty: Duty, validators: Vec<ValidatorIndex>) 
 /// Finds the duties of an epoch in which this node took no part. Requests only one epoch, because the beacon node may
 /// have to compute an old state for it.
 async fn search_epoch(
-    (epochs, search): (&mut EpochSearch, &mut Search),
+    epochs: &mut EpochSearch,
+    search: &mut Search,
     beacon: &BeaconNodes,
     now: Epoch,
-    (finds, balances): (&ResultReceivers, &BalanceSearch),
+    finds: &ResultReceivers,
+    balances: &BalanceSearch,
 ) {
     let Some((cluster, epoch, validators)) = epochs.question(now).filter(|_| !search.has_unseen()) else {
         return;
@@ -328,7 +332,7 @@ async fn search_epoch(
             balances,
         );
     }
-    add_proposals((search, balances), beacon, epoch).await;
+    add_proposals(search, balances, beacon, epoch).await;
     if now.saturating_sub(DETAILED_EPOCHS) <= epoch
         && let Ok(duties) = beacon.attester_duties(epoch, validators).await
         && duties.len() == validators.len()
@@ -363,7 +367,8 @@ async fn search_epoch(
 async fn read_rewards(
     due: &DueRewards,
     beacon: &BeaconNodes,
-    (finds, balances): (&ResultReceivers, &BalanceSearch),
+    finds: &ResultReceivers,
+    balances: &BalanceSearch,
 ) {
     match beacon.attestation_rewards(due.epoch, &due.validators()).await {
         Ok(rewards) => finds.rewarded(due, &rewards, balances),
@@ -375,8 +380,10 @@ async fn read_rewards(
 async fn read_past(
     past: &mut PastSearch,
     beacon: &BeaconNodes,
-    (now, watched): (Slot, &[ValidatorIndex]),
-    (finds, balances): (&ResultReceivers, &BalanceSearch),
+    now: Slot,
+    watched: &[ValidatorIndex],
+    finds: &ResultReceivers,
+    balances: &BalanceSearch,
 ) {
     // Errors of beacon nodes that are offline do not show that old states are missing.
     let is_due = past.is_due(now) && beacon.status().borrow().iter().any(NodeStatus::usable);
@@ -415,7 +422,7 @@ async fn past_vote(
     for _ in 0..BLOCKS {
         next = next.next();
         if let Some(block) = beacon.block(BlockId::Slot(next)).await? {
-            let on_chain = in_first_block(validator, &committees, (slot, &block));
+            let on_chain = in_first_block(validator, &committees, slot, &block);
             return Ok(Some((slot, VoteSums::of(&on_chain))));
         }
     }

@@ -96,7 +96,8 @@ impl StatusView {
     pub fn open(
         folder: &Path,
         mode: Mode,
-        (channel_state, alert_store): (watch::Receiver<ChannelState>, AlertStore),
+        channel_state: watch::Receiver<ChannelState>,
+        alert_store: AlertStore,
         task_monitor: &TaskMonitor,
     ) -> Self {
         let (events, received) = StatusSender::new();

@@ -208,12 +208,28 @@ impl Handler for ApiHandler {
 
     async fn diversity(&self, request: DiversityRequest) -> Result<DiversityReply, UiError> {
         let drills = self.drill_times(request.cluster).await?;
-        diversity::diversity((&self.publisher.current(), self.history.as_ref(), &drills), request).await
+        diversity::diversity(
+            diversity::Known {
+                view: &self.publisher.current(),
+                history: self.history.as_ref(),
+                drills: &drills,
+            },
+            request,
+        )
+        .await
     }
 
     async fn what_if(&self, request: WhatIfRequest) -> Result<WhatIfReply, UiError> {
         let drills = self.drill_times(request.cluster).await?;
-        diversity::drill((&self.publisher.current(), self.history.as_ref(), &drills), request).await
+        diversity::drill(
+            diversity::Known {
+                view: &self.publisher.current(),
+                history: self.history.as_ref(),
+                drills: &drills,
+            },
+            request,
+        )
+        .await
     }
 
     async fn describe_operator(

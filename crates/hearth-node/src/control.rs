@@ -117,7 +117,7 @@ mod tests {
         let program = folder.path().join("hearth");
         let versions = (Version::new(0, 0, 0), this_version());
         let mut replacement =
-            Replacement::new(program.clone(), versions, vec!["hearth".into()], (Before::default(), 0));
+            Replacement::new(program.clone(), versions, vec!["hearth".into()], Before::default(), 0);
         replacement.stage = Stage::Trial;
         let memory = Memory { replacement: Some(replacement), ..Memory::default() };
         Updates::new(program.clone(), folder.path()).files.save(&memory).unwrap();

@@ -14,11 +14,18 @@ use tokio::sync::watch;
 /// Epochs reserved for the restart of one operator.
 const EPOCHS_EACH: u64 = 2;
 
+/// Operator of this node among those who restart in turn.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PlaceInLine {
+    pub(crate) me: OperatorIndex,
+    pub(crate) operators: u8,
+}
+
 /// Returns when a beacon node announces a fork missing in `spec` and it is the turn of operator `me`.
 pub(crate) async fn is_due(
     mut statuses: watch::Receiver<Vec<NodeStatus>>,
     spec: &ChainSpec,
-    (me, operators): (OperatorIndex, u8),
+    place: PlaceInLine,
 ) {
     let new = |statuses: &[NodeStatus]| {
         let usable = statuses.iter().filter(|status| status.usable() && status.tells_of_forks);
@@ -28,13 +35,18 @@ pub(crate) async fn is_due(
     let Some(epoch) = announced.ok().and_then(|statuses| new(&statuses)) else {
         return std::future::pending().await;
     };
-    let wait = turn(spec, epoch, clock::now(), (me, operators));
+    let wait = turn(spec, epoch, clock::now(), place);
     tracing::info!(%epoch, wait_s = wait.as_secs(), "restarting clusters for new fork");
     tokio::time::sleep(wait).await;
 }
 
 /// Wait of this operator until its turn. All turns end before the fork.
-fn turn(spec: &ChainSpec, fork: Epoch, now: UnixMillis, (me, operators): (OperatorIndex, u8)) -> Duration {
+fn turn(
+    spec: &ChainSpec,
+    fork: Epoch,
+    now: UnixMillis,
+    PlaceInLine { me, operators }: PlaceInLine,
+) -> Duration {
     let left_ms = spec.slot_start(spec.first_slot(fork)).millis_since(now);
     let epoch_ms = spec.slot_ms().saturating_mul(spec.slots_per_epoch());
     let each_ms = (EPOCHS_EACH.saturating_mul(epoch_ms)).min(left_ms / (u64::from(operators) + 1));
@@ -59,7 +71,7 @@ mod tests {
         ] {
             let wait = |position| {
                 let (fork, me) = (Epoch::new(epochs_left), OperatorIndex::new(position).unwrap());
-                turn(&spec, fork, UnixMillis::new(0), (me, 4)).as_secs()
+                turn(&spec, fork, UnixMillis::new(0), PlaceInLine { me, operators: 4 }).as_secs()
             };
             assert_eq!([wait(0), wait(3)], [first, last], "{name}");
         }

@@ -50,19 +50,21 @@ pub async fn run(
 ) -> Result<(), RunError> {
     heap::limit();
     let control = control.into();
-    let tries = (&left_out::pause as _, TaskMonitor::default());
     tokio::select! {
-        outcome = run_with((folder, settings, installation), observer, control, tries) => outcome,
+        outcome = run_with(folder, settings, installation, observer, control, &left_out::pause, TaskMonitor::default()) => outcome,
         never = heap::keep_small() => match never {},
     }
 }
 
 /// `pause`: time until the next attempt, by the number of failed ones.
 async fn run_with(
-    (folder, settings, installation): (&Path, Settings, Installation),
+    folder: &Path,
+    settings: Settings,
+    installation: Installation,
     observer: Arc<dyn Observer>,
     Control { stop, updates, signer, signer_in_node, runners }: Control,
-    (pause, task_monitor): (&(dyn Fn(u32) -> Duration + Send + Sync), TaskMonitor),
+    pause: &(dyn Fn(u32) -> Duration + Send + Sync),
+    task_monitor: TaskMonitor,
 ) -> Result<(), RunError> {
     let folder = Arc::new(DataFolder::open(folder)?);
     if let Err(error) = data_format::mark(folder.path(), env!("CARGO_PKG_VERSION")) {
@@ -136,8 +138,10 @@ async fn run_with(
     let status = StatusService::open(
         folder.path(),
         handles,
-        (dispatcher, channels),
-        (by_owner.clone(), task_monitor.clone()),
+        dispatcher,
+        channels,
+        by_owner.clone(),
+        task_monitor.clone(),
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
     let restart = updates.as_ref().map(|updates| updates.restart.clone()).unwrap_or_default();

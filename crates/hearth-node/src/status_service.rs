@@ -76,11 +76,18 @@ impl StatusService {
     pub(crate) fn open(
         folder: &Path,
         SetupHandles { settings, keys, importer, forming, updates, restart, program }: SetupHandles,
-        (dispatcher, channels): (AlertDispatcher, ChannelsHandle),
-        (stop_node, task_monitor): (CancellationToken, TaskMonitor),
+        dispatcher: AlertDispatcher,
+        channels: ChannelsHandle,
+        stop_node: CancellationToken,
+        task_monitor: TaskMonitor,
     ) -> Self {
-        let told = (dispatcher.channel_state(), dispatcher.alert_store());
-        let view = StatusView::open(folder, settings.in_effect().mode, told, &task_monitor);
+        let view = StatusView::open(
+            folder,
+            settings.in_effect().mode,
+            dispatcher.channel_state(),
+            dispatcher.alert_store(),
+            &task_monitor,
+        );
         let events = view.events.clone();
         let (monitor, checks) = MachineMonitor::new(folder.to_owned(), settings.time_servers());
         let battery = BatteryWatch::start(monitor.power(), settings.clone());
@@ -112,7 +119,7 @@ impl StatusService {
             stop_node,
         };
         let close = CancellationToken::new();
-        let serving = socket::open(folder, (view.publisher.watch(), handler), events.clone(), close.clone());
+        let serving = socket::open(folder, view.publisher.watch(), handler, events.clone(), close.clone());
         Self {
             events,
             view,

@@ -113,7 +113,7 @@ impl UpdateTask {
         let (publisher, memory) = (updates.publisher.clone(), updates.files.load());
         let replaces = updates.manager.is_none();
         Self {
-            updater: Updater::new(this_version(), publisher.clone(), (replaces, memory), now_ms),
+            updater: Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms),
             worker: Worker::new(updates.files.clone(), publisher),
             trial: Trial::new(now_ms),
             updates,

@@ -165,7 +165,7 @@ impl AbsenceTask {
         let progress = watch::Sender::new(Progress::default());
         let handle = AbsenceHandle { orders, progress: progress.subscribe() };
         let epoch_ms = cluster.spec.slot_ms().saturating_mul(cluster.spec.slots_per_epoch());
-        let planner = AbsencePlanner::new(cluster.me, (cluster.operators, cluster.needed), epoch_ms);
+        let planner = AbsencePlanner::new(cluster.me, cluster.operators, cluster.needed, epoch_ms);
         let task = Self {
             cluster,
             planner,
@@ -241,7 +241,7 @@ impl AbsenceTask {
         }
         let is_settled = Instant::now() >= self.settled_at;
         if is_settled && cluster.stage == ClusterStage::Active {
-            self.follow_drill((node, cluster), &notes, &situation).await;
+            self.follow_drill(node, cluster, &notes, &situation).await;
             let outputs = self.planner.step(&situation.with(rand::random()));
             if !notes.abstains {
                 for output in outputs {
@@ -295,7 +295,7 @@ impl AbsenceTask {
         let (spec, needed): (&ChainSpec, u8) = (&self.cluster.spec, self.cluster.needed);
         let requested = self.planner.requested();
         let shown = AbsencesView {
-            current: show::current(self.planner.board(), needed, (spec, situation.epoch)),
+            current: show::current(self.planner.board(), needed, spec, situation.epoch),
             request: requested.and_then(|reason| show::request(reason, (turn, needed), (spec, situation.now))),
             drills: self.drills(cluster, situation),
             ..AbsencesView::default()

@@ -63,7 +63,9 @@ pub struct CharterHandle {
 impl CharterHandle {
     pub(crate) fn new(
         folder: &Path,
-        (id, cluster, spec): (LockHash, &Cluster, &ChainSpec),
+        id: LockHash,
+        cluster: &Cluster,
+        spec: &ChainSpec,
         peers: PeerProtocolsHandle,
         history: Option<History>,
     ) -> Self {
@@ -104,14 +106,14 @@ impl CharterHandle {
                 charter.check().map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
                 // The owner's request has the whole form. The node adds only the hash of the charter before.
                 let approved = Approved::asked(ClusterCharter { charter, cluster }, |_| Ok::<_, UiError>(()))?;
-                vec![self.signed(&approved, &notes, (view, now))]
+                vec![self.signed(&approved, &notes, view, now)]
             }
             CharterChange::Sign { hash } => {
                 let known =
                     charters.get(&hash).map(|known| ClusterCharter { charter: known.charter.clone(), cluster });
                 let approved = known.and_then(|known| Approved::seen(known, hash));
                 let approved = approved.ok_or_else(|| UiError::value_refused(text!("charter.unknown")))?;
-                vec![self.signed(&approved, &notes, (view, now))]
+                vec![self.signed(&approved, &notes, view, now)]
             }
             CharterChange::Leave => {
                 let left = self.left(&notes, now);
@@ -139,7 +141,8 @@ impl CharterHandle {
         &self,
         approved: &Approved<ClusterCharter>,
         notes: &[ExportedNote],
-        (view, now): (&NodeView, UnixMillis),
+        view: &NodeView,
+        now: UnixMillis,
     ) -> CharterNote {
         let charter = approved.charter.clone();
         let own = self.own_notes(notes).into_iter().find(|own| own.charter == charter);
@@ -187,7 +190,7 @@ impl CharterHandle {
     /// Report of a month, from the notes or from the file of an earlier month.
     pub async fn report(&self, request: ReportRequest) -> Result<ReportReply, UiError> {
         let (notes, now) = (self.peers.notes(KINDS).await?, clock::now());
-        self.reports.reply(self.cluster, notes, (request, now)).await
+        self.reports.reply(self.cluster, notes, request, now).await
     }
 
     /// Reports observations, and follows the budget, until it is dropped.
@@ -211,7 +214,7 @@ impl CharterHandle {
                 }
             }
             if let (Some(history), Some(since)) = (&self.history, signed_since(&own, self.me)) {
-                self.report_observations(history, &notes, (since, now)).await;
+                self.report_observations(history, &notes, since, now).await;
             }
             self.reports.keep_last(self.cluster, &notes, now).await;
             let budget = self.follow_budget(notes, &metrics, now).await;

@@ -96,7 +96,7 @@ impl ContactTask {
             let cluster = node.clusters.iter().find(|cluster| cluster.id == self.cluster);
             let Some(cluster) = cluster.filter(|_| node.node.state == NodeState::Running) else { continue };
             let notes = self.notes.borrow_and_update().clone();
-            self.poll((node, cluster), &notes, &mut outages).await;
+            self.poll(node, cluster, &notes, &mut outages).await;
             let informed: Vec<u8> = outages.informed().map(|operator| operator.share().get()).collect();
             let current = (self.contacts(&notes), informed);
             if current != shown {
@@ -117,12 +117,7 @@ impl ContactTask {
         others.filter_map(view).collect()
     }
 
-    async fn poll(
-        &self,
-        (view, cluster): (&NodeView, &ClusterView),
-        notes: &OperatorNotes,
-        outages: &mut Outages,
-    ) {
+    async fn poll(&self, view: &NodeView, cluster: &ClusterView, notes: &OperatorNotes, outages: &mut Outages) {
         let now = clock::now();
         let online = cluster.seats.iter().filter(|seat| is_online(seat)).count();
         let operators = Operators {
@@ -157,7 +152,7 @@ impl ContactTask {
                 Due::Back(since) => back_message(&time(since)),
             };
             let outcome = self.contacts.send(&contact, &message).await;
-            outages.note(operator, due, (outcome.is_ok(), now));
+            outages.note(operator, due, outcome.is_ok(), now);
             match outcome {
                 Ok(()) => {
                     let is_back = matches!(due, Due::Back(_));

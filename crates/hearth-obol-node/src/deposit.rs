@@ -67,7 +67,7 @@ impl DepositHandle {
     pub async fn only_needed(&self, mut reply: DepositReply) -> Result<DepositReply, UiError> {
         let needed = self.link.needed.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let Some((amount, needed)) = needed else { return Ok(reply) };
-        run_blocking(move || hearth_cluster::leave_out_funded(&mut reply, (amount, &needed)).map(|()| reply))
+        run_blocking(move || hearth_cluster::leave_out_funded(&mut reply, amount, &needed).map(|()| reply))
             .await
     }
 

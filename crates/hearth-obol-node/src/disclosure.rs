@@ -70,7 +70,8 @@ impl DisclosureHandle {
     /// earlier key generations whose key shares it has destroyed.
     pub(crate) fn new(
         folder: &Path,
-        (cluster, me): (LockHash, u8),
+        cluster: LockHash,
+        me: u8,
         destroyed: watch::Receiver<Vec<LockHash>>,
         status: ClusterStatusSender,
     ) -> Self {
@@ -87,7 +88,7 @@ impl DisclosureHandle {
         let stored = (backup, self.destroyed.borrow().clone());
         let settings = self.settings.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let cluster = view.clusters.iter().find(|cluster| cluster.id == self.cluster);
-        Ok(cluster.map(|cluster| (OwnFacts::new((view, cluster), &settings, stored), settings)))
+        Ok(cluster.map(|cluster| (OwnFacts::new(view, cluster, &settings, stored), settings)))
     }
 
     /// Whether this node takes no part in agreements about absences.

@@ -305,7 +305,7 @@ impl Driver {
                 None
             }
             TaskResult::Preferences(from, bytes) => {
-                let heard = self.infosync.answered((from, &bytes), clock::now());
+                let heard = self.infosync.answered(from, &bytes, clock::now());
                 self.take_preferences(from, heard);
                 None
             }
@@ -471,7 +471,7 @@ impl Driver {
             }
             Event::Request { from, protocol: PRIORITY_PROTOCOL, bytes, reply } => {
                 let (spec, now) = (Arc::clone(&self.spec), clock::now());
-                let heard = self.infosync.asked((from, &bytes), reply, (&spec, now));
+                let heard = self.infosync.asked(from, &bytes, reply, &spec, now);
                 self.take_preferences(from, heard);
             }
             Event::Request { from, protocol, bytes, reply } => {

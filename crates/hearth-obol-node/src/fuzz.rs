@@ -43,7 +43,7 @@ impl ValidatorApi {
         let runtime = Builder::new_current_thread().enable_all().build().ok()?;
         let (driver, _driver) = mpsc::channel(1_000);
         let nodes = Arc::new(hearth_beacon::fuzz::no_nodes(spec.clone()));
-        let handle = ClientHandle::new(&cluster, (nodes, Arc::new(spec)), driver);
+        let handle = ClientHandle::new(&cluster, nodes, Arc::new(spec), driver);
         let (active, slashed) = (true, false);
         let index = ValidatorIndex::new(7);
         handle.set_validators(&[ValidatorRecord {

@@ -86,7 +86,8 @@ impl InfosyncHandle {
     /// Requests the preferences of all peers, and replies to those that asked before.
     pub(crate) fn begin(
         &mut self,
-        (now, slot): (UnixMillis, Slot),
+        now: UnixMillis,
+        slot: Slot,
         key: &NodeKey,
         (host, results, tasks): (&Host, &mpsc::Sender<TaskResult>, &TaskTracker),
     ) -> Vec<Order> {
@@ -115,9 +116,11 @@ impl InfosyncHandle {
     /// Handles a peer's request: its preferences in exchange for ours.
     pub(crate) fn asked(
         &mut self,
-        (from, question): (OperatorIndex, &[u8]),
+        from: OperatorIndex,
+        question: &[u8],
         reply: Reply,
-        (spec, now): (&ChainSpec, UnixMillis),
+        spec: &ChainSpec,
+        now: UnixMillis,
     ) -> Result<Vec<Order>, PreferenceError> {
         let list = self.codec.decode(from, question)?;
         let asked = list.preferences.duty;
@@ -132,7 +135,8 @@ impl InfosyncHandle {
     /// Handles a peer's reply.
     pub(crate) fn answered(
         &mut self,
-        (from, answer): (OperatorIndex, &[u8]),
+        from: OperatorIndex,
+        answer: &[u8],
         now: UnixMillis,
     ) -> Result<Vec<Order>, PreferenceError> {
         let list = self.codec.decode(from, answer)?;

@@ -29,6 +29,7 @@ use hearth_duties::{Cluster, Input};
 use hearth_home::{Installation, clock};
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterStatusSender, KeyShareCheck};
+use hearth_obol::wire::duplicate_instance::InstanceId;
 use hearth_obol::wire::fee_recipient::FeeRecipientVotes;
 use hearth_obol::wire::notes::{ExportedNote, Note, NoteContradiction, Notes};
 use hearth_obol::wire::switch::OldCluster;
@@ -220,15 +221,22 @@ impl PeerProtocols {
         spec: &ChainSpec,
         status: &ClusterStatusSender,
     ) -> Self {
-        let (identities, instance) = ((id, cluster.me, operators.to_vec()), (clock::now(), rand::random()));
-        let shown = (settings.nickname.clone(), settings.builders);
+        let (nickname, builders) = (settings.nickname.clone(), settings.builders);
+        let profile = peer_info::OwnProfile {
+            lock_hash: id,
+            me: cluster.me,
+            operators: operators.to_vec(),
+            nickname,
+            builders,
+        };
+        let instance = InstanceId { started: clock::now(), number: rand::random() };
         let votes = FeeRecipientVotes::new(id, operators.to_vec(), cluster.threshold);
         let (has_client, threshold) = (settings.validator_api.is_some(), cluster.threshold);
         let old = OldCluster { lock: id, operators: operators.to_vec(), threshold };
         let mut notes = Notes::new(id, operators.to_vec());
         notes.set_abstains(DisclosureSettings::load(folder).abstains);
         let protocols = Self {
-            peer_info: PeerInfoHandle::new(identities, shown, spec, instance),
+            peer_info: PeerInfoHandle::new(profile, spec, instance),
             fee_recipient: FeeRecipientStore::in_folder(folder, votes),
             duty_accounts: DutyAccounts::default(),
             notes: NoteBook::in_folder(folder, notes),

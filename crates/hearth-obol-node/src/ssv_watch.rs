@@ -93,7 +93,7 @@ impl SsvWatch {
         let (validators, file, (network, url)) =
             (self.validators.clone(), self.folder.join(file), self.source.clone());
         read_chain(move |progress: Progress<'_>| {
-            registered_validators(&validators, &file, (network, &url), progress)
+            registered_validators(&validators, &file, network, &url, progress)
         })
         .await
     }

@@ -42,6 +42,15 @@ const AHEAD_MS: u64 = 600_000;
 /// Slots at the start of an epoch in which the beacon nodes may take to report the previous one.
 const REPORTING: u64 = 2;
 
+/// Question whether the validators attested in an epoch.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct EpochWatch {
+    /// That epoch.
+    pub past: Epoch,
+    /// Epoch in which the question is asked.
+    pub asked: Epoch,
+}
+
 /// Time as a program sees it.
 #[derive(Clone, Copy, Debug)]
 pub struct Moment {
@@ -91,7 +100,8 @@ pub struct StartupCheckTask {
 impl StartupCheckTask {
     /// Begins the check of a start. `last_agreed`: slot of the last decision in the history.
     pub fn new(
-        (cluster, spec): (&Cluster, &ChainSpec),
+        cluster: &Cluster,
+        spec: &ChainSpec,
         (history, last_agreed): (&OpenedHistory, Option<Slot>),
         moment: Moment,
     ) -> Self {
@@ -310,13 +320,15 @@ impl StartupCheckTask {
 
     /// Returns once the past epoch about which to ask a beacon node, and the current one, in which its head must be.
     /// [`Self::end_watch`] must follow.
-    pub fn begin_watch(&mut self) -> Option<(Epoch, Epoch)> {
+    pub fn begin_watch(&mut self) -> Option<EpochWatch> {
         let past = self.check.wanted_epoch(self.epoch())?;
-        self.watch_from.take_if(|from| self.polled.passed_ms >= *from).map(|_| (past, self.epoch()))
+        self.watch_from
+            .take_if(|from| self.polled.passed_ms >= *from)
+            .map(|_| EpochWatch { past, asked: self.epoch() })
     }
 
     /// Takes the report of a beacon node, if one has responded.
-    pub fn end_watch(&mut self, (past, asked): (Epoch, Epoch), activity: Option<Activity>) {
+    pub fn end_watch(&mut self, EpochWatch { past, asked }: EpochWatch, activity: Option<Activity>) {
         activity.into_iter().for_each(|activity| self.check.see_activity(past, asked, activity));
         let is_repeated = self.check.wanted_epoch(self.epoch()) == Some(past);
         let rest_ms = if is_repeated { self.spec.slot_ms() / 12 } else { 0 };

@@ -11,6 +11,7 @@ use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
 use crate::peer_history::VerifiedReply;
+use crate::startup_check::EpochWatch;
 
 /// Result of a task outside of the event loop.
 pub(crate) enum TaskResult {
@@ -66,5 +67,5 @@ pub(crate) enum GateEvent {
     /// All validators for which signing stopped, because another program signs for them.
     Stopped(BTreeSet<ValidatorPubkey>),
     /// Report about a past epoch for all validators except these, if a beacon node has responded.
-    Watched((Epoch, Epoch), BTreeSet<ValidatorPubkey>, Option<Activity>),
+    Watched(EpochWatch, BTreeSet<ValidatorPubkey>, Option<Activity>),
 }

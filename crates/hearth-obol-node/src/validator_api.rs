@@ -71,7 +71,8 @@ impl ClientHandle {
     /// Creates the handle for this operator's validator client.
     pub(crate) fn new(
         cluster: &Cluster,
-        (beacon, spec): (Arc<BeaconNodes>, Arc<ChainSpec>),
+        beacon: Arc<BeaconNodes>,
+        spec: Arc<ChainSpec>,
         driver: mpsc::Sender<TaskResult>,
     ) -> Self {
         let me = cluster.me.share();
@@ -179,7 +180,7 @@ impl ClientHandle {
         self.0.work.send_modify(|work| {
             for (validator, signature) in signatures {
                 let validator = ValidatorPubkey::new(validator.to_bytes());
-                work.complete(&self.0.spec, duty, (&validator, root), signature);
+                work.complete(&self.0.spec, duty, &validator, root, signature);
             }
         });
     }
@@ -200,7 +201,7 @@ impl ClientHandle {
                 let work = self.0.work.borrow();
                 (work.wants(&part), work.shares())
             };
-            let waits = !wanted && may_wait(&self.0.spec, &shares, now, (&part, &offered));
+            let waits = !wanted && may_wait(&self.0.spec, &shares, now, &part, &offered);
             let mut met = OfferOutcome::NotRequested;
             self.0.work.send_if_modified(|work| {
                 met = work.offer(part, offered, waits);

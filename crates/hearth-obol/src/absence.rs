@@ -120,7 +120,7 @@ pub struct AbsencePlanner {
 
 impl AbsencePlanner {
     /// State without any notes. `needed` of `operators` are needed to sign.
-    pub fn new(me: OperatorIndex, (operators, needed): (u8, u8), epoch_ms: u64) -> Self {
+    pub fn new(me: OperatorIndex, operators: u8, needed: u8, epoch_ms: u64) -> Self {
         Self {
             me,
             operators,
@@ -174,16 +174,16 @@ impl AbsencePlanner {
 
     /// Asks the owners of the other nodes whether they agree to a drill. `reason`: a proposal.
     pub fn propose_drill(&mut self, reason: AbsenceReason, now: UnixMillis, epoch: Epoch) -> Output {
-        self.announce(reason, now, (epoch, epoch.saturating_add(self.epochs(PROPOSAL_MS))))
+        self.announce(reason, now, epoch, epoch.saturating_add(self.epochs(PROPOSAL_MS)))
     }
 
     /// Ends the drills of all operators.
     pub fn stop_drills(&mut self, now: UnixMillis, epoch: Epoch) -> Output {
         // The others may receive it in a later epoch.
-        self.announce(AbsenceReason::DrillStop, now, (epoch, epoch.saturating_add(self.epochs(ASKING_MS))))
+        self.announce(AbsenceReason::DrillStop, now, epoch, epoch.saturating_add(self.epochs(ASKING_MS)))
     }
 
-    fn announce(&mut self, reason: AbsenceReason, now: UnixMillis, (first, last): (Epoch, Epoch)) -> Output {
+    fn announce(&mut self, reason: AbsenceReason, now: UnixMillis, first: Epoch, last: Epoch) -> Output {
         let number = self.board.next_number(self.me);
         self.publish(now, AbsenceNote { number, reason, first, last, asked: now, stage: AbsenceStage::Open })
     }
@@ -276,7 +276,7 @@ impl AbsencePlanner {
         let mut out = Vec::new();
         for (by, note) in requests {
             // Each permission can exclude the next one.
-            if self.may_permit((by, &note), situation) {
+            if self.may_permit(by, &note, situation) {
                 self.board.permit(self.me, note.id(by));
                 out.push(Output::Permit(note.id(by)));
             }
@@ -284,7 +284,7 @@ impl AbsencePlanner {
         out
     }
 
-    fn may_permit(&self, (by, note): (OperatorIndex, &AbsenceNote), situation: &Situation<'_>) -> bool {
+    fn may_permit(&self, by: OperatorIndex, note: &AbsenceNote, situation: &Situation<'_>) -> bool {
         let Situation { epoch, present, next_block, .. } = *situation;
         // The request can begin before this epoch. So absences that are over count as well.
         let is_reserved = self.board.all().any(|known| {

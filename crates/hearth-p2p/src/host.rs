@@ -164,7 +164,7 @@ pub async fn start_behind(
     .with_max_negotiating_inbound_streams(NEGOTIATING_STREAMS);
     let mut swarm: Swarm<Behaviour> = Swarm::new(transport, behaviour, own_id, config);
     crate::net::refuse_taken(&listen)?;
-    let (listeners, listening) = Listeners::open(&listen, quic, (is_here, |address| swarm.listen_on(address)))?;
+    let (listeners, listening) = Listeners::open(&listen, quic, is_here, |address| swarm.listen_on(address))?;
 
     let (snapshot, read_snapshot) = watch::channel(Snapshot::default());
     let relays = Relay::listed(relays, &timing);

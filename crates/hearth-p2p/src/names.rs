@@ -53,8 +53,10 @@ fn dial<O>(
 /// Dials the addresses of `host` one after the other until one answers. Returns the error of the last one.
 async fn dial_host<O>(
     inner: Arc<Mutex<Boxed<O>>>,
-    (address, options): (Multiaddr, DialOpts),
-    (host, wanted): (String, fn(&IpAddr) -> bool),
+    address: Multiaddr,
+    options: DialOpts,
+    host: String,
+    wanted: fn(&IpAddr) -> bool,
     found: impl Future<Output = io::Result<Vec<IpAddr>>>,
 ) -> io::Result<O> {
     let found =
@@ -100,7 +102,7 @@ impl<O: 'static> Transport for NamedHosts<O> {
         };
         let lookup = tokio::time::timeout(self.timeout, (self.resolver)(host.clone()));
         let found = lookup.map(|found| found.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())));
-        Ok(dial_host(Arc::clone(&self.inner), (address, options), (host, wanted), found).boxed())
+        Ok(dial_host(Arc::clone(&self.inner), address, options, host, wanted, found).boxed())
     }
 
     fn poll(

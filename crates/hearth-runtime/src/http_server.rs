@@ -78,7 +78,7 @@ pub async fn serve_with(
                     let permit = pool.free().await;
                     let connection = (stream, tls.clone());
                     let router = router.clone().layer(Extension(ConnectInfo(client)));
-                    let answer = answer(connection, router, (bounds.idle, permit.clone()), stop.clone());
+                    let answer = answer(connection, router, bounds.idle, permit.clone(), stop.clone());
                     pool.take(permit, tokio::spawn(answer));
                 }
                 Err(_) => sleep(REST).await,
@@ -175,7 +175,8 @@ fn server(idle: Duration) -> auto::Builder<TokioExecutor> {
 async fn answer(
     (stream, tls): (TcpStream, Option<TlsAcceptor>),
     router: Router,
-    (idle, permit): (Duration, ConnectionPermit),
+    idle: Duration,
+    permit: ConnectionPermit,
     stop: CancellationToken,
 ) {
     if !matches!(timeout(FIRST_BYTE, stream.readable()).await, Ok(Ok(()))) {
@@ -183,10 +184,10 @@ async fn answer(
     }
     let (stream, server) = (TimedStream::new(stream, idle), server(idle));
     match tls {
-        None => serve_stream(stream, router, (&server, permit), stop).await,
+        None => serve_stream(stream, router, &server, permit, stop).await,
         Some(tls) => {
             if let Ok(Ok(stream)) = timeout(idle, tls.accept(stream)).await {
-                serve_stream(stream, router, (&server, permit), stop).await;
+                serve_stream(stream, router, &server, permit, stop).await;
             }
         }
     }
@@ -196,7 +197,8 @@ async fn answer(
 async fn serve_stream(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     router: Router,
-    (server, permit): (&auto::Builder<TokioExecutor>, ConnectionPermit),
+    server: &auto::Builder<TokioExecutor>,
+    permit: ConnectionPermit,
     stop: CancellationToken,
 ) {
     let router = router.layer(from_fn(move |request, next| handle(request, next, permit.clone())));
@@ -221,7 +223,7 @@ pub async fn answer_all(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'st
     // The client closes its sending side and still waits for responses.
     server.http1().half_close(true);
     let permit = ConnectionPool::new(1).permit();
-    serve_stream(stream, guarded(router, true, limit), (&server, permit), CancellationToken::new()).await;
+    serve_stream(stream, guarded(router, true, limit), &server, permit, CancellationToken::new()).await;
 }
 
 /// Reason to reject a request from a web page. Such a page reaches this computer with a cross-origin request,

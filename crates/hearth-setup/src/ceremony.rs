@@ -187,7 +187,7 @@ async fn run(
         let driver = Driver::new(ceremony, &key, means, files.clone(), options);
         let driver = match past.take() {
             Some(past) => driver.catch_up(past),
-            None => Ok(driver.note_in(begin_journal((&config, current), installation, &seed))),
+            None => Ok(driver.note_in(begin_journal(&config, current, installation, &seed))),
         };
         match driver {
             Ok(driver) => match connections.run(driver, &key, &stop).await {
@@ -258,7 +258,8 @@ fn interrupted(config: &DkgConfig, installation: &Installation) -> Option<(Relea
 
 /// Starts a journal. Without one the ceremony still runs, but a restart ends it.
 fn begin_journal(
-    (config, release): (&DkgConfig, Release),
+    config: &DkgConfig,
+    release: Release,
     installation: &Installation,
     seed: &[u8; 32],
 ) -> Option<Journal> {

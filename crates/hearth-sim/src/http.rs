@@ -358,7 +358,7 @@ fn validators(shared: &SharedChain, ids: &[String], slot: Option<Slot>) -> Respo
         .into_iter()
         .filter_map(|index| {
             let pubkey = chain.pubkey_of(index)?;
-            let stake = deposits.stake(&pubkey, (chain.spec(), chain.head()))?;
+            let stake = deposits.stake(&pubkey, chain.spec(), chain.head())?;
             let Stake { credentials, balance, active_from, status } = stake;
             let account = match &state {
                 Some(state) => *state.get(&index)?,

@@ -190,7 +190,7 @@ impl Import<'_> {
         let mut blocks: Vec<(Slot, Option<SigningRoot>, ValidatorPubkey)> = Vec::new();
         for history in &interchange.data {
             votes.extend(history.signed_attestations.iter().map(|signed| {
-                let vote = recordable_vote((signed.source_epoch, signed.target_epoch));
+                let vote = recordable_vote(signed.source_epoch, signed.target_epoch);
                 let root = known(signed.signing_root, signed.target_epoch.get());
                 (Row { vote, root, origin }, history.pubkey)
             }));
@@ -272,7 +272,7 @@ impl ImportEntry {
     }
 
     fn close(&mut self, records: &Records<'_>, reach: Reach) -> Result<(), StorageError> {
-        if let Some(vote) = reach.attestation.map(recordable_vote) {
+        if let Some(vote) = reach.attestation.map(|(source, target)| recordable_vote(source, target)) {
             // The new watermark must cover the rows below it, even if their source is later.
             let near = records.neighbors(&self.now, vote.target)?;
             if near.at.is_some_and(|row| row.origin != Origin::SignedHere) {
@@ -296,7 +296,7 @@ impl ImportEntry {
 }
 
 /// Caps epochs at the last one that can be recorded.
-fn recordable_vote((source, target): (Epoch, Epoch)) -> RecordedVote {
+fn recordable_vote(source: Epoch, target: Epoch) -> RecordedVote {
     let capped = |epoch: Epoch| Epoch::new(epoch.get().min(LAST_RECORDABLE));
     RecordedVote { source: capped(source), target: capped(target) }
 }

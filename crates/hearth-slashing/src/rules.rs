@@ -332,7 +332,7 @@ pub(crate) fn absorb_vote(watermark: Option<Watermark>, near: &Neighbors, vote: 
             return covered(both, RowChange::ForgetRoot, true);
         }
         let watermark = watermark.unwrap_or(imported.into());
-        let (row, slashable) = same_place((at.root, at.origin), (root, origin));
+        let (row, slashable) = same_place(at.root, at.origin, root, origin);
         return ImportEffect { watermark, row, slashable };
     }
     if let Some(watermark) = watermark.filter(|watermark| imported.target <= watermark.target) {
@@ -358,8 +358,10 @@ pub(crate) fn absorb_vote(watermark: Option<Watermark>, near: &Neighbors, vote: 
 
 /// Returns the change of a row when another message is reported for it, and whether the two are slashable.
 fn same_place(
-    (known, of): (Option<SigningRoot>, Origin),
-    (root, origin): (Option<SigningRoot>, Origin),
+    known: Option<SigningRoot>,
+    of: Origin,
+    root: Option<SigningRoot>,
+    origin: Origin,
 ) -> (RowChange, bool) {
     match (of, origin) {
         _ if known != root => (RowChange::ForgetRoot, known.is_some() && root.is_some()),
@@ -376,7 +378,7 @@ pub(crate) fn absorb_block(
     block: BlockRow,
 ) -> (RowChange, bool) {
     match at {
-        Some(known) => same_place((known.root, known.origin), (block.root, block.origin)),
+        Some(known) => same_place(known.root, known.origin, block.root, block.origin),
         None if watermark.is_some_and(|watermark| slot <= watermark) => (RowChange::Keep, false),
         None => (RowChange::Insert, false),
     }

@@ -17,8 +17,8 @@ use bytes::Bytes;
 use futures::future::join_all;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use hearth_ssv::ceremony::{
-    CeremonyError, Change, CreatedValidator, Initiator, MOST_BODY_BYTES, Output, Request, Route, Terms,
-    Version, read_health, read_refusal,
+    CeremonyError, Change, CreatedValidator, Initiator, InitiatorIdentity, MOST_BODY_BYTES, Output, Request,
+    Route, Terms, Version, read_health, read_refusal,
 };
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
 use hearth_types::UnixMillis;
@@ -105,8 +105,12 @@ impl Connections {
         version: &Version,
         answered: Answered<'_>,
     ) -> Result<FinishedCeremony, ClientError> {
-        let begun =
-            Initiator::create((new_key()?, version.clone()), operators.clone(), terms, &mut rand::rng());
+        let begun = Initiator::create(
+            InitiatorIdentity { key: new_key()?, version: version.clone() },
+            operators.clone(),
+            terms,
+            &mut rand::rng(),
+        );
         self.run(begun?, answered).await
     }
 
@@ -148,7 +152,12 @@ impl Connections {
         version: &Version,
         answered: Answered<'_>,
     ) -> Result<FinishedCeremony, ClientError> {
-        let begun = Initiator::change((new_key()?, version.clone()), change, signature, &mut rand::rng());
+        let begun = Initiator::change(
+            InitiatorIdentity { key: new_key()?, version: version.clone() },
+            change,
+            signature,
+            &mut rand::rng(),
+        );
         self.run(begun?, answered).await
     }
 

@@ -17,7 +17,7 @@ use axum::routing::{get, post};
 use hearth_home::clock;
 use hearth_p2p::home_network;
 use hearth_runtime::http_server::{self, Bounds};
-use hearth_ssv::ceremony::{CeremonyOperator, MOST_BODY_BYTES, Refusal, Route};
+use hearth_ssv::ceremony::{Arrival, CeremonyOperator, MOST_BODY_BYTES, Refusal, Route};
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use rustls::ServerConfig;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
@@ -32,7 +32,8 @@ const BOUNDS: Bounds =
 ///
 /// Errors: the certificate cannot be made.
 pub async fn run_ssv_operator(
-    (id, key): (OperatorId, OperatorPrivateKey),
+    id: OperatorId,
+    key: OperatorPrivateKey,
     listener: TcpListener,
     stop: CancellationToken,
 ) -> io::Result<()> {
@@ -46,7 +47,7 @@ fn router(operator: CeremonyOperator) -> Router {
     let route = |router: Router, route: Route| {
         let operator = Arc::clone(&operator);
         let handler = move |ConnectInfo(client): ConnectInfo<SocketAddr>, body: Bytes| {
-            answer(Arc::clone(&operator), home_network(client.ip()), (route, body))
+            answer(Arc::clone(&operator), home_network(client.ip()), route, body)
         };
         let method = if route == Route::Health { get(handler) } else { post(handler) };
         router.route(route.path(), method)
@@ -54,15 +55,11 @@ fn router(operator: CeremonyOperator) -> Router {
     Route::ALL.into_iter().fold(Router::new(), route).layer(DefaultBodyLimit::max(MOST_BODY_BYTES))
 }
 
-async fn answer(
-    operator: Arc<Mutex<CeremonyOperator>>,
-    home: IpAddr,
-    (route, body): (Route, Bytes),
-) -> Response {
+async fn answer(operator: Arc<Mutex<CeremonyOperator>>, home: IpAddr, route: Route, body: Bytes) -> Response {
     // A step of a large ceremony takes a fraction of a second.
     let step = move || {
         let mut operator = operator.lock().unwrap_or_else(PoisonError::into_inner);
-        operator.step((clock::now(), home), (route, &body), &mut rand::rng())
+        operator.step(Arrival { now: clock::now(), home }, (route, &body), &mut rand::rng())
     };
     match tokio::task::spawn_blocking(step).await {
         Ok(Ok(answer)) => answer.into_response(),
@@ -110,7 +107,7 @@ mod tests {
         let operator = Operator { id, key: key.public_key().clone() };
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("https://{}", listener.local_addr().unwrap()).parse().unwrap();
-        tokio::spawn(run_ssv_operator((id, key), listener, stop.clone()));
+        tokio::spawn(run_ssv_operator(id, key, listener, stop.clone()));
         (operator, url)
     }
 

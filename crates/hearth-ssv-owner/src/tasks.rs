@@ -103,7 +103,7 @@ impl SsvTasks {
             return Err(UiError { message, remedy, ..UiError::new(ErrorCode::Busy, None) });
         }
         let stop = state.begin(&task);
-        Ok((Worker::new(self.resources.clone(), network, (Arc::clone(&self.state), stop)), task))
+        Ok((Worker::new(self.resources.clone(), network, Arc::clone(&self.state), stop), task))
     }
 }
 

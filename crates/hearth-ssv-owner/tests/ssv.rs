@@ -110,7 +110,7 @@ fn only_registrations_with_a_signature_of_the_validator_count() {
     let file = split(folder.path(), "keyshares.json", (2, 0));
     let validators: BTreeSet<_> = file.validators().iter().map(|shares| shares.validator()).collect();
     let saved = folder.path().join("registrations.json");
-    let read = || registered_validators(&validators, &saved, (network(), &url), &mut |_, _| true);
+    let read = || registered_validators(&validators, &saved, network(), &url, &mut |_, _| true);
     let registered = || read().unwrap().keys().collect::<BTreeSet<_>>();
     let register = |by: &ExecutionAddress, shares: &KeyShares| {
         let (validator, data) = (shares.validator(), shares.data().to_bytes());
@@ -242,7 +242,7 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         let validators: BTreeSet<_> = file.validators().iter().map(KeyShares::validator).collect();
         let saved = folder.path().join("registrations.json");
         for check in 0..8 {
-            let guard = registered_validators(&validators, &saved, (network(), &url), &mut |_, _| true);
+            let guard = registered_validators(&validators, &saved, network(), &url, &mut |_, _| true);
             assert!(guard.as_ref().is_err_and(ChainError::is_of_history), "{name}, check {check}: {guard:?}");
         }
 

@@ -138,8 +138,7 @@ impl RewardRates {
         let (gain, loss) = self.range(after, interval);
         let change = signed(after.balance.get()).saturating_sub(signed(before.get()));
         let Some(InBlocks { withdrawn, proposed }) = blocks.copied() else {
-            let ordinary =
-                (-loss..=gain).contains(&change) && !may_hide_withdrawal(before, after, (gain, loss));
+            let ordinary = (-loss..=gain).contains(&change) && !may_hide_withdrawal(before, after, gain, loss);
             return ordinary.then_some(Settlement { earned: change, ..Settlement::default() });
         };
         let earned = change.saturating_add(signed(withdrawn.get()));
@@ -147,7 +146,7 @@ impl RewardRates {
         let most = if proposed { gain.saturating_add(signed(ETHER / 2)) } else { gain };
         // An exited validator still gets the rewards of its last duties.
         let is_last = !after.earns && earned.unsigned_abs() < ETHER / 2;
-        if is_last || (largest_loss(before, after, interval, (gain, loss))..=most).contains(&earned) {
+        if is_last || (largest_loss(before, after, interval, gain, loss)..=most).contains(&earned) {
             return Some(Settlement { earned, withdrawn, ..Settlement::default() });
         }
         if after.earns && interval.sync_places.is_none() {
@@ -188,7 +187,7 @@ fn signed(gwei: u64) -> i64 {
 
 /// Whether a withdrawal may have happened although the balance changed little. It leaves the balance at a fixed
 /// amount, so both balances must be near it, or the first one above.
-fn may_hide_withdrawal(before: Gwei, after: &Account, (gain, loss): (i64, i64)) -> bool {
+fn may_hide_withdrawal(before: Gwei, after: &Account, gain: i64, loss: i64) -> bool {
     if !after.earns {
         // Any withdrawal is a change then.
         return false;
@@ -203,7 +202,7 @@ fn may_hide_withdrawal(before: Gwei, after: &Account, (gain, loss): (i64, i64)) 
 }
 
 /// Lowest earnings that penalties explain.
-fn largest_loss(before: Gwei, after: &Account, interval: Interval, (gain, loss): (i64, i64)) -> i64 {
+fn largest_loss(before: Gwei, after: &Account, interval: Interval, gain: i64, loss: i64) -> i64 {
     if after.slashed {
         return i64::MIN;
     }

@@ -28,7 +28,8 @@ struct Lost {
 ///
 /// Reads each duty once. Only attestations and blocks count.
 pub fn what_if(
-    (cluster, coin): (&ClusterView, &Coin),
+    cluster: &ClusterView,
+    coin: &Coin,
     gone: &BTreeSet<u8>,
     duties: impl IntoIterator<Item = DutyRecord>,
     day: impl Fn(u64) -> String,
@@ -53,12 +54,12 @@ pub fn what_if(
         if done > 0 && signers.difference(gone).count() < needed {
             let missing = cluster.seats.iter().map(|seat| seat.number);
             let missing = missing.filter(|number| !signers.contains(number) && !gone.contains(number));
-            lost.add(&duty, (done, of_each.unwrap_or_default()), missing.collect());
+            lost.add(&duty, done, of_each.unwrap_or_default(), missing.collect());
         }
     }
     reply.lost = lost.duties;
     reply.cost = cost.map(|_| Gwei::new(lost.gwei));
-    reply.sentence = sentence((cluster, coin), &reply, &lost, day);
+    reply.sentence = sentence(cluster, coin, &reply, &lost, day);
     reply
 }
 
@@ -70,7 +71,7 @@ fn done(duty: &DutyRecord) -> u32 {
 }
 
 impl Lost {
-    fn add(&mut self, duty: &DutyRecord, (duties, of_each): (u32, Gwei), absent: BTreeSet<u8>) {
+    fn add(&mut self, duty: &DutyRecord, duties: u32, of_each: Gwei, absent: BTreeSet<u8>) {
         if self.duties == 0 {
             (self.first_ms, self.last_ms, self.absent) = (duty.due_ms, duty.due_ms, absent);
         } else {
@@ -84,7 +85,8 @@ impl Lost {
 }
 
 fn sentence(
-    (cluster, coin): (&ClusterView, &Coin),
+    cluster: &ClusterView,
+    coin: &Coin,
     reply: &WhatIfReply,
     lost: &Lost,
     day: impl Fn(u64) -> String,

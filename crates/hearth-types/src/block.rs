@@ -166,7 +166,7 @@ impl Proposal {
         };
         let fee_recipient = ExecutionAddress::new(paid.part(preset, "fee_recipient")?.array()?);
         let payload = envelope.map(|envelope| {
-            gloas::check_envelope(preset, (&header, bid()?), envelope)?;
+            gloas::check_envelope(preset, &header, bid()?, envelope)?;
             let commitments = bid()?.part(preset, "blob_kzg_commitments")?.bytes().len() / COMMITMENT_BYTES;
             let blobs = gloas::CONTENTS.part(preset, &bytes, "blobs")?.bytes().len() / BLOB_BYTES;
             Ok(ExecutionPayloadEnvelope { root: envelope.root(preset)?, has_blobs: blobs == commitments })

@@ -135,10 +135,10 @@ impl ProgramFiles {
             self.disk.remove(&self.previous(name, from))?;
         }
         let versions = (from.clone(), to.clone());
-        let replacement = Replacement::new(self.node.clone(), versions, names, (before, now_ms));
+        let replacement = Replacement::new(self.node.clone(), versions, names, before, now_ms);
         let mut during = Memory { replacement: Some(replacement.clone()), problem: None, ..memory.clone() };
         self.save(&during)?;
-        let replaced = replacement.programs.iter().try_for_each(|name| self.exchange(name, (from, to)));
+        let replaced = replacement.programs.iter().try_for_each(|name| self.exchange(name, from, to));
         let finished = replaced.and_then(|()| {
             if let Some(replacement) = &mut during.replacement {
                 replacement.stage = Stage::Trial;
@@ -156,7 +156,7 @@ impl ProgramFiles {
     /// Replaces one program. There is a program under its name at any time, except on Windows, where a running
     /// one must be renamed first. If the power fails at that moment, the app and the always-on task give the
     /// node's program its name back, and the node does the same for the app.
-    fn exchange(&self, name: &str, (from, to): (&Version, &Version)) -> io::Result<()> {
+    fn exchange(&self, name: &str, from: &Version, to: &Version) -> io::Result<()> {
         let (current, previous) = (self.path(name), self.previous(name, from));
         if self.disk.replaces_running {
             self.disk.link(&current, &previous)?;

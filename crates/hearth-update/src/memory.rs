@@ -99,7 +99,8 @@ impl Replacement {
         program: PathBuf,
         (from, to): (Version, Version),
         programs: Vec<String>,
-        (before, began_ms): (Before, u64),
+        before: Before,
+        began_ms: u64,
     ) -> Self {
         let stage = Stage::Replacing;
         Self { program, from, to, programs, stage, before, began_ms, unfinished: 0 }
@@ -152,7 +153,7 @@ mod tests {
     fn trial(duties: bool) -> Replacement {
         let version = |minor| Version::new(0, minor, 0);
         let before = Before { duties, epoch_ms: 384_000 };
-        Replacement::new("hearth".into(), (version(1), version(2)), vec!["hearth".into()], (before, 0))
+        Replacement::new("hearth".into(), (version(1), version(2)), vec!["hearth".into()], before, 0)
     }
 
     #[test]

@@ -162,7 +162,8 @@ impl Updater {
     pub fn new(
         own: Version,
         publisher: Option<Publisher>,
-        (replaces, memory): (bool, Memory),
+        replaces: bool,
+        memory: Memory,
         now_ms: u64,
     ) -> Self {
         Self {

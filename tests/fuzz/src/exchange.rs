@@ -63,7 +63,7 @@ fn key_shares(cluster: &TestCluster, input: &[u8]) {
     }
     let (config, me) = (&cluster.config, cluster.config.me);
     for operator in OperatorIndex::all(config.operators).filter(|operator| *operator != me) {
-        let held = Challenge::new([9; 32]).judge(input, (config, ID), (operator, me), &cluster.spec);
+        let held = Challenge::new([9; 32]).judge(input, config, ID, operator, me, &cluster.spec);
         assert_ne!(held, KeySharesHeld::Yes, "no key share has signed");
     }
 }

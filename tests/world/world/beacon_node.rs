@@ -75,7 +75,7 @@ impl World {
                 let builders = builders_until.is_some();
                 let proposal = self
                     .chain
-                    .produce_with((slot, slot.saturating_sub(1)), &randao_reveal, builders, state_root)
+                    .produce_with(slot, slot.saturating_sub(1), &randao_reveal, builders, state_root)
                     .map(Arc::new);
                 let proposal = proposal.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Block { slot, proposal }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hearth_duties::Cluster;
 use hearth_obol_node::peer_history::VerifiedReply;
-use hearth_obol_node::startup_check::{Moment, StartupCheckTask};
+use hearth_obol_node::startup_check::{EpochWatch, Moment, StartupCheckTask};
 use hearth_sim::chain::Chain;
 use hearth_slashing::{Activity, FenceUpdate, PeerStatement, RollbackMarker};
 use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
@@ -71,7 +71,7 @@ impl Memory {
         let history = record.open_history(moment.now, self.mark.as_ref(), epoch);
         let last_agreed = record.db().last_agreed().expect("memory is always readable");
         self.task =
-            self.remembering.then(|| StartupCheckTask::new((cluster, spec), (&history, last_agreed), moment));
+            self.remembering.then(|| StartupCheckTask::new(cluster, spec, (&history, last_agreed), moment));
         if !self.remembering {
             record.raise_fence(moment.now, FenceUpdate::default());
         }
@@ -97,7 +97,7 @@ impl Memory {
             record.raise_fence(moment.now, update);
             task.end_storing(true);
         }
-        while let Some((past, now)) = task.begin_watch() {
+        while let Some(watch @ EpochWatch { past, asked: now }) = task.begin_watch() {
             let synced = chain.filter(|chain| chain.spec().epoch_of(chain.head()) >= now);
             let activity = synced.map(|chain| {
                 let stopped = record.db().stopped();
@@ -106,7 +106,7 @@ impl Memory {
                     chain.validators().filter(is_ours).any(|index| chain.has_attested(index, past));
                 if has_attested { Activity::Attested } else { Activity::Silent }
             });
-            task.end_watch((past, now), activity);
+            task.end_watch(watch, activity);
         }
         let queries = task.queries();
         self.asking.extend(queries.iter().map(|(peer, _)| (*peer, moment.passed_ms.saturating_add(ANSWER_MS))));

@@ -108,7 +108,7 @@ impl BeaconNode {
         let path = format!("/eth/v4/validator/blocks/{slot}");
         let query = format!("randao_reveal={randao_reveal}&graffiti={graffiti}&include_payload=true");
         let body = (json(&BuilderConfig::of(order)), ForkName::Gloas);
-        match self.http.post_for_ssz(PRODUCE, (&path, &query), body, self.open_time()).await {
+        match self.http.post_for_ssz(PRODUCE, &path, &query, body, self.open_time()).await {
             Err(BeaconError { problem: Problem::Status { status: 404 | 405, .. }, .. }) => {
                 let query = format!("{query}&builder_boost_factor={builder_boost}");
                 self.http.get_ssz(PRODUCE, &path, &query, self.open_time()).await

@@ -69,11 +69,11 @@ fn progress(alerts: &[Alert]) -> Vec<(String, Vec<Option<bool>>)> {
 }
 
 fn print(view: &NodeView, alerts: &[Alert], node: &NodeArguments) {
-    let pages = alerts.iter().map(|alert| page((alert, &view.title_of(alert)), node, now_ms()));
+    let pages = alerts.iter().map(|alert| page(alert, &view.title_of(alert), node, now_ms()));
     output::line(pages.collect::<Vec<_>>().join("\n\n"));
 }
 
-fn page((alert, title): (&Alert, &str), node: &NodeArguments, now_ms: u64) -> String {
+fn page(alert: &Alert, title: &str, node: &NodeArguments, now_ms: u64) -> String {
     let (kind, since) = (severity(alert.severity), moment(alert.since_ms, now_ms));
     let mut lines = vec![format!("{kind}: {title} (since {since})")];
     // Some alerts name the cost themselves.
@@ -130,7 +130,7 @@ mod tests {
             "steps": steps, "waiting": "Waiting costs nothing."}))
         .unwrap();
         let node = NodeArguments { data_dir: Some("my node".into()), json: false };
-        let page = page((&alert, &alert.title), &node, 1);
+        let page = page(&alert, &alert.title, &node, 1);
         let (first, steps) = page.split_once('\n').unwrap();
         assert!(first.contains("Another chain"), "{first}");
         let expected = "\
@@ -145,6 +145,6 @@ It does not sign. Waiting costs nothing.
   [ ] Signs.";
         assert_eq!(steps, expected);
         let same = Alert { text: alert.waiting.clone(), ..alert };
-        assert_eq!(super::page((&same, &same.title), &node, 1).matches("Waiting costs nothing.").count(), 1);
+        assert_eq!(super::page(&same, &same.title, &node, 1).matches("Waiting costs nothing.").count(), 1);
     }
 }

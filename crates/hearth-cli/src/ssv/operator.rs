@@ -49,7 +49,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let listener = TcpListener::bind(listen).await.with_context(|| format!("cannot listen at {listen}"))?;
         output::line(format!("Operator {id} takes part in key ceremonies at {}", listener.local_addr()?));
         let stop = CancellationToken::new();
-        let serving = run_ssv_operator((id, key), listener, stop.clone());
+        let serving = run_ssv_operator(id, key, listener, stop.clone());
         tokio::pin!(serving);
         loop {
             tokio::select! {

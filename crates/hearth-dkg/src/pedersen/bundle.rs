@@ -8,6 +8,13 @@ use sha2::{Digest, Sha256};
 
 use super::Session;
 
+/// Operator that signs a bundle.
+#[derive(Clone, Copy)]
+pub(super) struct Author<'a> {
+    pub(super) operator: OperatorIndex,
+    pub(super) key: &'a SecretKey,
+}
+
 /// Share for one operator, sealed with that operator's key for the ceremony.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub struct Deal {
@@ -75,7 +82,7 @@ pub struct JustificationBundle {
 
 impl DealBundle {
     pub(super) fn sign(
-        (dealer, key): (OperatorIndex, &SecretKey),
+        Author { operator: dealer, key }: Author<'_>,
         mut deals: Vec<Deal>,
         public: Vec<PublicKey>,
         session: Session,
@@ -110,7 +117,7 @@ pub fn deals_hash(dealer: u32, deals: &[Deal], public: &[PublicKey], session: Se
 
 impl ResponseBundle {
     pub(super) fn sign(
-        (holder, key): (OperatorIndex, &SecretKey),
+        Author { operator: holder, key }: Author<'_>,
         mut responses: Vec<Response>,
         session: Session,
     ) -> Self {
@@ -138,7 +145,7 @@ impl ResponseBundle {
 
 impl JustificationBundle {
     pub(super) fn sign(
-        (dealer, key): (OperatorIndex, &SecretKey),
+        Author { operator: dealer, key }: Author<'_>,
         mut shares: Vec<(u32, SecretKey)>,
         session: Session,
     ) -> Self {

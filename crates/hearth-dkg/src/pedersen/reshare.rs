@@ -33,10 +33,9 @@ use hearth_crypto::{Commitments, PublicKey, SecretKey, open_share, seal_share};
 use hearth_types::{OperatorIndex, ShareIndex};
 use thiserror::Error;
 
-use super::bundle::number;
+use super::bundle::{Author, number};
 use super::{Bundle, Deal, DealBundle, Response, ResponseBundle, Session};
 use crate::frost::MadeKey;
-
 pub use disclosure::{Disclosures, Exposure};
 pub use member::{Dealing, InvalidParams, Member, OldKey, Params};
 
@@ -185,7 +184,7 @@ impl Run {
             self.shares.insert(*me, polynomial.share(own.share())?);
         }
         let public = commitments.points().to_vec();
-        let bundle = DealBundle::sign((*me, key), deals, public, self.session);
+        let bundle = DealBundle::sign(Author { operator: *me, key }, deals, public, self.session);
         self.commitments.insert(*me, commitments);
         Some(bundle)
     }
@@ -331,7 +330,7 @@ impl Run {
             }
             let confirmed = |dealer: &OperatorIndex| Response { dealer: number(*dealer), good: true };
             let responses = params.dealers.iter().map(confirmed).collect();
-            let bundle = ResponseBundle::sign((own, key), responses, self.session);
+            let bundle = ResponseBundle::sign(Author { operator: own, key }, responses, self.session);
             self.has_responded = true;
             return Ok(Step::SendResponses(bundle));
         }

@@ -6,7 +6,7 @@ use hearth_crypto::{Commitments, JointCommitments, Polynomial, PublicKey, Secret
 use hearth_types::OperatorIndex;
 use rand::CryptoRng;
 
-use super::bundle::number;
+use super::bundle::{Author, number};
 use super::{Deal, DealBundle, Fault, JustificationBundle, NoKey, Response, ResponseBundle, Session};
 use crate::frost::{FrostParams, MadeKey};
 
@@ -78,13 +78,15 @@ impl Run {
     ) -> Option<(Self, DealBundle)> {
         let polynomial = Polynomial::random(params.threshold, rng);
         let ephemeral = params.others().map(|_| SecretKey::generate(rng)).collect();
-        Self::with((params, validator), (key, keys), polynomial, ephemeral)
+        Self::with(params, validator, key, keys, polynomial, ephemeral)
     }
 
     /// Starts a run like [`Run::begin`], with given randomness.
     pub fn with(
-        (params, validator): (FrostParams, u32),
-        (key, keys): (SecretKey, Vec<PublicKey>),
+        params: FrostParams,
+        validator: u32,
+        key: SecretKey,
+        keys: Vec<PublicKey>,
         polynomial: Polynomial,
         ephemeral: Vec<SecretKey>,
     ) -> Option<(Self, DealBundle)> {
@@ -102,7 +104,7 @@ impl Run {
         let deals: Option<Vec<Deal>> = params.others().zip(ephemeral).map(deal).collect();
         let commitments = polynomial.commitments();
         let public = commitments.points().to_vec();
-        let bundle = DealBundle::sign((params.me, &key), deals?, public, session);
+        let bundle = DealBundle::sign(Author { operator: params.me, key: &key }, deals?, public, session);
         let own = polynomial.share(params.me.share())?;
         let run = Self {
             params,
@@ -211,7 +213,7 @@ impl Run {
                 good: self.good.contains(&(dealer, self.params.me)),
             })
             .collect();
-        ResponseBundle::sign((self.params.me, &self.key), responses, self.session)
+        ResponseBundle::sign(Author { operator: self.params.me, key: &self.key }, responses, self.session)
     }
 
     /// Commitments of a dealer, and our share if it is correct. `None` if the dealer sent no deals.
@@ -283,8 +285,9 @@ impl Run {
         // These shares are not secret anymore. There are fewer than the threshold.
         let holders: Vec<OperatorIndex> = self.complaints(self.params.me);
         self.good.extend(holders.into_iter().map(|holder| (self.params.me, holder)));
-        let bundle = (!shares.is_empty())
-            .then(|| JustificationBundle::sign((self.params.me, &self.key), shares, self.session));
+        let bundle = (!shares.is_empty()).then(|| {
+            JustificationBundle::sign(Author { operator: self.params.me, key: &self.key }, shares, self.session)
+        });
         Ok(Step::SendJustification(bundle))
     }
 

@@ -320,7 +320,7 @@ fn pedersen_transcript_is_matched_byte_by_byte() {
             list(&dealer["deals"]).iter().map(|deal| secret(&deal["ecies_ephemeral_scalar"])).collect();
         let own = copy(&keys[usize::from(me)]);
         let (run, bundle) =
-            Run::with((params(me, 3, 2, 1), 0), (own, public.clone()), polynomial, ephemeral).unwrap();
+            Run::with(params(me, 3, 2, 1), 0, own, public.clone(), polynomial, ephemeral).unwrap();
         assert_eq!(bundle.hash(), bytes(&dealer["bundle_hash"]));
         assert_eq!(*bundle.signature.to_bytes().as_bytes(), bytes::<96>(&dealer["bundle_signature"]));
         for (deal, expected) in bundle.deals.iter().zip(list(&dealer["deals"])) {

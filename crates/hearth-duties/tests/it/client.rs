@@ -62,9 +62,9 @@ fn early_selection_proof_waits_and_client_gets_group_proof() {
     assert!(wanted.signed(&spec, of, offered.clone()).is_some());
 
     let whole = group_signature_of(0, &root);
-    work.complete(&spec, of, (&validator(1), &root), whole);
+    work.complete(&spec, of, &validator(1), &root, whole);
     assert_eq!(work.group_signature(&part), None, "it belongs to another validator");
-    work.complete(&spec, of, (&validator(0), &root), whole);
+    work.complete(&spec, of, &validator(0), &root, whole);
     assert_eq!(work.group_signature(&part), Some(whole));
     work.forget_before(slot(6));
     assert_eq!((work.group_signature(&part), work.of(of).count()), (None, 0));
@@ -84,7 +84,7 @@ fn only_valid_signatures_that_are_due_soon_wait() {
         (part, offered(signature_of(number, 0, &root)))
     };
     let waits = |(part, offered): &(Part, ClientSignature), known| {
-        hearth_duties::may_wait(&spec, &shares(known), slot(5), (part, offered))
+        hearth_duties::may_wait(&spec, &shares(known), slot(5), part, offered)
     };
     let (end, good) = (spec.first_slot(spec.epoch_of(slot(5)).next().next()).get(), proof(6, 1));
     for (name, (part, offered), accepted) in [

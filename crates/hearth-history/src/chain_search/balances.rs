@@ -23,6 +23,13 @@ const MOST_BLOCKS: u64 = 512;
 /// Withdrawals and proposals of our validators.
 type OwnEvents = BTreeMap<ValidatorIndex, InBlocks>;
 
+/// Slots of two balances.
+#[derive(Clone, Copy, Debug)]
+struct Between {
+    from: Slot,
+    to: Slot,
+}
+
 /// Request to a beacon node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum BalanceQuestion {
@@ -197,7 +204,7 @@ impl BalanceSearch {
         let waiting = self.clusters.values().filter_map(|accounts| {
             let (slot, _) = accounts.new.as_ref()?;
             let from = self.chain.slot_of(accounts.last.as_ref()?);
-            self.chain.missing_blocks((from, *slot)).next()
+            self.chain.missing_blocks(Between { from, to: *slot }).next()
         });
         waiting.filter(|slot| *slot <= newest).min()
     }
@@ -250,7 +257,7 @@ impl Accounts {
         let at_ms = chain.spec.slot_start(*slot).get();
         let (from_ms, result) = match &self.last {
             None => (at_ms, None),
-            Some(last) => match chain.settle(last, (*slot, found)) {
+            Some(last) => match chain.settle(last, *slot, found) {
                 Progress::Waits => return None,
                 Progress::Unknown => (last.at_ms, None),
                 Progress::Known(settlement) => (last.at_ms, Some(settlement)),
@@ -296,7 +303,7 @@ impl ChainFacts {
     }
 
     /// Slots after `from`, up to `to`, whose block was not read.
-    fn missing_blocks(&self, (from, to): (Slot, Slot)) -> impl Iterator<Item = Slot> + '_ {
+    fn missing_blocks(&self, Between { from, to }: Between) -> impl Iterator<Item = Slot> + '_ {
         let slots = (from.next().get()..=to.get()).map(Slot::new);
         slots.filter(move |slot| !self.blocks.contains_key(slot))
     }
@@ -305,10 +312,11 @@ impl ChainFacts {
     fn settle(
         &self,
         last: &Balances,
-        (slot, found): (Slot, &BTreeMap<ValidatorIndex, ValidatorBalance>),
+        slot: Slot,
+        found: &BTreeMap<ValidatorIndex, ValidatorBalance>,
     ) -> Progress {
-        let between = (self.slot_of(last), slot);
-        let [from, to] = [between.0, between.1].map(|slot| self.spec.epoch_of(slot).get());
+        let between = Between { from: self.slot_of(last), to: slot };
+        let [from, to] = [between.from, between.to].map(|slot| self.spec.epoch_of(slot).get());
         let epochs = to.saturating_sub(from);
         let Some(rates) = self.rates().or_else(|| {
             // The rates do not matter before the first activation, and committees are not read then.
@@ -349,13 +357,13 @@ impl ChainFacts {
     }
 
     /// Blocks that were read, after `from` and up to `to`.
-    fn blocks_between(&self, (from, to): (Slot, Slot)) -> impl Iterator<Item = &Option<OwnEvents>> {
+    fn blocks_between(&self, Between { from, to }: Between) -> impl Iterator<Item = &Option<OwnEvents>> {
         let later = self.blocks.range(from.next()..);
         later.take_while(move |(slot, _)| **slot <= to).map(|(_, block)| block)
     }
 
     /// Data about our validators from all blocks that were read between two slots.
-    fn in_blocks(&self, between: (Slot, Slot)) -> OwnEvents {
+    fn in_blocks(&self, between: Between) -> OwnEvents {
         let mut all = OwnEvents::new();
         for (validator, in_block) in self.blocks_between(between).flatten().flatten() {
             let sum = all.entry(*validator).or_default();
@@ -366,7 +374,7 @@ impl ChainFacts {
     }
 
     /// Most places of a validator in the sync committees between two slots. `None`: a committee is not known.
-    fn sync_places(&self, validator: ValidatorIndex, (from, to): (Slot, Slot)) -> Option<u64> {
+    fn sync_places(&self, validator: ValidatorIndex, Between { from, to }: Between) -> Option<u64> {
         let [first, last] = [from, to].map(|slot| self.sync_period(self.spec.epoch_of(slot)));
         let mut most = 0;
         for period in first..=last {
@@ -402,7 +410,7 @@ impl ChainFacts {
     }
 }
 
-const fn is_too_long((from, to): (Slot, Slot)) -> bool {
+const fn is_too_long(Between { from, to }: Between) -> bool {
     to.get().saturating_sub(from.get()) > MOST_BLOCKS
 }
 

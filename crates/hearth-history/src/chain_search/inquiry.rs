@@ -124,7 +124,8 @@ impl Inquiry {
 pub fn in_first_block(
     validator: ValidatorIndex,
     committees: &[Committee],
-    (voted, block): (Slot, &Block),
+    voted: Slot,
+    block: &Block,
 ) -> OnChain {
     let mut inquiry = Inquiry::new(Duty::attester(voted), vec![validator]);
     inquiry.set_committees(committees);

@@ -117,7 +117,8 @@ impl Store {
     /// Adds absences to the steps of a period and to the operator's own total.
     pub(super) fn with_absences(
         &self,
-        (from, step): (u64, u64),
+        from: u64,
+        step: u64,
         cluster: Option<LockHash>,
         steps: Vec<Step>,
         operators: &mut [OperatorTally],

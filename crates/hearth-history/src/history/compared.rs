@@ -4,6 +4,7 @@
 //! removed, because they are compared with later ones. A year has 8,760.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use hearth_api::error::UiError;
 use hearth_api::performance::{PerformanceReply, VoteStep, VoteSums};
@@ -85,18 +86,18 @@ impl Store {
         let Some(first) = self.first_hour(whose)? else { return Ok(PerformanceReply::default()) };
         let since = since_ms.map_or(first, |since_ms| since_ms / HOUR_MS);
         let end = now_ms / HOUR_MS + 1;
-        let mut before = self.votes_in(whose, (0, since))?;
+        let mut before = self.votes_in(whose, 0..since)?;
         let watched = if before.votes == 0 { self.watched_before(cluster, since)? } else { Vec::new() };
         let mut parts = vec![(whose, end)];
         for validator in &watched {
             let part = Whose::Watched(*validator);
-            before = before + self.votes_in(part, (0, since))?;
+            before = before + self.votes_in(part, 0..since)?;
             parts.push((part, since));
         }
         Ok(PerformanceReply {
             since_ms: since.saturating_mul(HOUR_MS),
             until_ms: now_ms,
-            after: self.votes_in(whose, (since, end))?,
+            after: self.votes_in(whose, since..end)?,
             before,
             watched,
             steps: self.vote_steps(&parts, end)?,
@@ -106,7 +107,7 @@ impl Store {
 
     /// Sums of all stored hours.
     pub(super) fn all_votes(&self, whose: Whose) -> rusqlite::Result<VoteSums> {
-        self.votes_in(whose, (0, u64::MAX))
+        self.votes_in(whose, 0..u64::MAX)
     }
 
     pub(super) fn first_hour(&self, whose: Whose) -> rusqlite::Result<Option<u64>> {
@@ -116,7 +117,11 @@ impl Store {
     }
 
     /// Sums from an hour up to another one.
-    pub(super) fn votes_in(&self, whose: Whose, (from, to): (u64, u64)) -> rusqlite::Result<VoteSums> {
+    pub(super) fn votes_in(
+        &self,
+        whose: Whose,
+        Range { start: from, end: to }: Range<u64>,
+    ) -> rusqlite::Result<VoteSums> {
         let query = format!("SELECT {SUMS} FROM compared WHERE whose = ?1 AND hour >= ?2 AND hour < ?3");
         let mut query = self.connection.prepare_cached(&query)?;
         query.query_row(params![whose.key(), number(from), number(to)], |row| sums(row, 0))

@@ -55,7 +55,7 @@ impl Store {
             counts.entry(hour(row.get(0)?)).or_default().signed.insert(row.get(1)?, clamp(row.get(2)?));
         }
         for hour in hours {
-            let votes = self.votes_in(Whose::Cluster(cluster), (hour, hour + 1))?;
+            let votes = self.votes_in(Whose::Cluster(cluster), hour..hour + 1)?;
             if votes != VoteSums::default() {
                 counts.entry(hour).or_default().votes = votes;
             }

@@ -46,7 +46,7 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Option<DutyRecord>> {
     let kind = row.get(2).map(|stored: u8| DutyKind::ALL.into_iter().find(|kind| column(*kind) == stored));
     let kind = kind.ok().flatten();
     Ok(match (serde_json::from_str::<Short>(&text), slot, kind) {
-        (Ok(short), Ok(slot), Some(kind)) => Some(short.complete((cluster, Slot::new(slot), kind))),
+        (Ok(short), Ok(slot), Some(kind)) => Some(short.complete(cluster, Slot::new(slot), kind)),
         _ => None,
     })
 }
@@ -55,7 +55,7 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Option<DutyRecord>> {
 pub(super) fn text_of(record: &DutyRecord) -> serde_json::Result<String> {
     let short = Short::of(record);
     let text = serde_json::to_string(&short)?;
-    let is_same = short.complete((record.cluster, record.slot, record.kind)) == *record;
+    let is_same = short.complete(record.cluster, record.slot, record.kind) == *record;
     if is_same { Ok(text) } else { serde_json::to_string(record) }
 }
 
@@ -85,7 +85,7 @@ impl Short {
         )
     }
 
-    fn complete(self, (cluster, slot, kind): (LockHash, Slot, DutyKind)) -> DutyRecord {
+    fn complete(self, cluster: LockHash, slot: Slot, kind: DutyKind) -> DutyRecord {
         let Self(due_ms, steps, stages, leader, round, signers, on_chain) = self;
         let [fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms] = stages;
         let mut index = 0_i64;

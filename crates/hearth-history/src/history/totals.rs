@@ -108,7 +108,7 @@ impl Store {
         })?;
         let mut operators = operators.collect::<Result<Vec<_>, _>>()?;
         let steps = steps.collect::<Result<_, _>>()?;
-        let steps = self.with_absences((from, step), request.cluster, steps, &mut operators)?;
+        let steps = self.with_absences(from, step, request.cluster, steps, &mut operators)?;
         Ok(HistoryReply {
             from_ms: from * HOUR_MS,
             until_ms: now_ms,

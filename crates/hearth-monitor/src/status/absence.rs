@@ -42,7 +42,7 @@ impl StatusTask {
                 let counted = spec.slot_at(now.saturating_sub(COUNTED_MS)).unwrap_or_default();
                 let first = first.max(spec.epoch_of(counted));
                 if let Some(history) = &self.history {
-                    history.add_absence((*id, state.number()), by_hour(spec, (first, last), validators.len()));
+                    history.add_absence((*id, state.number()), by_hour(spec, first..=last, validators.len()));
                 }
                 let searched_from = first.max(last.saturating_sub(MOST_SEARCHED - 1));
                 let is_requested = chain_search.search_epochs(EpochsQuery {
@@ -139,11 +139,11 @@ fn hour_of(spec: &ChainSpec, epoch: Epoch) -> u64 {
 }
 
 /// Most duties that `validators` missed in these epochs: one attestation each, and at most one duty in a slot.
-fn by_hour(spec: &ChainSpec, (first, last): (Epoch, Epoch), validators: usize) -> BTreeMap<u64, Missing> {
+fn by_hour(spec: &ChainSpec, epochs: RangeInclusive<Epoch>, validators: usize) -> BTreeMap<u64, Missing> {
     let attestations = u32::try_from(validators).unwrap_or(u32::MAX);
     let duties = u32::try_from(spec.slots_per_epoch()).unwrap_or(u32::MAX).min(attestations);
     let mut hours = BTreeMap::<u64, Missing>::new();
-    for epoch in first.get()..=last.get() {
+    for epoch in epochs.start().get()..=epochs.end().get() {
         let missing = hours.entry(hour_of(spec, Epoch::new(epoch))).or_default();
         missing.duties = missing.duties.saturating_add(duties);
         missing.attestations = missing.attestations.saturating_add(attestations);

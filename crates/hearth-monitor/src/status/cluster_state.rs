@@ -259,7 +259,7 @@ impl ClusterState {
                 let slashed = records.iter().filter(|record| record.slashed).count();
                 cluster.slashed = u32::try_from(slashed).unwrap_or(u32::MAX);
                 if let Some(spec) = spec {
-                    cluster.stage = stage(self.facts.validators.len(), &records, (spec, now));
+                    cluster.stage = stage(self.facts.validators.len(), &records, spec, now);
                     cluster.needed_until_ms = needed_until(self.facts.validators.len(), &records, spec);
                     self.epochs.set_validators(spec.epoch_of(spec.slot_at(now).unwrap_or_default()), &records);
                 }
@@ -355,7 +355,7 @@ impl ClusterState {
                 return result;
             }
             Finding::Unseen(duty, validators, on_chain) => {
-                let result = self.duty_log.unseen(spec?, (duty, validators), on_chain);
+                let result = self.duty_log.unseen(spec?, duty, validators, on_chain);
                 cluster.strip = self.duty_log.strip();
                 return result;
             }

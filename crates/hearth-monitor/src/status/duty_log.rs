@@ -145,7 +145,8 @@ impl DutyLog {
     pub(super) fn unseen(
         &mut self,
         spec: &ChainSpec,
-        (duty, validators): (Duty, Vec<ValidatorIndex>),
+        duty: Duty,
+        validators: Vec<ValidatorIndex>,
         on_chain: OnChain,
     ) -> Option<DutyResult> {
         if self.records.get(&duty).is_some_and(|known| known.outcome != DutyOutcome::Waiting) {

@@ -182,7 +182,7 @@ impl ClusterSet<'_> {
             match shared.start(cluster, status).await {
                 Ok(work) => {
                     running.push(work);
-                    place_in_line.get_or_insert((me, operators));
+                    place_in_line.get_or_insert(fork_restart::PlaceInLine { me, operators });
                 }
                 Err(error) => self.leave_out(folder, error),
             }
@@ -190,7 +190,7 @@ impl ClusterSet<'_> {
         let Some(place_in_line) = place_in_line else { return Err(self.first_error()) };
 
         let (chain_search, wanted) = ChainSearch::new();
-        let wanted = (wanted, status.watch_list.subscribe());
+        let watch_list = status.watch_list.subscribe();
         let (statuses, watched) = (beacon.status(), Arc::clone(&beacon));
         let (chain, finds) = (
             Arc::clone(&spec),
@@ -202,8 +202,11 @@ impl ClusterSet<'_> {
             events.send(StatusEvent::Running);
         }
         let (ends, of) = (ending.clone(), receivers.clone());
-        let view = (events.clone(), status.watch());
-        let saving = status.battery.clone().stop_clusters(move || of.ids(), view, ending.clone());
+        let saving = status.battery.clone().stop_clusters(
+            move || of.ids(),
+            (events.clone(), status.watch()),
+            ending.clone(),
+        );
         let watching = status.task_monitor.spawn("the connection to the beacon nodes", async move {
             let renewal = async {
                 if is_confirmed || confirm(&watched, &finds.events).await {
@@ -213,7 +216,7 @@ impl ClusterSet<'_> {
             };
             tokio::join!(
                 watch(&watched, |event| finds.clusters.send(event)),
-                run_searches(&watched, Arc::clone(&chain), wanted, &finds),
+                run_searches(&watched, Arc::clone(&chain), wanted, watch_list, &finds),
                 renewal,
                 saving
             );

@@ -44,7 +44,7 @@ impl Broken {
         let (stopped, watched, at) = (stop.clone(), task_monitor.clone(), home.clone());
         let node = tokio::spawn(async move {
             let observer = Arc::new(|_, _, _: &hearth_obol_node::NodeEvent| {});
-            run_with((&at, settings, installation), observer, stopped.into(), (&pause, watched)).await
+            run_with(&at, settings, installation, observer, stopped.into(), &pause, watched).await
         });
         let (url, messages) = server().await;
         let mut window = loop {
@@ -152,7 +152,7 @@ async fn failed_cluster_starts_while_another_runs() {
     let stopped = stop.clone();
     let node = tokio::spawn(async move {
         let pause = |_: u32| Duration::from_millis(20);
-        run_with((&home, settings, installation), observer, stopped.into(), (&pause, task_monitor)).await
+        run_with(&home, settings, installation, observer, stopped.into(), &pause, task_monitor).await
     });
     assert_eq!(starts.recv().await, Some((family, true)), "a cluster that waits for others does not hang");
     std::fs::rename(unfound_key, office_key).unwrap();

@@ -61,8 +61,10 @@ pub(super) async fn wait(
                 clusters: ClusterReceivers::default(),
                 history: status.history(),
             };
-            let wanted = (wanted, status.watch_list.subscribe());
-            tokio::join!(watch(&beacon, |_| {}), Box::pin(run_searches(&beacon, spec, wanted, &finds)));
+            tokio::join!(
+                watch(&beacon, |_| {}),
+                Box::pin(run_searches(&beacon, spec, wanted, status.watch_list.subscribe(), &finds))
+            );
         };
         tokio::select! {
             () = stop.cancelled() => return Ok(clusters),

@@ -20,7 +20,8 @@ const AGAIN: Duration = Duration::from_secs(10);
 /// return.
 pub(super) fn open<H: Handler>(
     folder: &Path,
-    (watcher, handler): (Watcher, H),
+    watcher: Watcher,
+    handler: H,
     events: StatusSender,
     close: CancellationToken,
 ) -> JoinHandle<()> {

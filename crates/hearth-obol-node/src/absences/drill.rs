@@ -80,7 +80,8 @@ impl AbsenceTask {
     /// Begins the drill of this node when the others agree and nothing speaks against it, and ends it.
     pub(super) async fn follow_drill(
         &mut self,
-        (view, cluster): (&NodeView, &ClusterView),
+        view: &NodeView,
+        cluster: &ClusterView,
         notes: &OperatorNotes,
         situation: &ClusterSituation,
     ) {
@@ -112,7 +113,7 @@ impl AbsenceTask {
         }
         self.drill.next_check = Some(Instant::now() + PAUSE);
         let facts = self.facts(notes, now).await;
-        let has_obstacles = !obstacles((view, cluster), kind, facts).is_empty();
+        let has_obstacles = !obstacles(view, cluster, kind, facts).is_empty();
         match (is_granted, has_obstacles) {
             (true, true) => self.planner.cancel(),
             (true, false) => self.begin(kind, situation).await,
@@ -189,7 +190,7 @@ impl AbsenceTask {
             is_settled: Instant::now() >= self.settled_at,
             is_final: cluster.beacon.finalized_slot().await.is_some_and(|slot| slot >= oldest),
             drills: notes.drills.iter().filter(is_own).count(),
-            lost: lost_without(&duties, (cluster.me.share().get(), cluster.needed), &self.drill_times(notes)),
+            lost: lost_without(&duties, cluster.me.share().get(), cluster.needed, &self.drill_times(notes)),
         }
     }
 
@@ -303,7 +304,7 @@ impl AbsenceTask {
                 if !others_told && !unasked.is_empty() {
                     return Err(UiError::value_refused(text!("drill.tellOthers")));
                 }
-                let obstacles = obstacles((node, cluster), failure, facts);
+                let obstacles = obstacles(node, cluster, failure, facts);
                 if !obstacles.is_empty() {
                     return Err(UiError {
                         message: text!("drill.notNow"),
@@ -337,7 +338,7 @@ impl AbsenceTask {
             self.publish(output, now).await;
         }
         let off = self.planner.abstains().then(|| text!("absence.off"));
-        let obstacles = obstacles((node, cluster), DrillKind::Leave, facts);
+        let obstacles = obstacles(node, cluster, DrillKind::Leave, facts);
         Ok(DrillReply {
             current: self.drills(cluster, &situation),
             obstacles: off.into_iter().chain(obstacles).collect(),

@@ -27,7 +27,8 @@ pub(super) struct DrillFacts {
 
 /// Reasons not to begin a drill at the moment, as sentences.
 pub(super) fn obstacles(
-    (view, cluster): (&NodeView, &ClusterView),
+    view: &NodeView,
+    cluster: &ClusterView,
     kind: DrillKind,
     facts: DrillFacts,
 ) -> Vec<String> {
@@ -67,11 +68,7 @@ pub(super) fn obstacles(
 
 /// Number of these duties that were done and need the signature of an operator. `drills`: times of live drills, in
 /// which another operator signed nothing on purpose.
-pub(super) fn lost_without(
-    duties: &[DutyRecord],
-    (operator, needed): (u8, u8),
-    drills: &[Range<u64>],
-) -> usize {
+pub(super) fn lost_without(duties: &[DutyRecord], operator: u8, needed: u8, drills: &[Range<u64>]) -> usize {
     let lost = duties.iter().filter(|duty| {
         let others = duty.signers.iter().filter(|signer| **signer != operator).count();
         let is_lost = matches!(duty.mark(), Mark::Done | Mark::Late) && others < usize::from(needed);
@@ -117,7 +114,7 @@ mod tests {
     }
 
     fn found(view: &NodeView, kind: DrillKind, facts: DrillFacts) -> Vec<String> {
-        obstacles((view, &view.clusters[0]), kind, facts)
+        obstacles(view, &view.clusters[0], kind, facts)
     }
 
     // Shows: live-drill
@@ -185,7 +182,7 @@ mod tests {
         let duties = [duty(1, &[1, 2, 3, 4]), duty(2, &[1, 2, 3]), duty(3, &[1, 2, 3]), duty(4, &[1, 2, 3])];
         for (drills, lost) in [(&[(2, 4)][..], 1), (&[(2, 4), (4, 5)], 0), (&[], 3)] {
             let times: Vec<_> = drills.iter().map(|(began, ended)| *began..*ended).collect();
-            assert_eq!(lost_without(&duties, (1, 3), &times), lost, "{times:?}");
+            assert_eq!(lost_without(&duties, 1, 3, &times), lost, "{times:?}");
         }
     }
 

@@ -26,7 +26,8 @@ pub(super) const fn start_of(epoch: Epoch, spec: &ChainSpec) -> UnixMillis {
 pub(super) fn current(
     board: &AbsenceBoard,
     needed: u8,
-    (spec, epoch): (&ChainSpec, Epoch),
+    spec: &ChainSpec,
+    epoch: Epoch,
 ) -> Vec<OperatorAbsence> {
     let absences = board.from_epoch(epoch).filter_map(|known| {
         Some(OperatorAbsence {

@@ -27,7 +27,8 @@ impl CharterHandle {
         &self,
         history: &History,
         notes: &[ExportedNote],
-        (since, now): (UnixMillis, UnixMillis),
+        since: UnixMillis,
+        now: UnixMillis,
     ) {
         let own = notes.iter().filter(|exported| exported.author == self.me && exported.note.kind == SEEN_NOTE);
         let sent = own.filter_map(|exported| Some((seen_day(&exported.note.subject)?, exported.note.at)));

@@ -77,7 +77,8 @@ impl ReportFolder {
         &self,
         cluster: ClusterSize,
         notes: Vec<ExportedNote>,
-        (request, now): (ReportRequest, UnixMillis),
+        request: ReportRequest,
+        now: UnixMillis,
     ) -> Result<ReportReply, UiError> {
         let (month, folder) = (wanted_month(request.month.as_deref(), now)?, self.clone());
         let work = move || {

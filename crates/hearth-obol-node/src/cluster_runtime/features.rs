@@ -75,12 +75,22 @@ impl Features<'_> {
         let (path, cluster, events) = (folder.path(), &member.cluster, &services.events);
         let exits = ExitHandle::new(path, cluster.validators.keys().copied(), self.driver.clone());
         exits.resume();
-        let own = (member.lock_hash, cluster.me.share().get());
-        let disclosure = DisclosureHandle::new(path, own, self.protocols.switch.destroyed(), events.clone());
+        let disclosure = DisclosureHandle::new(
+            path,
+            member.lock_hash,
+            cluster.me.share().get(),
+            self.protocols.switch.destroyed(),
+            events.clone(),
+        );
         self.tasks.spawn(disclosure.clone().run(services.view.clone(), self.peers.clone()));
-        let identities = (member.lock_hash, cluster, &*services.spec);
-        let charter =
-            Arc::new(CharterHandle::new(path, identities, self.peers.clone(), services.history.clone()));
+        let charter = Arc::new(CharterHandle::new(
+            path,
+            member.lock_hash,
+            cluster,
+            &services.spec,
+            self.peers.clone(),
+            services.history.clone(),
+        ));
         self.tasks.spawn(Arc::clone(&charter).run(
             services.view.clone(),
             events.clone(),

@@ -81,8 +81,12 @@ impl OpenCluster {
             let config = self.host_config(&mut protocols, &services.spec);
             let client = self.settings.validator_api.map(|_| {
                 services.events.show(ViewPart::HasValidatorClient);
-                let chain = (Arc::clone(&services.beacon), Arc::clone(&services.spec));
-                ClientHandle::new(&self.member.cluster, chain, results.sender.clone())
+                ClientHandle::new(
+                    &self.member.cluster,
+                    Arc::clone(&services.beacon),
+                    Arc::clone(&services.spec),
+                    results.sender.clone(),
+                )
             });
             // Has its own stop signal, because the last duty still needs the peers.
             let network = hearth_p2p::start(config, CancellationToken::new()).await?;
@@ -196,8 +200,10 @@ impl OpenCluster {
         if let Some(at) = changed.and_then(|previous| previous.planned_start(epoch_ms)) {
             events.send(ClusterEvent::PlannedStart(PlannedStart { at, longest_ms: LONGEST_SWITCH_MS }));
         }
-        let history = (&record.history, record.last_agreed);
-        Ok(SigningGate::new(|now| StartupCheckTask::new((cluster, spec), history, now), record.stopped.clone()))
+        Ok(SigningGate::new(
+            |now| StartupCheckTask::new(cluster, spec, (&record.history, record.last_agreed), now),
+            record.stopped.clone(),
+        ))
     }
 
     fn open_protocols(&self, services: &Services, node: &ObolServices) -> PeerProtocols {

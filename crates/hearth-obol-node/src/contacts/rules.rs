@@ -106,7 +106,7 @@ impl Outages {
     }
 
     /// Notes an attempt to send a message.
-    pub(super) fn note(&mut self, operator: OperatorIndex, due: Due, (is_sent, now): (bool, UnixMillis)) {
+    pub(super) fn note(&mut self, operator: OperatorIndex, due: Due, is_sent: bool, now: UnixMillis) {
         if is_sent && matches!(due, Due::Back(_)) {
             self.0.remove(&operator);
         } else if let Some(outage) = self.0.get_mut(&operator) {
@@ -169,7 +169,7 @@ mod tests {
                     let operators = Operators { now, me, faulty: 1, has_spare: self.has_spare, states };
                     let Some(due) = outages.update(&self.subject, &operators) else { continue };
                     let is_sent = can_send.contains(&position);
-                    outages.note(operator(3), due, (is_sent, now));
+                    outages.note(operator(3), due, is_sent, now);
                     if is_sent {
                         self.subject.last_message = Some(now);
                         let state = self.states.get_mut(&me).unwrap();

@@ -29,7 +29,8 @@ pub(super) struct OwnFacts {
 impl OwnFacts {
     /// `destroyed`: locks of earlier key generations whose key shares this operator has destroyed.
     pub(super) fn new(
-        (view, cluster): (&NodeView, &ClusterView),
+        view: &NodeView,
+        cluster: &ClusterView,
         settings: &DisclosureSettings,
         (backup, destroyed): (BackupNotes, Vec<LockHash>),
     ) -> Self {
@@ -249,7 +250,7 @@ mod tests {
         settings.apply(decisions(&[NodeFact::Wake], Some("maya@example.org")));
         settings.apply(decisions(&[NodeFact::Connection], Some("fibre")));
         let backup = BackupNotes { made_ms: Some(NOW.get()), tested_ms: None };
-        OwnFacts::new((&view, &view.clusters[0]), &settings, (backup, vec![LockHash::new([7; 32])]))
+        OwnFacts::new(&view, &view.clusters[0], &settings, (backup, vec![LockHash::new([7; 32])]))
     }
 
     /// Facts as another operator receives them.

@@ -21,7 +21,7 @@ impl Driver {
         self.carry_out(orders);
         if let Some(slot) = self.infosync.take_next(&self.spec, now) {
             let hands = (self.network.host(), &self.results.sender, tasks);
-            let orders = self.infosync.begin((now, slot), self.local.node_key(), hands);
+            let orders = self.infosync.begin(now, slot, self.local.node_key(), hands);
             self.carry_out(orders);
         }
     }

@@ -144,24 +144,23 @@ impl Driver {
 
     /// Asks the beacon nodes whether the validators have attested, unless the cluster has a recent decision.
     fn watch_chain(&mut self, tasks: &TaskTracker) {
-        let Some((past, now)) = self.gate.task.begin_watch() else { return };
+        let Some(watch) = self.gate.task.begin_watch() else { return };
         let stopped = self.gate.stopped.clone();
         let validators =
             self.local.cluster().validators.keys().filter(|validator| !stopped.contains(validator));
         let validators: Vec<ValidatorPubkey> = validators.copied().collect();
         let (beacon, results) = (Arc::clone(&self.beacon), self.results.sender.clone());
         tasks.spawn(async move {
-            let activity = match beacon.has_attested(&validators, past, now).await {
+            let activity = match beacon.has_attested(&validators, watch.past, watch.asked).await {
                 Ok(Some(true)) => Some(Activity::Attested),
                 Ok(Some(false)) => Some(Activity::Silent),
                 Ok(None) => Some(Activity::Unknown),
                 Err(error) => {
-                    tracing::debug!(%error, epoch = %past, "no report of past attestations");
+                    tracing::debug!(%error, epoch = %watch.past, "no report of past attestations");
                     None
                 }
             };
-            let _unheard =
-                results.send(TaskResult::Gate(GateEvent::Watched((past, now), stopped, activity))).await;
+            let _unheard = results.send(TaskResult::Gate(GateEvent::Watched(watch, stopped, activity))).await;
         });
     }
 

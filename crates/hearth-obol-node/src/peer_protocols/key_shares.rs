@@ -52,7 +52,7 @@ impl KeyShareProofs {
             let check = match host.request(peer, KEY_SHARES_PROTOCOL, challenge.ask(id)).await {
                 Ok(answer) => {
                     // A pairing takes a millisecond.
-                    let judge = move || challenge.judge(&answer, (&cluster, id), (peer, me), &spec);
+                    let judge = move || challenge.judge(&answer, &cluster, id, peer, me, &spec);
                     let Ok(held) = tokio::task::spawn_blocking(judge).await else { return };
                     facts::key_share_check(held)
                 }

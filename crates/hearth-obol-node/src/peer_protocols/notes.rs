@@ -93,7 +93,7 @@ impl NoteBook {
 
     /// Whether the owner has turned off everything that the exchange is for.
     fn is_silent(&self, node: &NodeContext<'_>) -> bool {
-        self.notes.abstains() && !has_notes_for_others(&self.notes, (&node.id, node.me), clock::now())
+        self.notes.abstains() && !has_notes_for_others(&self.notes, &node.id, node.me, clock::now())
     }
 
     /// Subscribes to the notes that other tasks act on.

@@ -21,6 +21,15 @@ use crate::event::NodeEvent;
 use crate::evidence::EquivocationProof;
 use crate::facts;
 
+/// This operator, as its peers learn about it.
+pub(crate) struct OwnProfile {
+    pub(crate) lock_hash: LockHash,
+    pub(crate) me: OperatorIndex,
+    pub(crate) operators: Vec<NodePublicKey>,
+    pub(crate) nickname: String,
+    pub(crate) builders: bool,
+}
+
 /// Reason for not signing while another program uses this node's key.
 pub(crate) fn runs_twice() -> String {
     text!("refuses.runsTwice")
@@ -73,14 +82,13 @@ impl PeerInfoHandle {
     /// `builders`: whether this node uses blocks of builders. `now`: start of this program. `number`: random
     /// number of this instance.
     pub(crate) fn new(
-        (lock_hash, me, operators): (LockHash, OperatorIndex, Vec<NodePublicKey>),
-        (nickname, builders): (String, bool),
+        OwnProfile { lock_hash, me, operators, nickname, builders }: OwnProfile,
         spec: &ChainSpec,
-        (now, number): (UnixMillis, [u8; 16]),
+        instance: InstanceId,
     ) -> Self {
         let mut rounds = interval_at(Instant::now() + ROUND, ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let duplicates = DuplicateDetector::new(InstanceId { started: now, number }, quiet_ms(spec));
+        let duplicates = DuplicateDetector::new(instance, quiet_ms(spec));
         let (instances, has_duplicate, chain) = (BTreeMap::new(), false, None);
         Self {
             lock_hash,
@@ -137,7 +145,8 @@ impl PeerInfoHandle {
     /// Then neither finds the other by itself.
     fn answer(
         &mut self,
-        (from, question): (OperatorIndex, &[u8]),
+        from: OperatorIndex,
+        question: &[u8],
         peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
         now: UnixMillis,
         key: &NodeKey,
@@ -150,7 +159,8 @@ impl PeerInfoHandle {
     /// Handles peerinfo from `from`. It may contain a statement of our own duplicate instance.
     fn take(
         &mut self,
-        (from, answer): (OperatorIndex, &[u8]),
+        from: OperatorIndex,
+        answer: &[u8],
         now: UnixMillis,
         rtt: Duration,
     ) -> Result<ReceivedPeerInfo, PeerInfoRejection> {
@@ -269,7 +279,7 @@ impl PeerProtocol for PeerInfoHandle {
     ) -> Option<Effect> {
         let links = node.host.links().into_iter().filter(|(_, link)| !link.addresses.is_empty());
         let addresses = links.map(|(operator, link)| (operator, link.addresses)).collect();
-        let (answer, has_duplicate) = self.answer((from, question), addresses, clock::now(), node.identity);
+        let (answer, has_duplicate) = self.answer(from, question, addresses, clock::now(), node.identity);
         reply.send(answer);
         report_peer(from, has_duplicate)
     }
@@ -281,13 +291,13 @@ impl PeerProtocol for PeerInfoHandle {
         rtt: Duration,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        let effect = match self.take((from, answer), clock::now(), rtt) {
+        let effect = match self.take(from, answer, clock::now(), rtt) {
             Ok(ReceivedPeerInfo { info, offset_ms, has_duplicate }) => {
                 tracing::debug!(peer = %from, version = info.version, nickname = info.nickname, "peer");
                 for (operator, addresses) in &info.peer_addresses {
                     node.host.store_shared_addresses(from, *operator, addresses);
                 }
-                let accusation = self.programs.record(from, (&info, offset_ms), node.spec);
+                let accusation = self.programs.record(from, &info, offset_ms, node.spec);
                 node.status
                     .send(ClusterEvent::Program(from, Box::new(facts::program(info, offset_ms, node.id))));
                 // A duplicate instance explains two votes.
@@ -336,7 +346,11 @@ mod tests {
         let operators = [MAYA, SAM].map(|of| key(of).public()).to_vec();
         let instance = (at(started), [u8::try_from(started % 256).unwrap(); 16]);
         let spec = chain_spec(ForkName::Electra, 32);
-        PeerInfoHandle::new((LOCK, me, operators), ("a name".into(), builders), &spec, instance)
+        PeerInfoHandle::new(
+            OwnProfile { lock_hash: LOCK, me, operators, nickname: "a name".into(), builders },
+            &spec,
+            InstanceId { started: instance.0, number: instance.1 },
+        )
     }
 
     /// Peerinfo as the node of this operator sends it with a request.
@@ -357,8 +371,8 @@ mod tests {
     /// Maya's.
     fn asks(maya: &mut PeerInfoHandle, sam: &mut PeerInfoHandle, second: u64) -> bool {
         let question = request(maya, MAYA, second);
-        let (answer, twice) = sam.answer((MAYA, &question), BTreeMap::new(), at(second), &key(SAM));
-        let told = maya.take((SAM, &answer), at(second), Duration::from_millis(4)).unwrap();
+        let (answer, twice) = sam.answer(MAYA, &question, BTreeMap::new(), at(second), &key(SAM));
+        let told = maya.take(SAM, &answer, at(second), Duration::from_millis(4)).unwrap();
         assert!(!told.has_duplicate, "Sam has one instance");
         twice
     }
@@ -393,8 +407,8 @@ mod tests {
         let priya = OperatorIndex::new(2).unwrap();
         let addresses = BTreeMap::from([(priya, vec!["/ip4/203.0.113.7/tcp/3610".to_owned()])]);
         let question = request(&maya, MAYA, 1);
-        let (answer, _) = sam.answer((MAYA, &question), addresses.clone(), at(1), &key(SAM));
-        let told = maya.take((SAM, &answer), at(1), Duration::ZERO).unwrap();
+        let (answer, _) = sam.answer(MAYA, &question, addresses.clone(), at(1), &key(SAM));
+        let told = maya.take(SAM, &answer, at(1), Duration::ZERO).unwrap();
         assert_eq!(told.info.peer_addresses, addresses);
         assert!(PeerInfo::decode(&request(&sam, SAM, 2)).unwrap().peer_addresses.is_empty());
     }
@@ -404,7 +418,7 @@ mod tests {
         let (sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
         for (sent, expected) in [(100, 100), (90, 100), (160, 160)] {
             let answer = request(&sam, SAM, sent);
-            maya.take((SAM, &answer), at(9_000), Duration::ZERO).unwrap();
+            maya.take(SAM, &answer, at(9_000), Duration::ZERO).unwrap();
             assert_eq!(maya.latest_time(), at(expected));
         }
     }
@@ -416,10 +430,10 @@ mod tests {
         let instance = InstanceId { started: at(50), number: [9; 16] };
         let invented = Presence { instance, said: at(100) }.sign(LOCK, &key(SAM));
         let answer = sam.info(at(100), &key(SAM), invented, BTreeMap::new());
-        maya.take((SAM, &answer), at(100), Duration::ZERO).unwrap();
+        maya.take(SAM, &answer, at(100), Duration::ZERO).unwrap();
         assert!(maya.gives_way(at(101)).is_none());
         for question in [&b""[..], b"no message", &[0xff; 40]] {
-            let (answer, twice) = maya.answer((SAM, question), BTreeMap::new(), at(100), &key(MAYA));
+            let (answer, twice) = maya.answer(SAM, question, BTreeMap::new(), at(100), &key(MAYA));
             assert!(!twice && PeerInfo::decode(&answer).is_ok());
         }
     }

@@ -78,7 +78,8 @@ impl PeerPrograms {
     pub(super) fn record(
         &mut self,
         operator: OperatorIndex,
-        (info, offset_ms): (&PeerInfo, i64),
+        info: &PeerInfo,
+        offset_ms: i64,
         spec: &ChainSpec,
     ) -> Option<EquivocationProof> {
         let started = if offset_ms < 0 {
@@ -149,9 +150,9 @@ mod tests {
         ] {
             let mut programs = PeerPrograms::default();
             // The known peerinfo is from before a restart.
-            let _before = programs.record(operator(1), (&info("charon", -600_000), 0), &spec);
+            let _before = programs.record(operator(1), &info("charon", -600_000), 0, &spec);
             assert!(programs.accuse(accusation(), &spec).is_none() && programs.awaits(operator(1)), "{name}");
-            let confirmed = programs.record(operator(1), (&info(client, after_ms), offset_ms), &spec);
+            let confirmed = programs.record(operator(1), &info(client, after_ms), offset_ms, &spec);
             assert_eq!(confirmed.is_some(), accused, "{name}: with the next peerinfo");
             assert!(!programs.awaits(operator(1)), "{name}");
             let known = programs.accuse(accusation(), &spec).is_some() || programs.awaits(operator(1));
@@ -163,7 +164,7 @@ mod tests {
     fn restart_does_not_explain_two_attestations() {
         let spec = chain_spec(ForkName::Electra, 32);
         let mut programs = PeerPrograms::default();
-        let _restarted = programs.record(operator(1), (&info("charon", 3_000), 0), &spec);
+        let _restarted = programs.record(operator(1), &info("charon", 3_000), 0, &spec);
         let checkpoint = Checkpoint { epoch: Epoch::new(3), root: Root::new([1; 32]) };
         let signed = |head| {
             let (beacon_block_root, index) = (Root::new([head; 32]), CommitteeIndex::new(0));

@@ -24,7 +24,7 @@ fn started(epoch: u64, reason: Option<HistoryGap>) -> StartupCheckTask {
     let gap = reason.map(|reason| StoredGap::Open(Gap { reason, since: epoch_now }));
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: epoch_now };
     let history = (&OpenedHistory { gap, slashed: 0, mark }, Some(spec().first_slot(epoch_now)));
-    StartupCheckTask::new((&cluster, &spec()), history, Moment { now: start_of(epoch), passed_ms: 0 })
+    StartupCheckTask::new(&cluster, &spec(), history, Moment { now: start_of(epoch), passed_ms: 0 })
 }
 
 /// The same after all peers have answered.
@@ -205,9 +205,9 @@ fn idle_cluster_asks_its_beacon_node_once_an_epoch_and_shows_only_a_late_report(
     let mut task = signing(9);
     let report = |task: &mut StartupCheckTask| {
         let asked = std::iter::from_fn(|| {
-            let past = task.begin_watch()?;
-            task.end_watch(past, Some(Activity::Silent));
-            Some(past.0.get())
+            let watch = task.begin_watch()?;
+            task.end_watch(watch, Some(Activity::Silent));
+            Some(watch.past.get())
         });
         asked.collect::<Vec<_>>()
     };

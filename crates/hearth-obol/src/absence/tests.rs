@@ -30,7 +30,7 @@ impl Group {
 
     fn with_epochs((operators, needed): (u8, u8), epoch_ms: u64) -> Self {
         let all: BTreeSet<_> = OperatorIndex::all(operators).collect();
-        let planner = |me: &OperatorIndex| AbsencePlanner::new(*me, (operators, needed), epoch_ms);
+        let planner = |me: &OperatorIndex| AbsencePlanner::new(*me, operators, needed, epoch_ms);
         Self {
             planners: all.iter().map(planner).collect(),
             online: all.clone(),
@@ -157,7 +157,7 @@ fn absence_ends_with_the_epoch_in_which_the_node_signs_again() {
     group.settle();
     assert_eq!(group.turn(0), Turn::Granted);
     // The started node has its notes, and no request.
-    let mut started = AbsencePlanner::new(operator(0), (4, 3), EPOCH_MS);
+    let mut started = AbsencePlanner::new(operator(0), 4, 3, EPOCH_MS);
     started.receive(group.planners[0].board());
     group.planners[0] = started;
     group.pass(2 * MINUTE_MS);
@@ -312,7 +312,7 @@ fn drill_needs_the_owners_of_the_other_nodes() {
     group.settle();
     assert_eq!((agree(&group), group.turn(0)), (2, Turn::Granted));
     // A started node continues no drill.
-    let mut started = AbsencePlanner::new(operator(0), (4, 3), EPOCH_MS);
+    let mut started = AbsencePlanner::new(operator(0), 4, 3, EPOCH_MS);
     started.receive(group.planners[0].board());
     group.planners[0] = started;
     group.settle();

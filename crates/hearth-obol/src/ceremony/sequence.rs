@@ -138,7 +138,7 @@ impl Runs for Sequence {
         // Copied through its bytes, because each run wipes its own key.
         let key = SecretKey::from_bytes(&self.key.to_bytes()).map_err(|_| degenerate(validator))?;
         let keys = self.keys.values().copied().collect();
-        let begun = Run::with((self.params, validator), (key, keys), polynomial, ephemeral);
+        let begun = Run::with(self.params, validator, key, keys, polynomial, ephemeral);
         let (mut run, deals) = begun.ok_or_else(|| degenerate(validator))?;
         self.inbox.take_bundles(run.session()).into_iter().for_each(|bundle| run.receive(bundle));
         out.push((DEALS_PROTOCOL, encode_deals(&deals)));

@@ -64,7 +64,7 @@ impl Setup {
         }
         let params = FrostParams { me: *me, operators: count, threshold, validators };
         let definition_hash = definition.compute_definition_hash()?;
-        Self::of_new_keys((definition, definition_hash), params, operators, release, rng)
+        Self::of_new_keys(definition, definition_hash, params, operators, release, rng)
     }
 
     /// Start of a change.
@@ -90,7 +90,7 @@ impl Setup {
         let Some(resharing) = Resharing::new(member, definition_hash, rng) else {
             let all = usize::try_from(definition.num_validators).unwrap_or(usize::MAX);
             params.validators = all.saturating_sub(existing);
-            let setup = Self::of_new_keys((definition, definition_hash), params, operators, release, rng)?;
+            let setup = Self::of_new_keys(definition, definition_hash, params, operators, release, rng)?;
             return Ok(Self { plan: Some(plan), shares: member.copy_shares(), ..setup });
         };
         let runs = KeyRuns::Existing(resharing);
@@ -111,7 +111,8 @@ impl Setup {
 
     /// Start with the creation of keys, by the algorithm that the definition names.
     fn of_new_keys(
-        (definition, definition_hash): (Definition, Root),
+        definition: Definition,
+        definition_hash: Root,
         params: FrostParams,
         operators: BTreeMap<OperatorIndex, NodePublicKey>,
         release: Release,

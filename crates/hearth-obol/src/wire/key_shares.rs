@@ -93,8 +93,10 @@ impl Challenge {
     pub fn judge(
         &self,
         answer: &[u8],
-        (cluster, id): (&Cluster, LockHash),
-        (operator, me): (OperatorIndex, OperatorIndex),
+        cluster: &Cluster,
+        id: LockHash,
+        operator: OperatorIndex,
+        me: OperatorIndex,
         spec: &ChainSpec,
     ) -> KeySharesHeld {
         let Ok(Response { lock_hash, signature }) = Response::decode(answer) else { return KeySharesHeld::No };
@@ -175,7 +177,7 @@ mod tests {
     fn proof_needs_the_key_shares_and_names_the_requester() {
         for all in [1, 3, 40] {
             let (challenge, cluster) = (Challenge::new([9; 32]), cluster(all));
-            let judge = |answer: &[u8]| challenge.judge(answer, (&cluster, CLUSTER), (SAM, MAYA), &spec());
+            let judge = |answer: &[u8]| challenge.judge(answer, &cluster, CLUSTER, SAM, MAYA, &spec());
             let own = signed(challenge, (SAM, MAYA), all);
             assert_eq!(own.len(), all.min(MOST_SHARES));
             for (name, answer, expected) in [
@@ -217,7 +219,7 @@ mod tests {
         #[test]
         fn decoding_never_panics_on_random_bytes(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
             let challenge = Challenge::read(&bytes, CLUSTER).unwrap_or(Challenge::new([1; 32]));
-            let judged = challenge.judge(&bytes, (&cluster(2), CLUSTER), (SAM, MAYA), &spec());
+            let judged = challenge.judge(&bytes, &cluster(2), CLUSTER, SAM, MAYA, &spec());
             prop_assert_ne!(judged, KeySharesHeld::Yes);
         }
     }

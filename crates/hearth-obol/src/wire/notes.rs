@@ -207,7 +207,7 @@ impl Notes {
         let before = before.filter(|before| before.at_ms <= at.saturating_add(TOLERANCE_MS).get());
         let at_ms = at.get().max(before.map_or(0, |before| before.at_ms.saturating_add(1)));
         let until_ms = until.get().min(limits.latest_end(at_ms));
-        let digest = self.digest(&note_key, (at_ms, until_ms), &body);
+        let digest = self.digest(&note_key, at_ms, until_ms, &body);
         let note = SignedNote { at_ms, mark: mark(&digest), until_ms, body, signature: key.sign(&digest) };
         if let Some(fault) = limits.fault(&entry(&note_key, &note), at_ms) {
             return Err(fault);
@@ -412,12 +412,7 @@ impl Notes {
         });
     }
 
-    fn digest(
-        &self,
-        (author, kind, subject): &NoteKey,
-        (at_ms, until_ms): (u64, u64),
-        body: &[u8],
-    ) -> [u8; 32] {
+    fn digest(&self, (author, kind, subject): &NoteKey, at_ms: u64, until_ms: u64, body: &[u8]) -> [u8; 32] {
         let parts: [&[u8]; 8] = [
             SIGNED_PREFIX,
             self.cluster.as_bytes(),

@@ -33,7 +33,8 @@ impl Listeners {
     pub(crate) fn open<T, E: Error + 'static>(
         asked: &[(String, Multiaddr)],
         quic: bool,
-        (is_here, mut listen): (impl Fn(&Multiaddr) -> bool, impl FnMut(Multiaddr) -> Result<T, E>),
+        is_here: impl Fn(&Multiaddr) -> bool,
+        mut listen: impl FnMut(Multiaddr) -> Result<T, E>,
     ) -> Result<(Self, usize), StartError> {
         let mut open = Vec::new();
         let mut missing = Vec::new();
@@ -155,7 +156,7 @@ mod tests {
         let here = |address: &Multiaddr| !is_of_vpn(address);
         let first = |address| listen(false, &mut taken, &address);
         let (mut listeners, open) =
-            Listeners::open(&asked(&["127.0.0.1:3610", vpn]), true, (here, first)).unwrap();
+            Listeners::open(&asked(&["127.0.0.1:3610", vpn]), true, here, first).unwrap();
         assert_eq!((open, taken.len()), (1, 2), "TCP and QUIC of the available one");
         let due = listeners.next_try().unwrap();
         listeners.retry(due, |address| listen(false, &mut taken, &address));
@@ -172,7 +173,7 @@ mod tests {
     #[test]
     fn address_in_use_is_an_error() {
         let taken = |_| Err::<(), _>(io::Error::from(ErrorKind::AddrInUse));
-        let refused = Listeners::open(&asked(&["127.0.0.1:3610"]), true, (is_here, taken));
+        let refused = Listeners::open(&asked(&["127.0.0.1:3610"]), true, is_here, taken);
         assert!(matches!(refused, Err(StartError::Listen { address, .. }) if address == "127.0.0.1:3610"));
     }
 }

@@ -103,7 +103,8 @@ where
 /// Dropping the future is safe: the application receives a complete message or none.
 pub(super) async fn respond<S>(
     stream: S,
-    (protocol, encoding): (Protocol, Encoding),
+    protocol: Protocol,
+    encoding: Encoding,
     peer: RemotePeer,
     permit: MessagePermit,
 ) where
@@ -113,7 +114,7 @@ pub(super) async fn respond<S>(
     let served = match protocol.pattern {
         Pattern::RequestStream => serve_requests(stream, protocol, &peer, permit).await,
         Pattern::OneWay | Pattern::OneWayCompressed | Pattern::RequestResponse => {
-            serve(stream, (protocol, encoding), &peer, permit, opened).await
+            serve(stream, protocol, encoding, &peer, permit, opened).await
         }
     };
     if let Err(reason) = served {
@@ -168,7 +169,8 @@ pub(super) fn report(peer: &RemotePeer, protocol: Protocol, reason: ReceiveError
 
 async fn serve<S>(
     mut stream: S,
-    (protocol, encoding): (Protocol, Encoding),
+    protocol: Protocol,
+    encoding: Encoding,
     peer: &RemotePeer,
     permit: MessagePermit,
     opened: Instant,
@@ -286,7 +288,7 @@ mod tests {
             let (mut far, near) = streams();
             far.write_all(written).await.unwrap();
             let started = Instant::now();
-            respond(near, (NOTE, Encoding::Plain), peer.clone(), peer.limits.message().unwrap()).await;
+            respond(near, NOTE, Encoding::Plain, peer.clone(), peer.limits.message().unwrap()).await;
             assert_eq!(started.elapsed(), Duration::from_secs(5), "{name}");
             assert_eq!(cut(&mut events).await, ReceiveError::TimedOut { budget_ms: 5000 }, "{name}");
         }
@@ -299,7 +301,7 @@ mod tests {
         far.write_all(&[1, 9]).await.unwrap();
         let started = Instant::now();
         let responding =
-            tokio::spawn(respond(near, (ASK, Encoding::Plain), peer.clone(), peer.limits.message().unwrap()));
+            tokio::spawn(respond(near, ASK, Encoding::Plain, peer.clone(), peer.limits.message().unwrap()));
         let Some(Event::Request { bytes, reply, .. }) = events.recv().await else { panic!("no request") };
         assert_eq!(bytes, [9]);
         assert_eq!(far.read(&mut [0]).await.unwrap(), 0);
@@ -316,7 +318,7 @@ mod tests {
         far.write_all(&[0]).await.unwrap();
         let started = Instant::now();
         let responding =
-            tokio::spawn(respond(near, (ASK, Encoding::Plain), peer.clone(), peer.limits.message().unwrap()));
+            tokio::spawn(respond(near, ASK, Encoding::Plain, peer.clone(), peer.limits.message().unwrap()));
         let Some(Event::Request { reply, .. }) = events.recv().await else { panic!("no request") };
         reply.send(vec![0; 2 * ROOM]);
         responding.await.unwrap();

@@ -116,7 +116,7 @@ impl Handler {
             // Dropping the stream resets it.
             None => exchange::report(&self.peer, protocol, ReceiveError::TooManyStreams),
             Some(permit) => {
-                let served = exchange::respond(stream, (protocol, encoding), self.peer.clone(), permit);
+                let served = exchange::respond(stream, protocol, encoding, self.peer.clone(), permit);
                 self.streams.push(served.map(|()| None).boxed());
             }
         }

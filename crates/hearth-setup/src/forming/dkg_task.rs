@@ -133,11 +133,11 @@ impl DkgTask {
             folder: folder.to_owned(),
             definition,
             accepts_weak_threshold: false,
-            options: options(resources, local, (peers, release)),
+            options: options(resources, local, peers, release),
         };
         let installation = resources.installation.clone();
         let run = |sender, halted| async move { run_ceremony(config, &installation, sender, halted).await };
-        Ok(Self::start(run, (me, operators, waits), None))
+        Ok(Self::start(run, me, operators, waits, None))
     }
 
     /// Starts the change of a cluster.
@@ -148,12 +148,14 @@ impl DkgTask {
             // Operators that leave are not in the lobby.
             run_change(config, &installation, sender, halted).await?.ok_or(CeremonyError::Stopped)
         };
-        Self::start(run, (me, seats.len(), Waits::AWhile), Some(seats))
+        Self::start(run, me, seats.len(), Waits::AWhile, Some(seats))
     }
 
     fn start<F>(
         run: impl FnOnce(mpsc::UnboundedSender<DkgProgress>, StopSignals) -> F,
-        (me, operators, waits): (u8, usize, Waits),
+        me: u8,
+        operators: usize,
+        waits: Waits,
         seats: Option<BTreeMap<u8, u8>>,
     ) -> Self
     where
@@ -289,7 +291,8 @@ impl DkgTask {
 pub(super) fn options(
     resources: &LobbyResources,
     local: &LocalNode,
-    (peers, release): (BTreeMap<u8, Vec<String>>, Option<Release>),
+    peers: BTreeMap<u8, Vec<String>>,
+    release: Option<Release>,
 ) -> CeremonyOptions {
     CeremonyOptions {
         verify: resources.settings.in_effect().verify_options(),

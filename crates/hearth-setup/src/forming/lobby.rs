@@ -114,7 +114,7 @@ impl Lobby {
             let organizer = (record, local.nickname.clone());
             Side::Organizer(Box::new(Organizer::new(terms, organizer, clock::now(), &mut rand::rng())))
         };
-        Self::begin_with(resources, (seat, Vec::new(), true), None, make).await
+        Self::begin_with(resources, seat, Vec::new(), true, None, make).await
     }
 
     /// Accepts an invitation, with a new folder and node key.
@@ -132,18 +132,20 @@ impl Lobby {
         let make = |record: String, local: &LocalNode| {
             Side::Participant(Box::new(Participant::new(invite, record, local.nickname.clone())))
         };
-        Self::begin_with(resources, (seat, met_at, true), changed, make).await
+        Self::begin_with(resources, seat, met_at, true, changed, make).await
     }
 
     /// Creates a node key in a new folder, for a definition from another source.
     pub(super) async fn prepare(resources: &LobbyResources, seat: &OwnSeat) -> Result<Self, UiError> {
         let make = |_, _: &LocalNode| Side::Named(Box::default());
-        Self::begin_with(resources, (seat, Vec::new(), false), None, make).await
+        Self::begin_with(resources, seat, Vec::new(), false, None, make).await
     }
 
     async fn begin_with(
         resources: &LobbyResources,
-        (seat, met_at, finds_routes): (&OwnSeat, Vec<String>, bool),
+        seat: &OwnSeat,
+        met_at: Vec<String>,
+        finds_routes: bool,
         changed: Option<LockHash>,
         make: impl FnOnce(String, &LocalNode) -> Side,
     ) -> Result<Self, UiError> {

@@ -88,7 +88,7 @@ impl LobbyConnection {
         let finding = find_relays(&host, &relays, &RelayQuery::default());
         let (reports, latest) = watch::channel(None);
         let (replies, received) = mpsc::channel(4);
-        let sender = tokio::spawn(send_reports(host.clone(), first, (latest, replies), events));
+        let sender = tokio::spawn(send_reports(host.clone(), first, latest, replies, events));
         Some(Ok(Self::Participant { host, reports, received, sender, _finding: finding }))
     }
 
@@ -188,7 +188,8 @@ async fn start(
 async fn send_reports(
     host: Host,
     organizer: OperatorIndex,
-    (mut latest, replies): (watch::Receiver<Option<Report>>, mpsc::Sender<ConnectionEvent>),
+    mut latest: watch::Receiver<Option<Report>>,
+    replies: mpsc::Sender<ConnectionEvent>,
     mut events: Events,
 ) {
     // Other network events are not needed. They are drained so that the queue does not block.

@@ -50,7 +50,7 @@ pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
     };
     let seats = (1..=plan.operators).map(|number| {
         let state = states.get(usize::from(number - 1));
-        seat(lobby, (number, state), hash, code_of == Some(number))
+        seat(lobby, number, state, hash, code_of == Some(number))
     });
     let ceremony = lobby.ceremony();
     Forming {
@@ -81,7 +81,8 @@ pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
 
 fn seat(
     lobby: &Lobby,
-    (number, state): (u8, Option<&SeatState>),
+    number: u8,
+    state: Option<&SeatState>,
     hash: Option<hearth_types::Root>,
     with_code: bool,
 ) -> FormingSeat {

@@ -180,14 +180,15 @@ impl Chain {
         randao_reveal: &SignatureBytes,
         builders: bool,
     ) -> Result<Proposal, Rejection> {
-        self.produce_with((slot, slot.saturating_sub(1)), randao_reveal, builders, Root::new([0; 32]))
+        self.produce_with(slot, slot.saturating_sub(1), randao_reveal, builders, Root::new([0; 32]))
     }
 
     /// Same as [`Self::produce`], on the head in `parent`, with the state root of one beacon node. Each beacon node selects other
     /// transactions.
     pub fn produce_with(
         &self,
-        (slot, parent): (Slot, Slot),
+        slot: Slot,
+        parent: Slot,
         randao_reveal: &SignatureBytes,
         builders: bool,
         state_root: Root,

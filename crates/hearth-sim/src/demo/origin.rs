@@ -55,7 +55,7 @@ async fn run_key_ceremony(
     let ports = free_ports(usize::from(options.operators)).map_err(system("finding free ports"))?;
     let ceremony: Result<Vec<CeremonyProcess>, DemoError> = (1..)
         .zip(&folders)
-        .map(|(number, folder)| CeremonyProcess::start(options, &planned.path, &ports, (number, folder)))
+        .map(|(number, folder)| CeremonyProcess::start(options, &planned.path, &ports, number, folder))
         .collect();
     for operator in ceremony? {
         operator.finish().await?;
@@ -99,7 +99,8 @@ impl CeremonyProcess {
         options: &Options,
         definition: &Path,
         ports: &[u16],
-        (number, folder): (u8, &PathBuf),
+        number: u8,
+        folder: &PathBuf,
     ) -> Result<Self, DemoError> {
         let mut command = Command::new(&options.program);
         command.arg("dkg").arg("--definition").arg(definition).arg("--data-dir").arg(folder);

@@ -107,7 +107,7 @@ impl Ledger {
         if std::mem::replace(&mut self.staked, staked) != staked {
             stakes.clear();
             for validator in chain.validators() {
-                let stake = chain.pubkey_of(validator).and_then(|key| deposits.stake(&key, (spec, slot)));
+                let stake = chain.pubkey_of(validator).and_then(|key| deposits.stake(&key, spec, slot));
                 let Some(stake) = stake else { continue };
                 self.accounts.entry(validator).or_default().deposited = stake.balance.get();
                 stakes.insert(validator, stake);

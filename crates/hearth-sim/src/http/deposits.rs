@@ -137,7 +137,7 @@ impl Deposits {
     }
 
     /// Stake of a validator in the state of `head`, as in the beacon API. `None` if the chain does not know it.
-    pub(super) fn stake(&self, pubkey: &ValidatorPubkey, (spec, head): (&ChainSpec, Slot)) -> Option<Stake> {
+    pub(super) fn stake(&self, pubkey: &ValidatorPubkey, spec: &ChainSpec, head: Slot) -> Option<Stake> {
         let mut queue = self.lock();
         queue.advance(spec, head);
         let always = StakedValidator {
@@ -283,7 +283,7 @@ mod tests {
             (SecretKey::from_bytes(&[1; 32]).unwrap(), SecretKey::from_bytes(&[2; 32]).unwrap());
         let key = ValidatorPubkey::new(own.public_key().to_bytes());
         let seen = |head| {
-            let stake = deposits.stake(&key, (&spec, Slot::new(head)));
+            let stake = deposits.stake(&key, &spec, Slot::new(head));
             stake.map(|stake| (stake.status, stake.balance.get() / ETH, stake.credentials))
         };
         assert_eq!(seen(0), Some(("active_ongoing", 32, DEFAULT_CREDENTIALS)), "unless it is expected");

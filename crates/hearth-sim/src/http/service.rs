@@ -66,12 +66,8 @@ async fn produce(
     Query(BlockQuery { randao_reveal, builder_boost_factor }): Query<BlockQuery>,
 ) -> Response {
     let parent = chain.own_head().min(slot.saturating_sub(1));
-    match chain.lock().produce_with(
-        (slot, parent),
-        &randao_reveal,
-        builder_boost_factor > 0,
-        Root::new([0; 32]),
-    ) {
+    match chain.lock().produce_with(slot, parent, &randao_reveal, builder_boost_factor > 0, Root::new([0; 32]))
+    {
         Ok(Proposal { fork, blinded, bytes, .. }) => (
             [
                 ("content-type", "application/octet-stream"),

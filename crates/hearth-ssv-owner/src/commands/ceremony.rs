@@ -146,7 +146,9 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use hearth_obol::cluster::{Networks, read_deposit_file};
-    use hearth_ssv::ceremony::{CeremonyOperator, Initiator, Output, Request, Route, read_health};
+    use hearth_ssv::ceremony::{
+        Arrival, CeremonyOperator, Initiator, InitiatorIdentity, Output, Request, Route, read_health,
+    };
     use hearth_ssv::{OperatorId, OperatorPrivateKey, Operators};
 
     use super::super::read_keyshares;
@@ -177,7 +179,7 @@ mod tests {
 
     /// Lets four operators create a validator.
     fn create(terms: Terms) -> CreatedValidator {
-        let (at, mut rng) = ((clock::now(), Ipv4Addr::LOCALHOST.into()), rand::rng());
+        let (at, mut rng) = (Arrival { now: clock::now(), home: Ipv4Addr::LOCALHOST.into() }, rand::rng());
         let id = |position: usize| OperatorId::new(position as u64 + 1).unwrap();
         let mut servers: BTreeMap<_, _> =
             (0..4).map(|at| (id(at), CeremonyOperator::new(id(at), private_key(at)))).collect();
@@ -185,7 +187,12 @@ mod tests {
         let operators = Operators::new((0..4).map(|at| Operator { id: id(at), key: key(at) }).collect());
         let pong = servers.get_mut(&id(0)).unwrap().step(at, (Route::Health, &[]), &mut rng).unwrap();
         let version = read_health(id(0), &key(0), &pong).unwrap();
-        let begun = Initiator::create((private_key(4), version), operators.unwrap(), terms, &mut rng);
+        let begun = Initiator::create(
+            InitiatorIdentity { key: private_key(4), version },
+            operators.unwrap(),
+            terms,
+            &mut rng,
+        );
         let (mut initiator, request) = begun.unwrap();
         let mut requests = vec![request];
         while let Some(Request { operators, route, body }) = requests.pop() {

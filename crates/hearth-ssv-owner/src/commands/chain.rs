@@ -168,13 +168,14 @@ impl Chain {
         let path = source.installation.ssv_state(network.name);
         // If the folder cannot be made, the state is not saved.
         let _made = Installation::make(Some(parent(&path)));
-        Self::read_whole((client, network), &path, NetworkState::new(), BY_COMMAND, progress).await
+        Self::read_whole(client, network, &path, NetworkState::new(), BY_COMMAND, progress).await
     }
 
     /// Reads the events, and fails if some are missing. A gap is not kept. It may come from an earlier client, so
     /// a saved state with a gap is read again.
     pub(super) async fn read_whole(
-        (mut client, network): (ExecutionClient, SsvNetwork),
+        mut client: ExecutionClient,
+        network: SsvNetwork,
         path: &Path,
         empty: NetworkState,
         pace: Pace,
@@ -182,7 +183,7 @@ impl Chain {
     ) -> Result<Self, ChainError> {
         let mut may_be_old = path.exists();
         loop {
-            let mut chain = Self::read((client, network), path, empty.clone(), pace, progress).await?;
+            let mut chain = Self::read(client, network, path, empty.clone(), pace, progress).await?;
             chain.check_version().await?;
             match chain.compare(path).await {
                 Err(gap @ ChainError::Gap(_)) => {
@@ -198,13 +199,14 @@ impl Chain {
     }
 
     async fn read(
-        (client, network): (ExecutionClient, SsvNetwork),
+        client: ExecutionClient,
+        network: SsvNetwork,
         path: &Path,
         empty: NetworkState,
         pace: Pace,
         progress: Progress<'_>,
     ) -> Result<Self, ChainError> {
-        let state = read_state((&client, network), path, empty, pace, progress).await?;
+        let state = read_state(&client, network, path, empty, pace, progress).await?;
         Ok(Self { network, state, client })
     }
 
@@ -276,7 +278,8 @@ pub fn ssv_network(genesis: ForkVersion) -> Option<SsvNetwork> {
 pub fn registered_validators(
     validators: &BTreeSet<ValidatorPubkey>,
     file: &Path,
-    (network, execution_client): (SsvNetwork, &str),
+    network: SsvNetwork,
+    execution_client: &str,
     progress: Progress<'_>,
 ) -> Result<RegisteredValidators, ChainError> {
     ask(async {
@@ -287,7 +290,7 @@ pub fn registered_validators(
         }
         let empty = NetworkState::watching(validators.iter().copied());
         // A state with a gap is kept, because it still shows new registrations.
-        let mut chain = Chain::read((client, network), file, empty, BY_NODE, progress).await?;
+        let mut chain = Chain::read(client, network, file, empty, BY_NODE, progress).await?;
         let mut registered = Vec::new();
         for (validator, registration) in chain.state.registrations() {
             // Some clients leave out old events, such as the removal of a validator.
@@ -320,7 +323,8 @@ pub(super) async fn connect(url: &str) -> Result<(ExecutionClient, SsvNetwork), 
 
 /// Continues from the saved state, or from `empty` if there is none for the same part of the network.
 async fn read_state(
-    (client, network): (&ExecutionClient, SsvNetwork),
+    client: &ExecutionClient,
+    network: SsvNetwork,
     path: &Path,
     empty: NetworkState,
     pace: Pace,

@@ -57,7 +57,7 @@ pub fn follow(
     ask(async {
         let (client, network) = connect(execution_client).await?;
         let empty = NetworkState::following(owners.iter().copied());
-        let chain = Chain::read_whole((client, network), file, empty, BY_NODE, progress).await?;
+        let chain = Chain::read_whole(client, network, file, empty, BY_NODE, progress).await?;
         chain.follow(owners).await
     })
 }

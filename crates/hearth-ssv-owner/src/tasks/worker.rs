@@ -25,7 +25,8 @@ impl Worker {
     pub(super) fn new(
         resources: Resources,
         network: SsvNetwork,
-        (state, stop): (Arc<Mutex<State>>, Arc<AtomicBool>),
+        state: Arc<Mutex<State>>,
+        stop: Arc<AtomicBool>,
     ) -> Self {
         Self { resources, network, state, stop }
     }

@@ -42,7 +42,7 @@ pub fn read_contents(input: &[u8]) {
         Init::from_ssz_bytes(input)
     {
         let _read = operators(&parties);
-        let _read = Terms::read((owner, nonce), &withdrawal_credentials, amount, genesis);
+        let _read = Terms::read(owner, nonce, &withdrawal_credentials, amount, genesis);
     }
 }
 

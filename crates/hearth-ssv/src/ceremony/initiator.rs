@@ -34,6 +34,14 @@ use crate::operator_key::OperatorPublicKey;
 use crate::operators::{OperatorId, Operators};
 use crate::private_key::OperatorPrivateKey;
 
+/// The initiator, as the operators see it.
+pub struct InitiatorIdentity {
+    /// Key that signs its requests.
+    pub key: OperatorPrivateKey,
+    /// Version that it names.
+    pub version: Version,
+}
+
 /// Message that the caller sends to each of these operators. Each answer is an input of [`Initiator::step`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Request {
@@ -111,7 +119,7 @@ enum Step {
 impl Initiator {
     /// Begins a ceremony for a new key. `key` is a new one that nothing else uses.
     pub fn create(
-        (key, version): (OperatorPrivateKey, Version),
+        InitiatorIdentity { key, version }: InitiatorIdentity,
         operators: Operators,
         terms: Terms,
         rng: &mut impl CryptoRng,
@@ -131,13 +139,19 @@ impl Initiator {
         let job = Job { identifier, terms, existing: None, exchanges: Messages::new() };
         let transport = Transport::new(Kind::Init, drawn, &message, &version);
         let members = operators.iter().map(|(id, key)| (id, key.clone())).collect();
-        let initiator = Self::new((key, version), (operators, members), VecDeque::from([job]), Step::Exchange);
+        let initiator = Self::new(
+            InitiatorIdentity { key, version },
+            operators,
+            members,
+            VecDeque::from([job]),
+            Step::Exchange,
+        );
         initiator.begin(Route::Init, transport, rng)
     }
 
     /// Begins a ceremony for existing validators. `signature` is that of their owner for [`Change::text`].
     pub fn change(
-        (key, version): (OperatorPrivateKey, Version),
+        InitiatorIdentity { key, version }: InitiatorIdentity,
         change: Change,
         signature: &[u8],
         rng: &mut impl CryptoRng,
@@ -164,12 +178,14 @@ impl Initiator {
                 (Route::Reshare, Step::Exchange, Transport::new(Kind::Reshare, drawn, &message, &version))
             }
         };
-        Self::new((key, version), (operators, members), jobs, step).begin(route, transport, rng)
+        Self::new(InitiatorIdentity { key, version }, operators, members, jobs, step)
+            .begin(route, transport, rng)
     }
 
     fn new(
-        (key, version): (OperatorPrivateKey, Version),
-        (operators, members): (Operators, BTreeMap<OperatorId, OperatorPublicKey>),
+        InitiatorIdentity { key, version }: InitiatorIdentity,
+        operators: Operators,
+        members: BTreeMap<OperatorId, OperatorPublicKey>,
         jobs: VecDeque<Job>,
         step: Step,
     ) -> Self {
@@ -258,7 +274,7 @@ impl Initiator {
         let run = Run::new(&identifier, self.operators.set(), job.existing.clone(), &exchanges)?;
         self.step = Step::Deal(run);
         let receivers = self.members.keys().copied().collect();
-        self.send_combined((identifier, exchanges), receivers, rng).map(Some)
+        self.send_combined(identifier, exchanges, receivers, rng).map(Some)
     }
 
     /// Computes the key that follows from the deals, and asks its future holders for their results.
@@ -277,12 +293,13 @@ impl Initiator {
         }
         self.step = Step::Finish(key);
         let receivers = self.operators.set().ids().iter().copied().collect();
-        self.send_combined((identifier, deals), receivers, rng)
+        self.send_combined(identifier, deals, receivers, rng)
     }
 
     fn send_combined(
         &mut self,
-        (identifier, messages): (Identifier, Messages),
+        identifier: Identifier,
+        messages: Messages,
         receivers: BTreeSet<OperatorId>,
         rng: &mut impl CryptoRng,
     ) -> Result<Output, CeremonyError> {
@@ -304,7 +321,7 @@ impl Initiator {
                     return Err(complaint);
                 }
                 let result: OperatorResult = answer.open(Kind::Output)?;
-                result.check((operator, author), &job.identifier, &job.terms, key)
+                result.check(operator, author, &job.identifier, &job.terms, key)
             };
             checked.insert(operator, check().map_err(|rule| rule.by(operator))?);
         }

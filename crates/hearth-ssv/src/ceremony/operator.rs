@@ -37,6 +37,15 @@ const LIFETIME_MS: u64 = 60_000;
 /// initiator that has stopped does not report it.
 pub(super) const PAUSE_MS: u64 = 300_000;
 
+/// Time and source of a request.
+#[derive(Clone, Copy, Debug)]
+pub struct Arrival {
+    /// The time.
+    pub now: UnixMillis,
+    /// Address that stands for the network of its sender.
+    pub home: IpAddr,
+}
+
 /// Operator that takes part in the ceremonies of any initiator.
 pub struct CeremonyOperator {
     id: OperatorId,
@@ -96,17 +105,17 @@ impl CeremonyOperator {
     /// Errors: the answer has an HTTP status outside of 200 to 299 and the body [`Refusal::to_ssz`].
     pub fn step(
         &mut self,
-        (now, home): (UnixMillis, IpAddr),
+        Arrival { now, home }: Arrival,
         (route, body): (Route, &[u8]),
         rng: &mut impl CryptoRng,
     ) -> Result<Vec<u8>, Refusal> {
         self.runs.retain(|_, run| run.expires.min(run.stopped) > now);
         match route {
             Route::Health => self.health(rng),
-            Route::Init => self.init((now, home), first(body, Kind::Init)?, rng),
+            Route::Init => self.init(Arrival { now, home }, first(body, Kind::Init)?, rng),
             Route::Dkg => self.next(now, body, rng),
             Route::Resign => self.resign(&first(body, Kind::Resign)?, rng),
-            Route::Reshare => self.reshare((now, home), &first(body, Kind::Reshare)?, rng),
+            Route::Reshare => self.reshare(Arrival { now, home }, &first(body, Kind::Reshare)?, rng),
             // The owner has these files, and this operator needs no copy.
             Route::Results => first::<Results>(body, Kind::Results).map(|_| Vec::new()),
         }
@@ -115,13 +124,13 @@ impl CeremonyOperator {
     fn health(&self, rng: &mut impl CryptoRng) -> Result<Vec<u8>, Refusal> {
         let key = list(self.key.public_key().as_str().as_bytes().to_vec()).ok_or(Refusal::Miscalculated)?;
         let pong = Pong { id: self.id.get(), key, multisig: false, execution_client: false };
-        let answer = self.sign((Kind::Pong, Identifier::default()), &pong, &Version::own(), rng)?;
+        let answer = self.sign(Kind::Pong, Identifier::default(), &pong, &Version::own(), rng)?;
         Ok(answer.as_ssz_bytes())
     }
 
     fn init(
         &mut self,
-        (now, home): (UnixMillis, IpAddr),
+        Arrival { now, home }: Arrival,
         first: First<Init>,
         rng: &mut impl CryptoRng,
     ) -> Result<Vec<u8>, Refusal> {
@@ -139,14 +148,14 @@ impl CeremonyOperator {
             initiator,
             home,
             version,
-            terms: Terms::read((owner, nonce), &withdrawal_credentials, amount, genesis)?,
+            terms: Terms::read(owner, nonce, &withdrawal_credentials, amount, genesis)?,
             members: members([&operators]),
             operators: operators.set().clone(),
             reshared: None,
             existing: None,
             share: None,
         };
-        self.join((identifier, invitation), (now, LIFETIME_MS), rng).map(|answer| answer.as_ssz_bytes())
+        self.join((identifier, invitation), now, LIFETIME_MS, rng).map(|answer| answer.as_ssz_bytes())
     }
 
     fn resign(&self, first: &First<SignedResign>, rng: &mut impl CryptoRng) -> Result<Vec<u8>, Refusal> {
@@ -157,20 +166,20 @@ impl CeremonyOperator {
         let mut answers = Vec::with_capacity(messages.len());
         for (message, encoded) in messages.iter().zip(encoded) {
             let Resign { validator, genesis, withdrawal_credentials, nonce, amount, .. } = &message.resign;
-            let terms = Terms::read((owner, *nonce), withdrawal_credentials, *amount, *genesis)?;
+            let terms = Terms::read(owner, *nonce, withdrawal_credentials, *amount, *genesis)?;
             let operators = operators(&message.operators).ok_or(Refusal::Operators)?;
             let proofs = Proofs::new(message.proofs.to_vec());
             let key = check_proofs(&proofs, &operators, &terms, validator)?;
-            let share = self.open_share(&proofs, (&operators, &key), rng)?.ok_or(Refusal::NotAMember)?;
+            let share = self.open_share(&proofs, &operators, &key, rng)?.ok_or(Refusal::NotAMember)?;
             let identifier = identifier(initiator, encoded, drawn);
-            answers.push(self.result(identifier, (&terms, version), (*validator, &share), rng)?);
+            answers.push(self.result(identifier, &terms, version, (*validator, &share), rng)?);
         }
         Ok(join(&answers))
     }
 
     fn reshare(
         &mut self,
-        (now, home): (UnixMillis, IpAddr),
+        Arrival { now, home }: Arrival,
         first: &First<SignedReshare>,
         rng: &mut impl CryptoRng,
     ) -> Result<Vec<u8>, Refusal> {
@@ -181,11 +190,11 @@ impl CeremonyOperator {
         let mut invited = Vec::with_capacity(messages.len());
         for (message, encoded) in messages.iter().zip(encoded) {
             let Reshare { validator, genesis, withdrawal_credentials, nonce, amount, .. } = &message.reshare;
-            let terms = Terms::read((owner, *nonce), withdrawal_credentials, *amount, *genesis)?;
+            let terms = Terms::read(owner, *nonce, withdrawal_credentials, *amount, *genesis)?;
             let (old, new) = old_and_new(&message.reshare)?;
             let proofs = Proofs::new(message.proofs.to_vec());
             let key = check_proofs(&proofs, &old, &terms, validator)?;
-            let share = self.open_share(&proofs, (&old, &key), rng)?;
+            let share = self.open_share(&proofs, &old, &key, rng)?;
             if share.is_none() && !self.is_in(&new) {
                 return Err(Refusal::NotAMember);
             }
@@ -221,7 +230,7 @@ impl CeremonyOperator {
         let (mut answers, mut lifetime_ms) = (Vec::with_capacity(invited.len()), 0);
         for run in invited {
             lifetime_ms += LIFETIME_MS;
-            match self.join(run, (now, lifetime_ms), rng) {
+            match self.join(run, now, lifetime_ms, rng) {
                 Ok(answer) => answers.push(answer),
                 Err(refusal) => {
                     // Without the answers, the initiator cannot continue the other runs.
@@ -237,21 +246,22 @@ impl CeremonyOperator {
     fn join(
         &mut self,
         (identifier, invitation): (Identifier, Invitation),
-        (now, lifetime_ms): (UnixMillis, u64),
+        now: UnixMillis,
+        lifetime_ms: u64,
         rng: &mut impl CryptoRng,
     ) -> Result<SignedTransport, Refusal> {
         if self.runs.contains_key(&identifier) {
             return Err(Refusal::Repeated);
         }
         let taken = self.runs.values().map(|run| (&run.invitation.initiator, run.invitation.home));
-        if !has_place(taken, (&invitation.initiator, invitation.home)) {
+        if !has_place(taken, &invitation.initiator, invitation.home) {
             return Err(Refusal::Busy);
         }
         let key = SecretKey::generate(rng);
         let kind = if invitation.existing.is_some() { Kind::ReshareExchange } else { Kind::Exchange };
         let content = exchange(&key.public_key(), invitation.existing.as_ref());
         let content = content.ok_or(Refusal::Miscalculated)?;
-        let sent = self.sign((kind, identifier), &content, &invitation.version, rng)?;
+        let sent = self.sign(kind, identifier, &content, &invitation.version, rng)?;
         let (expires, stopped) = (now.saturating_add(lifetime_ms), now.saturating_add(PAUSE_MS));
         let run = Participation { invitation, expires, stopped, key, sent: sent.clone(), dealt: None };
         self.runs.insert(identifier, run);
@@ -278,12 +288,12 @@ impl CeremonyOperator {
             Some((rules, polynomial)) => {
                 let dealings = rules.read(&messages)?;
                 let key = rules.outcome(&dealings).ok_or(Refusal::Miscalculated)?;
-                let share = rules.share((self.id, &run.key), polynomial.as_ref(), &dealings)?;
+                let share = rules.share(self.id, &run.key, polynomial.as_ref(), &dealings)?;
                 let share = share.filter(|share| key.shares.get(&self.id) == Some(&share.public_key()));
                 let share = share.ok_or(Refusal::Miscalculated)?;
                 let validator = ValidatorPubkey::new(key.validator.to_bytes());
                 let Invitation { terms, version, .. } = &run.invitation;
-                self.result(identifier, (terms, version), (validator, &share), rng)?
+                self.result(identifier, terms, version, (validator, &share), rng)?
             }
         };
         Ok(answer.as_ssz_bytes())
@@ -314,7 +324,7 @@ impl CeremonyOperator {
         let data = deals.and_then(|deals| list(deals.into_bytes())).ok_or(Refusal::Miscalculated)?;
         let content = KyberMessage { kind: Kind::Deals.number(), data };
         let kind = if is_reshare { Kind::ReshareKyber } else { Kind::Kyber };
-        let sent = self.sign((kind, identifier), &content, version, rng)?;
+        let sent = self.sign(kind, identifier, &content, version, rng)?;
         if rules.receives(self.id) {
             run.sent = sent.clone();
             run.dealt = Some((rules, polynomial));
@@ -327,17 +337,19 @@ impl CeremonyOperator {
     fn result(
         &self,
         identifier: Identifier,
-        (terms, version): (&Terms, &Version),
+        terms: &Terms,
+        version: &Version,
         validator: (ValidatorPubkey, &SecretKey),
         rng: &mut impl CryptoRng,
     ) -> Result<SignedTransport, Refusal> {
-        let result = OperatorResult::new((self.id, &self.key), identifier, terms, validator, rng);
-        self.sign((Kind::Output, identifier), &result.ok_or(Refusal::Miscalculated)?, version, rng)
+        let result = OperatorResult::new(self.id, &self.key, identifier, terms, validator, rng);
+        self.sign(Kind::Output, identifier, &result.ok_or(Refusal::Miscalculated)?, version, rng)
     }
 
     fn sign(
         &self,
-        (kind, identifier): (Kind, Identifier),
+        kind: Kind,
+        identifier: Identifier,
         content: &impl Encode,
         version: &Version,
         rng: &mut impl CryptoRng,
@@ -356,7 +368,8 @@ impl CeremonyOperator {
     fn open_share(
         &self,
         proofs: &Proofs,
-        (operators, key): (&Operators, &SharedKey),
+        operators: &Operators,
+        key: &SharedKey,
         rng: &mut impl CryptoRng,
     ) -> Result<Option<SecretKey>, Refusal> {
         if !self.is_in(operators) {

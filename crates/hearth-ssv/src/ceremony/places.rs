@@ -12,7 +12,8 @@ const MOST_OF_HOME: usize = 256;
 /// Whether this initiator gets another place. `taken`: initiators and homes of all unfinished ceremonies.
 pub(super) fn has_place<'a, I: PartialEq + 'a>(
     taken: impl Iterator<Item = (&'a I, IpAddr)>,
-    (initiator, home): (&I, IpAddr),
+    initiator: &I,
+    home: IpAddr,
 ) -> bool {
     let (mut all, mut of_initiator, mut of_home) = (0, 0, 0);
     for (other, from) in taken {
@@ -33,7 +34,7 @@ mod tests {
         let mut begin = |initiator: u32, home: u8| {
             let home = IpAddr::from([192, 0, 2, home]);
             let others = taken.iter().map(|(initiator, home)| (initiator, *home));
-            let has_place = has_place(others, (&initiator, home));
+            let has_place = has_place(others, &initiator, home);
             if has_place {
                 taken.push((initiator, home));
             }

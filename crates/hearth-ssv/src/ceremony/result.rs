@@ -45,7 +45,8 @@ pub(super) struct Contribution {
 impl OperatorResult {
     /// Signs for a validator. `None` if the library fails.
     pub(super) fn new(
-        (operator, key): (OperatorId, &OperatorPrivateKey),
+        operator: OperatorId,
+        key: &OperatorPrivateKey,
         identifier: Identifier,
         terms: &Terms,
         (validator, share): (ValidatorPubkey, &SecretKey),
@@ -59,7 +60,8 @@ impl OperatorResult {
     /// Checks the result of an operator. `key` is the validator key that follows from the deals or proofs.
     pub(super) fn check(
         self,
-        (operator, author): (OperatorId, &OperatorPublicKey),
+        operator: OperatorId,
+        author: &OperatorPublicKey,
         identifier: &Identifier,
         terms: &Terms,
         key: &SharedKey,

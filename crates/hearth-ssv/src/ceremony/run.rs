@@ -203,7 +203,8 @@ impl Run {
     /// Key share of a receiver. `polynomial` is its own one, if it is a dealer as well.
     pub(super) fn share(
         &self,
-        (me, key): (OperatorId, &SecretKey),
+        me: OperatorId,
+        key: &SecretKey,
         polynomial: Option<&Polynomial>,
         dealings: &BTreeMap<OperatorId, Dealing>,
     ) -> Result<Option<SecretKey>, Violation> {

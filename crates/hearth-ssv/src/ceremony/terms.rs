@@ -63,7 +63,8 @@ impl Terms {
 
     /// Terms from the fields of a message.
     pub(super) fn read(
-        (owner, nonce): (ExecutionAddress, u64),
+        owner: ExecutionAddress,
+        nonce: u64,
         withdrawal_credentials: &[u8],
         amount: Gwei,
         genesis: ForkVersion,

@@ -336,7 +336,7 @@ impl AlertEngine {
                 // It has no duties, so no operator needs to be online.
                 continue;
             }
-            let stuck = self.not_signing(view, cluster, (slot_ms, epoch_ms), &mut findings);
+            let stuck = self.not_signing(view, cluster, slot_ms, epoch_ms, &mut findings);
             let may_be_explained = stuck || blind || misjudges;
             if may_be_explained {
                 self.excused.insert(cluster.id);
@@ -439,7 +439,8 @@ impl AlertEngine {
         &mut self,
         view: &NodeView,
         cluster: &ClusterView,
-        (slot_ms, epoch_ms): (u64, u64),
+        slot_ms: u64,
+        epoch_ms: u64,
         findings: &mut Vec<Finding>,
     ) -> bool {
         let count =

@@ -98,8 +98,10 @@ pub(super) fn new_rules_action(release: Option<&str>, checked: bool) -> String {
 
 /// Text for operators that are not ready. `attests`, `proposes`: what the cluster still does.
 pub(super) fn not_ready_text(
-    (outdated, other_blocks): (&[String], &[String]),
-    (attests, proposes): (bool, bool),
+    outdated: &[String],
+    other_blocks: &[String],
+    attests: bool,
+    proposes: bool,
 ) -> String {
     let effect = match (attests, proposes) {
         (false, _) => text!("alert.notReady.stops"),

@@ -199,7 +199,7 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
         ),
         AlertKind::OperatorsNotReady { from_ms, outdated, other_blocks, attests, proposes } => (
             text!("alert.notReady.title", date = date(*from_ms)),
-            not_ready_text((outdated, other_blocks), (*attests, *proposes)),
+            not_ready_text(outdated, other_blocks, *attests, *proposes),
             Some(text!("alert.notReady.action")),
         ),
         AlertKind::NoBuilders { from_ms } => (

@@ -30,7 +30,7 @@ pub(super) fn of(measured: &Measured) -> Words {
         },
         Measured::Reachability { dialed_in, direct, relayed, others, router } => Words {
             title: text!("check.reachability.title"),
-            found: reachability(dialed_in, (*direct, *relayed, *others), router),
+            found: reachability(dialed_in, *direct, *relayed, *others, router),
             why: text!("check.reachability.why"),
             remedy: Some(reachability_remedy(router)),
         },
@@ -119,7 +119,7 @@ pub(crate) fn beacon_remedy(state: BeaconState) -> String {
     }
 }
 
-fn reachability(dialed_in: &[String], (direct, relayed, others): (u8, u8, u8), router: &RouterState) -> String {
+fn reachability(dialed_in: &[String], direct: u8, relayed: u8, others: u8, router: &RouterState) -> String {
     let found = match dialed_in {
         [] if others == 0 => text!("check.reachability.noCluster"),
         [] if direct > 0 => text!("check.reachability.outgoing", direct, others),

@@ -63,7 +63,7 @@ fn missed(code: &str) -> DutyOutcome {
 
 fn without(gone: &[u8], duties: impl IntoIterator<Item = DutyRecord>) -> WhatIfReply {
     let day = |at_ms: u64| format!("day {}", at_ms / DAY_MS);
-    what_if((&cluster(), &Coin::default()), &gone.iter().copied().collect(), duties, day)
+    what_if(&cluster(), &Coin::default(), &gone.iter().copied().collect(), duties, day)
 }
 
 #[test]

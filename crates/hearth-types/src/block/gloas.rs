@@ -151,7 +151,8 @@ pub(super) fn is_own(preset: &Preset, bid: Part<'_>) -> Result<bool, ShapeError>
 /// Source: consensus-specs, gloas/fork-choice.md, `verify_execution_payload_envelope`.
 pub(super) fn check_envelope(
     preset: &Preset,
-    (header, bid): (&BlockHeader, Part<'_>),
+    header: &BlockHeader,
+    bid: Part<'_>,
     envelope: Part<'_>,
 ) -> Result<(), ShapeError> {
     let payload = envelope.part(preset, "payload")?;

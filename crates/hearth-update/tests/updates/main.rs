@@ -131,7 +131,7 @@ impl Installation {
     fn updater(&self, url: &str) -> (Updater, Worker) {
         let publisher = Some(publisher(&format!("{url}/manifest")));
         let worker = Worker::new(Arc::clone(&self.files), publisher.clone());
-        (Updater::new(OLD, publisher, (true, self.files.load()), NOW), worker)
+        (Updater::new(OLD, publisher, true, self.files.load(), NOW), worker)
     }
 }
 
@@ -292,7 +292,7 @@ async fn update_waits_for_a_good_time_and_keeps_a_version_whose_duties_succeed()
     assert_eq!(installation.files.start(&NEW).unwrap(), Next::Continue);
     assert_eq!(installation.programs()["hearth"], program(&NEW));
     assert_eq!(installation.programs()["hearth.previous-0.1.0"], program(&OLD));
-    node.0 = Updater::new(NEW, Some(publisher(&url)), (true, installation.files.load()), NOW);
+    node.0 = Updater::new(NEW, Some(publisher(&url)), true, installation.files.load(), NOW);
     run(&mut node, Input::Judged(None)).await;
     assert!(!installation.has_only(&NEW), "no duties have succeeded yet");
     run(&mut node, Input::Judged(Some(true))).await;
@@ -329,7 +329,7 @@ fn node_looks_for_releases_by_itself_unless_that_is_turned_off() {
         ("turned off", false, 120_000, false),
     ] {
         let publisher = Some(publisher("http://h"));
-        let mut updater = Updater::new(OLD, publisher, (true, Memory::default()), NOW);
+        let mut updater = Updater::new(OLD, publisher, true, Memory::default(), NOW);
         let moment = Moment { now_ms: NOW + later_ms, checks, ..MOMENT };
         let outputs = updater.step(&moment, Input::Tick);
         assert_eq!(outputs.contains(&Output::FetchManifest { previews: false }), looks, "{name}");
@@ -339,7 +339,7 @@ fn node_looks_for_releases_by_itself_unless_that_is_turned_off() {
 #[test]
 fn node_looks_for_releases_after_its_clock_was_a_year_ahead() {
     let (publisher, ahead_ms) = (Some(publisher("http://h")), NOW + 365 * 86_400_000);
-    let mut updater = Updater::new(OLD, publisher, (true, Memory::default()), ahead_ms);
+    let mut updater = Updater::new(OLD, publisher, true, Memory::default(), ahead_ms);
     for (hours, looks) in [(0, false), (6, true)] {
         let moment = Moment { now_ms: NOW + hours * 3_600_000, ..MOMENT };
         let outputs = updater.step(&moment, Input::Tick);
@@ -351,7 +351,7 @@ fn node_looks_for_releases_after_its_clock_was_a_year_ahead() {
 fn owner_gets_previews_only_while_they_are_turned_on() {
     let preview = with(|manifest| manifest.version = Version::parse("0.3.0-beta.1").unwrap())("http://h");
     let publisher = Some(publisher("http://h/{channel}"));
-    let mut updater = Updater::new(OLD, publisher, (true, Memory::default()), NOW);
+    let mut updater = Updater::new(OLD, publisher, true, Memory::default(), NOW);
     // Each change is followed by a check.
     for (previews, input) in [(false, Input::Check), (true, Input::Tick), (false, Input::Tick)] {
         let moment = Moment { previews, ..MOMENT };
@@ -387,7 +387,7 @@ async fn failed_duties_put_the_programs_back_but_no_signing_history() {
     assert!(run(&mut node, Input::Update(Timing::Now)).await, "{:?}", node.0.problem());
     fs::write(&history, "signed by 0.1.0 and 0.2.0").unwrap();
 
-    node.0 = Updater::new(NEW, None, (true, installation.files.load()), NOW);
+    node.0 = Updater::new(NEW, None, true, installation.files.load(), NOW);
     assert!(!run(&mut node, Input::Judged(None)).await, "no duties have failed yet");
     assert!(run(&mut node, Input::Judged(Some(false))).await, "the old version starts");
     assert!(installation.has_only(&OLD), "{:?}", installation.programs());

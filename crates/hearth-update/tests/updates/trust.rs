@@ -7,7 +7,7 @@ use crate::keys::{ROOTS, certified, extended, first_certificate, permission, pub
 use crate::{MOMENT, Moment, NEW, NOW, OLD, manifest};
 
 fn updater(memory: Memory) -> Updater {
-    Updater::new(OLD, Some(publisher("http://h")), (true, memory), NOW)
+    Updater::new(OLD, Some(publisher("http://h")), true, memory, NOW)
 }
 
 fn release(counter: u64) -> Manifest {

@@ -47,7 +47,7 @@ pub(super) async fn update(arguments: &Arguments, node_runs: bool) -> anyhow::Re
     if !own {
         copy_counters(&program, &folder, record)?;
     }
-    let updates = install(arguments, (&program, record), publisher).await?;
+    let updates = install(arguments, &program, record, publisher).await?;
     if matches!(updates.state, UpdateState::Installed { .. }) && !own {
         ProgramFiles::new(program, record, Disk::default()).keep();
     }
@@ -70,12 +70,13 @@ fn copy_counters(program: &Path, folder: &Path, record: &Path) -> io::Result<()>
 /// Looks for a release, and installs it if the owner agrees. Returns the state after that.
 async fn install(
     arguments: &Arguments,
-    (program, record): (&Path, &Path),
+    program: &Path,
+    record: &Path,
     publisher: Publisher,
 ) -> anyhow::Result<UpdatesView> {
     let files = Arc::new(ProgramFiles::new(program.to_owned(), record, Disk::default()));
     let (publisher, now_ms) = (Some(publisher), now_ms());
-    let mut updater = Updater::new(this_version(), publisher.clone(), (true, files.load()), now_ms);
+    let mut updater = Updater::new(this_version(), publisher.clone(), true, files.load(), now_ms);
     let worker = Worker::new(files, publisher);
     let settings = Settings::load(&arguments.node.folder());
     let previews = settings.is_ok_and(|settings| settings.preview_releases);
@@ -155,7 +156,7 @@ mod tests {
             yes: false,
         };
         let publisher = Publisher::new(&empty_server(), "");
-        let updates = install(&arguments, (&program, folder.path()), publisher).await.unwrap();
+        let updates = install(&arguments, &program, folder.path(), publisher).await.unwrap();
         assert!(has_failed(&updates), "{updates:?}");
         assert!(updates.problem.as_deref().is_some_and(|problem| problem.contains("404")), "{updates:?}");
     }

@@ -187,7 +187,7 @@ fn first_block_shows_whether_a_past_vote_was_on_time() {
     let sums = |validator, voted| {
         let block = block(6, &[(voted, &[0, 1, 3])]);
         let validator = ValidatorIndex::new(validator);
-        VoteSums::of(&in_first_block(validator, &committees(5), (Slot::new(5), &block)))
+        VoteSums::of(&in_first_block(validator, &committees(5), Slot::new(5), &block))
     };
     let votes = |on_time, network_on_time| VoteSums {
         votes: 1,

@@ -45,7 +45,8 @@ fn exit(signers: &[ShareIndex], stage: ExitStage) -> ExitDetail {
 pub(super) fn stage(
     validators: usize,
     records: &[ValidatorRecord],
-    (spec, now): (&ChainSpec, UnixMillis),
+    spec: &ChainSpec,
+    now: UnixMillis,
 ) -> ClusterStage {
     let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
     let has_duties = |record: &ValidatorRecord| {
@@ -146,7 +147,7 @@ mod tests {
         ] {
             let spec = spec();
             let now = spec.slot_start(spec.first_slot(Epoch::new(epoch)));
-            assert_eq!(stage(2, &records, (&spec, now)), expected, "{epoch} {records:?}");
+            assert_eq!(stage(2, &records, &spec, now), expected, "{epoch} {records:?}");
         }
     }
 

@@ -14,7 +14,8 @@ const WITHDRAWAL_MS: u64 = 24 * 3_600_000;
 /// only agreements about absences need the exchange.
 pub(super) fn has_notes_for_others(
     notes: &Notes,
-    (cluster, me): (&LockHash, OperatorIndex),
+    cluster: &LockHash,
+    me: OperatorIndex,
     now: UnixMillis,
 ) -> bool {
     let applies = |kind: &str, note: &Note| match kind {
@@ -68,7 +69,7 @@ mod tests {
         ] {
             let mut notes = Notes::new(cluster, vec![key.public(); 4]);
             notes.add_own(operator(0), &key, note).unwrap();
-            let matters = |number, at| has_notes_for_others(&notes, (&cluster, operator(number)), at);
+            let matters = |number, at| has_notes_for_others(&notes, &cluster, operator(number), at);
             assert!(matters(0, NOW) && !matters(1, NOW), "{name}");
             assert_eq!(matters(0, NOW.saturating_add(WITHDRAWAL_MS)), matters_later, "{name}");
         }

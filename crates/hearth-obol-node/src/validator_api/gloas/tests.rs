@@ -47,7 +47,7 @@ impl Api {
         };
         let (sender, driver) = mpsc::channel(16);
         let nodes = Arc::new(hearth_beacon::fuzz::no_nodes(spec.clone()));
-        Self { handle: ClientHandle::new(&cluster, (nodes, Arc::new(spec)), sender), driver, key }
+        Self { handle: ClientHandle::new(&cluster, nodes, Arc::new(spec), sender), driver, key }
     }
 
     fn state(&self) -> State<ClientHandle> {

@@ -52,7 +52,7 @@ impl Notes {
     pub fn verifies(&self, exported: &ExportedNote) -> bool {
         let ExportedNote { author, note, signature } = exported;
         let note_key = (*author, note.kind.clone(), note.subject.clone());
-        let digest = self.digest(&note_key, (note.at.get(), note.until.get()), &note.body);
+        let digest = self.digest(&note_key, note.at.get(), note.until.get(), &note.body);
         let key = self.operators.get(author.position());
         recover(&digest, signature).is_ok_and(|signer| Some(&signer) == key)
     }

@@ -87,7 +87,7 @@ impl<'a> Intake<'a> {
             return Ok(());
         }
         let note_key = (author, kind, subject);
-        let digest = self.notes.digest(&note_key, (at_ms, until_ms), &body);
+        let digest = self.notes.digest(&note_key, at_ms, until_ms, &body);
         let mark = mark(&digest);
         let known = self.accepted.get(&note_key).or_else(|| self.notes.kept.get(&note_key));
         let is_newer = known.is_none_or(|known| known.rank() < (at_ms, mark));

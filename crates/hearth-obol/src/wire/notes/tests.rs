@@ -45,7 +45,7 @@ fn bodies(notes: &Notes) -> Vec<(u8, Vec<u8>)> {
 fn signed(position: u8, note: &Note) -> Entry {
     let note_key = (operator(position), note.kind.clone(), note.subject.clone());
     let (at_ms, until_ms) = (note.at.get(), note.until.get());
-    let digest = no_notes().digest(&note_key, (at_ms, until_ms), &note.body);
+    let digest = no_notes().digest(&note_key, at_ms, until_ms, &note.body);
     let signature = key(position).sign(&digest);
     entry(&note_key, &SignedNote { at_ms, mark: mark(&digest), until_ms, body: note.body.clone(), signature })
 }

@@ -323,7 +323,7 @@ impl Lobby {
             output: task.output.clone(),
             plan,
             connections: Some(Arc::new(ConnectionKeys { own: own_key, peers: keys })),
-            options: options(resources, &self.local, (peers, Some(Release::V1_11))),
+            options: options(resources, &self.local, peers, Some(Release::V1_11)),
         };
         Some(Ok(ChangeCeremony { config, me, seats }))
     }

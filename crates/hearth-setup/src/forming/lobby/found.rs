@@ -67,13 +67,14 @@ impl Lobby {
     pub(super) fn of_kept(resources: &LobbyResources, folder: PathBuf, kept: Kept) -> Option<Self> {
         let key = identity::load(&folder.join(identity::FILE_NAME));
         let key = key.map_err(|error| tracing::warn!(%error, "cannot load node key of lobby")).ok()?;
-        Self::with_key(resources, folder, (kept, key))
+        Self::with_key(resources, folder, kept, key)
     }
 
     pub(super) fn with_key(
         resources: &LobbyResources,
         folder: PathBuf,
-        (kept, key): (Kept, NodeKey),
+        kept: Kept,
+        key: NodeKey,
     ) -> Option<Self> {
         let Kept { side, listen, addresses, nickname, relays, automatic, one_home, .. } = kept;
         // An earlier version stored addresses that invitations already contain.

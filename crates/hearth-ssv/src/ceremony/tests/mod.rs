@@ -98,8 +98,8 @@ impl World {
     }
 
     /// Key and version of an initiator. The key is that of an operator, because a new one takes a second.
-    fn initiator() -> (OperatorPrivateKey, Version) {
-        (private_key(12), Version::own())
+    fn initiator() -> InitiatorIdentity {
+        InitiatorIdentity { key: private_key(12), version: Version::own() }
     }
 
     fn create(&mut self, operators: &Operators, nonce: u64) -> CreatedValidator {
@@ -125,7 +125,7 @@ impl World {
         while let Some(Request { operators, route, body }) = requests.pop_front() {
             for operator in operators {
                 let server = self.servers.get_mut(&operator).unwrap();
-                let answer = server.step((self.now, HOME), (route, &body), &mut self.rng);
+                let answer = server.step(Arrival { now: self.now, home: HOME }, (route, &body), &mut self.rng);
                 let answer = answer.map_err(|refusal| read_refusal(operator, &refusal.to_ssz()))?;
                 let answer = tamper(step, operator, answer);
                 for output in initiator.step(operator, &answer, &mut self.rng)? {
@@ -142,7 +142,11 @@ impl World {
             let report = initiator.report(created, self.now, &mut self.rng).unwrap();
             for operator in report.operators {
                 let server = self.servers.get_mut(&operator).unwrap();
-                let answer = server.step((self.now, HOME), (report.route, &report.body), &mut self.rng);
+                let answer = server.step(
+                    Arrival { now: self.now, home: HOME },
+                    (report.route, &report.body),
+                    &mut self.rng,
+                );
                 assert_eq!(answer, Ok(Vec::new()));
             }
         }

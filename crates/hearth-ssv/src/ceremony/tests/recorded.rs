@@ -31,7 +31,8 @@ fn answered(request: &SignedTransport, content: &impl Encode) -> Identifier {
 
 /// Answers to a step, which the operators at these positions signed.
 fn answers(
-    (ceremony, step): (&str, usize),
+    ceremony: &str,
+    step: usize,
     positions: std::ops::Range<usize>,
     identifier: &Identifier,
 ) -> Messages {
@@ -54,12 +55,13 @@ fn answers(
 fn combine(
     operators: &Operators,
     identifier: &Identifier,
-    (terms, key): (&Terms, &SharedKey),
+    terms: &Terms,
+    key: &SharedKey,
     results: &Messages,
 ) -> CreatedValidator {
     let check = |(operator, author): (OperatorId, &OperatorPublicKey)| {
         let result: OperatorResult = results[&operator].open(Kind::Output).unwrap();
-        (operator, result.check((operator, author), identifier, terms, key).unwrap())
+        (operator, result.check(operator, author, identifier, terms, key).unwrap())
     };
     let checked = operators.iter().map(check).collect();
     CreatedValidator::combine(operators, *identifier, terms, key, checked).unwrap()
@@ -71,13 +73,13 @@ fn answers_of_ssv_dkg_give_a_validator() {
     let init: Init = request.open(Kind::Init).unwrap();
     let identifier = answered(&request, &init);
     let terms =
-        Terms::read((init.owner, init.nonce), &init.withdrawal_credentials, init.amount, init.genesis).unwrap();
-    let exchanges = answers(("create", 0), 0..4, &identifier);
+        Terms::read(init.owner, init.nonce, &init.withdrawal_credentials, init.amount, init.genesis).unwrap();
+    let exchanges = answers("create", 0, 0..4, &identifier);
     let run = Run::new(&identifier, operators.set(), None, &exchanges).unwrap();
-    let deals = run.read(&answers(("create", 1), 0..4, &identifier)).unwrap();
-    let results = answers(("create", 2), 0..4, &identifier);
+    let deals = run.read(&answers("create", 1, 0..4, &identifier)).unwrap();
+    let results = answers("create", 2, 0..4, &identifier);
     let key = run.outcome(&deals).unwrap();
-    let created = combine(&operators, &identifier, (&terms, &key), &results);
+    let created = combine(&operators, &identifier, &terms, &key, &results);
     assert_eq!(created.key_shares.nonce(), OwnerNonce::after(3));
     open(&created, 0..4);
 }
@@ -89,10 +91,10 @@ fn answers_of_ssv_dkg_change_a_validator() {
     let (message, identifier) = (&messages[0], answered(&request, &messages[0]));
     let resign = &message.resign;
     let credentials = &resign.withdrawal_credentials;
-    let terms = Terms::read((resign.owner, resign.nonce), credentials, resign.amount, resign.genesis).unwrap();
+    let terms = Terms::read(resign.owner, resign.nonce, credentials, resign.amount, resign.genesis).unwrap();
     let existing = Proofs::new(message.proofs.to_vec()).check(&before, &terms.owner).unwrap();
-    let results = answers(("resign", 0), 0..4, &identifier);
-    let resigned = combine(&before, &identifier, (&terms, &existing), &results);
+    let results = answers("resign", 0, 0..4, &identifier);
+    let resigned = combine(&before, &identifier, &terms, &existing, &results);
     open(&resigned, 0..4);
 
     let (request, after) = (self::request("reshare"), operators(2..6));
@@ -100,13 +102,13 @@ fn answers_of_ssv_dkg_change_a_validator() {
     let (reshare, identifier) = (&messages[0].reshare, answered(&request, &messages[0]));
     let credentials = &reshare.withdrawal_credentials;
     let terms =
-        Terms::read((reshare.owner, reshare.nonce), credentials, reshare.amount, reshare.genesis).unwrap();
-    let exchanges = answers(("reshare", 0), 0..6, &identifier);
+        Terms::read(reshare.owner, reshare.nonce, credentials, reshare.amount, reshare.genesis).unwrap();
+    let exchanges = answers("reshare", 0, 0..6, &identifier);
     let run = Run::new(&identifier, after.set(), Some(existing), &exchanges).unwrap();
-    let deals = run.read(&answers(("reshare", 1), 0..6, &identifier)).unwrap();
-    let results = answers(("reshare", 2), 2..6, &identifier);
+    let deals = run.read(&answers("reshare", 1, 0..6, &identifier)).unwrap();
+    let results = answers("reshare", 2, 2..6, &identifier);
     let key = run.outcome(&deals).unwrap();
-    let reshared = combine(&after, &identifier, (&terms, &key), &results);
+    let reshared = combine(&after, &identifier, &terms, &key, &results);
     assert_eq!(reshared.key_shares.validator(), resigned.key_shares.validator());
     open(&reshared, 2..6);
 }
@@ -117,7 +119,7 @@ fn requests_of_ssv_dkg_are_answered() {
     for (ceremony, route) in [("create", Route::Init), ("resign", Route::Resign), ("reshare", Route::Reshare)] {
         let request = body(&RECORDED[ceremony]["request"]);
         let operator = world.servers.get_mut(&id(2)).unwrap();
-        let answer = operator.step((world.now, HOME), (route, &request), &mut world.rng);
+        let answer = operator.step(Arrival { now: world.now, home: HOME }, (route, &request), &mut world.rng);
         assert!(answer.is_ok(), "{ceremony}: {answer:?}");
     }
 }

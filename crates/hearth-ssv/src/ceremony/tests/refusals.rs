@@ -14,7 +14,11 @@ fn begin(world: &mut World) -> (Initiator, Request) {
 
 /// Answer of the first operator.
 fn ask(world: &mut World, route: Route, body: &[u8]) -> Result<Vec<u8>, Refusal> {
-    world.servers.get_mut(&id(0)).unwrap().step((world.now, HOME), (route, body), &mut world.rng)
+    world.servers.get_mut(&id(0)).unwrap().step(
+        Arrival { now: world.now, home: HOME },
+        (route, body),
+        &mut world.rng,
+    )
 }
 
 fn signed(message: Transport, world: &mut World) -> Vec<u8> {
@@ -70,7 +74,9 @@ fn operator_answers_each_step_once_and_in_time() {
     let mut next = Vec::new();
     for operator in request.operators {
         let server = world.servers.get_mut(&operator).unwrap();
-        let answer = server.step((world.now, HOME), (Route::Init, &request.body), &mut world.rng).unwrap();
+        let answer = server
+            .step(Arrival { now: world.now, home: HOME }, (Route::Init, &request.body), &mut world.rng)
+            .unwrap();
         next.extend(initiator.step(operator, &answer, &mut world.rng).unwrap());
         assert!(initiator.step(operator, &answer, &mut world.rng).unwrap().is_empty(), "a repeated answer");
     }
@@ -86,10 +92,13 @@ fn operator_answers_each_step_once_and_in_time() {
     assert_eq!(ask(&mut world, Route::Dkg, body), Err(Refusal::Unknown), "the ceremony is over");
 
     let second = world.servers.get_mut(&id(1)).unwrap();
-    assert!(second.step((world.now, HOME), (Route::Dkg, body), &mut world.rng).is_ok());
+    assert!(second.step(Arrival { now: world.now, home: HOME }, (Route::Dkg, body), &mut world.rng).is_ok());
     let late = world.now.saturating_add(60_000);
     let third = world.servers.get_mut(&id(2)).unwrap();
-    assert_eq!(third.step((late, HOME), (Route::Dkg, body), &mut world.rng), Err(Refusal::Unknown));
+    assert_eq!(
+        third.step(Arrival { now: late, home: HOME }, (Route::Dkg, body), &mut world.rng),
+        Err(Refusal::Unknown)
+    );
 }
 
 // Shows: ceremony-places
@@ -98,10 +107,12 @@ fn one_initiator_leaves_places_for_others() {
     let mut world = World::new(64);
     let operators = operators(0..4);
     let mut begin = |initiator: usize| {
-        let key = (private_key(initiator), Version::own());
+        let key = InitiatorIdentity { key: private_key(initiator), version: Version::own() };
         let (_, request) = Initiator::create(key, operators.clone(), terms(0), &mut world.rng).unwrap();
         let server = world.servers.get_mut(&id(0)).unwrap();
-        server.step((world.now, HOME), (Route::Init, &request.body), &mut world.rng).map(drop)
+        server
+            .step(Arrival { now: world.now, home: HOME }, (Route::Init, &request.body), &mut world.rng)
+            .map(drop)
     };
     let refused = (0..150).find_map(|_| begin(12).err());
     assert_eq!((refused, begin(11)), (Some(Refusal::Busy), Ok(())));
@@ -124,7 +135,7 @@ fn restarted_or_aborted_change_frees_its_places() {
     let mut begin = |home: u8, after_ms: u64, body: &[u8]| {
         let (now, home) = (world.now.saturating_add(after_ms), IpAddr::from([192, 0, 2, home]));
         let server = world.servers.get_mut(&id(1)).unwrap();
-        server.step((now, home), (Route::Reshare, body), &mut world.rng).map(drop)
+        server.step(Arrival { now, home }, (Route::Reshare, body), &mut world.rng).map(drop)
     };
     for attempt in [&first, &second, &third] {
         assert_eq!(begin(1, 0, attempt), Ok(()));
@@ -178,7 +189,7 @@ proptest! {
     ) {
         let mut operator = CeremonyOperator::new(id(0), private_key(0));
         let mut rng = ChaCha20Rng::seed_from_u64(1);
-        let _answer = operator.step((UnixMillis::new(1), HOME), (Route::ALL[route], &bytes), &mut rng);
+        let _answer = operator.step(Arrival { now: UnixMillis::new(1), home: HOME }, (Route::ALL[route], &bytes), &mut rng);
         let _proofs = Proofs::parse(&bytes);
     }
 }

@@ -103,7 +103,7 @@ fn wrong_share_names_its_dealer_and_is_used_by_no_operator() {
     });
     let dealings = four.run.read(&deals).unwrap();
     let share = |at: usize| {
-        let share = four.run.share((id(at), &four.keys[at]), Some(&four.polynomials[at]), &dealings);
+        let share = four.run.share(id(at), &four.keys[at], Some(&four.polynomials[at]), &dealings);
         share.map(|share| share.unwrap().public_key())
     };
     assert_eq!(share(0), Err(Violation { operator: id(2), rule: Rule::Share }));

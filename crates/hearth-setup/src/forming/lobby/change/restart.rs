@@ -45,7 +45,7 @@ impl Lobby {
         let (own, node) = OwnCluster::find(resources, kept.side.changed()).await.ok()??;
         let change = ChangeTask::of_member(own, &node, &kept.side);
         let mut lobby = if matches!(kept.side, Side::Participant(_)) {
-            Self::with_key(resources, folder, (kept, node))
+            Self::with_key(resources, folder, kept, node)
         } else {
             Self::of_kept(resources, folder, kept)
         }?;
