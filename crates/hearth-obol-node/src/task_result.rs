@@ -7,7 +7,7 @@ use hearth_history::chain_search::FoundAttestation;
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
 use hearth_slashing::{Activity, ImportError, PeerStatement};
-use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
+use hearth_types::{OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
 use crate::peer_history::VerifiedReply;

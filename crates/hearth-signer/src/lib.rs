@@ -16,11 +16,11 @@ mod files;
 pub mod folder;
 pub mod identity;
 mod keyring;
-pub mod keystore;
 mod seal;
 mod signer;
 
 pub use folder::Progress;
+pub use hearth_keystore as keystore;
 pub use hearth_types::{BlockHeader, DepositMessage, DomainError, NonSlashableMessage, ValidatorRegistration};
 pub use keyring::{Keyring, NonSlashableRefusal, UnknownValidator};
 pub use seal::{SealError, SealingKey, SealingKeyError, SealingSecret};

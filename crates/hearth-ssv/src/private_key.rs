@@ -3,7 +3,7 @@
 use std::fmt;
 
 use hearth_crypto::SecretKey;
-use hearth_signer::keystore::{Cost, KeystoreError, Password, SealedText, UnportablePassword, seal_text};
+use hearth_keystore::{Cost, KeystoreError, Password, SealedText, UnportablePassword, seal_text};
 use hearth_types::typed::bare;
 use rand::CryptoRng;
 use thiserror::Error;

@@ -1,7 +1,7 @@
 //! Operator keys in each form, and sets of operators.
 
 use hearth_crypto::SecretKey;
-use hearth_signer::keystore::{Cost, KeystoreError, Password};
+use hearth_keystore::{Cost, KeystoreError, Password};
 use hearth_ssv::{
     EncryptedShare, InvalidOperatorKey, InvalidOperatorSet, InvalidOperators, Operator, OperatorId,
     OperatorPrivateKey, OperatorPublicKey, OperatorSet, Operators, OwnerAddress, OwnerNonce, SealedKeyError,

@@ -1,7 +1,7 @@
 //! Files and keys that other programs of SSV Network published.
 
 use hearth_crypto::threshold::recombine_secret;
-use hearth_signer::keystore::Password;
+use hearth_keystore::Password;
 use hearth_ssv::keyshares::{KeysharesError, SharesError};
 use hearth_ssv::{KeysharesFile, OperatorPrivateKey};
 use hearth_testkit::{vector, vector_json};

@@ -26,7 +26,7 @@ pub use self::password::Password;
 pub use self::text::{SealedText, seal_text};
 
 /// Maximum file size. A keystore has about 800 bytes, the rest is room for long descriptions.
-pub(crate) const MOST_BYTES: usize = 64 << 10;
+pub const MOST_BYTES: usize = 64 << 10;
 
 /// Cost of trying one password, for the owner and for an attacker.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -142,7 +142,7 @@ impl Keystore {
     }
 
     /// Whether opening it needs hundreds of megabytes.
-    pub(crate) const fn is_memory_hard(&self) -> bool {
+    pub const fn is_memory_hard(&self) -> bool {
         self.kdf.is_memory_hard()
     }
 }
@@ -163,7 +163,7 @@ pub fn encrypt(
 }
 
 /// Random parts of one keystore.
-pub(crate) struct Randomness {
+pub struct Randomness {
     salt: [u8; 32],
     iv: [u8; 16],
     uuid: [u8; 16],
@@ -171,7 +171,7 @@ pub(crate) struct Randomness {
 
 impl Randomness {
     /// Draws all of them.
-    pub(crate) fn draw(rng: &mut impl CryptoRng) -> Self {
+    pub fn draw(rng: &mut impl CryptoRng) -> Self {
         let mut random = Self { salt: [0; 32], iv: [0; 16], uuid: [0; 16] };
         rng.fill_bytes(&mut random.salt);
         rng.fill_bytes(&mut random.iv);
@@ -181,7 +181,7 @@ impl Randomness {
 }
 
 /// [`encrypt`] for a portable password, with random parts that were drawn before.
-pub(crate) fn encrypt_with(secret: &SecretKey, password: &Password, cost: Cost, random: &Randomness) -> String {
+pub fn encrypt_with(secret: &SecretKey, password: &Password, cost: Cost, random: &Randomness) -> String {
     let kdf = Kdf::Pbkdf2 { rounds: cost.rounds(), salt: random.salt.to_vec() };
     let derived = kdf.derive(password.normalized());
     let mut ciphertext = *secret.to_bytes();
