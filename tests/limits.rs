@@ -157,9 +157,9 @@ fn every_protocol_and_local_service_is_on_the_page() {
 fn connections_from_outside_leave_open_files_for_signing() {
     let in_code = |constant: &str| Linked { text: "", constant: &format!("../../{constant}") }.in_code();
     let of_each_cluster = in_code("crates/hearth-p2p/src/config.rs#handshakes")
-        + in_code("crates/hearth-node/src/validator_api.rs#connections");
+        + in_code("crates/hearth-obol-node/src/validator_api.rs#connections");
     let held = of_each_cluster
-        + in_code("crates/hearth-node/src/metrics/page.rs#connections")
+        + in_code("crates/hearth-monitor/src/metrics/page.rs#connections")
         + in_code("crates/hearth-api/src/server.rs#MOST_CONNECTIONS");
     assert!(held < FEWEST_FILES, "{held}");
     for text in [format!("at most {held} connections"), format!("Each further cluster adds {of_each_cluster}.")]

@@ -21,7 +21,7 @@ jobs:
     runs-on: ${{ matrix.system }}
     steps:
       - uses: actions/checkout@v4
-      - run: cargo test --locked --package hearth-signer --package hearth-slashing --package hearth-cluster --package hearth-setup --package hearth-history --package hearth-node --package hearth-app
+      - run: cargo test --locked --package hearth-signer --package hearth-slashing --package hearth-cluster --package hearth-setup --package hearth-history --package hearth-keystore --package hearth-home --package hearth-runtime --package hearth-monitor --package hearth-ssv-owner --package hearth-obol-node --package hearth-node --package hearth-app
   linux:
     needs: tests
     strategy:

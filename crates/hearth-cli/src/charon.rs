@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
+use hearth_node::RunError;
 use hearth_setup::relay_learns;
 
 use crate::data_folder::{cluster_folder, imported_folder};
@@ -122,6 +123,7 @@ pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
     let ExportArguments { folder, data_dir, yes, verify } = *arguments;
     let data_dir = cluster_folder(imported_folder(data_dir.as_deref()))?;
     let (verify, installation) = (verify.for_own(&data_dir)?, installation());
+    hearth_monitor::lifetime::check_export(&data_dir).map_err(RunError::Unreadable)?;
     if !yes {
         confirm(&format!(
             "{} will have your key shares and their passwords in plain text. Anyone who can read it can sign in your place.\n\

@@ -13,6 +13,7 @@ use clap::{Args, Subcommand};
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{Change, ChangePlan, NewValidators, Removal, Role, cluster_words, plan_change};
 use hearth_home::folder::{CLUSTERS, node_above};
+use hearth_node::RunError;
 use hearth_setup::{
     CeremonyError, ChangeConfig, DkgResult, Planned, StopSignals, peers_in_change, renewal_step_words,
     run_change, step_words,
@@ -178,6 +179,7 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     logging::start(&log)?;
     let folder = cluster_folder(data_folder(data_dir.as_deref()))?;
     warn_after_sudo(&output_dir);
+    hearth_monitor::lifetime::check_export(&folder).map_err(RunError::Unreadable)?;
     let mut settings = Settings::load(&folder)?;
     let (plan, warnings) = plan_change(&folder, &change, &ceremony.verify.for_own(&folder)?)?;
     settings.peers = peers_in_change(&plan, &settings.peers);

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
-use hearth_monitor::recent_log::RecentLog;
+use hearth_monitor::recent_log::{PARTS_OF_COMPONENTS, RecentLog};
 use hearth_types::typed::bare;
 use tracing::Subscriber;
 use tracing::level_filters::LevelFilter;
@@ -82,7 +82,14 @@ fn filter(given: &str) -> anyhow::Result<EnvFilter> {
             _ => text.trim().to_owned(),
         }
     };
-    let text = given.split(',').map(directive).collect::<Vec<_>>().join(",");
+    let with_parts = |directive: String| {
+        let parts = PARTS_OF_COMPONENTS
+            .iter()
+            .filter_map(|(part, component)| Some(format!("{part}{}", directive.strip_prefix(component)?)));
+        let parts: Vec<String> = parts.collect();
+        std::iter::once(directive).chain(parts)
+    };
+    let text = given.split(',').map(directive).flat_map(with_parts).collect::<Vec<_>>().join(",");
     // Any other word would count as the name of a module, and nothing would be logged.
     let is_module = text.contains(['=', '_', ':', ',']) || ["hearth", "libp2p"].contains(&text.as_str());
     if !is_module && text.parse::<LevelFilter>().is_err() {
@@ -214,5 +221,14 @@ mod tests {
         File::options().write(true).open(&path).unwrap().set_len(3 * LARGE_BYTES).unwrap();
         LogFile::open(&path).unwrap().write_all(b"of an earlier version\n").unwrap();
         assert_eq!((size(&path), size(&old)), (Some(22), Some(3 * LARGE_BYTES)));
+    }
+
+    #[test]
+    fn filter_for_the_node_covers_all_its_crates() {
+        let directives = filter("warn,hearth_node::driver=debug").unwrap().to_string();
+        assert!(
+            directives.split(',').any(|directive| directive == "hearth_obol_node::driver=debug"),
+            "{directives}"
+        );
     }
 }

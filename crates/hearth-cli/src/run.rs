@@ -154,14 +154,19 @@ fn with_updates(
     if next == Next::RunAgain && !control.stop.is_cancelled() { run_again(&updates) } else { outcome }
 }
 
-/// Whether another process or the beacon nodes stopped the node. An older version would stop as well.
+/// Whether another process, the disk or the beacon nodes stopped the node. An older version would stop as well.
 fn is_of_surroundings(error: &anyhow::Error) -> bool {
     let Some(error) = error.downcast_ref::<RunError>() else { return false };
     matches!(
         error,
         RunError::Folder(FolderError::InUse(_))
-            | RunError::Obol(ObolError::KeyInUse(KeyGuardError::InUse { .. }) | ObolError::CopyRuns(_))
+            | RunError::Obol(
+                ObolError::KeyInUse(KeyGuardError::InUse { .. })
+                    | ObolError::CopyRuns(_)
+                    | ObolError::Unreadable(_)
+            )
             | RunError::Beacon(_)
+            | RunError::Unreadable(_)
     )
 }
 

@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_files::state::{
     AGREED_FEES, DESCRIPTIONS, EARLIER_FEES, FileKind, PREVIOUS, REPLACED, Role as FileRole, SWITCH_STEPS,
-    StateFile,
+    StateFile, check_needed,
 };
 use hearth_files::write::{parent, replace_private, sync_folder};
 use hearth_home::draft::{CopyError, Unwritable, copy_private};
@@ -314,6 +314,24 @@ impl StoredChange {
     }
 }
 
+/// Fails if a change may belong to the cluster with this lock, and cannot be read. It may show from which epoch the
+/// key shares must not sign.
+pub fn check_changes(home: &Path, lock: LockHash) -> io::Result<()> {
+    let changes = home.join(CHANGES);
+    let named = |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", changes.display()));
+    let entries = match std::fs::read_dir(&changes) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        entries => entries.map_err(named)?,
+    };
+    for entry in entries {
+        let change = entry.map_err(named)?.path();
+        if !change.is_file() && PreviousCluster::read(&change).is_none_or(|previous| previous.lock == lock) {
+            check_needed(&change)?;
+        }
+    }
+    Ok(())
+}
+
 /// Changes of this cluster: those that were set aside, oldest first, and then the latest one that waits.
 pub fn changes_of(folder: &Path, lock: LockHash) -> Vec<StoredChange> {
     let read = |change| StoredChange::read(change, |previous| previous.lock == lock);
@@ -431,8 +449,8 @@ pub(crate) fn copy_decisions(old: &Path, change: &Path, numbers: &[Option<u8>]) 
         copy_existing(&old.join(name), &change.join(name))?;
     }
     let (from, to) = (StateFile::raw(old, DESCRIPTIONS), StateFile::raw(change, DESCRIPTIONS));
-    let described =
-        from.read_bytes().map_err(|source| CopyError::Unreadable { path: from.path().to_owned(), source })?;
+    // They stay in the old folder, and no duty needs them.
+    let described = from.read_bytes().ok().flatten();
     let Some(described) = described.and_then(|described| renumber(&described, numbers)) else { return Ok(()) };
     to.write_bytes(&described).map_err(Unwritable::at(to.path())).map_err(CopyError::Unwritable)
 }

@@ -94,8 +94,8 @@ pub use export::{ExportError, Exported, export_charon};
 pub use formed::{Keystores, SaveError, check_room, holds, save};
 pub use generation::{
     LONGEST_SWITCH_MS, LostKeyShare, PreviousCluster, PreviousOperator, Replacement, StoredChange, changes_of,
-    confirmed_change, hide_lock, join_changed_cluster, joined_earlier, left_clusters, new_numbers,
-    previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
+    check_changes, confirmed_change, hide_lock, join_changed_cluster, joined_earlier, left_clusters,
+    new_numbers, previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};

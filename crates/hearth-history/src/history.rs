@@ -59,7 +59,7 @@ enum Job {
     /// Any other request. It contains its caller.
     Read(Read),
     Duties(DutiesRequest, oneshot::Sender<rusqlite::Result<DutiesReply>>),
-    History(HistoryRequest, u64, oneshot::Sender<rusqlite::Result<HistoryReply>>),
+    DutyHistory(HistoryRequest, u64, oneshot::Sender<rusqlite::Result<HistoryReply>>),
     Effectiveness(LockHash, u64, oneshot::Sender<rusqlite::Result<Effectiveness>>),
     Checked(LockHash, oneshot::Sender<rusqlite::Result<Option<Checked>>>),
     Nicknames(LockHash, oneshot::Sender<rusqlite::Result<Nicknames>>),
@@ -72,11 +72,11 @@ enum Job {
 ///
 /// Errors of requests: the queue is full, or the file cannot be read.
 #[derive(Clone)]
-pub struct History {
+pub struct DutyHistory {
     jobs: SyncSender<Job>,
 }
 
-impl History {
+impl DutyHistory {
     /// Opens the history of a data directory, or creates it. Returns its thread as well.
     ///
     /// Errors: the system cannot start the thread. If the file cannot be used, requests fail until it can.
@@ -195,7 +195,7 @@ impl History {
 
     /// Totals of a period.
     pub async fn history(&self, request: HistoryRequest, now_ms: u64) -> Result<HistoryReply, UiError> {
-        self.ask(|reply| Job::History(request, now_ms, reply)).await
+        self.ask(|reply| Job::DutyHistory(request, now_ms, reply)).await
     }
 
     /// Effectiveness of a cluster in the last day, week and month.
@@ -273,7 +273,7 @@ fn work(path: &Path, waiting: &Receiver<Job>) {
                 drop(reply.send(open.duties(&request)));
                 None
             }
-            Job::History(request, now_ms, reply) => {
+            Job::DutyHistory(request, now_ms, reply) => {
                 drop(reply.send(open.history(&request, now_ms)));
                 None
             }

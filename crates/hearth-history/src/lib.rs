@@ -13,5 +13,5 @@ pub mod chain_search;
 mod history;
 
 pub use history::{
-    BalanceUpdate, Balances, Checked, ClusterReplacement, History, HourCounts, Missing, Nicknames, Whose,
+    BalanceUpdate, Balances, Checked, ClusterReplacement, DutyHistory, HourCounts, Missing, Nicknames, Whose,
 };

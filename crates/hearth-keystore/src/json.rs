@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::ser::PrettyFormatter;
 
 use super::kdf::Kdf;
-use super::text::SealedText;
 use super::{Keystore, KeystoreError, MOST_BYTES, Randomness};
 
 /// Parses a keystore and checks the bounds of everything that [`Keystore::decrypt`] uses. Ignores unknown
@@ -29,24 +28,20 @@ pub(super) fn parse(json: &[u8]) -> Result<Keystore, KeystoreError> {
     })
 }
 
-/// Parses the `crypto` object of a keystore that contains a text.
-pub(super) fn parse_text(json: &[u8]) -> Result<SealedText, KeystoreError> {
+/// Parses the `crypto` object of a keystore alone.
+pub(super) fn parse_envelope(json: &[u8]) -> Result<Envelope, KeystoreError> {
     if json.len() > MOST_BYTES {
         return Err(KeystoreError::TooLarge { limit_bytes: MOST_BYTES });
     }
-    let crypto = serde_json::from_slice(json).map_err(|_| KeystoreError::Malformed { part: "JSON" })?;
-    let Envelope { kdf, checksum, iv, ciphertext } = envelope(crypto)?;
-    let ciphertext =
-        hex::decode(ciphertext).map_err(|_| KeystoreError::Malformed { part: "crypto.cipher.message" })?;
-    Ok(SealedText { kdf, checksum, iv, ciphertext })
+    envelope(serde_json::from_slice(json).map_err(|_| KeystoreError::Malformed { part: "JSON" })?)
 }
 
 /// Parameters of the encryption, and the ciphertext in hex.
-struct Envelope {
-    kdf: Kdf,
-    checksum: [u8; 32],
-    iv: [u8; 16],
-    ciphertext: String,
+pub(super) struct Envelope {
+    pub(super) kdf: Kdf,
+    pub(super) checksum: [u8; 32],
+    pub(super) iv: [u8; 16],
+    pub(super) ciphertext: String,
 }
 
 fn envelope(

@@ -12,10 +12,10 @@ use super::{Cost, KeystoreError, Password, Randomness, UnportablePassword, apply
 /// Parsed encrypted text, not yet opened. Its parameters are within the bounds of
 /// [`Keystore::parse`](super::Keystore::parse).
 pub struct SealedText {
-    pub(super) kdf: Kdf,
-    pub(super) checksum: [u8; 32],
-    pub(super) iv: [u8; 16],
-    pub(super) ciphertext: Vec<u8>,
+    kdf: Kdf,
+    checksum: [u8; 32],
+    iv: [u8; 16],
+    ciphertext: Vec<u8>,
 }
 
 impl SealedText {
@@ -23,7 +23,10 @@ impl SealedText {
     ///
     /// Errors: as [`Keystore::parse`](super::Keystore::parse).
     pub fn parse(json: &[u8]) -> Result<Self, KeystoreError> {
-        json::parse_text(json)
+        let json::Envelope { kdf, checksum, iv, ciphertext } = json::parse_envelope(json)?;
+        let ciphertext =
+            hex::decode(ciphertext).map_err(|_| KeystoreError::Malformed { part: "crypto.cipher.message" })?;
+        Ok(Self { kdf, checksum, iv, ciphertext })
     }
 
     /// Opens the text. Blocks for as long as the key derivation takes.

@@ -7,7 +7,7 @@ use hearth_api::diversity::{DiversityReply, DiversityRequest, OfflineTogether, W
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::history::Period;
 use hearth_api::view::{ClusterView, NodeView};
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_home::clock::day;
 use hearth_status::{offline_together, offline_without, typed_parts, what_if, with_other_part};
 use hearth_text::text;
@@ -19,7 +19,7 @@ pub struct Known<'a> {
     /// View of the node.
     pub view: &'a NodeView,
     /// `None`: it cannot be opened.
-    pub history: Option<&'a History>,
+    pub history: Option<&'a DutyHistory>,
     /// Times of live drills. An operator signed nothing in them on purpose, so their duties do not count.
     pub drills: &'a [Range<u64>],
 }
@@ -166,7 +166,7 @@ mod tests {
         let seat = |number| OperatorStatus { number, me: number == 1, ..OperatorStatus::default() };
         let cluster = ClusterView { seats: (1..=4).map(seat).collect(), ..cluster_view() };
         let folder = tempfile::tempdir().unwrap();
-        let (history, _thread) = History::open(folder.path()).unwrap();
+        let (history, _thread) = DutyHistory::open(folder.path()).unwrap();
         // Operator 4 signed nothing in two of them.
         for (due_ms, signers) in [(1, vec![1, 2, 3, 4]), (2, vec![1, 2, 3]), (3, vec![1, 2, 3])] {
             history.keep(DutyRecord {

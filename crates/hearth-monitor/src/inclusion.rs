@@ -17,7 +17,7 @@ use hearth_history::chain_search::{
     BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found,
     FoundAttestation, PastSearch, Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
 };
-use hearth_history::{History, Whose};
+use hearth_history::{DutyHistory, Whose};
 use hearth_home::clock;
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, UnixMillis, ValidatorIndex};
 use tokio::sync::{mpsc, watch};
@@ -86,7 +86,7 @@ pub struct ResultReceivers {
     /// The clusters, which check the attestations.
     pub clusters: ClusterReceivers,
     /// Results of past duties. `None`: it cannot be opened.
-    pub history: Option<History>,
+    pub history: Option<DutyHistory>,
 }
 
 impl ResultReceivers {

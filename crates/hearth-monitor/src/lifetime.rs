@@ -20,7 +20,7 @@ use tokio::task::JoinHandle;
 
 use crate::local_time;
 pub use record::Record;
-pub use stopped::{StopReason, allow_start, record_export, stop_reason};
+pub use stopped::{StopReason, allow_start, check_export, record_export, stop_reason};
 
 /// Time between two entries of a running node.
 const EVERY: Duration = Duration::from_secs(60);

@@ -18,6 +18,14 @@ use tracing_subscriber::Layer;
 use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::LookupSpan;
 
+/// Crates whose lines belong to the component of another one, in the log and in its filters.
+pub const PARTS_OF_COMPONENTS: [(&str, &str); 5] = [
+    ("hearth_monitor", "hearth_node"),
+    ("hearth_obol_node", "hearth_node"),
+    ("hearth_runtime", "hearth_node"),
+    ("hearth_ssv_owner", "hearth_node"),
+    ("hearth_home", "hearth_cluster"),
+];
 /// Memory for the lines. The oldest ones make room.
 const MOST_BYTES: usize = 1 << 20;
 /// Memory that a line takes in addition to its texts.
@@ -102,6 +110,8 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for RecentLog {
         }
         let target = text.target.as_deref().unwrap_or(event.metadata().target());
         let part = target.split("::").next().unwrap_or_default();
+        let part =
+            PARTS_OF_COMPONENTS.iter().find(|(name, _)| *name == part).map_or(part, |(_, component)| component);
         self.push(LogLine {
             number: 0,
             at_ms: clock::now().get(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_runtime::TaskMonitor;
 use hearth_types::ChainSpec;
 
@@ -24,7 +24,7 @@ pub struct Services {
     /// Status view of the node.
     pub view: Watcher,
     /// Results of past duties. `None`: the history cannot be opened.
-    pub history: Option<History>,
+    pub history: Option<DutyHistory>,
     /// Finds a past duty, also without the history.
     pub duties: DutyFinder,
     /// Ends the node if a task of the runner ends or hangs.

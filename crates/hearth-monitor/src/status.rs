@@ -33,7 +33,7 @@ use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView};
 use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::DutyEvent;
 use hearth_history::chain_search::DutyQuery;
-use hearth_history::{BalanceUpdate, History, Whose};
+use hearth_history::{BalanceUpdate, DutyHistory, Whose};
 use hearth_home::clock;
 use hearth_runtime::{Mailbox, TaskMonitor, join_within};
 use hearth_status::{Machine, Publisher, checks, judge, restart_time};
@@ -85,7 +85,7 @@ pub struct StatusView {
     task: JoinHandle<()>,
     alert_store: AlertStore,
     /// `None`: it cannot be opened.
-    history: Option<(History, std::thread::JoinHandle<()>)>,
+    history: Option<(DutyHistory, std::thread::JoinHandle<()>)>,
 }
 
 impl StatusView {
@@ -116,7 +116,7 @@ impl StatusView {
             ..NodeView::default()
         };
         let publisher = Publisher::new(judge(view.clone()));
-        let history = History::open(folder).map_err(|error| {
+        let history = DutyHistory::open(folder).map_err(|error| {
             tracing::warn!(%error, "cannot open the history, duties continue");
         });
         let history = history.ok();
@@ -139,7 +139,7 @@ impl StatusView {
     }
 
     /// Results of past duties. `None`: the history cannot be opened.
-    pub fn history(&self) -> Option<History> {
+    pub fn history(&self) -> Option<DutyHistory> {
         self.history.as_ref().map(|(history, _)| history.clone())
     }
 
@@ -165,7 +165,7 @@ impl StatusView {
 /// Task that owns the status view.
 struct StatusTask {
     events: StatusSender,
-    history: Option<History>,
+    history: Option<DutyHistory>,
     add_up_at: Instant,
     view: NodeView,
     /// State of each cluster in the view.

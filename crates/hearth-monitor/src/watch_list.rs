@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::performance::{MOST_WATCHED, WatchReply, WatchRequest};
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_text::text;
 use hearth_types::ValidatorIndex;
@@ -23,7 +23,7 @@ pub struct WatchList(Arc<Shared>);
 
 struct Shared {
     /// `None`: the history cannot be opened.
-    history: Option<History>,
+    history: Option<DutyHistory>,
     /// Held from a change until subscribers have it, so that no earlier list replaces a later one.
     turn: Mutex<()>,
     validators: watch::Sender<Vec<ValidatorIndex>>,
@@ -31,7 +31,7 @@ struct Shared {
 
 impl WatchList {
     /// Loads the list in a task.
-    pub fn load(history: Option<History>) -> Self {
+    pub fn load(history: Option<DutyHistory>) -> Self {
         let shared = Shared { history, turn: Mutex::new(()), validators: watch::Sender::new(Vec::new()) };
         let list = Self(Arc::new(shared));
         let loading = list.clone();
@@ -75,7 +75,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let indexes = |all: &[u64]| all.iter().copied().map(ValidatorIndex::new).collect::<Vec<_>>();
         let add = |all: &[u64]| WatchRequest { add: indexes(all), remove: Vec::new() };
-        let (history, thread) = History::open(folder.path()).unwrap();
+        let (history, thread) = DutyHistory::open(folder.path()).unwrap();
         let list = WatchList::load(Some(history.clone()));
         let watched = list.subscribe();
         assert_eq!(list.change(add(&[9, 7])).await.unwrap().validators.len(), 2);

@@ -58,7 +58,7 @@ use hearth_api::slashing::{
 use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
 use hearth_api::updates::{UpdateRequest, UpdatesView};
 use hearth_api::view::NodeView;
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_monitor::channels::ChannelsHandle;
 use hearth_monitor::checks::Measure;
@@ -86,7 +86,7 @@ use crate::updates::{UpdatesHandle, settings_may_change};
 pub(crate) struct ApiHandler {
     pub(crate) publisher: Publisher,
     pub(crate) questions: Mailbox<Question>,
-    pub(crate) history: Option<History>,
+    pub(crate) history: Option<DutyHistory>,
     pub(crate) past_duties: DutyFinder,
     pub(crate) watch_list: WatchList,
     pub(crate) clusters: ClusterHandles,
@@ -110,7 +110,7 @@ impl ApiHandler {
     }
 
     /// Results of past duties. Errors: the history cannot be opened.
-    fn past_duties(&self) -> Result<&History, UiError> {
+    fn past_duties(&self) -> Result<&DutyHistory, UiError> {
         let absent = || UiError::because(ErrorCode::NotReady, text!("node.noHistory"));
         self.history.as_ref().ok_or_else(absent)
     }
@@ -488,19 +488,19 @@ impl Handler for ApiHandler {
     }
 
     async fn slashing(&self, request: SlashingRequest) -> Result<SlashingReply, UiError> {
-        self.clusters.running(request.cluster)?.record.slashing().await
+        self.clusters.running(request.cluster)?.signing_history.slashing().await
     }
 
     async fn slashing_export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
-        self.clusters.running(request.cluster)?.record.export(request).await
+        self.clusters.running(request.cluster)?.signing_history.export(request).await
     }
 
     async fn slashing_import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
-        self.clusters.running(request.cluster)?.record.import(request).await
+        self.clusters.running(request.cluster)?.signing_history.import(request).await
     }
 
     async fn resume(&self, request: ResumeRequest) -> Result<ResumeReply, UiError> {
-        self.clusters.running(request.cluster)?.record.resume().await
+        self.clusters.running(request.cluster)?.signing_history.resume().await
     }
 
     async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {

@@ -8,6 +8,7 @@ use std::path::Path;
 
 use hearth_beacon::NodeStatus;
 use hearth_files::state::{CHAIN, StateFile};
+use hearth_files::write::replace_private;
 use hearth_signer_process::Chain;
 use hearth_types::{ChainSpec, Deadlines, GloasDeadlines, Preset};
 use serde::{Deserialize, Serialize};
@@ -50,14 +51,16 @@ impl KnownChain {
         if self.spec.as_ref() == Some(spec) {
             return;
         }
-        let file = self.file.clone();
+        let path = self.file.path().to_owned();
         let stored = StoredChain {
             chain: Chain::from(spec),
             preset: spec.preset,
             deadlines: spec.deadlines,
             gloas_deadlines: spec.gloas_deadlines,
         };
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || file.write(&stored)).await {
+        // Also replaces an unreadable file, because the beacon node has just sent all of its content.
+        let write = move || replace_private(&path, &serde_json::to_vec(&stored)?);
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(write).await {
             // The next start waits for a beacon node.
             tracing::debug!(%error, file = %CHAIN, "cannot store the chain");
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
-use hearth_history::{ClusterReplacement, History};
+use hearth_history::{ClusterReplacement, DutyHistory};
 use hearth_monitor::Services;
 use hearth_monitor::channels::{AlertDispatcher, ChannelsHandle};
 use hearth_monitor::checks::MachineMonitor;
@@ -184,7 +184,7 @@ impl StatusService {
     }
 
     /// Results of past duties. `None`: the history cannot be opened.
-    pub(crate) fn history(&self) -> Option<History> {
+    pub(crate) fn history(&self) -> Option<DutyHistory> {
         self.view.history()
     }
 

@@ -23,7 +23,7 @@ use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
 use hearth_beacon::BeaconNodes;
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
@@ -143,7 +143,7 @@ pub(crate) struct CoordinatedCluster {
     pub(crate) notes: watch::Receiver<OperatorNotes>,
     pub(crate) view: Watcher,
     /// `None`: it cannot be opened.
-    pub(crate) history: Option<History>,
+    pub(crate) history: Option<DutyHistory>,
     pub(crate) events: ClusterStatusSender,
     pub(crate) metrics: Metrics,
 }

@@ -18,7 +18,7 @@ use hearth_api::publish::Watcher;
 use hearth_api::text::plain;
 use hearth_api::view::NodeView;
 use hearth_duties::Cluster;
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
@@ -56,7 +56,7 @@ pub struct CharterHandle {
     reports: ReportFolder,
     peers: PeerProtocolsHandle,
     /// `None`: it cannot be opened.
-    history: Option<History>,
+    history: Option<DutyHistory>,
     changed: Notify,
 }
 
@@ -67,7 +67,7 @@ impl CharterHandle {
         cluster: &Cluster,
         spec: &ChainSpec,
         peers: PeerProtocolsHandle,
-        history: Option<History>,
+        history: Option<DutyHistory>,
     ) -> Self {
         let threshold = u8::try_from(cluster.threshold.count()).unwrap_or(u8::MAX);
         let size = ClusterSize {

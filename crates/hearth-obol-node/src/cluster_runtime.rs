@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use hearth_api::view::StartStep;
 use hearth_cluster::settings::Settings;
-use hearth_cluster::{ClusterMember, KeyGuard, PreviousCluster, Replacement};
+use hearth_cluster::{ClusterMember, KeyGuard, PreviousCluster, Replacement, check_changes};
 use hearth_crypto::PublicKey;
 use hearth_duties::Cluster;
 use hearth_files::state::check_needed;
 use hearth_home::Installation;
-use hearth_home::folder::{CHANGES, DataFolder, folders_in};
+use hearth_home::folder::DataFolder;
 use hearth_monitor::status::{Membership, StatusEvent, StatusSender};
 use hearth_p2p::PeerConfig;
 use hearth_runtime::DriverError;
@@ -54,12 +54,8 @@ impl OpenCluster {
         let (of_node, place) = (of_node.clone(), signer.clone());
         let opened = run_blocking(move || {
             let installation = Arc::clone(&place.installation);
-            // A change shows from which epoch these key shares must not sign.
-            let changes = folders_in(&home.path().join(CHANGES)).into_iter().filter(|change| change.is_dir());
-            changes
-                .chain([path.clone()])
-                .try_for_each(|it| check_needed(&it))
-                .map_err(ObolError::Unreadable)?;
+            check_needed(&path).map_err(ObolError::Unreadable)?;
+            let node = home.path().to_owned();
             refuse_replaced(&path, Replacement::in_folder(&path))?;
             let (folder, settings, of_node) = if path == home.path() {
                 (home, of_node, None)
@@ -73,6 +69,7 @@ impl OpenCluster {
             settings.validator_api()?;
             warn_of_unused_token(&path, &settings, of_node.as_ref());
             let member = ClusterMember::without_shares(&folder, &settings.verify_options(), warn)?;
+            check_changes(&node, member.lock_hash).map_err(ObolError::Unreadable)?;
             let share = member.cluster.me.share();
             refuse_replaced(&path, Replacement::on_computer(&installation, member.lock_hash, share))?;
             PreviousCluster::of_running(&path).map_err(|source| ObolError::System {

@@ -27,8 +27,8 @@ use hearth_types::{ChainSpec, DomainError, LockHash, NonSlashableMessage, Valida
 use thiserror::Error;
 use tokio::sync::oneshot;
 
+use crate::quiet_time::until_quiet;
 use crate::signing::{FreeRequest, Work};
-use crate::signing_history::until_quiet;
 
 /// Access of one cluster to the service.
 pub struct ObolApi {

@@ -15,8 +15,8 @@ use hearth_home::Installation;
 use hearth_runtime::{DriverError, join_within};
 use hearth_signer::{NonSlashableMessage, Signer};
 use hearth_signer_process::{
-    Check, Confinement, Decision, DutyMessages, EndEpoch, EpochEnd, HexBytes, Message, OpenHistory,
-    OpenedRecord, Permit, Refusal, Request, Sign, SignFree, SignerError, SignerHandle, SignerProcess,
+    Check, Confinement, Decision, DutyMessages, EndEpoch, EpochEnd, HexBytes, HistoryAtStart, Message,
+    OpenHistory, Permit, Refusal, Request, Sign, SignFree, SignerError, SignerHandle, SignerProcess,
     SignerState, check, sign,
 };
 use hearth_text::text;
@@ -241,11 +241,11 @@ impl SigningThread {
         &self,
         request: OpenHistory,
         mut cluster: SigningCluster,
-    ) -> Result<Result<OpenedRecord, String>, DriverError> {
+    ) -> Result<Result<HistoryAtStart, String>, DriverError> {
         let (reply, answer) = oneshot::channel();
         let work = Work::of(move |connection| {
             let opened = connection.signer.call(request)?;
-            if let Ok(OpenedRecord { history, damaged, restored, .. }) = &opened {
+            if let Ok(HistoryAtStart { history, damaged, restored, .. }) = &opened {
                 if let Some((kept, detail)) = damaged {
                     tracing::error!(%kept, detail, "signing history damaged, starting a new one");
                 }

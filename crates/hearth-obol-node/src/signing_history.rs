@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use hearth_api::commands::ResumeReply;
 use hearth_api::error::{ErrorCode, UiError};
@@ -17,14 +16,15 @@ use hearth_home::clock;
 use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
 use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
 use hearth_text::text;
-use hearth_types::{ChainSpec, UnixMillis};
+use hearth_types::ChainSpec;
 use tokio::sync::{Mutex, mpsc, oneshot};
 
+use crate::quiet_time::until_quiet;
 use crate::signing::Work;
 use crate::task_result::{GateEvent, TaskResult};
 
 /// Sends requests of the owner to the signer.
-pub struct RecordHandle {
+pub struct SigningHistoryHandle {
     /// Weak, so that requests do not keep the signer alive.
     thread: WeakMailbox<Work>,
     /// Event loop, which receives decisions of the owner.
@@ -37,7 +37,7 @@ pub struct RecordHandle {
     turn: Mutex<()>,
 }
 
-impl RecordHandle {
+impl SigningHistoryHandle {
     pub(crate) fn new(
         thread: mpsc::WeakSender<Work>,
         driver: mpsc::Sender<TaskResult>,
@@ -109,75 +109,9 @@ impl RecordHandle {
     }
 }
 
-/// Waits until no duty is due.
-pub(crate) async fn until_quiet(spec: &ChainSpec) {
-    loop {
-        let wait = quiet_from(spec, clock::now());
-        if wait.is_zero() {
-            return;
-        }
-        tokio::time::sleep(wait).await;
-    }
-}
-
-/// Whether no duty is due.
-pub(crate) fn is_quiet(spec: &ChainSpec, now: UnixMillis) -> bool {
-    quiet_from(spec, now).is_zero()
-}
-
-/// Time until a peer's query is answered: after the attestations of this slot, if they are signed about now.
-/// The peer waits longer.
-pub(crate) fn reply_delay(spec: &ChainSpec, now: UnixMillis) -> Duration {
-    let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
-    reply_delay_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
-}
-
-/// Attestations are due after a third of the slot, and from Gloas on after a quarter.
-fn reply_delay_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
-    let (from, to) = (slot_ms / 4, slot_ms / 2);
-    Duration::from_millis(if (from..to).contains(&into_slot_ms) { to - into_slot_ms } else { 0 })
-}
-
-/// Time until no duty is due. Before genesis there is none.
-fn quiet_from(spec: &ChainSpec, now: UnixMillis) -> Duration {
-    let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
-    quiet_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
-}
-
-/// Time until the quiet part of a slot. It is the second half, after the attestation is signed, without the
-/// last twelfth, so that the work ends before the next duty.
-fn quiet_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
-    let (from, to) = (slot_ms / 2, slot_ms - slot_ms / 12);
-    Duration::from_millis(match into_slot_ms {
-        early if early < from => from - early,
-        quiet if quiet < to => 0,
-        late => slot_ms.saturating_sub(late) + from,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn history_is_accessed_late_in_a_slot_but_not_at_its_end() {
-        for (into_ms, wait_ms) in
-            [(0, 6_000), (5_999, 1), (6_000, 0), (10_999, 0), (11_000, 7_000), (11_999, 6_001)]
-        {
-            assert_eq!(quiet_in(into_ms, 12_000), Duration::from_millis(wait_ms), "{into_ms} ms into the slot");
-        }
-    }
-
-    #[test]
-    fn peers_get_no_reply_while_attestations_are_signed() {
-        for (into_ms, wait_ms) in
-            [(0, 0), (2_999, 0), (3_000, 3_000), (4_000, 2_000), (5_999, 1), (6_000, 0), (11_999, 0)]
-        {
-            let delay = reply_delay_in(into_ms, 12_000);
-            assert_eq!(delay, Duration::from_millis(wait_ms), "{into_ms} ms into the slot");
-            assert!(delay < hearth_p2p::Timing::default().responder, "the peer still waits");
-        }
-    }
 
     #[tokio::test(start_paused = true)]
     async fn requests_reach_the_signing_thread_without_keeping_it_alive() {
@@ -204,7 +138,7 @@ mod tests {
         .unwrap();
         let cluster = crate::signing::SigningCluster { results, marker, spec: Arc::clone(&spec) };
         let thread = crate::signing::SigningThread::of(signer, folder.path(), cluster).unwrap();
-        let handle = RecordHandle::new(
+        let handle = SigningHistoryHandle::new(
             thread.others(),
             driver,
             folder.path().join("slashing.sqlite"),

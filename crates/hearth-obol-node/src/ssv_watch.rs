@@ -18,8 +18,8 @@ use hearth_types::{ChainSpec, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
+use crate::quiet_time::until_quiet;
 use crate::signing::Work;
-use crate::signing_history::until_quiet;
 use crate::task_result::{GateEvent, TaskResult};
 
 /// File in the cluster's folder with the events so far.

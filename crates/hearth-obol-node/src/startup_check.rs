@@ -15,7 +15,7 @@ use hearth_slashing::{
 use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis};
 
 use crate::peer_history::question_since;
-use crate::signing_history::is_quiet;
+use crate::quiet_time::is_quiet;
 
 /// Time between two checks, also while the node signs.
 pub const POLL_MS: u64 = 500;

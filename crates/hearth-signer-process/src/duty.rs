@@ -71,7 +71,7 @@ impl Perform for Permit {
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
-        Ok(permit(signer.record(), spec, self.0))
+        Ok(permit(signer.history(), spec, self.0))
     }
 }
 
@@ -110,7 +110,7 @@ pub fn sign(
         Ok(votes) => votes,
         Err(unknown) => return vec![Err(unknown.into()); messages.len()],
     };
-    store_decision(signer.record(), decision);
+    store_decision(signer.history(), decision);
     let mut votes = if votes.is_empty() { Vec::new() } else { signer.sign_attestations(&votes) }.into_iter();
     let sign = |(validator, message): &(ValidatorPubkey, Message)| match message {
         Message::Vote(_) => Ok(votes.next().ok_or(UnknownValidator(*validator))??),

@@ -131,8 +131,8 @@ impl Perform for EndEpoch {
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
         let before = EpochStart::of(spec, self.0.saturating_sub(RETENTION_EPOCHS));
-        let error = signer.record().prune(before).err().map(|error| error.to_string());
-        Ok(EpochEnd { newest_target: signer.record().newest_target(), error })
+        let error = signer.history().prune(before).err().map(|error| error.to_string());
+        Ok(EpochEnd { newest_target: signer.history().newest_target(), error })
     }
 }
 
@@ -141,7 +141,7 @@ impl Perform for CloseGap {
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         let (signer, spec) = signer.signer()?;
-        let record = signer.record();
+        let record = signer.history();
         let start = EpochStart::of(spec, self.update.fence.epoch);
         let closed = self.agreed.iter().try_for_each(|agreed| record.close(agreed));
         let ended = closed.and_then(|()| record.raise_fence(&self.validators, self.update, start));
@@ -153,7 +153,7 @@ impl Perform for RecoverSignatures {
     type Reply = Result<Option<Epoch>, ImportError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let record = signer.record()?;
+        let record = signer.history()?;
         let recovered = record.recover_signatures(&self.signed, self.now);
         let closed = self.agreed.map_or(Ok(()), |agreed| record.close(&agreed));
         Ok(recovered.and_then(|forgotten| closed.map(|()| forgotten)))
@@ -164,7 +164,7 @@ impl Perform for Resume {
     type Reply = Result<StillStopped, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let record = signer.record()?;
+        let record = signer.history()?;
         let resumed = record.resume(self.slashed);
         Ok(resumed.map(|()| StillStopped {
             validators: record.stopped().clone(),
@@ -177,7 +177,7 @@ impl Perform for SeeOnChain {
     type Reply = Result<NewlyStopped, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let record = signer.record()?;
+        let record = signer.history()?;
         let stopped = record.see_on_chain(&self.0);
         Ok(stopped.map(|validators| NewlyStopped { validators, all: record.stopped().clone() }))
     }
@@ -187,7 +187,7 @@ impl Perform for SetRegistered {
     type Reply = Result<NewlyStopped, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let record = signer.record()?;
+        let record = signer.history()?;
         let stopped = record.set_registered(self.0);
         Ok(stopped.map(|validators| NewlyStopped { validators, all: record.stopped().clone() }))
     }
@@ -197,7 +197,7 @@ impl Perform for ReadPeerHistory {
     type Reply = Result<PeerHistory, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(read_peer_history(signer.record()?, self))
+        Ok(read_peer_history(signer.history()?, self))
     }
 }
 
@@ -217,7 +217,7 @@ impl Perform for StorePeerSignatures {
     type Reply = Result<(), StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let record = signer.record()?;
+        let record = signer.history()?;
         // An error of one duty does not affect the others.
         let mut stored = Ok(());
         for (duty, proofs) in self.0 {
@@ -233,7 +233,7 @@ impl Perform for Summarize {
     type Reply = Result<BTreeMap<ValidatorPubkey, Overview>, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(signer.record()?.overview())
+        Ok(signer.history()?.overview())
     }
 }
 
@@ -241,7 +241,7 @@ impl Perform for Export {
     type Reply = Result<Interchange, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(signer.record()?.export(if self.complete { Form::Complete } else { Form::Minimal }))
+        Ok(signer.history()?.export(if self.complete { Form::Complete } else { Form::Minimal }))
     }
 }
 
@@ -249,6 +249,6 @@ impl Perform for Import {
     type Reply = Result<ImportSummary, ImportError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(signer.record()?.import_watermarks(&self.file, self.confirmed))
+        Ok(signer.history()?.import_watermarks(&self.file, self.confirmed))
     }
 }

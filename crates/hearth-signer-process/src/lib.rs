@@ -35,7 +35,7 @@ pub use history::{
     RecoverSignatures, Resume, SeeOnChain, SetRegistered, StillStopped, StorePeerSignatures, Summarize,
     read_peer_history,
 };
-pub use open_history::{Chain, OpenHistory, OpenedRecord, Registrations};
+pub use open_history::{Chain, HistoryAtStart, OpenHistory, Registrations};
 pub use perform::Perform;
 pub use pipe::{HexBytes, SignerError, receive, send, send_json};
 pub use process::{Running, SignerHandle, SignerProcess, separate};

@@ -86,7 +86,7 @@ pub struct OpenHistory {
 
 /// State of an opened signing history.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct OpenedRecord {
+pub struct HistoryAtStart {
     /// Possible gap, and the new marker.
     pub history: OpenedHistory,
     /// Last slot with a stored decision of the cluster.
@@ -102,7 +102,7 @@ pub struct OpenedRecord {
 }
 
 impl Perform for OpenHistory {
-    type Reply = Result<OpenedRecord, String>;
+    type Reply = Result<HistoryAtStart, String>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         if signer.is_open() {
@@ -136,7 +136,7 @@ fn register(record: &mut SlashingDb, registered: Registrations) -> Result<(), St
 
 /// Opens the signing history of the cluster in `folder`, or creates it. Renames a damaged one and creates a new
 /// one, which is safe because the node then waits before it signs.
-fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, OpenedRecord), OpenError> {
+fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, HistoryAtStart), OpenError> {
     let OpenHistory { chain, marker, epoch, now, registered, knows_previous } = request;
     let (chain, marker) = (chain.genesis_validators_root, marker.as_ref());
     let path = &folder.join(SIGNING_HISTORY);
@@ -162,7 +162,7 @@ fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, Open
     register(&mut record, registered)?;
     let (last_agreed, stopped) = (record.last_agreed()?, record.stopped().clone());
     let knows_registered = record.knows_registered();
-    Ok((record, OpenedRecord { history, last_agreed, stopped, knows_registered, damaged, restored }))
+    Ok((record, HistoryAtStart { history, last_agreed, stopped, knows_registered, damaged, restored }))
 }
 
 /// Renames a damaged database and its log. The database first, because after a power cut in between, a log

@@ -181,7 +181,7 @@ mod tests {
             let (sent, is_closed) = replies(&mut signer, bytes);
             assert!(sent == greeting && !is_closed, "seed {seed}: {}", String::from_utf8_lossy(&sent));
         }
-        assert!(signer.record().unwrap().overview().unwrap().is_empty(), "nothing is stored");
+        assert!(signer.history().unwrap().overview().unwrap().is_empty(), "nothing is stored");
     }
 
     // Shows: signer-pipe

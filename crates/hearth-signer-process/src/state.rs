@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use hearth_home::Installation;
-use hearth_signer::{Keyring, NonSlashableMessage, Signer};
+use hearth_signer::{Keyring, NonSlashableMessage, Signer, UnknownValidator};
 use hearth_slashing::SlashingDb;
 use hearth_types::{ChainSpec, Root, ValidatorPubkey};
 
@@ -65,7 +65,7 @@ impl SignerState {
     /// Leaves the whole signing history in its one file.
     pub(crate) fn close(&mut self) {
         if let Some(OpenSigner { mut signer, .. }) = self.open.take() {
-            signer.record().empty_log();
+            signer.history().empty_log();
         }
     }
 
@@ -74,10 +74,10 @@ impl SignerState {
         self.planned.get_or_insert_with(|| credentials.collect());
     }
 
-    /// Refuses a deposit for other withdrawal credentials than the planned ones.
+    /// Refuses a deposit for other withdrawal credentials than the planned ones. Without key shares, there is no plan.
     pub(crate) fn check_deposit(&self, message: &NonSlashableMessage) -> Result<(), Refusal> {
         let NonSlashableMessage::Deposit(deposit) = message else { return Ok(()) };
-        let planned = self.planned.as_ref().and_then(|planned| planned.get(&deposit.pubkey));
+        let planned = self.planned.as_ref().ok_or(UnknownValidator(deposit.pubkey))?.get(&deposit.pubkey);
         if planned == Some(&Root::new(deposit.withdrawal_credentials)) { Ok(()) } else { Err(Refusal::Deposit) }
     }
 
@@ -90,7 +90,7 @@ impl SignerState {
         Ok((signer, &*spec))
     }
 
-    pub(crate) fn record(&mut self) -> Result<&mut SlashingDb, SignerError> {
-        Ok(self.signer()?.0.record())
+    pub(crate) fn history(&mut self) -> Result<&mut SlashingDb, SignerError> {
+        Ok(self.signer()?.0.history())
     }
 }

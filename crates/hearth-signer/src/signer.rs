@@ -45,7 +45,7 @@ impl Signer {
     }
 
     /// The signing history, for export and import.
-    pub const fn record(&mut self) -> &mut SlashingDb {
+    pub const fn history(&mut self) -> &mut SlashingDb {
         &mut self.history
     }
 

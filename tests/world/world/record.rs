@@ -53,7 +53,7 @@ impl Record {
         let mut copy = Self::new(&self.spec, &self.shares);
         let mut mark = None;
         for (at, entry) in self.written.iter().filter(|(at, _)| *at < moment).cloned() {
-            let record = copy.signer.record();
+            let record = copy.signer.history();
             match &entry {
                 Entry::Opened(epoch) => {
                     mark = Some(record.open_history(mark.as_ref(), *epoch).expect(WRITABLE).mark);
@@ -71,14 +71,14 @@ impl Record {
             copy.written.push((at, entry));
         }
         if let Some(mark) = &mut mark {
-            mark.signed = copy.signer.record().newest_target();
+            mark.signed = copy.signer.history().newest_target();
         }
         (copy, mark)
     }
 
     /// Database, for queries and for entries that earlier copies do not need.
     pub(super) fn db(&mut self) -> &mut SlashingDb {
-        self.signer.record()
+        self.signer.history()
     }
 
     pub(super) fn open_history(

@@ -220,3 +220,17 @@ fn unusable_description_of_the_old_cluster_is_not_a_missing_one() {
     std::fs::remove_file(&path).and_then(|()| std::fs::create_dir(&path)).unwrap();
     assert!(read().is_err(), "it is unreadable");
 }
+
+#[test]
+fn unreadable_change_stops_the_start_unless_it_is_known_to_be_of_another_cluster() {
+    let (home, ours) = (tempfile::tempdir().unwrap(), LockHash::new([1; 32]));
+    check_changes(home.path(), ours).unwrap();
+    let change = home.path().join(CHANGES).join("new");
+    std::fs::create_dir_all(change.join(SWITCH_STEPS)).unwrap();
+    std::fs::write(home.path().join(CHANGES).join(".DS_Store"), "").unwrap();
+    assert!(check_changes(home.path(), ours).unwrap_err().to_string().contains("switch.signed"));
+    let Node { previous, .. } = node();
+    previous.write(&change).unwrap();
+    assert!(check_changes(home.path(), previous.lock).is_err());
+    check_changes(home.path(), LockHash::new([0xab; 32])).unwrap();
+}

@@ -8,7 +8,7 @@ use hearth_api::performance::VoteSums;
 use hearth_types::LockHash;
 use rusqlite::params;
 
-use super::History;
+use super::DutyHistory;
 use super::compared::Whose;
 use super::store::{Store, clamp, number};
 
@@ -23,7 +23,7 @@ pub struct HourCounts {
     pub votes: VoteSums,
 }
 
-impl History {
+impl DutyHistory {
     /// Counts of a cluster for each hour since 1970 that has any.
     pub async fn hours(
         &self,

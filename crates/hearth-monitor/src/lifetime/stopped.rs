@@ -1,8 +1,10 @@
 //! Stops by the owner, for programs that handle a node while it does not run.
 
+use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use hearth_files::state::check_needed;
 use hearth_home::folder::{DataFolder, FolderError, node_above};
 
 use super::{Lifetime, Record};
@@ -23,6 +25,11 @@ pub enum StopReason {
 /// Why only the owner may start the node of a data directory. `None`: the app and the service may, too.
 pub fn stop_reason(folder: &Path) -> Option<StopReason> {
     Lifetime::of(folder).with(|record| record.stop_reason())
+}
+
+/// Fails if [`record_export`] could not keep the node from starting, because its record is unreadable. Blocks.
+pub fn check_export(folder: &Path) -> io::Result<()> {
+    check_needed(node_above(folder).as_deref().unwrap_or(folder))
 }
 
 /// Records that the key shares of a stopped node were exported to another program. Blocks.
@@ -81,5 +88,13 @@ mod tests {
         allow_start(&node);
         record_export(&node);
         assert_eq!(stop_reason(&node), Some(StopReason::Export));
+    }
+
+    #[test]
+    fn export_is_refused_while_it_cannot_be_recorded() {
+        let folder = tempfile::tempdir().unwrap();
+        check_export(folder.path()).unwrap();
+        std::fs::create_dir(folder.path().join("lifetime.json")).unwrap();
+        assert!(check_export(folder.path()).unwrap_err().to_string().contains("lifetime.json"));
     }
 }

@@ -4,7 +4,7 @@ use hearth_api::checks::Measured;
 use hearth_api::commands::DutiesRequest;
 use hearth_api::duty::DutyRecord;
 use hearth_api::publish::Watcher;
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_runtime::Mailbox;
 use hearth_types::{Duty, DutyKind, LockHash};
 
@@ -14,14 +14,14 @@ use super::question::Question;
 #[derive(Clone)]
 pub struct DutyFinder {
     /// `None`: the history cannot be opened. Then only the latest duties are known.
-    history: Option<History>,
+    history: Option<DutyHistory>,
     questions: Mailbox<Question>,
     view: Watcher,
 }
 
 impl DutyFinder {
     /// Finder that asks the history, or else the status task.
-    pub const fn new(history: Option<History>, questions: Mailbox<Question>, view: Watcher) -> Self {
+    pub const fn new(history: Option<DutyHistory>, questions: Mailbox<Question>, view: Watcher) -> Self {
         Self { history, questions, view }
     }
 

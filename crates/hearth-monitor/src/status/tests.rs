@@ -61,11 +61,11 @@ struct TestNode {
 }
 
 impl TestNode {
-    fn new(history: Option<History>, beacons: Vec<NodeStatus>) -> Self {
+    fn new(history: Option<DutyHistory>, beacons: Vec<NodeStatus>) -> Self {
         Self::start(tempfile::tempdir().unwrap(), history, beacons)
     }
 
-    fn start(folder: tempfile::TempDir, history: Option<History>, beacons: Vec<NodeStatus>) -> Self {
+    fn start(folder: tempfile::TempDir, history: Option<DutyHistory>, beacons: Vec<NodeStatus>) -> Self {
         let (events, received) = StatusSender::new();
         let alert_store = AlertStore::of(folder.path());
         let (channel_state, watched) = watch::channel(ChannelState::default());
@@ -161,7 +161,7 @@ impl TestNode {
 #[tokio::test]
 async fn night_of_sleep_is_one_alert_and_lowers_effectiveness() {
     let folder = tempfile::tempdir().unwrap();
-    let (history, thread) = History::open(folder.path()).unwrap();
+    let (history, thread) = DutyHistory::open(folder.path()).unwrap();
     let mut node = TestNode::new(Some(history.clone()), vec![beacon("http://127.0.0.1:1")]);
     node.simulate(10 * SLOTS..16 * HOUR, true);
     assert_eq!(node.raised, [""; 0]);
@@ -193,7 +193,7 @@ async fn night_of_sleep_is_one_alert_and_lowers_effectiveness() {
 #[tokio::test]
 async fn new_earnings_are_shown_at_once() {
     let folder = tempfile::tempdir().unwrap();
-    let (history, thread) = History::open(folder.path()).unwrap();
+    let (history, thread) = DutyHistory::open(folder.path()).unwrap();
     let mut node = TestNode::new(Some(history.clone()), vec![beacon("http://127.0.0.1:1")]);
     let at = |epoch: u64| epoch * SLOTS * SLOT_MS;
     for (from, to, earned) in [(10, 10, None), (10, 11, Some(16_000_000))] {

@@ -68,7 +68,7 @@ impl Runner for ObolRunner {
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let (id, Self { cluster, node, commands }) = (self.cluster.id(), *self);
         Box::pin(async move {
-            let (running, handles) = cluster.start(services, node).await?;
+            let (running, handles) = Box::pin(cluster.start(services, node)).await?;
             commands.set_running(id, handles);
             Ok(Duties { listener: running.listener(), work: Box::pin(running.run(stop)) })
         })

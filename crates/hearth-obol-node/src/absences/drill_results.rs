@@ -7,7 +7,7 @@ use hearth_api::drill::{DrillEnd, DrillFigures, DrillKind, DrillReport, DrillRes
 use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::view::ClusterView;
 use hearth_duties::DrillEnd as End;
-use hearth_history::History;
+use hearth_history::DutyHistory;
 use hearth_obol::absence::AbsenceId;
 use hearth_obol::wire::drill_note::DutyFigures;
 use hearth_text::text;
@@ -16,7 +16,7 @@ use hearth_types::{DutyKind, LockHash, OperatorIndex};
 use crate::peer_protocols::ReportedDrill;
 
 /// Attestation duties of a cluster from a time on, oldest first. None if the history cannot be read.
-pub(super) async fn attestations(history: &History, cluster: LockHash, from_ms: u64) -> Vec<DutyRecord> {
+pub(super) async fn attestations(history: &DutyHistory, cluster: LockHash, from_ms: u64) -> Vec<DutyRecord> {
     let is_wanted = move |duty: &DutyRecord| duty.kind == DutyKind::Attester && duty.due_ms >= from_ms;
     let duties = history.read_duties(cluster, from_ms, move |duties| duties.filter(is_wanted).collect());
     duties.await.unwrap_or_default()
@@ -152,7 +152,7 @@ mod tests {
     #[tokio::test]
     async fn only_attestations_of_the_cluster_from_the_given_time_on_are_read() {
         let folder = tempfile::tempdir().unwrap();
-        let (history, _thread) = History::open(folder.path()).unwrap();
+        let (history, _thread) = DutyHistory::open(folder.path()).unwrap();
         let other = LockHash::new([2; 32]);
         for record in [
             duty(4, Some(1), 1),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hearth_api::charter::{BudgetStatus, VoteBudget};
 use hearth_api::error::UiError;
 use hearth_api::performance::VoteSums;
-use hearth_history::{History, HourCounts};
+use hearth_history::{DutyHistory, HourCounts};
 use hearth_monitor::metrics::Metrics;
 use hearth_obol::charter::{Budget, Charters, VoteTotals, monthly_report};
 use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
@@ -25,7 +25,7 @@ impl CharterHandle {
     /// charter.
     pub(super) async fn report_observations(
         &self,
-        history: &History,
+        history: &DutyHistory,
         notes: &[ExportedNote],
         since: UnixMillis,
         now: UnixMillis,
@@ -239,7 +239,7 @@ mod tests {
     async fn recorded_month_gives_its_report() {
         const EPOCH_MS: u64 = 384_000;
         let folder = tempfile::tempdir().unwrap();
-        let (history, _thread) = History::open(folder.path()).unwrap();
+        let (history, _thread) = DutyHistory::open(folder.path()).unwrap();
         let (id, month) = (LockHash::new([7; 32]), Month::of(hour(0)));
         let cluster =
             ClusterSize { id, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: EPOCH_MS };

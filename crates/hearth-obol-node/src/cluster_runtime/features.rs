@@ -26,14 +26,14 @@ use crate::obol_api::ObolApi;
 use crate::peer_protocols::{PeerProtocols, PeerProtocolsHandle};
 use crate::registration_watch::RegistrationWatch;
 use crate::signing::Work;
-use crate::signing_history::RecordHandle;
+use crate::signing_history::SigningHistoryHandle;
 use crate::ssv_watch::{REMOVAL, SsvWatch};
 use crate::task_result::TaskResult;
 
 /// Handles of a running cluster.
 pub struct RunningHandles {
     /// Signing history.
-    pub record: RecordHandle,
+    pub signing_history: SigningHistoryHandle,
     /// Voluntary exits.
     pub exits: ExitHandle,
     /// Facts that the other operators see.
@@ -103,7 +103,13 @@ impl Features<'_> {
             absence: self.absences(),
             obol_api: self.obol_api(signed_exits),
             descriptions: DescriptionsHandle::new(path, cluster.operators, events.clone()),
-            record: RecordHandle::new(self.signing, self.driver, folder.slashing(), keys, spec),
+            signing_history: SigningHistoryHandle::new(
+                self.signing,
+                self.driver,
+                folder.slashing(),
+                keys,
+                spec,
+            ),
             peer_protocols: self.peers,
             exits,
             disclosure,

@@ -15,8 +15,8 @@ use super::Driver;
 use crate::peer_history::{
     HistoryVerifier, VerifiedReply, proofs_to_store, read_answer, read_question, write_answer,
 };
+use crate::quiet_time::reply_delay;
 use crate::signing::Work;
-use crate::signing_history::reply_delay;
 use crate::task_result::{HistoryEvent, TaskResult};
 
 impl Driver {

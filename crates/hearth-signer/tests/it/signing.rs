@@ -292,7 +292,7 @@ fn validator_without_a_share_leaves_no_signing_history() {
     let mut signer = Signer::new(keyring(1), record());
     let votes = [(validator(0), vote(2, 5, 1)), (validator(7), vote(2, 5, 1))];
     assert!(signer.sign_attestations(&votes)[1].is_err());
-    let exported = signer.record().export(hearth_slashing::Form::Complete).unwrap();
+    let exported = signer.history().export(hearth_slashing::Form::Complete).unwrap();
     let exported = serde_json::to_string(&exported).unwrap();
     assert!(exported.contains(&validator(0).to_string()));
     assert!(!exported.contains(&validator(7).to_string()));

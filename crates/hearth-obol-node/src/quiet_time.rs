@@ -1,0 +1,77 @@
+//! Part of a slot in which the signer has time for other work than duties.
+
+use std::time::Duration;
+
+use hearth_home::clock;
+use hearth_types::{ChainSpec, UnixMillis};
+
+/// Waits until no duty is due.
+pub(crate) async fn until_quiet(spec: &ChainSpec) {
+    loop {
+        let wait = quiet_from(spec, clock::now());
+        if wait.is_zero() {
+            return;
+        }
+        tokio::time::sleep(wait).await;
+    }
+}
+
+/// Whether no duty is due.
+pub(crate) fn is_quiet(spec: &ChainSpec, now: UnixMillis) -> bool {
+    quiet_from(spec, now).is_zero()
+}
+
+/// Time until a peer's query is answered: after the attestations of this slot, if they are signed about now.
+/// The peer waits longer.
+pub(crate) fn reply_delay(spec: &ChainSpec, now: UnixMillis) -> Duration {
+    let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
+    reply_delay_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
+}
+
+/// Attestations are due after a third of the slot, and from Gloas on after a quarter.
+fn reply_delay_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
+    let (from, to) = (slot_ms / 4, slot_ms / 2);
+    Duration::from_millis(if (from..to).contains(&into_slot_ms) { to - into_slot_ms } else { 0 })
+}
+
+/// Time until no duty is due. Before genesis there is none.
+fn quiet_from(spec: &ChainSpec, now: UnixMillis) -> Duration {
+    let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
+    quiet_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
+}
+
+/// Time until the quiet part of a slot. It is the second half, after the attestation is signed, without the
+/// last twelfth, so that the work ends before the next duty.
+fn quiet_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
+    let (from, to) = (slot_ms / 2, slot_ms - slot_ms / 12);
+    Duration::from_millis(match into_slot_ms {
+        early if early < from => from - early,
+        quiet if quiet < to => 0,
+        late => slot_ms.saturating_sub(late) + from,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn history_is_accessed_late_in_a_slot_but_not_at_its_end() {
+        for (into_ms, wait_ms) in
+            [(0, 6_000), (5_999, 1), (6_000, 0), (10_999, 0), (11_000, 7_000), (11_999, 6_001)]
+        {
+            assert_eq!(quiet_in(into_ms, 12_000), Duration::from_millis(wait_ms), "{into_ms} ms into the slot");
+        }
+    }
+
+    #[test]
+    fn peers_get_no_reply_while_attestations_are_signed() {
+        for (into_ms, wait_ms) in
+            [(0, 0), (2_999, 0), (3_000, 3_000), (4_000, 2_000), (5_999, 1), (6_000, 0), (11_999, 0)]
+        {
+            let delay = reply_delay_in(into_ms, 12_000);
+            assert_eq!(delay, Duration::from_millis(wait_ms), "{into_ms} ms into the slot");
+            assert!(delay < hearth_p2p::Timing::default().responder, "the peer still waits");
+        }
+    }
+}
