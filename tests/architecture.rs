@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
 
@@ -16,12 +17,13 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-qbft", &["types"]),
     ("hearth-duties", &["types", "crypto", "qbft"]),
     ("hearth-slashing", &["types", "text", "crypto", "files"]),
-    ("hearth-signer", &["types", "crypto", "files", "slashing"]),
+    ("hearth-keystore", &["crypto", "files"]),
+    ("hearth-signer", &["crypto", "files", "keystore", "slashing", "types"]),
     // The signer uses it.
     ("hearth-home", &["types", "text", "files", "slashing", "signer"]),
-    ("hearth-runtime", &["text", "files", "api", "home"]),
+    ("hearth-runtime", &["api", "files", "home", "text"]),
     // No network and no messages of other operators.
-    ("hearth-signer-process", &["types", "text", "crypto", "slashing", "signer", "home", "api", "cluster"]),
+    ("hearth-signer-process", &["crypto", "home", "signer", "slashing", "text", "types"]),
     ("hearth-dkg", &["types", "crypto"]),
     ("hearth-obol", &["types", "text", "crypto", "qbft", "dkg", "duties"]),
     ("hearth-lobby", &["types", "text", "crypto", "obol"]),
@@ -31,15 +33,14 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-status", &["types", "api", "text"]),
     ("hearth-channels", &["api", "text"]),
     ("hearth-history", &["types", "text", "beacon", "api", "status"]),
-    // Operators keep their keys in the format of keystores, which the signer reads and writes. Their key
-    // ceremonies have the deals of Pedersen.
-    ("hearth-ssv", &["types", "files", "crypto", "signer", "dkg"]),
+    // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
+    ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),
     ("hearth-ssv-client", &["types", "ssv"]),
     (
         "hearth-cluster",
         &[
-            "types", "text", "files", "crypto", "duties", "slashing", "signer", "home", "obol", "beacon",
-            "api", "ssv",
+            "api", "beacon", "crypto", "duties", "files", "home", "obol", "signer", "slashing", "ssv", "text",
+            "types",
         ],
     ),
     (
@@ -49,53 +50,108 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "runtime", "cluster",
         ],
     ),
+    // Knows no protocol.
+    (
+        "hearth-monitor",
+        &[
+            "api", "beacon", "channels", "crypto", "duties", "files", "history", "home", "runtime", "slashing",
+            "status", "text", "types",
+        ],
+    ),
+    (
+        "hearth-ssv-owner",
+        &[
+            "api",
+            "beacon",
+            "cluster",
+            "crypto",
+            "duties",
+            "files",
+            "home",
+            "monitor",
+            "obol",
+            "p2p",
+            "runtime",
+            "setup",
+            "signer",
+            "signer-process",
+            "slashing",
+            "ssv",
+            "ssv-client",
+            "status",
+            "text",
+            "types",
+        ],
+    ),
+    (
+        "hearth-obol-node",
+        &[
+            "api",
+            "beacon",
+            "channels",
+            "cluster",
+            "crypto",
+            "duties",
+            "files",
+            "history",
+            "home",
+            "monitor",
+            "obol",
+            "p2p",
+            "runtime",
+            "setup",
+            "signer",
+            "signer-process",
+            "slashing",
+            "ssv",
+            "ssv-owner",
+            "status",
+            "text",
+            "types",
+        ],
+    ),
     (
         "hearth-node",
         &[
-            "types",
-            "text",
-            "files",
-            "crypto",
-            "duties",
-            "slashing",
-            "signer",
-            "signer-process",
-            "obol",
-            "p2p",
-            "beacon",
             "api",
-            "status",
-            "channels",
+            "beacon",
+            "cluster",
+            "duties",
+            "files",
             "history",
             "home",
+            "monitor",
+            "obol",
+            "obol-node",
+            "p2p",
             "runtime",
-            "cluster",
             "setup",
-            "ssv",
-            "ssv-client",
+            "signer",
+            "signer-process",
+            "ssv-owner",
+            "status",
+            "text",
+            "types",
             "update",
         ],
     ),
-    (
-        "hearth-sim",
-        &[
-            "types", "crypto", "qbft", "duties", "slashing", "signer", "obol", "p2p", "beacon", "api",
-            "cluster", "node",
-        ],
-    ),
+    ("hearth-sim", &["cluster", "crypto", "duties", "obol", "obol-node", "p2p", "signer", "types"]),
     (
         "hearth-cli",
         &[
-            "types",
-            "files",
             "api",
-            "home",
             "cluster",
+            "files",
+            "home",
+            "monitor",
+            "node",
+            "obol-node",
             "setup",
             "signer-process",
-            "node",
             "sim",
             "ssv-client",
+            "ssv-owner",
+            "types",
             "update",
         ],
     ),
@@ -104,27 +160,29 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     // Only for tests.
     ("hearth-testkit", &["types", "api"]),
     ("hearth-soak", &[]),
+    ("hearth-world", &["crypto", "duties", "obol", "obol-node", "qbft", "signer", "sim", "slashing", "types"]),
     (
         "hearth-fuzz",
         &[
-            "types",
-            "files",
-            "crypto",
-            "signer",
-            "signer-process",
-            "slashing",
-            "dkg",
-            "duties",
-            "obol",
-            "lobby",
-            "p2p",
+            "api",
             "beacon",
             "channels",
-            "api",
             "cluster",
+            "crypto",
+            "dkg",
+            "duties",
+            "files",
+            "lobby",
+            "monitor",
+            "obol-node",
+            "obol",
+            "p2p",
             "setup",
-            "node",
+            "signer-process",
+            "signer",
+            "slashing",
             "ssv",
+            "types",
             "update",
         ],
     ),
@@ -151,7 +209,7 @@ const HOMES: &[(&str, &[&str])] = &[
     ("clap", &["hearth-cli", "xtask"]),
     ("keyring", &["hearth-cli"]),
     ("ratatui", &["hearth-cli"]),
-    ("prometheus-client", &["hearth-node"]),
+    ("prometheus-client", &["hearth-monitor"]),
     ("libfuzzer-sys", &["hearth-fuzz"]),
     ("tauri", &["hearth-app"]),
     ("ts-rs", &[]),
@@ -167,18 +225,13 @@ const PURE: &[&str] = &[
     "hearth-duties",
     "hearth-obol",
     "hearth-lobby",
-    "hearth-status",
     "hearth-ssv",
+    "hearth-keystore",
+    "hearth-status",
 ];
 /// Crates whose functions block. An async runtime would call them from its tasks.
-const BLOCKING: &[&str] = &[
-    "hearth-files",
-    "hearth-slashing",
-    "hearth-signer",
-    "hearth-home",
-    "hearth-signer-process",
-    "hearth-cluster",
-];
+const BLOCKING: &[&str] =
+    &["hearth-files", "hearth-slashing", "hearth-signer", "hearth-home", "hearth-signer-process"];
 /// Crates that choose messages to sign, and sign them.
 const SIGNING: &[&str] = &["hearth-qbft", "hearth-duties", "hearth-slashing", "hearth-signer"];
 /// Paths by which code reaches notes of operators: their exchange, their kinds, and what is made from them.
@@ -187,6 +240,8 @@ const NOTES: &[&str] =
 /// Ways to the workflow and to the signer.
 const TO_SIGN: &[&str] =
     &["TaskResult::Input", "Effect::Input", "Effect::Prove", "Effect::Restart", "SignRequest"];
+/// Async runtimes, and clients and servers for a network.
+const NETWORK: &[&str] = &["tokio", "futures", "libp2p", "reqwest", "axum", "hyper"];
 const IMPURE: &[&str] = &["tokio", "futures", "rusqlite", "libp2p", "reqwest", "axum", "hyper", "getrandom"];
 
 fn workspace() -> Metadata {
@@ -231,7 +286,7 @@ fn drawn() -> BTreeMap<String, BTreeSet<String>> {
 #[test]
 fn drawing_has_only_real_dependencies_and_a_path_for_each() {
     let (workspace, drawn) = (workspace(), drawn());
-    let of_tests = ["hearth-tests", "hearth-testkit", "hearth-soak", "hearth-fuzz"];
+    let of_tests = ["hearth-tests", "hearth-testkit", "hearth-soak", "hearth-fuzz", "hearth-world"];
     let is_drawn = |name: &String| name.starts_with("hearth-") && !of_tests.contains(&name.as_str());
     for package in workspace.workspace_packages().into_iter().filter(|package| is_drawn(&package.name)) {
         let real: BTreeSet<String> = shipped(package).into_iter().filter(is_drawn).collect();
@@ -305,40 +360,51 @@ fn steps_of_a_runbook_run_nothing_by_themselves() {
 /// signed message.
 #[test]
 fn notes_of_operators_have_no_way_to_signed_messages() {
-    let metadata = workspace();
-    let packages = metadata.workspace_packages();
-    let packages: BTreeMap<&str, BTreeSet<String>> =
-        packages.into_iter().map(|package| (package.name.as_str(), shipped(package))).collect();
-    for name in SIGNING {
-        let (mut known, mut open) = (BTreeSet::new(), vec![(*name).to_owned()]);
-        while let Some(next) = open.pop() {
-            let depends = packages.get(next.as_str()).into_iter().flatten().cloned();
-            if known.insert(next) {
-                open.extend(depends);
-            }
-        }
-        assert!(!known.contains("hearth-obol"), "{name} can read notes");
-    }
     let crates = hearth_tests::workspace().join("crates");
     let has = |source: &str, names: &[&str]| names.iter().any(|name| source.contains(name));
     for file in sources(&crates.join("hearth-signer-process/src")) {
         let source = std::fs::read_to_string(&file).expect("a source file");
         assert!(!has(&source, NOTES), "{} reads notes", file.display());
     }
-    for file in sources(&crates.join("hearth-node/src")) {
+    for file in sources(&crates.join("hearth-obol-node/src")) {
         let source = std::fs::read_to_string(&file).expect("a source file");
         // The event loop stores proofs of notes that contradict each other.
-        let is_event_loop = file.ends_with("hearth-node/src/driver.rs");
+        let is_event_loop = file.ends_with("hearth-obol-node/src/driver.rs");
         let leads_to_signing = has(&source, NOTES) && has(&source, TO_SIGN);
         assert!(is_event_loop || !leads_to_signing, "{} has notes and a way to the workflow", file.display());
     }
 }
 
+/// All packages in a build of this one.
+fn closure(name: &str) -> BTreeSet<String> {
+    let mut tree = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    tree.args(["tree", "--offline", "--edges", "normal", "--prefix", "none", "--package", name]);
+    let output = tree.current_dir(hearth_tests::workspace()).output().expect("cargo starts");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8_lossy(&output.stdout);
+    lines.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
+}
+
 #[test]
-fn blocking_crates_have_no_async_runtime() {
-    for package in workspace().workspace_packages() {
-        let blocks = BLOCKING.contains(&package.name.as_str());
-        assert!(!blocks || !shipped(package).contains("tokio"), "{} must not depend on tokio", package.name);
+fn forbidden_packages_are_not_reached_through_others() {
+    // The types of the status view come from the crate that also has the socket.
+    let pure = PURE
+        .iter()
+        .filter(|name| **name != "hearth-status")
+        .map(|name| (*name, [NETWORK, &["rusqlite"]].concat()));
+    let of_obol: &[&str] = &["hearth-obol", "hearth-cluster"];
+    let blocking = BLOCKING.iter().map(|name| (*name, [NETWORK, of_obol, &["hearth-api"]].concat()));
+    let signing = SIGNING.iter().map(|name| (*name, of_obol.to_vec()));
+    let neutral =
+        ["hearth-monitor", "hearth-runtime"].map(|name| (name, [of_obol, &["hearth-ssv", "libp2p"]].concat()));
+    let others = [
+        ("hearth-app", vec!["hearth-crypto", "hearth-keystore"]),
+        ("hearth-cli", vec!["hearth-world", "hearth-testkit"]),
+    ];
+    for (name, forbidden) in pure.chain(blocking).chain(signing).chain(neutral).chain(others) {
+        let closure = closure(name);
+        let reached: Vec<&str> = forbidden.into_iter().filter(|package| closure.contains(*package)).collect();
+        assert!(closure.contains(name) && reached.is_empty(), "{name} reaches {reached:?}");
     }
 }
 

@@ -7,6 +7,7 @@
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of a test fail as tests do")]
 
 mod desktop;
+mod second_runner;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
