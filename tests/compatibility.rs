@@ -14,6 +14,8 @@ mod charon_ceremony;
 mod folder;
 #[path = "compatibility/later_messages.rs"]
 mod later_messages;
+#[path = "compatibility/later_record.rs"]
+mod later_record;
 #[path = "compatibility/messages.rs"]
 mod messages;
 #[path = "compatibility/metrics.rs"]
@@ -151,6 +153,8 @@ fn sample(placeholder: &str) -> &'static str {
         "HEX" => "0x00000042",
         "SECONDS" => "60",
         "SLOT_MS" => "3000",
+        "PART=NAME" => "country=PT",
+        "DATE" => "2026-11-01",
         "ADDRESS" => "0x000000000000000000000000000000000000dEaD",
         "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "HOURS" | "KIND" | "LOG_LEVEL" | "NAME"
         | "NETWORK" | "NICKNAME" | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
@@ -170,7 +174,10 @@ fn described(help: &str, name: &str) -> Option<String> {
 
 #[test]
 fn each_recorded_command_and_option_is_accepted() {
-    let text = text_of("options.txt");
+    accepts_commands(&text_of("options.txt"));
+}
+
+fn accepts_commands(text: &str) {
     let mut commands = BTreeMap::<&str, Vec<Argument<'_>>>::new();
     for argument in text.lines().map(Argument::read) {
         commands.entry(argument.command).or_default().push(argument);
@@ -210,13 +217,16 @@ fn each_recorded_command_and_option_is_accepted() {
 
 #[test]
 fn each_recorded_setting_is_read() {
+    reads_settings(&text_of("settings.toml"));
+}
+
+fn reads_settings(text: &str) {
     let folder = tempfile::tempdir().unwrap();
     let load = |text: &str| {
         fs::write(folder.path().join("settings.toml"), text).unwrap();
         Settings::load(folder.path()).unwrap()
     };
-    let text = text_of("settings.toml");
-    let all = load(&text);
+    let all = load(text);
     for line in text.lines() {
         let without: String =
             text.lines().filter(|other| *other != line).map(|line| format!("{line}\n")).collect();
@@ -265,7 +275,10 @@ fn rewritten_reply(command: &str, reply: &Value) -> Value {
 
 #[test]
 fn each_recorded_message_of_the_local_socket_is_understood_and_keeps_its_fields() {
-    let text = text_of("api.jsonl");
+    understands_messages(&text_of("api.jsonl"));
+}
+
+fn understands_messages(text: &str) {
     let messages: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let mut called = BTreeMap::new();
     for (at, message) in messages.iter().enumerate() {
