@@ -54,8 +54,10 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
     prepare::check(prepare::Need::Everything)?;
     let parts = if part.is_empty() { Part::value_variants() } else { part };
     let mut runner = Runner::new(2 + parts.len());
-    runner
-        .step("Building hearth as it is released", cargo(["build", "--release", "--package", "hearth-cli"]))?;
+    runner.step(
+        "Building hearth as it is released",
+        cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
+    )?;
     runner.step("Building the test", cargo(["build", "--workspace", "--test", "realchain"]))?;
     for part in parts {
         let test = cargo([
