@@ -156,8 +156,8 @@ fn sample(placeholder: &str) -> &'static str {
         "PART=NAME" => "country=PT",
         "DATE" => "2026-11-01",
         "ADDRESS" => "0x000000000000000000000000000000000000dEaD",
-        "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "HOURS" | "KIND" | "LOG_LEVEL" | "NAME"
-        | "NETWORK" | "NICKNAME" | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
+        "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "KIND" | "LOG_LEVEL" | "NAME" | "NETWORK"
+        | "NICKNAME" | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
         _ => "4",
     }
 }

@@ -86,6 +86,24 @@ fn chain(folder: &Path, slot: u64) -> SharedChain {
     SharedChain::new(Chain::new(spec, keys))
 }
 
+/// Whether a duty has all values of a stored one.
+fn has_values(old: &Value, new: &Value) -> bool {
+    let same = |field: &str| old.get(field).is_none_or(|value| *value == new[field]);
+    ["slot", "kind", "due_ms", "leader", "signers"].into_iter().all(same) && lost(old, new, "duty").is_none()
+}
+
+/// Duty of a row. Done ones can have a short form: due time, validators, stages, leader, round and signers.
+fn duty(slot: i64, record: Value) -> Value {
+    let Value::Array(short) = record else { return record };
+    serde_json::json!({
+        "slot": slot.to_string(),
+        "due_ms": short[0],
+        "trace": { "fetched_ms": short[2][0], "sent_ms": short[2][4] },
+        "leader": short[3],
+        "signers": short[5],
+    })
+}
+
 /// Moves the duty history to the last hours, because a node forgets duties after a month. Returns its duties, and the
 /// numbers of done and missed ones, and the last slot.
 fn renewed_history(folder: &Path) -> (Vec<Value>, [u64; 3]) {
@@ -95,9 +113,9 @@ fn renewed_history(folder: &Path) -> (Vec<Value>, [u64; 3]) {
     for table in ["duties", "validators", "operators", "hours"] {
         history.execute(&format!("UPDATE {table} SET hour = hour + ?1"), [shift]).unwrap();
     }
-    let mut rows = history.prepare("SELECT record FROM duties ORDER BY slot DESC, kind").unwrap();
-    let rows = rows.query_map([], |row| row.get::<_, String>(0)).unwrap();
-    let duties = rows.map(|record| json(record.unwrap().as_bytes())).collect();
+    let mut rows = history.prepare("SELECT slot, record FROM duties ORDER BY slot DESC, kind").unwrap();
+    let rows = rows.query_map([], |row| Ok((row.get::<_, i64>(0)?, row.get::<_, String>(1)?))).unwrap();
+    let duties = rows.map(Result::unwrap).map(|(slot, record)| duty(slot, json(record.as_bytes()))).collect();
     let numbers = [
         "SELECT sum(done) FROM validators",
         "SELECT sum(missed) FROM validators",
@@ -138,9 +156,8 @@ async fn a_node_runs_on_the_recorded_folder_with_its_whole_history() {
     let shown = serde_json::to_value(window.duties(request).await.unwrap().duties).unwrap();
     let shown = shown.as_array().unwrap();
     for old in &duties {
-        let new = shown.iter().find(|new| new["slot"] == old["slot"] && new["kind"] == old["kind"]);
-        let new = new.unwrap_or_else(|| panic!("{old} is not in the history: {}", node.log()));
-        assert_eq!(lost(old, new, "duty"), None);
+        let is_shown = shown.iter().any(|new| has_values(old, new));
+        assert!(is_shown, "{old} is not in the history: {}", node.log());
     }
     let request = HistoryRequest { period: Period::Month, ..HistoryRequest::default() };
     let total = serde_json::to_value(window.history(request).await.unwrap().total).unwrap();

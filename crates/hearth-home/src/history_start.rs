@@ -1,4 +1,4 @@
-//! What a folder shows about its signing history before it is opened.
+//! State of a folder's signing history before it is opened.
 
 use std::path::Path;
 use std::time::{Duration, Instant};

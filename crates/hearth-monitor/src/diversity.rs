@@ -13,7 +13,7 @@ use hearth_status::{offline_together, offline_without, typed_parts, what_if, wit
 use hearth_text::text;
 use hearth_types::{LockHash, UnixMillis};
 
-/// What a node knows about the past of its clusters.
+/// Knowledge of a node about the past of its clusters.
 #[derive(Clone, Copy)]
 pub struct Known<'a> {
     /// View of the node.

@@ -1,4 +1,4 @@
-//! What a node knows about its clusters, whatever protocol they use.
+//! Knowledge of a node about its clusters, whatever protocol they use.
 //!
 //! ```text
 //! services      what the host lends to each runner

@@ -1,4 +1,4 @@
-//! What the host lends to each runner.
+//! Parts that the host lends to each runner.
 
 use std::sync::Arc;
 

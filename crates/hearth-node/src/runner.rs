@@ -1,4 +1,4 @@
-//! What the host needs of a protocol that runs validators.
+//! Interface between the host and a protocol that runs validators.
 //!
 //! The host finds folders, opens a runner for each, and admits those whose validators no other runner has. Once a
 //! beacon node is there, it lends them [`Services`]. A runner reports facts. The status view, alerts, history and

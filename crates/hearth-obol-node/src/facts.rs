@@ -57,7 +57,7 @@ const fn chain_check(access: ChainAccess) -> ChainCheck {
     }
 }
 
-/// What peers learn of the check of this node.
+/// Check of this node, as peers learn it.
 pub(crate) const fn chain_access(check: ChainCheck) -> ChainAccess {
     match check {
         ChainCheck::Following => ChainAccess::Following,

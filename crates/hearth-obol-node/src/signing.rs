@@ -194,8 +194,10 @@ impl SigningThread {
 
     /// Starts the thread with an open signing history.
     #[cfg(test)]
-    pub(crate) fn of(signer: Signer, folder: &Path, cluster: SigningCluster) -> std::io::Result<Self> {
-        let signer = SignerState::open(folder.to_owned(), signer, ChainSpec::clone(&cluster.spec));
+    pub(crate) fn of(
+        signer: hearth_signer_process::SignerState,
+        cluster: SigningCluster,
+    ) -> std::io::Result<Self> {
         let signer = SignerHandle::Here(Box::new(signer));
         Self::run(|_| Connection { signer, cluster: Some(cluster), pruned: Epoch::default() })
     }

@@ -137,7 +137,12 @@ mod tests {
         )
         .unwrap();
         let cluster = crate::signing::SigningCluster { results, marker, spec: Arc::clone(&spec) };
-        let thread = crate::signing::SigningThread::of(signer, folder.path(), cluster).unwrap();
+        let signer = hearth_signer_process::SignerState::open(
+            folder.path().to_owned(),
+            signer,
+            ChainSpec::clone(&cluster.spec),
+        );
+        let thread = crate::signing::SigningThread::of(signer, cluster).unwrap();
         let handle = SigningHistoryHandle::new(
             thread.others(),
             driver,

@@ -232,7 +232,7 @@ mod tests {
                     epoch: moment.0,
                     now: moment.1,
                     registered: Registrations::Unwatched,
-                    knows_previous: false,
+                    knows_previous: PreviousCluster::read(&folder).is_some(),
                 },
             )
             .unwrap();

@@ -233,6 +233,7 @@ mod tests {
         let keyring = Keyring::new([(pubkey, SecretKey::from_bytes(&[9; 32]).unwrap())]);
         let history = SlashingDb::in_memory(spec.genesis_validators_root).unwrap();
         let mut signer = SignerState::open(folder, Signer::new(keyring, history), spec);
+        signer.plan_deposits([(pubkey, planned)].into_iter());
         for (withdrawal_credentials, is_signed) in [(*planned.as_bytes(), true), ([1; 32], false)] {
             let amount = Gwei::new(1_000_000_000);
             let deposit =

@@ -70,7 +70,7 @@ impl SignerState {
     }
 
     /// Sets the withdrawal credentials of deposits. Later calls have no effect.
-    pub(crate) fn plan_deposits(&mut self, credentials: impl Iterator<Item = (ValidatorPubkey, Root)>) {
+    pub fn plan_deposits(&mut self, credentials: impl Iterator<Item = (ValidatorPubkey, Root)>) {
         self.planned.get_or_insert_with(|| credentials.collect());
     }
 

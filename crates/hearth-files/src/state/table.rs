@@ -10,7 +10,7 @@ pub struct FileKind {
     role: Role,
 }
 
-/// What depends on a file.
+/// Parts that depend on a file.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Role {
     /// Only its own feature.

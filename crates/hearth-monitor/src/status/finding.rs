@@ -1,4 +1,4 @@
-//! What the history and the chain show about a cluster, whatever its runner reports.
+//! Facts about a cluster from the history and the chain, whatever its runner reports.
 
 use hearth_api::duty::{DutyRecord, OnChain};
 use hearth_api::earnings::{EarningsView, UpcomingDuties};

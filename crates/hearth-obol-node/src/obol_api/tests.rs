@@ -156,7 +156,9 @@ fn operator(folder: PathBuf, obol_api: Option<String>) -> (Arc<ObolApi>, Signing
     let signer = Signer::new(keyring, SlashingDb::in_memory(spec.genesis_validators_root).unwrap());
     let marker = RollbackMarkerFile::of(&installation, id, cluster.me.share()).unwrap();
     let signing_cluster = SigningCluster { results: mpsc::channel(1).0, marker, spec: Arc::clone(&spec) };
-    let signing = SigningThread::of(signer, &folder, signing_cluster).unwrap();
+    let mut signer = hearth_signer_process::SignerState::open(folder.clone(), signer, ChainSpec::clone(&spec));
+    signer.plan_deposits(cluster.validators.keys().map(|it| (*it, plan.withdrawal_credentials(it).unwrap())));
+    let signing = SigningThread::of(signer, signing_cluster).unwrap();
     let api = ObolApi {
         settings: SettingsHandle::new(&folder, settings),
         options,
