@@ -160,6 +160,13 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
         assert!(output.status.success(), "{}", output_text(&output));
     }
     wait_for_view(&mut maya, "every operator is ready, still", all_ready).await;
+    let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
+    assert!(refused.contains("hearth deposit confirm 4 --backup"), "{refused}");
+    for operator in ["2", "3", "4"] {
+        assert!(run(&["deposit", "confirm", operator, "--backup", "--data-dir", &home]).status.success());
+    }
+    let backed_up = |view: &NodeView| only(view).seats.iter().all(|seat| seat.me || seat.backup.is_done());
+    wait_for_view(&mut maya, "the backups of the others are confirmed", backed_up).await;
     let started = run(&["deposit", "start", "--yes", "--json", "--data-dir", &home]);
     let file: DepositFile = serde_json::from_slice(&started.stdout).expect("the file as JSON");
     assert!(file.path.ends_with("deposit-data.json"), "it is not the file for the rest: {}", file.path);

@@ -71,6 +71,37 @@ async fn node_finds_its_beacon_node_and_keeps_its_settings() {
     assert_eq!((stored.nickname.as_str(), stored.beacon_nodes), ("Maya", vec![beacon.url()]));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn commands_find_the_node_from_its_folder_and_by_an_early_option() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (_node, _window) = new_node(folder.path()).await;
+    let status = |place: &std::path::Path, words: &[&str]| {
+        output_text(
+            &Command::new(hearth())
+                .args(words)
+                .current_dir(place)
+                .env("HOME", place)
+                .output()
+                .expect("it starts"),
+        )
+    };
+    let (elsewhere, data_dir) = (tempfile::tempdir().expect("a folder"), folder.path().display().to_string());
+    for (place, words) in [
+        (folder.path(), &["status"][..]),
+        (elsewhere.path(), &["--data-dir", &data_dir, "status"]),
+        (elsewhere.path(), &[&format!("--data-dir={data_dir}"), "status"]),
+    ] {
+        let shown = status(place, words);
+        assert!(shown.contains("No cluster yet"), "{words:?}: {shown}");
+    }
+    let shown = status(elsewhere.path(), &["status"]);
+    let absent = elsewhere.path().canonicalize().expect("it exists").join("hearth");
+    assert!(shown.contains(&format!("No node was found in {}.", absent.display())), "{shown}");
+    for shell in ["bash", "fish", "zsh"] {
+        assert!(status(elsewhere.path(), &["completions", shell]).contains("fee-recipient"), "{shell}");
+    }
+}
+
 #[test]
 fn wrong_data_folder_is_reported() {
     let folder = tempfile::tempdir().expect("a temporary folder");

@@ -6,7 +6,6 @@ use std::process::Command;
 use hearth_api::alerts::Severity;
 use hearth_api::duty::{DutyMark, Mark};
 use hearth_api::error::ErrorCode;
-use hearth_api::health::HealthState;
 use hearth_api::history::{HistoryRequest, Period};
 use hearth_api::keys::{BackUpRequest, ImportCharonRequest, KeysRequest, RestoreBackupRequest};
 use hearth_api::settings::ChangeSettingsRequest;
@@ -189,16 +188,17 @@ async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
     let path = other.join("node0").display().to_string();
     window.move_in(ImportCharonRequest { path, history: None, confirmed: true }).await.expect("it is imported");
     let not_running = |view: &NodeView| {
-        view.health.flame == HealthState::Dark && view.health.sentence.contains("does not run")
+        let is_named =
+            view.beacons.iter().any(|beacon| beacon.state == hearth_api::beacons::BeaconState::OtherNetwork);
+        is_named && view.clusters.len() == 1 && view.health.sentence.contains("but this cluster needs")
     };
-    let view = wait_for_view(&mut window, "that no cluster runs", not_running).await;
-    assert!(view.left_out.first().is_some_and(|left_out| left_out.reason.contains("network")), "{view:#?}");
+    wait_for_view(&mut window, "the cluster and its network", not_running).await;
     let named = ChangeSettingsRequest { nickname: Some("Sam".into()), ..ChangeSettingsRequest::default() };
     assert!(
         !window.change_settings(named).await.expect("it is accepted").restart_needed,
         "the node uses it at once"
     );
-    wait_for_view(&mut window, "that still no cluster runs", not_running).await;
+    wait_for_view(&mut window, "that it still waits", not_running).await;
     node.terminate();
     assert!(node.wait(), "{}", node.log());
 
@@ -210,7 +210,12 @@ async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
     assert_eq!((imported.name.as_str(), imported.operator, imported.restart_needed), ("family", 1, false));
     assert!(Path::new(&imported.folder).starts_with(home.join("clusters")), "{imported:?}");
     let no_beacon_node = |view: &NodeView| matches!(&view.node.state, NodeState::Starting { waiting_for } if waiting_for.contains("beacon node"));
-    wait_for_view(&mut window, "that a beacon node is missing", no_beacon_node).await;
+    let view = wait_for_view(&mut window, "that a beacon node is missing", no_beacon_node).await;
+    assert_eq!(view.clusters.len(), 1, "the cluster is shown without one");
+    let file = folder.path().join("maya.hearthbackup").display().to_string();
+    let passphrase = "correct horse battery staple";
+    let back_up = BackUpRequest { cluster: None, path: file.clone(), passphrase: passphrase.into() };
+    window.back_up(back_up).await.expect("a backup");
     let again = window.move_in(move_in(true)).await.expect_err("it was imported already");
     assert_eq!(again.code, ErrorCode::FileRefused);
     let chosen =
@@ -224,10 +229,22 @@ async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
         "a change must not interrupt duties"
     );
 
-    let file = folder.path().join("maya.hearthbackup").display().to_string();
-    let passphrase = "correct horse battery staple";
-    let back_up = BackUpRequest { cluster: None, path: file.clone(), passphrase: passphrase.into() };
-    window.back_up(back_up).await.expect("a backup");
+    let path = other.join("node0").display().to_string();
+    let failing = || ImportCharonRequest { path: path.clone(), history: None, confirmed: true };
+    let is_left_out = |view: &NodeView| view.left_out.iter().any(|it| it.reason.contains("this cluster needs"));
+    let failed = window.move_in(failing()).await.expect("it is imported").folder;
+    wait_for_view(&mut window, "the cluster of another network", is_left_out).await;
+    std::fs::rename(failed, folder.path().join("removed")).expect("it is moved away");
+
+    let second = folder.path().join("second");
+    create_cluster(&second, "second", OPERATORS, hearth_tests::GENESIS_FORK_VERSION, &[]);
+    let path = second.join("node0").display().to_string();
+    let imported = window.move_in(ImportCharonRequest { path, history: None, confirmed: true }).await;
+    assert!(!imported.expect("it is imported").restart_needed);
+    let both = |view: &NodeView| view.left_out.is_empty() && view.clusters.len() == 2;
+    wait_for_view(&mut window, "a second cluster without a restart", both).await;
+    window.move_in(failing()).await.expect("it is imported into the same folder");
+    wait_for_view(&mut window, "another attempt with that folder", is_left_out).await;
     node.terminate();
     assert!(node.wait(), "{}", node.log());
 

@@ -84,14 +84,14 @@ async fn app_shows_the_node_state_and_can_crash_without_it() {
 
     // With an operator offline, window and tray show the same warning.
     setup.stop_operator(3);
-    shows(&client, "3 of 4 operators online, all needed").await;
+    shows(&client, "3 of 4 operators online, none to spare").await;
     eventually("a warning in the tray", async || {
         let tooltip = setup.desktop().tooltip().await?;
-        (tooltip == "Hearth: Warning. 3 of 4 operators online, all needed.").then_some(())
+        (tooltip == "Hearth: Warning. 3 of 4 operators online, none to spare.").then_some(())
     })
     .await;
     let lines = setup.desktop().menu().await;
-    assert_eq!(lines.first().map(String::as_str), Some("Warning. 3 of 4 operators online, all needed."));
+    assert_eq!(lines.first().map(String::as_str), Some("Warning. 3 of 4 operators online, none to spare."));
     assert!(lines.iter().any(|line| line == "Quit app (the node keeps running)"), "{lines:?}");
 
     // The tray menu opens a screen, and the dialog that stops the node.
@@ -169,7 +169,7 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
     press("Look around first").await;
     shows(&client, "4 of 4 operators online").await;
     press("Stop Maya").await;
-    shows(&client, "3 of 4 operators online, all needed").await;
+    shows(&client, "3 of 4 operators online, none to spare").await;
     press("Start Maya").await;
     shows(&client, "4 of 4 operators online").await;
     press("Leave the demo").await;

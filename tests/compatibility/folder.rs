@@ -9,6 +9,7 @@ use hearth_api::commands::DutiesRequest;
 use hearth_api::forming::FormingRequest;
 use hearth_api::history::{HistoryRequest, Period};
 use hearth_api::slashing::SlashingRequest;
+use hearth_api::trends::TrendsRequest;
 use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain, now};
@@ -162,6 +163,8 @@ async fn a_node_runs_on_the_recorded_folder_with_its_whole_history() {
     let request = HistoryRequest { period: Period::Month, ..HistoryRequest::default() };
     let total = serde_json::to_value(window.history(request).await.unwrap().total).unwrap();
     assert_eq!((total["done"].as_u64(), total["missed"].as_u64()), (Some(done), Some(missed)), "{total}");
+    let days = window.trends(TrendsRequest { cluster: None, validators: true }).await.unwrap().operators;
+    assert!(days.iter().any(|day| day.signed > 0), "{days:?}");
 
     // The signing history is open once the chain is known.
     node.wait_for("HearthSim");

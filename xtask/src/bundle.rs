@@ -42,6 +42,9 @@ fn contents(programs: &Path) -> Vec<PackageFile> {
     vec![
         file(programs.join("hearth"), "/usr/bin/hearth", 0o755),
         file(programs.join("hearth-app"), "/usr/bin/hearth-app", 0o755),
+        file(programs.join("completions.bash"), "/usr/share/bash-completion/completions/hearth", 0o644),
+        file(programs.join("completions.fish"), "/usr/share/fish/vendor_completions.d/hearth.fish", 0o644),
+        file(programs.join("completions.zsh"), "/usr/share/zsh/vendor-completions/_hearth", 0o644),
         file(linux.join("hearth@.service"), "/usr/lib/systemd/system/hearth@.service", 0o644),
         file(linux.join("always-on"), "/usr/lib/hearth/always-on", 0o755),
         file(linux.join("org.hearth.app.policy"), "/usr/share/polkit-1/actions/org.hearth.app.policy", 0o644),
@@ -71,6 +74,13 @@ pub(crate) fn run(debug: bool) -> Result<()> {
     let programs = target.join(if debug { "debug" } else { "release" });
     let out = target.join("packages");
     fs::create_dir_all(&out)?;
+    for shell in ["bash", "fish", "zsh"] {
+        let script = Command::new(programs.join("hearth")).args(["completions", shell]).output()?;
+        if !script.status.success() {
+            bail!("hearth prints no completions for {shell}");
+        }
+        fs::write(programs.join(format!("completions.{shell}")), script.stdout)?;
+    }
     let contents = contents(&programs);
     for package in [deb(&contents, &out)?, rpm(&contents, &out)?] {
         let bytes = fs::metadata(&package)?.len();

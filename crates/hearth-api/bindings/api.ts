@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 8;
+export const LEVEL = 9;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -29,6 +29,7 @@ export type Commands = {
   duties: { request: DutiesRequest; reply: DutiesReply; acts: false };
   explain_duty: { request: ExplainDutyRequest; reply: ExplainDutyReply; acts: true };
   history: { request: HistoryRequest; reply: HistoryReply; acts: false };
+  trends: { request: TrendsRequest; reply: TrendsReply; acts: false };
   performance: { request: PerformanceRequest; reply: PerformanceReply; acts: false };
   watch: { request: WatchRequest; reply: WatchReply; acts: true };
   charter: { request: CharterRequest; reply: CharterReply; acts: false };
@@ -79,6 +80,7 @@ export type Commands = {
   plan_change: { request: PlanChangeRequest; reply: FormingReply; acts: true };
   set_reach: { request: SetReachRequest; reply: FormingReply; acts: true };
   read_invite: { request: ReadInviteRequest; reply: InviteReply; acts: true };
+  read_change: { request: ReadChangeRequest; reply: InviteReply; acts: true };
   take_seat: { request: TakeSeatRequest; reply: FormingReply; acts: true };
   prepare_record: { request: CreateEnrRequest; reply: FormingReply; acts: true };
   set_definition: { request: SetDefinitionRequest; reply: FormingReply; acts: true };
@@ -282,7 +284,11 @@ export type AlertKind = { "code": "not_signing",
   /** Names of the operators that propose it. */
   names: Array<string>,
   /** Number of operators needed. */
-  needed: number, } | { "code": "new_rules",
+  needed: number, } | { "code": "change_requested",
+  /** Number of the operator. */
+  seat: number,
+  /** Its name. */
+  name: string, } | { "code": "new_rules",
   /** Whole days until the upgrade. */
   days: number,
   /** Its start. */
@@ -415,6 +421,8 @@ export type BackUpRequest = {
   path: string,
   /** Passphrase for the new file. */
   passphrase: string, };
+
+export type BackupCheck = "not_reported" | "confirmed" | "missing" | "tested";
 
 export type BackupReply = {
   /** Path of the file. */
@@ -679,7 +687,8 @@ export type ClockSource = "nobody" | "time_servers" | "operators";
 export type ClusterChangeView = {
   /** Hash of its lock. */
   cluster: string,
-  /** Numbers of the operators that leave. The others learn them once all seats are taken. */
+  /** Numbers of the operators that leave. With an organizer of an earlier version, the others learn them once
+ * all seats are taken. */
   leaving: Array<number>,
   /** Sentences on who leaves, who joins and who can take the key, from the plan that this node runs. Empty until
  * all seats are taken. */
@@ -834,8 +843,10 @@ export type ConfirmOperatorRequest = {
   cluster: string | null,
   /** Number of the operator. */
   seat: number,
-  /** Whether the hash is the same; `false` withdraws the confirmation. */
-  confirmed: boolean, };
+  /** `false` withdraws the confirmation. */
+  confirmed: boolean,
+  /** Whether it is about the backup. Default: it is about the lock. */
+  backup?: boolean, };
 
 export type ConfirmWordsRequest = {
   /** Hash of the definition that the words belong to. */
@@ -1238,6 +1249,14 @@ export type Earned = {
   /** Hours with unknown earnings. The sums do not contain them. */
   unknown_hours: number, };
 
+export type EarnedDay = {
+  /** Start of the day. */
+  from_ms: number,
+  /** Start of the first hour that they cover. It is before that day if the node was off. */
+  since_ms: number,
+  /** Its earnings. */
+  earned: Earned, };
+
 export type EarningsView = {
   /** Balance of all validators in Gwei; `None` until a beacon node has reported it. */
   balance: string | null,
@@ -1423,6 +1442,9 @@ export type FormingRequest = {
 export type FormingSeat = {
   /** Its number, from one. */
   number: number,
+  /** Number of its operator in the cluster that is changed. A new operator has the one that it gets. `None`: the
+ * cluster is new, or the organizer's node does not tell. */
+  operator: number | null,
   /** Name that its operator chose. */
   nickname: string,
   /** Whether the organizer has assigned it to a node by its ENR. Such a node takes part in the ceremony only. */
@@ -1564,6 +1586,8 @@ export type InviteReply = {
   seat: number,
   /** Lock hash of the existing cluster that is changed. `None`: the cluster is new. */
   change: string | null,
+  /** Numbers of the operators that leave that cluster. */
+  leaving: Array<number>,
   /** Expiry of the invitation in Unix milliseconds. */
   expires_ms: number,
   /** Why the seat cannot be taken, if so. */
@@ -1846,7 +1870,9 @@ export type NodeCondition = {
   /** Reported facts, in display order. */
   facts: Array<ReportedFact>,
   /** Numbers of the operators that it has not seen for some minutes. `None`: not reported. */
-  unseen: Array<number> | null, };
+  unseen: Array<number> | null,
+  /** Whether its owner has tested a backup. `None`: not reported. */
+  backup_tested: boolean | null, };
 
 export type NodeFact = "consensus_client" | "execution_client" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
 
@@ -2003,6 +2029,18 @@ export type OperatorAccount = {
   /** Its account, or the reason why there is none. */
   account: Account, };
 
+export type OperatorDay = {
+  /** Start of the day. */
+  from_ms: number,
+  /** Number of the operator. */
+  number: number,
+  /** Attestation duties in which its partial signature arrived in time. */
+  signed: number,
+  /** Those in which it could have arrived. */
+  of: number,
+  /** Mean round-trip time. `None`: it was not connected, or is this node. */
+  rtt_ms: number | null, };
+
 export type OperatorDetail = {
   /** Number of the operator: its share index. */
   number: number,
@@ -2070,6 +2108,10 @@ export type OperatorStatus = {
   lock: LockCheck,
   /** Whether its node follows the chain. */
   chain: ChainCheck,
+  /** Whether another operator has a tested backup. */
+  backup: BackupCheck,
+  /** Whether it waits for this operator to take part in a change of the cluster. */
+  asks_change: boolean,
   /** Why its node may be incompatible with this one, as a sentence without its full stop. */
   misfit: string | null,
   /** Condition that its node reports. `None`: it reports none, such as Charon. */
@@ -2231,6 +2273,12 @@ export type Reachability = {
   relay_learns: string | null,
   /** Whether a relay would help and the node has none. The owner can then allow those of Obol. */
   needs_relay: boolean, };
+
+export type ReadChangeRequest = {
+  /** Cluster, by the hash of its lock. Default: the node's only one. */
+  cluster: string | null,
+  /** Number of that operator. */
+  operator: number, };
 
 export type ReadInviteRequest = {
   /** The link, or a message that contains it. */
@@ -2493,8 +2541,12 @@ export type SettingsReply = {
   settings: NodeSettings,
   /** Path of the file. */
   file: string,
-  /** Whether the node must restart to use them. Also true if its command line sets something else. */
+  /** Whether the node must restart to use them. */
   restart_needed: boolean,
+  /** Fields of `settings` that do not apply, because the command line or a variable sets something else. */
+  command_line: Array<string>,
+  /** Networks for which a cluster can be planned. */
+  networks: Array<string>,
   /** Public relays of Obol. The node uses them only if the owner adds them. */
   obol_relays: Array<string>,
   /** Sentence about the facts that a relay learns. */
@@ -2933,6 +2985,23 @@ export type Trace = {
   /** The beacon node accepted it. */
   sent_ms: number | null, };
 
+export type TrendsReply = {
+  /** Earnings of each day since the first balance, oldest first. Those of a time in which the node was off count
+ * for the day of its return. */
+  days: Array<EarnedDay>,
+  /** Each operator on each of the last 30 days with data, oldest first. */
+  operators: Array<OperatorDay>,
+  /** Validators that the chain knows, by index. */
+  validators: Array<ValidatorFigures>,
+  /** Start of the earnings of these validators. `None`: there are none. */
+  validators_since_ms: number | null, };
+
+export type TrendsRequest = {
+  /** Cluster, by the hash of its lock. Default: the node's only one. */
+  cluster: string | null,
+  /** Whether to list each validator. That takes a moment for thousands. */
+  validators: boolean, };
+
 export type UiError = {
   /** Code for programs. */
   code: ErrorCode,
@@ -3037,6 +3106,18 @@ export type ValidatorDetail = {
   withdrawal_address: string,
   /** State of its exit, once an operator has signed it. */
   exit: ExitDetail | null, };
+
+export type ValidatorFigures = {
+  /** The validator. */
+  index: string,
+  /** Its balance. */
+  balance: string,
+  /** Rewards minus penalties in Gwei. `None`: they are not known. */
+  earned: number | null,
+  /** Attestations of the last 30 days that were done. */
+  done: number,
+  /** Those that were missed. */
+  missed: number, };
 
 export type ValidatorLabel = {
   /** Public key of the validator. */

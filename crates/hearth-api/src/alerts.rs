@@ -299,6 +299,13 @@ pub enum AlertKind {
         /// Number of operators needed.
         needed: u8,
     },
+    /// Another operator asks this one to take part in a change of the cluster.
+    ChangeRequested {
+        /// Number of the operator.
+        seat: u8,
+        /// Its name.
+        name: String,
+    },
     /// The chain will have a network upgrade that this version does not support.
     NewRules {
         /// Whole days until the upgrade.

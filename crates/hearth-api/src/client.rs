@@ -50,7 +50,9 @@ impl Client {
     pub async fn connect(data_folder: &Path, role: Role) -> Result<Self, UiError> {
         let stream = local::connect(data_folder).await.map_err(|error| match error.kind() {
             ErrorKind::NotFound | ErrorKind::ConnectionRefused | ErrorKind::NotADirectory => {
-                UiError::because(ErrorCode::NotRunning, format!("{}: {error}", data_folder.display()))
+                let folder = std::path::absolute(data_folder).unwrap_or_else(|_| data_folder.to_owned());
+                let message = hearth_text::text!("error.notRunning.folder", folder = folder.display());
+                UiError { message, ..UiError::because(ErrorCode::NotRunning, error) }
             }
             ErrorKind::PermissionDenied => UiError::because(ErrorCode::NotTrusted, error),
             _ => UiError::because(ErrorCode::ConnectionLost, error),

@@ -33,16 +33,16 @@ use crate::diversity::{
     WhatIfRequest,
 };
 use crate::drill::{DrillReply, DrillRequest};
-use crate::duty::DutyRecord;
-use crate::duty::Mark;
+use crate::duty::{DutyRecord, Mark};
 use crate::error::{ErrorCode, UiError};
 use crate::exit::{ExitReply, ExitRequest};
 use crate::explain::{ExplainDutyReply, ExplainDutyRequest};
 use crate::fee_recipient::{SetFeeRecipientReply, SetFeeRecipientRequest};
 use crate::forming::{
     AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, CreateEnrRequest, FormingReply,
-    FormingRequest, InviteReply, LeaveFormingRequest, PlanChangeRequest, PlanClusterRequest, ReadInviteRequest,
-    ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReadyRequest, TakeSeatRequest,
+    FormingRequest, InviteReply, LeaveFormingRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
+    ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReadyRequest,
+    TakeSeatRequest,
 };
 use crate::history::{HistoryReply, HistoryRequest};
 use crate::keys::{
@@ -61,6 +61,7 @@ use crate::slashing::{
 };
 use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
 use crate::text::plain;
+use crate::trends::{TrendsReply, TrendsRequest};
 use crate::updates::{UpdateRequest, UpdatesView};
 use crate::view::NodeView;
 
@@ -147,6 +148,8 @@ commands! {
     ACTS explain_duty: ExplainDuty(ExplainDutyRequest) -> ExplainDutyReply;
     /// Totals of the duties of the last day, week or month.
     READS history: History(HistoryRequest) -> HistoryReply;
+    /// Earnings by day, operators by day, and figures of each validator.
+    READS trends: Trends(TrendsRequest) -> TrendsReply;
     /// Attestations of a cluster and their rewards, compared with the network and with an earlier time.
     READS performance: Performance(PerformanceRequest) -> PerformanceReply;
     /// Watched validators. Adds some or removes some first.
@@ -247,6 +250,8 @@ commands! {
     ACTS set_reach: SetReach(SetReachRequest) -> FormingReply;
     /// Content of an invitation.
     ACTS read_invite: ReadInvite(ReadInviteRequest) -> InviteReply;
+    /// Content of the invitation with which another operator asks for a change of the cluster.
+    ACTS read_change: ReadChange(ReadChangeRequest) -> InviteReply;
     /// Accepts an invitation.
     ACTS take_seat: TakeSeat(TakeSeatRequest) -> FormingReply;
     /// Creates a node key for a cluster definition that is made elsewhere.

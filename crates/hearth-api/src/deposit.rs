@@ -184,7 +184,7 @@ pub struct AnnounceDepositRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct AnnounceDepositReply {}
 
-/// Confirms that the owner has compared the lock's hash with an operator whose node cannot prove it.
+/// Confirms what the node of an operator cannot show: that it has the same lock, or a tested backup.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
@@ -194,8 +194,13 @@ pub struct ConfirmOperatorRequest {
     pub cluster: Option<LockHash>,
     /// Number of the operator.
     pub seat: u8,
-    /// Whether the hash is the same; `false` withdraws the confirmation.
+    /// `false` withdraws the confirmation.
     pub confirmed: bool,
+    /// Whether it is about the backup. Default: it is about the lock.
+    // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub backup: Option<bool>,
 }
 
 /// Confirms that the result is stored on this computer.
@@ -281,6 +286,29 @@ pub struct FetchDepositsReply {
     pub incomplete: u32,
     /// Deposits that operators signed for another withdrawal address than the planned one. They are not used.
     pub elsewhere: u32,
+}
+
+/// Whether another operator has a tested backup.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum BackupCheck {
+    /// Its node does not report that, such as Charon.
+    #[default]
+    NotReported,
+    /// The same, but the owner has confirmed it.
+    Confirmed,
+    /// Its node reports that it has none.
+    Missing,
+    /// Its node reports one.
+    Tested,
+}
+
+impl BackupCheck {
+    /// Whether a deposit need not wait for it.
+    pub const fn is_done(self) -> bool {
+        matches!(self, Self::Confirmed | Self::Tested)
+    }
 }
 
 /// Whether an operator has this cluster's lock and its key share.

@@ -133,6 +133,9 @@ pub struct NodeCondition {
     /// Numbers of the operators that it has not seen for some minutes. `None`: not reported.
     #[serde(default)]
     pub unseen: Option<Vec<u8>>,
+    /// Whether its owner has tested a backup. `None`: not reported.
+    #[serde(default)]
+    pub backup_tested: Option<bool>,
 }
 
 /// Fact about this node, and whether the other operators see it.

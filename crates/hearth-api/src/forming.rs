@@ -78,7 +78,8 @@ pub struct ClusterChangeView {
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
     pub cluster: LockHash,
-    /// Numbers of the operators that leave. The others learn them once all seats are taken.
+    /// Numbers of the operators that leave. With an organizer of an earlier version, the others learn them once
+    /// all seats are taken.
     pub leaving: Vec<u8>,
     /// Sentences on who leaves, who joins and who can take the key, from the plan that this node runs. Empty until
     /// all seats are taken.
@@ -167,6 +168,10 @@ pub struct AddressShare {
 pub struct FormingSeat {
     /// Its number, from one.
     pub number: u8,
+    /// Number of its operator in the cluster that is changed. A new operator has the one that it gets. `None`: the
+    /// cluster is new, or the organizer's node does not tell.
+    #[serde(default)]
+    pub operator: Option<u8>,
     /// Name that its operator chose.
     pub nickname: String,
     /// Whether the organizer has assigned it to a node by its ENR. Such a node takes part in the ceremony only.
@@ -323,6 +328,18 @@ pub struct ReadInviteRequest {
     pub file: Option<String>,
 }
 
+/// Requests the invitation that another operator's node has sent for a change of the cluster.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct ReadChangeRequest {
+    /// Cluster, by the hash of its lock. Default: the node's only one.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<LockHash>,
+    /// Number of that operator.
+    pub operator: u8,
+}
+
 /// Content of an invitation.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -340,6 +357,9 @@ pub struct InviteReply {
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
     pub change: Option<LockHash>,
+    /// Numbers of the operators that leave that cluster.
+    #[serde(default)]
+    pub leaving: Vec<u8>,
     /// Expiry of the invitation in Unix milliseconds.
     pub expires_ms: u64,
     /// Why the seat cannot be taken, if so.

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 /// Maximum length of a message, in bytes of JSON.
-pub const MAX_FRAME_BYTES: usize = 1 << 20;
+pub const MAX_FRAME_BYTES: usize = 4 << 20;
 
 /// Bytes of the length.
 const PREFIX: usize = 4;
@@ -111,12 +111,12 @@ mod tests {
             ("half a message", &whole[..6], Ok(None)),
             ("a message", &whole, Ok(Some(serde_json::json!({"a": 1})))),
             ("zero length", &[0, 0, 0, 0], Err("an empty message")),
-            ("longer than allowed", &[0, 0x10, 0, 1], Err("a message of 1048577 bytes, 1048576 allowed")),
-            ("four gigabytes", &[0xff; 4], Err("a message of 4294967295 bytes, 1048576 allowed")),
+            ("longer than allowed", &[0, 0x40, 0, 1], Err("a message of 4194305 bytes, 4194304 allowed")),
+            ("four gigabytes", &[0xff; 4], Err("a message of 4294967295 bytes, 4194304 allowed")),
             (
                 "a line of HTTP",
                 b"GET / HTTP/1.1\r\n\r\n",
-                Err("a message of 1195725856 bytes, 1048576 allowed"),
+                Err("a message of 1195725856 bytes, 4194304 allowed"),
             ),
             ("not JSON", &framed(b"hearth"), Err("not a message")),
             ("two values", &framed(b"1 2"), Err("not a message")),

@@ -115,6 +115,7 @@ pub mod slashings;
 pub mod socket_path;
 pub mod ssv;
 pub mod text;
+pub mod trends;
 #[cfg(test)]
 mod typescript;
 pub mod updates;

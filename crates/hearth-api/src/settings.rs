@@ -165,8 +165,14 @@ pub struct SettingsReply {
     pub settings: NodeSettings,
     /// Path of the file.
     pub file: String,
-    /// Whether the node must restart to use them. Also true if its command line sets something else.
+    /// Whether the node must restart to use them.
     pub restart_needed: bool,
+    /// Fields of `settings` that do not apply, because the command line or a variable sets something else.
+    #[serde(default)]
+    pub command_line: Vec<String>,
+    /// Networks for which a cluster can be planned.
+    #[serde(default)]
+    pub networks: Vec<String>,
     /// Public relays of Obol. The node uses them only if the owner adds them.
     #[serde(default)]
     pub obol_relays: Vec<String>,

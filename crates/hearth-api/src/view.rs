@@ -16,7 +16,7 @@ use crate::beacons::BeaconView;
 use crate::channels::{ChannelView, NotificationSettings};
 use crate::charter::BudgetStatus;
 use crate::checks::{Check, KeepAwake, RouterState};
-use crate::deposit::{ChainCheck, DepositView, LockCheck};
+use crate::deposit::{BackupCheck, ChainCheck, DepositView, LockCheck};
 use crate::disclosure::NodeCondition;
 use crate::diversity::{DiversityView, KnownDependency};
 use crate::duty::DutyMark;
@@ -398,6 +398,12 @@ pub struct OperatorStatus {
     /// Whether its node follows the chain.
     #[serde(default)]
     pub chain: ChainCheck,
+    /// Whether another operator has a tested backup.
+    #[serde(default)]
+    pub backup: BackupCheck,
+    /// Whether it waits for this operator to take part in a change of the cluster.
+    #[serde(default)]
+    pub asks_change: bool,
     /// Why its node may be incompatible with this one, as a sentence without its full stop.
     #[serde(default)]
     pub misfit: Option<String>,

@@ -34,6 +34,14 @@ pub(crate) fn translate(
     variable: impl Fn(&str) -> Option<OsString>,
 ) -> anyhow::Result<Translated> {
     let mut given: Vec<OsString> = given.into_iter().collect();
+    // Each command has this option, so it may come first.
+    let words = match given.get(1).and_then(|word| word.to_str()) {
+        Some("--data-dir") if given.len() > 3 => 2,
+        Some(word) if word.starts_with("--data-dir=") => 1,
+        _ => 0,
+    };
+    let folder: Vec<OsString> = given.iter().skip(1).take(words).cloned().collect();
+    given = given.iter().take(1).chain(given.iter().skip(1 + words)).cloned().collect();
     // Charon has changes of a cluster among its early features.
     if matches!(given.as_slice(), [_, alpha, edit, ..] if alpha == "alpha" && edit == "edit") {
         given.remove(1);
@@ -48,6 +56,7 @@ pub(crate) fn translate(
         command = inner;
         arguments.extend(given.next());
     }
+    let mut given = folder.into_iter().chain(given).peekable();
     if let Some(word) = given.peek().and_then(|word| word.to_str())
         && let Some(instead) = instead(first, word)
     {

@@ -46,7 +46,11 @@ pub(crate) fn data_folder(given: Option<&Path>) -> PathBuf {
     let choose = || {
         let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
         let app = System::THIS.folder_of_app(variable, std::env::home_dir());
-        or_that_of_the_app(default_folder(), app, std::env::args_os().any(|word| word == "--yes"))
+        or_that_of_the_app(
+            or_here(default_folder(), Path::new(".")),
+            app,
+            std::env::args_os().any(|word| word == "--yes"),
+        )
     };
     given.map_or_else(|| announced(choose()), Path::to_owned)
 }
@@ -65,6 +69,16 @@ fn default_folder() -> Choice {
             let (folder, notice) = usual(here);
             (folder.into(), notice)
         }
+    }
+}
+
+/// Replaces a folder without a node by the current one, if a node has run in that.
+fn or_here((folder, notice): Choice, here: &Path) -> Choice {
+    let is_inside = notice.is_none() && !has(&folder, &OF_A_NODE) && has(here, &["hearth.lock"]);
+    if is_inside {
+        (here.to_owned(), Some("Using this folder as the data folder.".into()))
+    } else {
+        (folder, notice)
     }
 }
 

@@ -1,18 +1,18 @@
-//! The commands in groups by task, for `hearth --help` and the manual.
+//! The commands in groups by task, for `hearth --help` and the manual, and their completions.
 
 use clap::Command;
 
 /// Titles with their commands. The first group is in the order of a first day.
 const GROUPS: [(&str, &[&str]); 9] = [
-    ("First day", &["demo", "create", "dkg", "run", "status"]),
-    ("Stake", &["deposit", "fee-recipient", "exit", "exit-by-file"]),
+    ("First day", &["demo", "run", "invite", "join", "status"]),
+    ("Stake", &["validators", "deposit", "fee-recipient", "exit", "exit-by-file"]),
     ("Keys and backups", &["backup", "keys", "edit", "slashing", "combine", "cluster", "enr"]),
     ("Every day", &["duties", "performance", "away", "update", "restart", "stop"]),
     ("Problems", &["alerts", "checks", "beacons", "reach", "logs", "diagnostics", "resume"]),
     ("Notifications", &["channels", "metrics", "report-exit"]),
     ("Improve a cluster", &["diversity", "drill", "watch", "charter", "report", "tell"]),
-    ("Other programs and networks", &["import", "export", "ssv"]),
-    ("Servers", &["relay"]),
+    ("Other programs and networks", &["create", "dkg", "import", "export", "ssv"]),
+    ("Servers", &["relay", "completions"]),
 ];
 
 /// Lists the commands in groups. clap has only one list, so each group is rendered as a program of its own.
@@ -33,6 +33,14 @@ pub(crate) fn in_groups(program: Command) -> Command {
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{groups}{header}Options:{header:#}\n{{options}}\n\n\
          For the details of a command: hearth COMMAND --help"
     ))
+}
+
+/// Prints the completions of all commands and options.
+pub(crate) fn completions(shell: clap_complete::Shell, mut program: Command) -> std::process::ExitCode {
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut program, "hearth", &mut script);
+    crate::output::line(String::from_utf8_lossy(&script));
+    std::process::ExitCode::SUCCESS
 }
 
 #[cfg(test)]

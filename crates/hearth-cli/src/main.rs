@@ -60,6 +60,27 @@ enum Command {
     ///
     /// Exit codes: 0 if the node signs, 3 if it does not sign, 1 if it does not answer.
     Status(node_commands::StatusArguments),
+    /// Plan a cluster, and print an invitation for each other operator.
+    ///
+    /// The command follows the operators until all have compared the words and made the keys. The node does the
+    /// work, so you can interrupt the command and run it again. Start the node first: hearth run --wait-for-cluster
+    Invite(node_commands::InviteArguments),
+    /// Join a cluster by its invitation, or take part in a change of yours.
+    ///
+    /// The command shows the plan first. It then follows the operators until all have compared the words and made
+    /// the keys. Start the node first: hearth run --wait-for-cluster
+    Join(node_commands::JoinArguments),
+    /// List the validators with their balance, earnings and success rate.
+    ///
+    /// With --json, the command also prints the earnings of each day.
+    Validators(node_commands::ValidatorsArguments),
+    /// Print completions for a shell. The packages for Linux install them.
+    ///
+    /// For the current shell: source <(hearth completions bash)
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
     /// List the latest duties, with the reasons for missed ones.
     Duties(node_commands::DutiesArguments),
     /// Show which clients, providers and connections the operators share, and the effect if one fails.
@@ -268,6 +289,10 @@ fn main() -> ExitCode {
     let outcome = match cli.command {
         Command::Run(arguments) => run::run(&arguments),
         Command::Status(arguments) => node_commands::status(&arguments),
+        Command::Invite(arguments) => node_commands::invite(&arguments),
+        Command::Join(arguments) => node_commands::join(&arguments),
+        Command::Validators(arguments) => node_commands::validators(&arguments),
+        Command::Completions { shell } => Ok(help::completions(shell, Cli::command())),
         Command::Duties(arguments) => node_commands::duties(&arguments),
         Command::Diversity(arguments) => node_commands::diversity(&arguments),
         Command::Drill(command) => node_commands::drill(&command),

@@ -16,6 +16,7 @@ mod nicknames;
 mod records;
 mod store;
 mod totals;
+mod trends;
 mod watched;
 
 use std::cell::Cell;

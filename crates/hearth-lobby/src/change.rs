@@ -64,6 +64,18 @@ pub(crate) struct PlannedChange {
     pub(crate) hash: Root,
 }
 
+/// Numbers of the operators in the old cluster, as the organizer announces them.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Encode, Decode)]
+#[cbor(map)]
+pub struct Numbering {
+    /// Operator of each seat. A new one has the number that it gets.
+    #[n(0)]
+    pub seats: Vec<u8>,
+    /// Operators that leave, in ascending order.
+    #[n(1)]
+    pub leaving: Vec<u8>,
+}
+
 /// Participant that the organizer invites to a change.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ExpectedOperator {

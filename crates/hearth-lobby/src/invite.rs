@@ -16,6 +16,7 @@ use rand::{CryptoRng, RngExt};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
+use crate::change::Numbering;
 use crate::message::{ADDRESS_BYTES, MOST_ADDRESSES};
 use crate::terms::ClusterTerms;
 use crate::{MOST_OPERATORS, NAME_BYTES};
@@ -100,6 +101,9 @@ pub struct Invite {
     /// Lock hash of the cluster that is changed. `None`: a new cluster.
     #[cbor(n(8), with = "minicbor::bytes")]
     change: Option<[u8; 32]>,
+    /// Operators of that change. Missing in invitations of earlier versions.
+    #[n(9)]
+    pub numbering: Option<Numbering>,
 }
 
 /// Error in the text of an invitation.
@@ -129,7 +133,18 @@ impl Invite {
         expires: UnixMillis,
     ) -> Self {
         let (organizer, expires_s) = (organizer.to_bytes(), expires.get() / 1_000);
-        Self { terms, organizer, nickname, rendezvous, seat, secret, expires_s, definition: None, change: None }
+        Self {
+            terms,
+            organizer,
+            nickname,
+            rendezvous,
+            seat,
+            secret,
+            expires_s,
+            definition: None,
+            change: None,
+            numbering: None,
+        }
     }
 
     /// The same invitation to a change of the cluster with this lock.
@@ -225,6 +240,10 @@ impl Invite {
         self.terms.is_sensible()
             && self.nickname.len() <= NAME_BYTES
             && (2..=MOST_OPERATORS.min(self.terms.operators)).contains(&self.seat)
+            && self
+                .numbering
+                .as_ref()
+                .is_none_or(|it| it.seats.len().max(it.leaving.len()) <= MOST_OPERATORS.into())
             && !self.rendezvous.is_empty()
             && self.rendezvous.len() <= MOST_ADDRESSES
             && self.rendezvous.iter().all(|address| address.len() <= ADDRESS_BYTES)

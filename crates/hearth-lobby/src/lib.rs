@@ -29,7 +29,7 @@ mod participant;
 mod seat;
 mod terms;
 
-pub use change::{ClusterChange, ConnectionKey, ExpectedOperator};
+pub use change::{ClusterChange, ConnectionKey, ExpectedOperator, Numbering};
 pub use contribution::Contributions;
 pub use invite::{CHANGE_LINK, INVITATION_BYTES, Invite, InviteError, LINK, SeatSecret};
 pub use message::{

@@ -10,7 +10,7 @@ use minicbor::{Decode, Encode};
 use rand::CryptoRng;
 use thiserror::Error;
 
-use crate::change::{ClusterChange, ExpectedOperator, PlannedChange};
+use crate::change::{ClusterChange, ExpectedOperator, Numbering, PlannedChange};
 use crate::contribution::{Bytes32, Contribution, Contributions, draft_of, hash_of};
 use crate::invite::Invite;
 use crate::message::{
@@ -54,6 +54,9 @@ pub struct Organizer {
     /// The planned change, once all seats are taken.
     #[cbor(skip)]
     change: Option<PlannedChange>,
+    /// Operators of that change.
+    #[n(8)]
+    pub numbering: Option<Numbering>,
 }
 
 /// A definition without its identifier, and the contributions for that.
@@ -119,6 +122,7 @@ impl Organizer {
             contributions: None,
             draft: None,
             changed: None,
+            numbering: None,
             change: None,
         }
     }
@@ -202,7 +206,8 @@ impl Organizer {
         let SeatAccess::Invited { secret, expires_ms } = &self.seat(seat)?.seating else { return None };
         let nickname = self.seats.first().map(|seat| seat.status.nickname.clone()).unwrap_or_default();
         let (terms, expires) = (self.terms.clone(), UnixMillis::new(*expires_ms));
-        let invite = Invite::new(terms, (organizer, nickname), rendezvous, (seat, secret.clone()), expires);
+        let mut invite = Invite::new(terms, (organizer, nickname), rendezvous, (seat, secret.clone()), expires);
+        invite.numbering.clone_from(&self.numbering);
         Some(match self.changed() {
             Some(cluster) => invite.for_change_of(cluster),
             None => invite,
@@ -220,12 +225,7 @@ impl Organizer {
 
     /// Replaces a seat's invitation and removes its participant.
     pub fn reopen(&mut self, seat: u8, now: UnixMillis, rng: &mut impl CryptoRng) -> Result<(), CannotStart> {
-        let place = self.assignable_seat(seat)?;
-        let (expected, nickname) = (place.expected.take(), std::mem::take(&mut place.status.nickname));
-        *place = Seat::open(now, rng);
-        if expected.is_some() {
-            (place.expected, place.status.nickname) = (expected, nickname);
-        }
+        self.assignable_seat(seat)?.vacate(Seat::open(now, rng));
         self.reset_agreement();
         Ok(())
     }
@@ -288,8 +288,7 @@ impl Organizer {
         }
         let Ok(place) = self.assignable_seat(seat) else { return OrganizerReply::Refused(Refusal::NoSeat) };
         if report.leaving {
-            let expected = place.expected.take();
-            *place = Seat { expected, ..Seat::empty(place.seating.clone()) };
+            place.vacate(Seat::empty(place.seating.clone()));
             self.reset_agreement();
             return OrganizerReply::Refused(Refusal::NoSeat);
         }

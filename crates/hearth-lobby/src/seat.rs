@@ -87,6 +87,14 @@ impl Seat {
         }
     }
 
+    /// Replaces it by an empty one. An operator of a changed cluster keeps its place and its name.
+    pub(crate) fn vacate(&mut self, empty: Self) {
+        let Self { expected, status, .. } = std::mem::replace(self, empty);
+        if expected.is_some() {
+            (self.expected, self.status.nickname) = (expected, status.nickname);
+        }
+    }
+
     /// Access to the seat.
     pub const fn seating(&self) -> &SeatAccess {
         &self.seating
@@ -95,6 +103,11 @@ impl Seat {
     /// Record of its node (ENR).
     pub fn record(&self) -> Option<&str> {
         self.record.as_deref()
+    }
+
+    /// Whether it belongs to an operator of the changed cluster who has not taken it.
+    pub const fn is_awaited(&self) -> bool {
+        self.expected.is_some() && self.record.is_none()
     }
 
     /// Status of its operator.

@@ -29,7 +29,7 @@ use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::DutyRecord;
 use hearth_api::earnings::Coin;
 use hearth_api::incidents::NodeIncidents;
-use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView};
+use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::DutyEvent;
 use hearth_history::chain_search::DutyQuery;
@@ -51,20 +51,14 @@ use cluster_state::ClusterState;
 pub use dependencies::Descriptions;
 pub use duty_finder::DutyFinder;
 use duty_log::{DutyResult, SEARCHED_EPOCHS, is_unsettled};
-pub use event::ClusterEvent;
-pub use event::ClusterStatusSender;
-pub use event::Followed;
-pub use event::PlannedStart;
-pub use event::SigningObstacle;
-pub use event::StatusEvent;
-pub use event::StatusSender;
+pub use event::{
+    ClusterEvent, ClusterStatusSender, Followed, PlannedStart, SigningObstacle, StatusEvent, StatusSender,
+};
 pub use finding::Finding;
 pub use membership::Membership;
-pub use peers::GloasFit;
-pub use peers::PeerProgram;
+pub use peers::{GloasFit, PeerProgram};
 pub use question::Question;
-pub use view_part::KeyShareCheck;
-pub use view_part::ViewPart;
+pub use view_part::{KeyShareCheck, ViewPart};
 
 const QUESTIONS_WAITING: usize = 64;
 /// Time between two updates of everything that changes without an event, such as the slot or a silent operator.
@@ -96,6 +90,7 @@ impl StatusView {
     pub fn open(
         folder: &Path,
         mode: Mode,
+        test_network: Option<Network>,
         channel_state: watch::Receiver<ChannelState>,
         alert_store: AlertStore,
         task_monitor: &TaskMonitor,
@@ -130,6 +125,8 @@ impl StatusView {
             alerts,
             alert_store: alert_store.clone(),
             followed: None,
+            followed_ms: 0,
+            test_network,
             machine: Machine::default(),
             channel_state,
             socket_failed: None,
@@ -174,6 +171,10 @@ struct StatusTask {
     alerts: AlertTracker,
     alert_store: AlertStore,
     followed: Option<Followed>,
+    /// Time since which it is followed. No cluster has looked for its peers before.
+    followed_ms: u64,
+    /// Network that the settings describe.
+    test_network: Option<Network>,
     machine: Machine,
     channel_state: watch::Receiver<ChannelState>,
     /// Error of the local socket.
@@ -235,9 +236,23 @@ impl StatusTask {
                 (self.view.network, self.view.slot, self.followed) = (None, None, None);
                 self.view.beacons.clear();
             }
+            StatusEvent::OtherNetwork(waiting_for) => {
+                (self.view.network, self.view.slot, self.followed) = (None, None, None);
+                let responding =
+                    self.view.beacons.iter_mut().filter(|beacon| beacon.state != BeaconState::Silent);
+                responding.for_each(|beacon| beacon.state = BeaconState::OtherNetwork);
+                self.view.node.state = NodeState::Starting { waiting_for };
+                self.alerts.set_start_step(StartStep::NoBeaconNode);
+            }
+            StatusEvent::Replaced(id) => self.alerts.end_replaced(id),
             StatusEvent::Chain(followed) => {
-                self.view.network = Some(network_view(&followed.spec));
-                self.followed = Some(followed);
+                let mut network = network_view(&followed.spec);
+                let genesis = followed.spec.forks.forks().first().map(|fork| fork.version);
+                if let Some(own) = self.test_network.as_ref().filter(|own| Some(own.fork_version) == genesis) {
+                    network.name.clone_from(&own.name);
+                }
+                (self.view.network, self.followed, self.followed_ms) =
+                    (Some(network), Some(followed), now.get());
                 self.states.values().for_each(|state| self.search_duties(state.duty_log().newest_first(), now));
             }
             StatusEvent::Machine(machine) => self.machine = machine,
@@ -382,7 +397,7 @@ impl StatusTask {
         }
     }
 
-    /// Updates effectiveness and earnings from the history when it is due.
+    /// Stores round-trip times, and updates effectiveness and earnings from the history, when it is due.
     fn add_up(&mut self, now: UnixMillis) {
         if Instant::now() < self.add_up_at || self.view.clusters.is_empty() {
             return;
@@ -390,6 +405,8 @@ impl StatusTask {
         let Some(history) = self.history.clone() else { return };
         self.add_up_at = Instant::now() + ADD_UP;
         for cluster in &self.view.clusters {
+            let times = cluster.seats.iter().filter_map(|seat| Some((seat.number, seat.rtt_ms?)));
+            history.add_latencies(cluster.id, now.get(), times.collect());
             let (history, cluster, events) = (history.clone(), cluster.id, self.events.of(cluster.id));
             tokio::spawn(async move {
                 if let Ok(effectiveness) = history.effectiveness(cluster, now.get()).await {
@@ -419,11 +436,13 @@ impl StatusTask {
         }
         // The clock may have been ahead at the start.
         let started_ms = self.view.node.started_ms.min(now.get());
-        self.view.node.started_ms = started_ms;
+        (self.view.node.started_ms, self.followed_ms) = (started_ms, self.followed_ms.min(now.get()));
         let spec = self.followed.as_ref().map(|followed| &*followed.spec);
         let own_chain = ChainCheck::of(self.view.beacons.iter().map(|beacon| beacon.state));
         for cluster in &mut self.view.clusters {
-            peers::mark_silent_peers(cluster, started_ms, now);
+            if spec.is_some() {
+                peers::mark_silent_peers(cluster, started_ms.max(self.followed_ms), now);
+            }
             let Some(state) = self.states.get_mut(&cluster.id) else { continue };
             cluster.gloas.from_ms = spec.and_then(gloas_from);
             cluster.asks_disclosure = state.asks_disclosure(cluster);

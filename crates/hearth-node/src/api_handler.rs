@@ -38,8 +38,9 @@ use hearth_api::explain::{ExplainDutyReply, ExplainDutyRequest};
 use hearth_api::fee_recipient::{SetFeeRecipientReply, SetFeeRecipientRequest};
 use hearth_api::forming::{
     AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, CreateEnrRequest, FormingReply,
-    FormingRequest, InviteReply, LeaveFormingRequest, PlanChangeRequest, PlanClusterRequest, ReadInviteRequest,
-    ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReadyRequest, TakeSeatRequest,
+    FormingRequest, InviteReply, LeaveFormingRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
+    ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReadyRequest,
+    TakeSeatRequest,
 };
 use hearth_api::history::{HistoryReply, HistoryRequest};
 use hearth_api::keys::{
@@ -56,6 +57,7 @@ use hearth_api::slashing::{
     SlashingRequest,
 };
 use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+use hearth_api::trends::{TrendsReply, TrendsRequest};
 use hearth_api::updates::{UpdateRequest, UpdatesView};
 use hearth_api::view::NodeView;
 use hearth_history::DutyHistory;
@@ -65,8 +67,7 @@ use hearth_monitor::checks::Measure;
 use hearth_monitor::status::{DutyFinder, Question};
 use hearth_monitor::watch_list::WatchList;
 use hearth_monitor::{diversity, recent_log};
-use hearth_obol_node::explain;
-use hearth_obol_node::{Contacts, LAST_DUTY, typed_fee_recipient};
+use hearth_obol_node::{Contacts, LAST_DUTY, explain, typed_fee_recipient};
 use hearth_runtime::{Mailbox, run_blocking};
 use hearth_setup::forming::{FormingHandle, Order};
 use hearth_setup::{ClusterImporter, DisplayHandle, SettingsHandle};
@@ -169,6 +170,11 @@ impl Handler for ApiHandler {
 
     async fn history(&self, request: HistoryRequest) -> Result<HistoryReply, UiError> {
         self.past_duties()?.history(request, clock::now().get()).await
+    }
+
+    async fn trends(&self, request: TrendsRequest) -> Result<TrendsReply, UiError> {
+        let Some(cluster) = self.clusters.id(request.cluster)? else { return Ok(TrendsReply::default()) };
+        self.past_duties()?.trends(cluster, request.validators, clock::now().get()).await
     }
 
     async fn performance(&self, request: PerformanceRequest) -> Result<PerformanceReply, UiError> {
@@ -433,6 +439,12 @@ impl Handler for ApiHandler {
 
     async fn read_invite(&self, request: ReadInviteRequest) -> Result<InviteReply, UiError> {
         self.forming.read(request).await
+    }
+
+    async fn read_change(&self, request: ReadChangeRequest) -> Result<InviteReply, UiError> {
+        let link =
+            self.clusters.running(request.cluster)?.peer_protocols.change_request(request.operator).await?;
+        self.forming.read(ReadInviteRequest { link, file: None }).await
     }
 
     async fn prepare_record(&self, request: CreateEnrRequest) -> Result<FormingReply, UiError> {

@@ -92,14 +92,15 @@ async fn run_with(
             Settings::keep_copy(folder.path());
         }
     }
-    let waits = stays_without_cluster && (clusters == 0 || settings.beacon_nodes.is_empty());
-    if settings.beacon_nodes.is_empty() && !waits {
+    if settings.beacon_nodes.is_empty() && !stays_without_cluster {
         return Err(RunError::NoBeaconNode);
     }
-    let settings_handle = SettingsHandle::new(folder.path(), Settings { wait_for_cluster: waits, ..settings });
+    let waits = stays_without_cluster && clusters == 0;
+    let settings_handle = SettingsHandle::new(folder.path(), settings);
     let (installation, verify) = (Arc::new(installation), settings_handle.in_effect().verify_options());
     let keys = KeysHandle::new(folder.path(), None, verify.clone(), Arc::clone(&installation));
-    let importer = ClusterImporter::new(folder.path(), verify, Arc::clone(&installation), waits);
+    let importer = ClusterImporter::new(folder.path(), verify, Arc::clone(&installation));
+    importer.set_open(!waits);
     let begin = |record: &mut Record| {
         let before = record.stop_reason();
         record.begin(clock::now().get());
@@ -144,6 +145,7 @@ async fn run_with(
         task_monitor.clone(),
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
+    let requests = forming.requests();
     let restart = updates.as_ref().map(|updates| updates.restart.clone()).unwrap_or_default();
     if let Some(updates) = updates {
         let restarting = RestartTask {
@@ -163,7 +165,12 @@ async fn run_with(
             program: signer,
             in_node: signer_in_node,
         },
-        node: ObolServices { settings: settings_handle.clone(), contacts: status.contacts.clone(), observer },
+        node: ObolServices {
+            settings: settings_handle.clone(),
+            contacts: status.contacts.clone(),
+            requests,
+            observer,
+        },
         commands: status.clusters.clone(),
     };
     let attempts = Attempts {

@@ -8,7 +8,6 @@ use hearth_home::folder::FolderError;
 use hearth_obol_node::ObolError;
 use hearth_runtime::DriverError;
 use hearth_text::text;
-use hearth_types::ForkVersion;
 use thiserror::Error;
 
 /// Error that stops a node or a cluster.
@@ -46,10 +45,10 @@ pub enum RunError {
     /// Cluster and beacon node use different networks.
     #[error("{}", text!("start.otherNetwork", cluster, chain))]
     OtherNetwork {
-        /// Genesis fork version in the cluster lock.
-        cluster: ForkVersion,
-        /// Genesis fork version of the beacon node.
-        chain: ForkVersion,
+        /// Network of the cluster: its name, or else its genesis fork version.
+        cluster: String,
+        /// The same for the beacon node.
+        chain: String,
     },
     /// The graffiti is too long.
     #[error("{}", text!("start.graffiti"))]

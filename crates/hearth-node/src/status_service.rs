@@ -81,9 +81,13 @@ impl StatusService {
         stop_node: CancellationToken,
         task_monitor: TaskMonitor,
     ) -> Self {
+        let options = settings.in_effect().verify_options();
+        let test_network =
+            options.testnet.as_ref().and_then(|own| options.networks().by_name(&own.name).cloned());
         let view = StatusView::open(
             folder,
             settings.in_effect().mode,
+            test_network,
             dispatcher.channel_state(),
             dispatcher.alert_store(),
             &task_monitor,
@@ -188,8 +192,9 @@ impl StatusService {
         self.view.history()
     }
 
-    /// Shows the history of a changed cluster as that of the new one.
+    /// Shows the history of a changed cluster as that of the new one, and ends its alerts.
     pub(crate) fn follow(&self, replacement: ClusterReplacement) {
+        self.events.send(StatusEvent::Replaced(replacement.old));
         if let Some(history) = self.view.history() {
             history.follow(replacement);
         }

@@ -29,6 +29,16 @@ pub(crate) use watch::{StakeLink, StakeWatch};
 struct ConfirmedOperators {
     /// Numbers of the operators that have the same lock, as confirmed by the owner.
     operators: BTreeSet<u8>,
+    /// The same for a tested backup.
+    #[serde(default)]
+    backups: BTreeSet<u8>,
+}
+
+impl ConfirmedOperators {
+    fn show(self, status: &ClusterStatusSender) {
+        status.show(ViewPart::Confirmed(self.operators));
+        status.show(ViewPart::ConfirmedBackups(self.backups));
+    }
 }
 
 /// Handles requests about the deposit.
@@ -53,7 +63,7 @@ impl DepositHandle {
     ) -> Self {
         let file = StateFile::new(folder, CONFIRMED_OPERATORS);
         let confirmed: ConfirmedOperators = file.load().unwrap_or_default();
-        status.show(ViewPart::Confirmed(confirmed.operators.clone()));
+        confirmed.clone().show(&status);
         let confirmed = Arc::new(Mutex::new(confirmed));
         Self { file, operators, peer_protocols, status, link, confirmed }
     }
@@ -88,28 +98,29 @@ impl DepositHandle {
         Ok(AnnounceDepositReply {})
     }
 
-    /// Stores or removes the confirmation that an operator has the same lock.
+    /// Stores or removes the confirmation that an operator has the same lock, or a tested backup.
     pub async fn confirm(&self, request: ConfirmOperatorRequest) -> Result<ConfirmOperatorReply, UiError> {
-        let ConfirmOperatorRequest { seat, confirmed, .. } = request;
+        let ConfirmOperatorRequest { seat, confirmed, backup, .. } = request;
         if seat == 0 || seat > self.operators {
             let remedy = text!("deposit.operator", most = self.operators);
             return Err(UiError::value_refused(remedy));
         }
         let (file, kept) = (self.file.clone(), Arc::clone(&self.confirmed));
-        let operators = run_blocking(move || {
+        let stored = run_blocking(move || {
             let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
             let mut changed = kept.clone();
+            let operators = if backup == Some(true) { &mut changed.backups } else { &mut changed.operators };
             if confirmed {
-                changed.operators.insert(seat);
+                operators.insert(seat);
             } else {
-                changed.operators.remove(&seat);
+                operators.remove(&seat);
             }
             file.write(&changed).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
             *kept = changed;
-            Ok::<_, UiError>(kept.operators.clone())
+            Ok::<_, UiError>(kept.clone())
         })
         .await?;
-        self.status.show(ViewPart::Confirmed(operators));
+        stored.show(&self.status);
         Ok(ConfirmOperatorReply {})
     }
 }

@@ -5,6 +5,7 @@
 //!
 //! Infosync and the signing history are not here. They are part of consensus and of signing.
 
+mod change_requests;
 mod duty_accounts;
 mod fee_recipient;
 mod key_shares;
@@ -181,6 +182,8 @@ pub(crate) enum ProtocolEvent {
     ExplainDuty(Duty, oneshot::Sender<Option<Vec<OperatorAccount>>>),
     /// Result of a task for the switch to new key shares.
     Switch(SwitchEvent),
+    /// The owner reads the invitation that the operator with this number has sent.
+    ChangeRequest(u8, oneshot::Sender<Option<String>>),
 }
 
 /// Sends the owner's commands to the exchanges of a cluster. Each exchange adds its own commands.
@@ -207,6 +210,7 @@ pub(crate) struct PeerProtocols {
     pub(crate) fee_recipient: FeeRecipientStore,
     pub(crate) duty_accounts: DutyAccounts,
     pub(crate) switch: SwitchBook,
+    pub(crate) requests: change_requests::RequestBook,
     notes: NoteBook,
     key_shares: KeyShareProofs,
 }
@@ -242,6 +246,7 @@ impl PeerProtocols {
             notes: NoteBook::in_folder(folder, notes),
             switch: SwitchBook::in_folder(folder, installation, old, has_client),
             key_shares: KeyShareProofs::new(has_client),
+            requests: change_requests::RequestBook::default(),
         };
         status.show(protocols.fee_recipient.news());
         protocols.notes.parts().into_iter().for_each(|part| status.show(part));
@@ -253,13 +258,13 @@ impl PeerProtocols {
         self.notes.subscribe()
     }
 
-    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 6] {
-        let Self { peer_info, fee_recipient, duty_accounts, switch, notes, key_shares } = self;
-        [peer_info, fee_recipient, duty_accounts, switch, notes, key_shares]
+    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 7] {
+        let Self { peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests } = self;
+        [peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests]
     }
 
     /// Protocols for the network.
-    pub(crate) fn protocols(&mut self) -> [Protocol; 6] {
+    pub(crate) fn protocols(&mut self) -> [Protocol; 7] {
         self.all().map(|exchange| {
             let (id, max_frame_bytes) = exchange.protocol();
             Protocol { id, max_frame_bytes, pattern: Pattern::RequestResponse }
@@ -284,6 +289,9 @@ impl PeerProtocols {
             ProtocolEvent::Abstains(abstains) => self.notes.set_abstains(abstains, node),
             ProtocolEvent::KeyShares(from, check) => self.key_shares.store(from, check, node),
             ProtocolEvent::ExplainDuty(duty, reply) => self.duty_accounts.explain(duty, reply, node),
+            ProtocolEvent::ChangeRequest(operator, reply) => {
+                drop(reply.send(self.requests.link_of(operator, node)))
+            }
             ProtocolEvent::Switch(event) => return self.switch.handle(event, node),
         }
         None

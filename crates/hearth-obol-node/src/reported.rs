@@ -109,7 +109,8 @@ pub(crate) fn node_condition(state: &StateNote, at: UnixMillis, now: UnixMillis)
         shares.into_iter().collect::<Vec<u8>>()
     };
     let unseen = state.unseen.as_ref().map(shares);
-    (!facts.is_empty()).then_some(NodeCondition { at_ms: at.get(), facts, unseen })
+    let backup_tested = state.backup.map(|(_, tested)| tested.is_some());
+    (!facts.is_empty()).then_some(NodeCondition { at_ms: at.get(), facts, unseen, backup_tested })
 }
 
 #[cfg(test)]

@@ -27,30 +27,34 @@ struct Inner {
     home: PathBuf,
     options: VerifyOptions,
     installation: Arc<Installation>,
-    /// Whether the node has no cluster and starts the next imported one at once.
-    waits: AtomicBool,
+    /// Whether the node has opened the cluster of its data folder.
+    is_open: AtomicBool,
     arrived: Notify,
     turn: Mutex<()>,
 }
 
 impl ClusterImporter {
-    /// `waits`: the node has no cluster and starts the next imported one at once.
-    pub fn new(home: &Path, options: VerifyOptions, installation: Arc<Installation>, waits: bool) -> Self {
-        let waits = AtomicBool::new(waits);
+    /// Importer for a data folder.
+    pub fn new(home: &Path, options: VerifyOptions, installation: Arc<Installation>) -> Self {
         let (arrived, turn) = (Notify::new(), Mutex::const_new(()));
-        Self(Arc::new(Inner { home: home.to_owned(), options, installation, waits, arrived, turn }))
+        Self(Arc::new(Inner {
+            home: home.to_owned(),
+            options,
+            installation,
+            is_open: AtomicBool::new(false),
+            arrived,
+            turn,
+        }))
     }
 
-    /// Sets whether the next cluster starts at once.
-    pub fn set_waiting(&self, waits: bool) {
-        self.0.waits.store(waits, Ordering::Relaxed);
+    /// Sets whether the node has opened the cluster of its data folder. A backup never replaces an open one.
+    pub fn set_open(&self, is_open: bool) {
+        self.0.is_open.store(is_open, Ordering::Relaxed);
     }
 
-    /// Reports a new cluster. Returns whether the node must restart before it performs the cluster's duties.
-    pub(crate) fn report_import(&self) -> bool {
-        let restart_needed = !self.0.waits.load(Ordering::Relaxed);
+    /// Reports a new cluster. The node then starts it.
+    pub(crate) fn report_import(&self) {
         self.0.arrived.notify_waiters();
-        restart_needed
     }
 
     /// Waits for the next new cluster after this call.
@@ -111,7 +115,7 @@ impl ClusterImporter {
             _ => error,
         });
         let ImportedCluster { folder, name, lock_hash, operator, validators, warnings } = imported?;
-        let restart_needed = self.report_import();
+        self.report_import();
         Ok(NewClusterReply {
             folder: folder.display().to_string(),
             name,
@@ -119,7 +123,7 @@ impl ClusterImporter {
             operator: operator.share().get(),
             validators: u32::try_from(validators).unwrap_or(u32::MAX),
             warnings,
-            restart_needed,
+            restart_needed: false,
         })
     }
 }
@@ -133,7 +137,7 @@ impl Inner {
     /// Whether this node runs the cluster in a folder. It always uses its data folder, also without a cluster.
     fn is_running(&self, folder: &Path) -> bool {
         if folder == self.home {
-            !self.waits.load(Ordering::Relaxed)
+            self.is_open.load(Ordering::Relaxed)
         } else {
             matches!(DataFolder::open(folder), Err(FolderError::InUse(_)))
         }
@@ -232,7 +236,7 @@ mod tests {
             back_up(&folder, &file, &PASSPHRASE.into(), &options, &installation("old"), 7, &mut |_, _| true);
         assert_eq!(made.unwrap().validators, 1);
         let restore_at = async |name: &str| {
-            let importer = ClusterImporter::new(&home, options.clone(), installation(name), true);
+            let importer = ClusterImporter::new(&home, options.clone(), installation(name));
             let path = file.display().to_string();
             importer
                 .bring_back(RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true })
@@ -267,7 +271,7 @@ mod tests {
     async fn full_disk_is_not_reported_as_a_wrong_path() {
         let home = tempfile::tempdir().unwrap();
         let installation = Arc::new(Installation::at(home.path().join("state")));
-        let importer = ClusterImporter::new(home.path(), VerifyOptions::default(), installation, true);
+        let importer = ClusterImporter::new(home.path(), VerifyOptions::default(), installation);
         let full = |_: &Inner| Err(UiError::new(ErrorCode::Unwritable, None));
         let refused = importer.run_import(full).await.unwrap_err();
         assert!(refused.remedy.contains("free space"), "{refused:?}");

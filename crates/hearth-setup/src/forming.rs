@@ -13,6 +13,7 @@ mod lobby_connection;
 mod named;
 mod own_cluster;
 mod reach;
+mod requests;
 mod routes;
 mod show;
 #[cfg(test)]
@@ -36,7 +37,7 @@ use hearth_obol::cluster::Networks;
 use hearth_runtime::{Mailbox, absolute, run_blocking, sentence};
 use hearth_text::text;
 use hearth_types::Root;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -44,6 +45,8 @@ use crate::cluster_import::ClusterImporter;
 use crate::obol_relays::relay_learns;
 use crate::settings_handle::SettingsHandle;
 use lobby::Lobby;
+
+pub use requests::{ChangeRequests, requests_change};
 
 /// Most orders in the queue.
 const WAITING: usize = 16;
@@ -62,9 +65,10 @@ pub struct LobbyResources {
 }
 
 /// Sends orders to the lobby task. Cheap to clone.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct FormingHandle {
     orders: Mailbox<PendingOrder>,
+    requests: watch::Receiver<ChangeRequests>,
     settings: SettingsHandle,
 }
 
@@ -115,7 +119,13 @@ impl FormingHandle {
     pub fn open(resources: LobbyResources, stop: CancellationToken) -> (Self, JoinHandle<()>) {
         let (orders, taken) = Mailbox::new(WAITING);
         let settings = resources.settings.clone();
-        (Self { orders, settings }, tokio::spawn(run_lobby(resources, taken, stop)))
+        let (open, requests) = watch::channel(ChangeRequests::default());
+        (Self { orders, requests, settings }, tokio::spawn(run_lobby(resources, taken, open, stop)))
+    }
+
+    /// Follows the invitations for the operators of a cluster that this node changes.
+    pub fn requests(&self) -> watch::Receiver<ChangeRequests> {
+        self.requests.clone()
     }
 
     /// Executes a request and returns the new state.
@@ -149,6 +159,7 @@ impl FormingHandle {
             organizer: show::name(&invite.nickname),
             seat: invite.seat,
             change: invite.change(),
+            leaving: invite.numbering.as_ref().map(|it| it.leaving.clone()).unwrap_or_default(),
             expires_ms: invite.expires_s.saturating_mul(1_000),
             plan,
             obstacle,
@@ -161,10 +172,13 @@ impl FormingHandle {
 async fn run_lobby(
     resources: LobbyResources,
     mut orders: mpsc::Receiver<PendingOrder>,
+    requests: watch::Sender<ChangeRequests>,
     stop: CancellationToken,
 ) {
     let mut current = Lobby::resume(&resources).await;
     loop {
+        let open = current.as_ref().map(Lobby::requests).unwrap_or_default();
+        requests.send_if_modified(|known| std::mem::replace(known, open) != *known);
         let next = async {
             match &mut current {
                 Some(lobby) => lobby.next().await,

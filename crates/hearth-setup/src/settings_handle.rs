@@ -10,6 +10,7 @@ use hearth_cluster::disclosure::announcement;
 use hearth_cluster::settings::{FILE_NAME, Settings};
 use hearth_runtime::run_blocking;
 use hearth_text::text;
+use serde_json::{Map, Value};
 use tokio::sync::Notify;
 
 use crate::obol_relays::{OBOL_RELAYS, relay_learns};
@@ -24,6 +25,8 @@ struct Inner {
     folder: PathBuf,
     /// Settings of the node, if these belong to one of its clusters.
     of_node: Option<Settings>,
+    /// Settings that the command line has set to something else than the file, with their values there.
+    given: Map<String, Value>,
     state: Mutex<State>,
     /// Held while a request changes the file and then the state. Otherwise an earlier request could change the
     /// state last.
@@ -46,12 +49,22 @@ impl SettingsHandle {
 
     /// Handle for the settings of one of several clusters.
     pub fn of_cluster(folder: &Path, of_node: Settings, in_effect: Settings) -> Self {
-        Self::with(folder, Some(of_node), in_effect)
+        // An open cluster has read its settings.
+        Self::with(folder, Some(of_node), Settings { wait_for_cluster: false, ..in_effect })
     }
 
     fn with(folder: &Path, of_node: Option<Settings>, in_effect: Settings) -> Self {
+        let given =
+            read_of(folder, of_node.as_ref()).map(|file| differences(&in_effect, &file)).unwrap_or_default();
         let (folder, state) = (folder.to_owned(), Mutex::new(State { in_effect, unused: None }));
-        Self(Arc::new(Inner { folder, of_node, state, changing: Mutex::default(), changed: Notify::new() }))
+        Self(Arc::new(Inner {
+            folder,
+            of_node,
+            given,
+            state,
+            changing: Mutex::default(),
+            changed: Notify::new(),
+        }))
     }
 
     /// Settings that the node uses.
@@ -206,11 +219,20 @@ fn both(earlier: ChangeSettingsRequest, later: ChangeSettingsRequest) -> ChangeS
 
 impl Inner {
     fn reply(&self, settings: &Settings, in_effect: &Settings) -> SettingsReply {
-        let shown = shown(settings);
+        let is_given = |(name, value): &(String, Value)| self.given.get(name) == Some(value);
+        let (given, changed): (Vec<_>, Vec<_>) =
+            differences(in_effect, settings).into_iter().partition(is_given);
         SettingsReply {
-            // A waiting node applies changes at once. Differences then come from the command line.
-            restart_needed: !in_effect.wait_for_cluster && shown != self::shown(in_effect),
-            settings: shown,
+            // A waiting node applies changes at once.
+            restart_needed: !in_effect.wait_for_cluster && !changed.is_empty(),
+            command_line: given.into_iter().map(|(name, _)| name).collect(),
+            networks: in_effect
+                .verify_options()
+                .networks()
+                .iter()
+                .map(|network| network.name.clone())
+                .collect(),
+            settings: shown(settings),
             file: self.folder.join(FILE_NAME).display().to_string(),
             obol_relays: OBOL_RELAYS.map(str::to_owned).to_vec(),
             relay_learns: relay_learns(),
@@ -219,12 +241,7 @@ impl Inner {
     }
 
     fn read(&self) -> Result<Settings, UiError> {
-        match &self.of_node {
-            None => read(&self.folder),
-            Some(node) => {
-                node.of_cluster(&self.folder).map_err(|error| UiError::because(ErrorCode::Unreadable, error))
-            }
-        }
+        read_of(&self.folder, self.of_node.as_ref())
     }
 
     fn change(&self, request: &ChangeSettingsRequest) -> Result<Settings, UiError> {
@@ -251,6 +268,22 @@ impl Inner {
         change(&self.folder, request)?;
         self.read()
     }
+}
+
+/// Reads the file. `of_node`: settings of the node, if the folder is that of one of its clusters.
+fn read_of(folder: &Path, of_node: Option<&Settings>) -> Result<Settings, UiError> {
+    match of_node {
+        None => read(folder),
+        Some(node) => node.of_cluster(folder).map_err(|error| UiError::because(ErrorCode::Unreadable, error)),
+    }
+}
+
+/// Shown fields that differ from those of the file, with their values in effect.
+fn differences(in_effect: &Settings, file: &Settings) -> Map<String, Value> {
+    let [in_effect, file] = [in_effect, file].map(|it| serde_json::to_value(shown(it)).unwrap_or_default());
+    let Value::Object(mut fields) = in_effect else { return Map::new() };
+    fields.retain(|name, value| file.get(name) != Some(&*value));
+    fields
 }
 
 fn shown(settings: &Settings) -> NodeSettings {
@@ -304,6 +337,15 @@ mod tests {
 
     const SECRET: &str = "http://user:hunter2@beacon.example:9000";
     const SHOWN: &str = "http://…@beacon.example:9000";
+
+    #[tokio::test]
+    async fn setting_of_the_command_line_is_named_and_needs_no_restart() {
+        let folder = tempfile::tempdir().unwrap();
+        let given = Settings { beacon_nodes: vec!["http://127.0.0.1:5052".into()], ..Settings::default() };
+        let handle = SettingsHandle::new(folder.path(), given);
+        let reply = handle.change(ChangeSettingsRequest::default()).await.unwrap();
+        assert_eq!((reply.command_line, reply.restart_needed), (vec!["beacon_nodes".to_owned()], false));
+    }
 
     #[test]
     fn builders_and_gas_limit_are_stored_as_typed_or_refused_with_the_reason() {

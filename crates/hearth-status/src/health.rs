@@ -257,13 +257,13 @@ mod tests {
         let (clock, slow) = ("Clock is 240 ms off", "A beacon node is slow");
         for (facts, flame, sentence) in [
             (facts(4, 0), HealthState::Lit, "4 of 4 operators online."),
-            (facts(3, 0), HealthState::Low, "3 of 4 operators online, all needed."),
+            (facts(3, 0), HealthState::Low, "3 of 4 operators online, none to spare."),
             (
                 HealthInputs { needed: 0, ..facts(1, 0) },
                 HealthState::Lit,
                 "All validators have exited. Nothing is left to sign.",
             ),
-            (facts(3, 1), HealthState::Low, "3 of 4 operators online, all needed."),
+            (facts(3, 1), HealthState::Low, "3 of 4 operators online, none to spare."),
             (facts(2, 0), HealthState::Dark, "Not signing: 2 of 4 operators online, 3 needed."),
             (
                 facts(2, 1),
@@ -285,7 +285,7 @@ mod tests {
                 HealthState::Low,
                 "4 of 4 operators online. A beacon node is slow.",
             ),
-            (with(facts(3, 0), slow, None), HealthState::Low, "3 of 4 operators online, all needed."),
+            (with(facts(3, 0), slow, None), HealthState::Low, "3 of 4 operators online, none to spare."),
             (
                 with(facts(2, 0), clock, Some(clock)),
                 HealthState::Dark,

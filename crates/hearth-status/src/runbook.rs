@@ -68,6 +68,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }
         | AlertKind::FeesWanted { .. }
+        | AlertKind::ChangeRequested { .. }
         | AlertKind::NewRules { .. }
         | AlertKind::OperatorsNotReady { .. }
         | AlertKind::RelayOnly { .. }
@@ -130,6 +131,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }
         | AlertKind::FeesWanted { .. }
+        | AlertKind::ChangeRequested { .. }
         | AlertKind::NodeExited { .. }
         | AlertKind::AlertsNotSent { .. }
         | AlertKind::LocalSocketFailed { .. }

@@ -839,6 +839,35 @@ fn exiting_validator_has_an_alert_until_all_have_exited() {
 }
 
 #[test]
+fn alert_about_a_replaced_operator_ends_with_the_old_cluster() {
+    let mut owner = Owner::of(1);
+    owner.view.clusters[0].seats[1].state = OperatorState::Offline;
+    (0..20).for_each(|slot| owner.pass_slot(slot, false));
+    assert_eq!(owner.engine.current().len(), 1);
+
+    // The node starts again without the old cluster.
+    owner.engine.close(20 * SLOT_MS, CLUSTER);
+    owner.engine.end_replaced(CLUSTER);
+    owner.view.clusters.clear();
+    owner.pass(21);
+    assert_eq!(owner.engine.current(), []);
+}
+
+#[test]
+fn request_for_a_change_has_an_alert_while_it_is_open() {
+    let mut owner = Owner::of(1);
+    owner.view.clusters[0].seats[1].asks_change = true;
+    owner.pass_slot(0, false);
+    let alerts = owner.engine.current();
+    assert_eq!((alerts.len(), alerts[0].severity), (1, Severity::Warning));
+    assert!(alerts[0].title.ends_with("asks to change the cluster"), "{alerts:?}");
+
+    owner.view.clusters[0].seats[1].asks_change = false;
+    (1..10).for_each(|slot| owner.pass_slot(slot, false));
+    assert_eq!(owner.engine.current(), []);
+}
+
+#[test]
 fn cluster_that_does_not_run_has_an_alert() {
     let mut owner = Owner::of(1);
     owner.view.left_out = vec![FailedCluster { folder: "family".into(), reason: "its lock is damaged".into() }];

@@ -196,7 +196,7 @@ mod tests {
                 Some(view(&[2], 1)),
                 1_000,
                 HealthState::Low,
-                "Warning. 3 of 4 operators online, all needed.",
+                "Warning. 3 of 4 operators online, none to spare.",
             ),
             (
                 "two offline",
@@ -272,7 +272,7 @@ mod tests {
                 _ => None,
             })
             .collect();
-        let expected = |number| format!("Cluster {number}: 3 of 4 operators online, all needed.");
+        let expected = |number| format!("Cluster {number}: 3 of 4 operators online, none to spare.");
         assert_eq!(lines, [(expected(1).as_str(), 76), (expected(2).as_str(), 76)]);
     }
 
@@ -316,7 +316,7 @@ mod tests {
         seen.alerts = vec![serde_json::from_value::<Alert>(alert).unwrap()];
         assert_eq!(
             for_chat(Some(&seen), 1_000),
-            "Cluster 1: 3 of 4 operators online, all needed. Offline: Maya.\n- Only 9 MiB are free on the disk"
+            "Cluster 1: 3 of 4 operators online, none to spare. Offline: Maya.\n- Only 9 MiB are free on the disk"
         );
         assert_eq!(for_chat(None, 1_000), "My Hearth node: Not connected to the Hearth node.");
     }

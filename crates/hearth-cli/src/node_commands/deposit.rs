@@ -57,6 +57,9 @@ enum Command {
     Confirm {
         /// Number of the operator.
         operator: u8,
+        /// Note instead that this operator has told you of a tested backup.
+        #[arg(long)]
+        backup: bool,
         /// Remove the note.
         #[arg(long)]
         undo: bool,
@@ -155,8 +158,13 @@ async fn perform(
             let reply = node.announce_deposit(announce(DepositProgress::NotMade)).await?;
             (json!(reply), "The other operators are notified that you have not made a deposit.".into())
         }
-        Some(Command::Confirm { operator, undo }) => {
-            let request = ConfirmOperatorRequest { cluster: id, seat: *operator, confirmed: !undo };
+        Some(Command::Confirm { operator, backup, undo }) => {
+            let request = ConfirmOperatorRequest {
+                cluster: id,
+                seat: *operator,
+                confirmed: !undo,
+                backup: backup.then_some(true),
+            };
             let reply = node.confirm_operator(request).await?;
             let text = if *undo { "Removed the note." } else { "Noted on this computer." };
             (json!(reply), text.into())
@@ -207,6 +215,7 @@ fn state_json(Known { cluster, reply, backup_tested }: &Known) -> Value {
         "operators": cluster.seats.iter().map(|seat| (seat.number, seat.lock)).collect::<Vec<_>>(),
         "chain": cluster.seats.iter().map(|seat| (seat.number, seat.chain)).collect::<Vec<_>>(),
         "backup_tested": backup_tested,
+        "backups": cluster.seats.iter().filter(|seat| !seat.me).map(|seat| (seat.number, seat.backup)).collect::<Vec<_>>(),
         "files": reply.files,
     })
 }

@@ -1,4 +1,4 @@
-//! Changes who holds the key of a cluster, together with the other operators. The running node does the work,
+//! Forms a cluster, or changes who holds its key, together with the other operators. The running node does the work,
 //! so the command can be interrupted and continued.
 
 use std::io::IsTerminal as _;
@@ -10,7 +10,7 @@ use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{
     BeginCeremonyRequest, ConfirmWordsRequest, Forming, FormingRequest, FormingSeat, FormingStage,
-    LeaveFormingRequest, OwnSeat, PlanChangeRequest, SetReadyRequest, TakeSeatRequest,
+    LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, SetReadyRequest, TakeSeatRequest,
 };
 use hearth_cluster::disclosure::announcement;
 use hearth_types::LockHash;
@@ -35,7 +35,7 @@ pub(super) struct Options {
     /// Name that the other operators see. Default: the one in the settings
     #[arg(long, value_name = "NAME", default_value = "")]
     name: String,
-    /// Address at which the other operators reach this node during the change. Default: found automatically
+    /// Address at which the other operators reach this node meanwhile. Default: found automatically
     ///
     /// Forward its port to this node, which uses the first free TCP port from 3610 on.
     #[arg(long, value_name = "HOST:PORT")]
@@ -46,9 +46,11 @@ pub(super) struct Options {
 pub(super) enum Change {
     /// Plans it and invites the others.
     Plan { cluster: Option<LockHash>, leaving: Vec<u8>, joins: bool },
+    /// Plans a new cluster instead.
+    NewCluster(Box<PlanClusterRequest>),
     /// Accepts an invitation.
     Accept(String),
-    /// Has done one of the two before.
+    /// Has done one of these before.
     Continue,
 }
 
@@ -65,6 +67,7 @@ pub(super) async fn run(
         Change::Plan { cluster, leaving, joins } => {
             node.plan_change(PlanChangeRequest { cluster, leaving, joins, seat }).await?
         }
+        Change::NewCluster(plan) => node.plan_cluster(PlanClusterRequest { seat, ..*plan }).await?,
         Change::Accept(link) => node.take_seat(TakeSeatRequest { link, seat }).await?,
         Change::Continue => node.forming(FormingRequest::default()).await?,
     };
@@ -78,26 +81,25 @@ pub(super) async fn run(
             output::line(if json { json_line(&forming)? } else { news(&shown, &text).to_owned() });
             shown = text;
         }
+        let again = continuation(&forming);
         let was_in_ceremony = std::mem::replace(&mut in_ceremony, forming.stage == FormingStage::Ceremony);
         match forming.stage {
             FormingStage::Formed => return Ok(ExitCode::SUCCESS),
             FormingStage::Refused => return Ok(ExitCode::FAILURE),
             FormingStage::Lobby | FormingStage::Agreeing if was_in_ceremony => {
-                output::stderr_line(
-                    "The cluster continues with the old key shares. To try again: hearth keys continue",
-                );
+                output::stderr_line(format!("{} To try again: {again}", unchanged(&forming)));
                 return Ok(ExitCode::FAILURE);
             }
             FormingStage::Agreeing if !own(&forming).is_some_and(|seat| seat.agreed) => {
                 if !std::io::stdin().is_terminal() {
-                    output::stderr_line("Confirm the words in a terminal: hearth keys continue");
+                    output::stderr_line(format!("Confirm the words in a terminal: {again}"));
                     return Ok(ExitCode::FAILURE);
                 }
                 let knows_newcomer = forming.change.as_ref().is_some_and(|change| change.needs_contact);
                 if !agreed("Do you want this, and do all have the same words? Type yes to continue:", "yes")
                     || (knows_newcomer && !agreed(CONTACT, "yes"))
                 {
-                    output::stderr_line("Nothing has changed. To continue: hearth keys continue");
+                    output::stderr_line(format!("Nothing has changed. To continue: {again}"));
                     return Ok(ExitCode::FAILURE);
                 }
                 let definition_hash = forming.definition_hash.unwrap_or_default();
@@ -147,8 +149,26 @@ pub(super) async fn cancel(node: &mut Client, confirmed: bool, json: bool) -> an
     Ok(ExitCode::SUCCESS)
 }
 
+/// Command that follows this lobby again.
+const fn continuation(forming: &Forming) -> &'static str {
+    match (&forming.change, forming.me) {
+        (Some(_), _) => "hearth keys continue",
+        (None, 1) => "hearth invite",
+        (None, _) => "hearth join",
+    }
+}
+
+/// State without a key ceremony.
+const fn unchanged(forming: &Forming) -> &'static str {
+    if forming.change.is_some() {
+        "The cluster continues with the old key shares."
+    } else {
+        "No keys were created."
+    }
+}
+
 fn no_change() -> UiError {
-    UiError::because(ErrorCode::NotReady, "no change is being prepared")
+    UiError::because(ErrorCode::NotReady, "no cluster or change is being prepared")
 }
 
 fn own(forming: &Forming) -> Option<&FormingSeat> {
@@ -157,12 +177,19 @@ fn own(forming: &Forming) -> Option<&FormingSeat> {
 
 /// Whether the organizer's node can start the ceremony.
 fn may_begin(forming: &Forming) -> bool {
-    forming.me == 1 && forming.seats.iter().all(|seat| seat.ready && seat.here)
+    forming.me == 1
+        && forming
+            .seats
+            .iter()
+            .all(|seat| seat.ready && seat.here && seat.checks.iter().all(|check| check.good))
 }
 
 fn name(seat: &FormingSeat) -> String {
     match output::plain(&seat.nickname) {
-        unnamed if unnamed.is_empty() => format!("seat {}", seat.number),
+        unnamed if unnamed.is_empty() => match seat.operator {
+            Some(number) => format!("operator {number}"),
+            None => format!("seat {}", seat.number),
+        },
         given => given,
     }
 }
@@ -187,11 +214,15 @@ fn inviting(forming: &Forming) -> Vec<String> {
         }
         if let Some(port) = reach::port_to_forward(forming) {
             lines.push(port);
-            lines.push("  Then run hearth keys cancel, and start again with --address HOST:PORT.".to_owned());
+            let cancel = if forming.change.is_some() { "hearth keys cancel" } else { "hearth invite --cancel" };
+            lines.push(format!("  Then run {cancel}, and start again with --address HOST:PORT."));
         }
         return lines;
     }
     let mut lines = vec!["Send each operator their own invitation:".to_owned()];
+    if forming.change.is_some() {
+        lines.push("Operators who stay also get theirs in Hearth: on Home, or with hearth join.".to_owned());
+    }
     let open = forming.seats.iter().filter(|seat| !seat.taken);
     lines.extend(open.map(|seat| match &seat.link {
         Some(link) => format!("\n{}\n{link}", name(seat)),
@@ -217,14 +248,29 @@ fn text(forming: &Forming) -> String {
         FormingStage::Agreeing => {
             let words: Vec<&str> = forming.words.iter().map(String::as_str).collect();
             let compare = format!("\n{}\n\nCompare these words with all operators.", output::words(&words));
-            let is_new = forming.change.as_ref().is_some_and(|change| change.is_newcomer);
+            let is_new = forming.change.as_ref().is_none_or(|change| change.is_newcomer);
             let announced = if is_new { format!("{}\n{TURN_OFF}", announcement()) } else { String::new() };
             let effect = forming.change.as_ref().map_or(&[][..], |change| &change.effect);
             let kind = if forming.change.is_some() { "Change of a cluster" } else { "New cluster" };
             let effect = format!("\n{kind}\n\n{}", plan_text(&forming.plan, effect));
             vec![announced, effect, compare, waiting(forming, |seat| seat.agreed)]
         }
-        FormingStage::Lobby => vec![waiting(forming, |seat| seat.ready)],
+        FormingStage::Lobby => {
+            let failed = |seat: &FormingSeat| {
+                let checks = seat.checks.iter().filter(|check| !check.good);
+                checks
+                    .map(|check| format!("Problem at {}: {}", name(seat), output::plain(&check.detail)))
+                    .collect::<Vec<_>>()
+            };
+            forming.seats.iter().flat_map(failed).chain([waiting(forming, |seat| seat.ready)]).collect()
+        }
+        FormingStage::Ceremony if forming.change.is_none() => {
+            vec!["Creating the keys. Keep this node running.".to_owned()]
+        }
+        FormingStage::Formed if forming.change.is_none() => vec![
+            "\nThe cluster has its keys. Keep the node running.".to_owned(),
+            "Next: hearth backup create FILE, hearth backup test FILE, hearth deposit".to_owned(),
+        ],
         FormingStage::Ceremony => vec!["Creating the new key shares. The cluster continues.".to_owned()],
         FormingStage::Formed => vec![
             "\nAll operators have their new key shares. Keep the node running.".to_owned(),
@@ -330,7 +376,7 @@ mod tests {
         let expected = "\nNew cluster\n\n  cluster  Family\n  network  mainnet, with real money\n  \
             stake and rewards of 2 validators go to 0xAb\n  fees of blocks go to 0xCd\n\n\
             Any 3 of the 4 operators can sign, and can take the full key.\n";
-        assert!(shown.starts_with(expected), "{shown}");
+        assert!(shown.starts_with(&announcement()) && shown.contains(expected), "{shown}");
     }
 
     #[test]

@@ -1,6 +1,4 @@
-//! Commands for the running node: `hearth status`, `duties`, `performance`, `diversity`, `drill`, `alerts`,
-//! `logs`, `diagnostics`, `channels`, `charter`, `checks`, `beacons`, `slashing`, `reach`, `report`, `deposit`,
-//! `exit`, `fee-recipient`, `keys`, `resume`, `away`, `restart`, `stop`, `tell`, `update`, `watch`.
+//! Commands for the running node.
 
 mod alerts;
 mod away;
@@ -20,6 +18,7 @@ mod fix;
 mod key_change;
 mod keys;
 mod live_drill;
+mod lobby;
 mod log_file;
 mod logs;
 mod performance;
@@ -32,6 +31,7 @@ mod status;
 mod stop;
 mod tell;
 mod update;
+mod validators;
 mod watch;
 mod which;
 mod words;
@@ -66,6 +66,7 @@ pub(crate) use duties::{Arguments as DutiesArguments, run as duties};
 pub(crate) use exit::{Arguments as ExitArguments, run as exit};
 pub(crate) use fee_recipient::{Arguments as FeeRecipientArguments, run as fee_recipient};
 pub(crate) use keys::{Arguments as KeysArguments, run as keys};
+pub(crate) use lobby::{InviteArguments, JoinArguments, invite, join};
 pub(crate) use logs::{Arguments as LogsArguments, run as logs};
 pub(crate) use performance::{Arguments as PerformanceArguments, run as performance};
 pub(crate) use reach::{Arguments as ReachArguments, run as reach};
@@ -77,6 +78,7 @@ pub(crate) use status::{Arguments as StatusArguments, run as status};
 pub(crate) use stop::{Arguments as StopArguments, run as stop};
 pub(crate) use tell::{Arguments as TellArguments, run as tell};
 pub(crate) use update::{Arguments as UpdateArguments, run as update};
+pub(crate) use validators::{Arguments as ValidatorsArguments, run as validators};
 pub(crate) use watch::{Arguments as WatchArguments, run as watch};
 pub(crate) use words::now_ms;
 

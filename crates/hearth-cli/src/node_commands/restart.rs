@@ -9,7 +9,7 @@ use hearth_api::beacons::BeaconView;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::settings::SettingsRequest;
+use hearth_api::settings::{SettingsReply, SettingsRequest};
 use hearth_api::view::{NodeState, NodeView};
 use tokio::time::{sleep, timeout};
 
@@ -147,8 +147,11 @@ async fn awaits_beacon_node(node: &mut Client, view: &NodeView) -> bool {
     match (&view.node.state, view.beacons.as_slice()) {
         (NodeState::Starting { .. }, []) => {
             let settings = node.settings(SettingsRequest::default()).await;
-            // If its command line has beacon nodes, the settings differ from those in effect.
-            settings.is_ok_and(|reply| reply.settings.beacon_nodes.is_empty() && !reply.restart_needed)
+            settings.is_ok_and(|SettingsReply { settings, command_line, restart_needed, .. }| {
+                settings.beacon_nodes.is_empty()
+                    && !restart_needed
+                    && !command_line.contains(&"beacon_nodes".into())
+            })
         }
         (NodeState::Starting { .. }, beacons) => {
             beacons.iter().all(|beacon| beacon.state.usable() == Some(false))

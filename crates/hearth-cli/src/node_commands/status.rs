@@ -378,7 +378,7 @@ mod tests {
         let page = text(&view(), 5_000);
         let mut rest = page.as_str();
         for expected in [
-            "Warning. 3 of 4 operators online, all needed.",
+            "Warning. 3 of 4 operators online, none to spare.",
             "Hearth 0.1.0, running for 4 s · hoodi (test network) · slot 65, epoch 2",
             "Cluster \"four\": one validator, 3 of 4 operators sign",
             "online   Maya                      this node",
@@ -404,7 +404,8 @@ mod tests {
         let mut view = view();
         let facts =
             vec![ReportedFact { fact: NodeFact::Disk, title: "Disk".into(), text: "full in 3 days".into() }];
-        view.clusters[0].seats[1].condition = Some(NodeCondition { at_ms: 1_000, facts, unseen: None });
+        view.clusters[0].seats[1].condition =
+            Some(NodeCondition { at_ms: 1_000, facts, unseen: None, backup_tested: None });
         let page = conditions(&view, 5_000);
         assert!(
             page.contains("\n    Disk: full in 3 days\n") && page.contains("Operator 4: not reported"),

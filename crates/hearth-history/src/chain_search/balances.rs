@@ -78,7 +78,7 @@ struct Accounts {
 
 /// Earnings between two balances.
 enum Progress {
-    Known(Settlement),
+    Known(BTreeMap<ValidatorIndex, Settlement>),
     Unknown,
     /// Blocks of that time are missing.
     Waits,
@@ -255,12 +255,12 @@ impl Accounts {
     fn take_update(&mut self, chain: &ChainFacts) -> Option<BalanceUpdate> {
         let (slot, found) = self.new.as_ref()?;
         let at_ms = chain.spec.slot_start(*slot).get();
-        let (from_ms, result) = match &self.last {
+        let (from_ms, parts) = match &self.last {
             None => (at_ms, None),
             Some(last) => match chain.settle(last, *slot, found) {
                 Progress::Waits => return None,
                 Progress::Unknown => (last.at_ms, None),
-                Progress::Known(settlement) => (last.at_ms, Some(settlement)),
+                Progress::Known(parts) => (last.at_ms, Some(parts)),
             },
         };
         let effective = found.values().filter(|it| it.earns).map(|it| it.effective_balance.get());
@@ -274,7 +274,9 @@ impl Accounts {
         };
         self.new = None;
         self.last = Some(balances.clone());
-        Some(BalanceUpdate { balances, from_ms, result })
+        let each = parts.iter().flatten().map(|(validator, part)| (*validator, part.earned)).collect();
+        let result = parts.map(|parts| parts.into_values().fold(Settlement::default(), add));
+        Some(BalanceUpdate { balances, from_ms, result, each })
     }
 }
 
@@ -324,8 +326,8 @@ impl ChainFacts {
         }) else {
             return if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
         };
-        let sum = |blocks: Option<&OwnEvents>| {
-            let mut sum = Settlement::default();
+        let divide = |blocks: Option<&OwnEvents>| {
+            let mut parts = BTreeMap::new();
             for (validator, now) in found {
                 let part = match last.validators.get(validator) {
                     // Its first deposit.
@@ -336,20 +338,20 @@ impl ChainFacts {
                         rates.settle(*before, &account(now), interval, of_validator.as_ref())?
                     }
                 };
-                sum = add(sum, part);
+                parts.insert(*validator, part);
             }
-            Some(sum)
+            Some(parts)
         };
         let read = self.in_blocks(between);
         let has_own_block = read.iter().any(|(proposer, it)| it.proposed && found.contains_key(proposer));
-        if let Some(settlement) = (!has_own_block).then(|| sum(None)).flatten() {
+        if let Some(settlement) = (!has_own_block).then(|| divide(None)).flatten() {
             return Progress::Known(settlement);
         }
         if self.missing_blocks(between).next().is_some() {
             return if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
         }
         let has_withdrawals = self.blocks_between(between).all(Option::is_some);
-        let settled = has_withdrawals.then(|| sum(Some(&read))).flatten();
+        let settled = has_withdrawals.then(|| divide(Some(&read))).flatten();
         // After a start, the sync committee is read an epoch after the balances.
         let lacks_committee = !self.committees.contains_key(&self.sync_period(self.spec.epoch_of(slot)));
         let waits = has_withdrawals && lacks_committee && !is_too_long(between);

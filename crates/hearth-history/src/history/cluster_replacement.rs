@@ -34,12 +34,19 @@ impl Store {
                       WHERE instr(alert, ?1) > 0";
         transaction.execute(alerts, params![old.to_string(), new.to_string()])?;
         let (old, new) = (old.as_bytes().as_slice(), new.as_bytes().as_slice());
-        for table in ["validators", "hours", "checked", "unsearched", "earnings", "balances"] {
+        for table in
+            ["validators", "hours", "checked", "unsearched", "earnings", "balances", "validator_earnings"]
+        {
             let update = format!("UPDATE OR IGNORE {table} SET cluster = ?2 WHERE cluster = ?1");
             transaction.execute(&update, params![old, new])?;
         }
         transaction.execute("UPDATE OR IGNORE compared SET whose = ?2 WHERE whose = ?1", params![old, new])?;
-        for (table, column) in [("operators", "number"), ("nicknames", "number"), ("absences", "operator")] {
+        for (table, column) in [
+            ("operators", "number"),
+            ("nicknames", "number"),
+            ("absences", "operator"),
+            ("latencies", "number"),
+        ] {
             let update = format!(
                 "UPDATE OR IGNORE {table} SET cluster = ?2, {column} = ?4 WHERE cluster = ?1 AND {column} = ?3"
             );

@@ -287,7 +287,12 @@ mod tests {
             stakes: BTreeMap::new(),
             miss: None,
         };
-        store.store_balances(CLUSTER, &BalanceUpdate { balances, from_ms: now_ms, result: None }).unwrap();
+        store
+            .store_balances(
+                CLUSTER,
+                &BalanceUpdate { balances, from_ms: now_ms, result: None, each: [].into() },
+            )
+            .unwrap();
         assert_eq!(before(&store, None), (vec![8], 20, 2), "validator 8 joined the cluster");
         let later = Some((START + 6) * HOUR_MS);
         assert_eq!(before(&store, later), (vec![], 40, 1), "the cluster has votes from before");

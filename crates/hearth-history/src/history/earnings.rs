@@ -60,6 +60,8 @@ pub struct BalanceUpdate {
     pub from_ms: u64,
     /// Earnings of all validators. `None`: not known.
     pub result: Option<Settlement>,
+    /// Rewards minus penalties of each validator in that result.
+    pub each: BTreeMap<ValidatorIndex, i64>,
 }
 
 impl Store {
@@ -75,7 +77,7 @@ impl Store {
     /// since then is unknown.
     pub(crate) fn store_balances(&mut self, cluster: LockHash, update: &BalanceUpdate) -> rusqlite::Result<()> {
         self.earned.remove(&cluster);
-        let BalanceUpdate { balances, from_ms, result } = update;
+        let BalanceUpdate { balances, from_ms, result, each } = update;
         let text = serde_json::to_string(balances)
             .map_err(|error| rusqlite::Error::ToSqlConversionFailure(Box::new(error)))?;
         let (cluster, at_ms) = (cluster.as_bytes().as_slice(), balances.at_ms);
@@ -88,6 +90,9 @@ impl Store {
                 return Ok(());
             }
             let result = result.filter(|_| last == number(*from_ms));
+            if result.is_some() {
+                super::trends::add_earnings(&transaction, cluster, *from_ms, each)?;
+            }
             let hour = at_ms / HOUR_MS;
             let from_ms = u64::try_from(last).unwrap_or_default();
             // An epoch counts for the hour in which it ends.
@@ -196,7 +201,7 @@ mod tests {
             moved: Gwei::new(2),
             deposited: Gwei::new(3),
         });
-        BalanceUpdate { balances, from_ms, result }
+        BalanceUpdate { balances, from_ms, result, each: BTreeMap::new() }
     }
 
     fn store() -> (tempfile::TempDir, Store) {

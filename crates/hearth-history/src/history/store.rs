@@ -136,6 +136,7 @@ impl Store {
         earnings::create(&connection)?;
         connection.execute_batch(compared::TABLE)?;
         connection.execute_batch(watched::TABLE)?;
+        connection.execute_batch(super::trends::TABLES)?;
         hour_totals::create(&connection)?;
         Ok(Self { connection, swept: 0, without_past: BTreeSet::new(), earned: BTreeMap::new() })
     }

@@ -44,6 +44,11 @@ impl AlertTracker {
         self.engine.close(now_ms, cluster);
     }
 
+    /// Ends the alerts of a cluster that a change has replaced.
+    pub(super) fn end_replaced(&mut self, cluster: LockHash) {
+        self.engine.end_replaced(cluster);
+    }
+
     pub(super) fn duty(&mut self, duty: &DutyRecord) {
         self.engine.duty(duty);
     }

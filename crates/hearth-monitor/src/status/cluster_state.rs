@@ -319,6 +319,10 @@ impl ClusterState {
                 self.deposit.shown.insert(operator.share().get(), shown);
             }
             ViewPart::Confirmed(operators) => self.deposit.confirmed = operators,
+            ViewPart::ConfirmedBackups(operators) => self.deposit.backups = operators,
+            ViewPart::ChangeRequests(asking) => {
+                cluster.seats.iter_mut().for_each(|seat| seat.asks_change = asking.contains(&seat.number));
+            }
             ViewPart::Described(descriptions) => self.dependencies.described = descriptions,
             ViewPart::HasValidatorClient => self.dependencies.has_validator_client = true,
             ViewPart::Budget(budget) => cluster.budget = budget,

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::deposit::{ChainCheck, DepositStep, DepositWord, LockCheck};
+use hearth_api::deposit::{BackupCheck, ChainCheck, DepositStep, DepositWord, LockCheck};
 use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
 use hearth_types::Gwei;
 
@@ -24,6 +24,8 @@ pub(super) struct DepositFacts {
     pub(super) other_lock: BTreeSet<u8>,
     /// Operators whose lock the owner has confirmed as identical.
     pub(super) confirmed: BTreeSet<u8>,
+    /// Operators whose tested backup the owner has confirmed.
+    pub(super) backups: BTreeSet<u8>,
     /// Access to the chain that each connected operator reported. `None`: its program does not report it.
     pub(super) chain: BTreeMap<u8, Option<ChainCheck>>,
 }
@@ -33,6 +35,7 @@ impl DepositFacts {
     pub(super) fn show(&self, cluster: &mut ClusterView, own_chain: ChainCheck) {
         for seat in &mut cluster.seats {
             seat.lock = self.lock_of(seat);
+            seat.backup = self.backup_of(seat);
             seat.chain = if seat.me { own_chain } else { self.chain_of(seat) };
         }
         if cluster.stage == ClusterStage::Active {
@@ -46,6 +49,15 @@ impl DepositFacts {
         };
         cluster.deposit.said =
             self.notes.iter().filter(|(_, before)| is_next(before)).map(|(word, _)| *word).collect();
+    }
+
+    fn backup_of(&self, seat: &OperatorStatus) -> BackupCheck {
+        match seat.condition.as_ref().and_then(|condition| condition.backup_tested) {
+            Some(true) => BackupCheck::Tested,
+            Some(false) => BackupCheck::Missing,
+            None if self.backups.contains(&seat.number) => BackupCheck::Confirmed,
+            None => BackupCheck::NotReported,
+        }
     }
 
     fn chain_of(&self, seat: &OperatorStatus) -> ChainCheck {
@@ -152,6 +164,22 @@ mod tests {
             assert_eq!(facts.lock_of(&seat), confirmed, "{name}, confirmed");
             facts.other_lock.insert(2);
             assert_eq!(facts.lock_of(&seat), LockCheck::OtherLock, "{name}, reported another lock");
+        }
+    }
+
+    #[test]
+    fn owner_confirms_only_a_backup_that_is_not_reported() {
+        use BackupCheck::{Confirmed, Missing, NotReported, Tested};
+        for (reported, expected) in
+            [(None, [NotReported, Confirmed]), (Some(false), [Missing; 2]), (Some(true), [Tested; 2])]
+        {
+            let condition =
+                hearth_api::disclosure::NodeCondition { backup_tested: reported, ..Default::default() };
+            let seat = OperatorStatus { condition: Some(condition), ..seat(None, OperatorState::Here) };
+            let check = |confirmed| {
+                DepositFacts { backups: [confirmed].into(), ..DepositFacts::default() }.backup_of(&seat)
+            };
+            assert_eq!([check(3), check(2)], expected, "{reported:?}");
         }
     }
 

@@ -41,6 +41,10 @@ pub enum StatusEvent {
     Chain(Followed),
     /// The node stopped following the chain, because its beacon nodes change.
     NoChain,
+    /// The beacon nodes follow the network of no cluster. The text says so.
+    OtherNetwork(String),
+    /// A change has replaced this cluster.
+    Replaced(LockHash),
     /// The node performs duties, or has no cluster.
     Running,
     /// The node finishes its last duty.

@@ -81,6 +81,8 @@ impl TestNode {
             alerts: AlertTracker::recall(0, alert_store.open()),
             alert_store,
             followed: None,
+            followed_ms: 0,
+            test_network: None,
             machine: Machine::default(),
             channel_state: watched,
             socket_failed: None,
@@ -200,7 +202,7 @@ async fn new_earnings_are_shown_at_once() {
         let validators = BTreeMap::from([(ValidatorIndex::new(7), Gwei::new(32_021_400_000))]);
         let balances = Balances { at_ms: at(to), validators, stakes: BTreeMap::new(), miss: None };
         let result = earned.map(|earned| Settlement { earned, ..Settlement::default() });
-        let update = Box::new(BalanceUpdate { balances, from_ms: at(from), result });
+        let update = Box::new(BalanceUpdate { balances, from_ms: at(from), result, each: BTreeMap::new() });
         node.task.handle_finding(ID, Finding::BalancesUpdated(update), UnixMillis::new(at(to)));
     }
     let now = UnixMillis::new(at(11));

@@ -40,6 +40,10 @@ pub enum ViewPart {
     KeyShares(OperatorIndex, KeyShareCheck),
     /// Numbers of operators whose lock the owner has confirmed as identical.
     Confirmed(BTreeSet<u8>),
+    /// Numbers of operators whose tested backup the owner has confirmed.
+    ConfirmedBackups(BTreeSet<u8>),
+    /// Numbers of operators that wait for this one to take part in a change of the cluster.
+    ChangeRequests(BTreeSet<u8>),
     /// Programs and surroundings of the operators' nodes that the owner has typed in.
     Described(Descriptions),
     /// A validator client has the key shares of this operator.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use hearth_cluster::{PreviousCluster, left_clusters, previous_clusters, start_changed_clusters};
 use hearth_history::ClusterReplacement;
 use hearth_home::Installation;
@@ -15,7 +16,7 @@ use hearth_obol_node::ObolError;
 use hearth_setup::ClusterImporter;
 use tokio_util::sync::CancellationToken;
 
-use super::cluster_set::{ClusterSet, Ended};
+use super::cluster_set::{ClusterSet, Ended, News};
 use super::waiting::{wait, wait_for_power};
 use crate::left_out::FailedClusters;
 use crate::run_error::RunError;
@@ -71,7 +72,7 @@ impl Attempts<'_> {
         (left.into_iter().next(), may_follow)
     }
 
-    /// Runs the clusters until `stop`. `waits`: a cluster or a beacon node is missing.
+    /// Runs the clusters until `stop`. `waits`: there is none at the start.
     pub(super) async fn run(self, waits: bool, stop: CancellationToken) -> Result<(), RunError> {
         let Self { folder, importer, status, .. } = self;
         let settings_handle = &status.settings;
@@ -80,8 +81,14 @@ impl Attempts<'_> {
         loop {
             let (replaced, may_follow) = self.follow_changes(&mut failed).await;
             let list = || runner_folders(&kinds, folder.path());
-            let mut clusters =
-                if waits && !may_follow { wait(list, importer, status, &stop).await? } else { list()? };
+            // The owner can change settings at once until a cluster signs.
+            settings_handle.set_waiting(self.stays_without_cluster);
+            if waits && !may_follow {
+                wait(list, importer, status, &stop).await?;
+            }
+            let listen = || (settings_handle.changed().boxed(), importer.arrived().boxed());
+            let ((changed, arrived), after_failure) = (listen(), listen());
+            let mut clusters = list()?;
             if stop.is_cancelled() {
                 return Ok(());
             }
@@ -90,13 +97,13 @@ impl Attempts<'_> {
                 let path = replaced.unwrap_or_else(|| folder.path().to_owned());
                 clusters.push(RunnerFolder { path, kind: Arc::clone(&self.obol) });
             }
-            settings_handle.set_waiting(false);
-            importer.set_waiting(false);
+            importer.set_open(true);
             let set = ClusterSet {
                 home: folder,
                 settings: settings_handle.in_effect(),
                 status,
                 pause: self.pause,
+                news: News { changed, arrived, importer, kinds: &kinds },
                 failed: &mut failed,
                 failures: Vec::new(),
                 runners: BTreeMap::new(),
@@ -120,15 +127,14 @@ impl Attempts<'_> {
             }
             failed.settle();
             // The owner can change settings at once, because no cluster is signing.
-            let (changed, arrived) = (settings_handle.changed(), importer.arrived());
             settings_handle.set_waiting(true);
-            importer.set_waiting(true);
+            importer.set_open(false);
             // Last, because a change is possible as soon as the view shows this.
             status.events.send(StatusEvent::Running);
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),
-                () = changed => attempts = 0,
-                () = arrived => attempts = 0,
+                () = after_failure.0 => attempts = 0,
+                () = after_failure.1 => attempts = 0,
                 () = tokio::time::sleep((self.pause)(attempts)) => {}
             }
         }

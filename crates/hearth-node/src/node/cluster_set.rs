@@ -1,5 +1,6 @@
 //! Runs all clusters of a node in parallel, without those that fail to start.
 
+mod first_connection;
 mod retry;
 
 use std::collections::BTreeMap;
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use futures::future::{BoxFuture, select_all};
+use futures::future::BoxFuture;
 use hearth_api::view::StartStep;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::settings::Settings;
@@ -19,25 +20,25 @@ use hearth_monitor::metrics::Registered;
 use hearth_monitor::recent_log::CLUSTER_SPAN;
 use hearth_monitor::status::{Followed, Membership, StatusEvent, StatusSender};
 use hearth_runtime::DriverError;
+use hearth_setup::ClusterImporter;
 use hearth_types::{ChainSpec, LockHash, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
-use super::beacon_connection::{Connection, confirm, connect, watch};
+use super::beacon_connection::{Connection, confirm, watch};
 use crate::fork_restart;
-use crate::known_chain::KnownChain;
 use crate::left_out::FailedClusters;
 use crate::run_error::RunError;
-use crate::runner::{Duties, Opening, Runner, RunnerFolder};
+use crate::runner::{Duties, Opening, Runner, RunnerFolder, RunnerKind};
 use crate::status_service::StatusService;
 
 /// Reason for the end of running clusters.
 pub(super) enum Ended {
     /// The node was stopped.
     Stopped,
-    /// A restart is needed to learn a new fork.
+    /// A restart is needed to learn a new fork, or for a setting or a cluster that came before any duty.
     Restart,
     /// The battery is nearly empty. These clusters are still in the view.
     LowBattery(Vec<LockHash>),
@@ -49,12 +50,24 @@ pub(super) struct ClusterSet<'a> {
     pub(super) settings: Settings,
     pub(super) status: &'a StatusService,
     pub(super) pause: &'a (dyn Fn(u32) -> Duration + Send + Sync),
+    pub(super) news: News<'a>,
     /// Clusters shown as failed.
     pub(super) failed: &'a mut FailedClusters,
     /// Clusters that failed to start, with their errors.
     pub(super) failures: Vec<(RunnerFolder, RunError)>,
     /// Folder of the only runner that each validator may have.
     pub(super) runners: BTreeMap<ValidatorPubkey, PathBuf>,
+}
+
+/// Changes by the owner since the start of an attempt.
+pub(super) struct News<'a> {
+    /// Ends after a change of the settings that applies at once.
+    pub(super) changed: BoxFuture<'a, ()>,
+    /// Ends when there is a new cluster.
+    pub(super) arrived: BoxFuture<'a, ()>,
+    pub(super) importer: &'a ClusterImporter,
+    /// Protocols whose folders it can have.
+    pub(super) kinds: &'a [Arc<dyn RunnerKind>],
 }
 
 /// Runner that the host has admitted.
@@ -67,10 +80,15 @@ struct Admitted {
 
 impl Admitted {
     /// Checks that the beacon nodes follow its network.
-    fn check_network(&self, spec: &ChainSpec) -> Result<(), RunError> {
-        let cluster = self.runner.network();
+    fn check_network(&self, spec: &ChainSpec, settings: &Settings) -> Result<(), RunError> {
+        let (cluster, networks) = (self.runner.network(), settings.verify_options().networks());
+        let name = |version| {
+            networks.by_fork_version(version).map_or_else(|| version.to_string(), |it| it.name.clone())
+        };
         match spec.forks.forks().first().map(|genesis| genesis.version) {
-            Some(chain) if chain != cluster => Err(RunError::OtherNetwork { cluster, chain }),
+            Some(chain) if chain != cluster => {
+                Err(RunError::OtherNetwork { cluster: name(cluster), chain: name(chain) })
+            }
             _ => Ok(()),
         }
     }
@@ -96,7 +114,7 @@ impl Shared {
     async fn start(&mut self, cluster: Admitted, status: &StatusService) -> Result<Work, RunError> {
         let id = cluster.id;
         let started = async {
-            cluster.check_network(&self.spec)?;
+            cluster.check_network(&self.spec, &status.settings.in_effect())?;
             let Admitted { name, runner, .. } = cluster;
             let metrics = self.registered.cluster(id, &name);
             let services = status.services(id, metrics.clone(), &self.beacon, &self.spec);
@@ -153,18 +171,16 @@ impl ClusterSet<'_> {
             tracing::info!(%address, path = "/metrics", "serving metrics");
         }
 
-        events.send(StatusEvent::Starting(StartStep::BeaconNode));
-        let fits = |spec: &ChainSpec| opened.iter().all(|cluster| cluster.check_network(spec).is_ok());
-        let known = KnownChain::read(self.home.path(), fits);
-        let connected = tokio::select! {
-            connected = connect(&self.settings, events, &stop, Some(&known)) => connected,
-            (failure, ..) = select_all(opened.iter().map(|cluster| cluster.runner.failed())) => Err(failure.into()),
-        };
-        let connected = match connected {
-            Ok(connected) => connected,
+        let Connection { beacon, spec, is_confirmed } = match self.connect(&opened, &stop).await {
+            Ok(Some(connection)) => connection,
+            Ok(None) if stop.is_cancelled() => return Ok(Ended::Stopped),
+            Ok(None) => {
+                opened.iter().for_each(|cluster| status.remove_cluster(cluster.id));
+                self.failed.settle();
+                return Ok(Ended::Restart);
+            }
             Err(error) => return Err(self.give_up(&opened, error)),
         };
-        let Some(Connection { beacon, spec, is_confirmed }) = connected else { return Ok(Ended::Stopped) };
         let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
         let (ending, receivers) = (stop.child_token(), ClusterReceivers::default());
         let mut shared = Shared {
@@ -222,7 +238,7 @@ impl ClusterSet<'_> {
             );
         });
         let (starts, started) = mpsc::channel(1);
-        let retries = Box::pin(self.try_again(shared, starts));
+        let retries = Box::pin(self.try_again(clusters, shared, starts));
         let (outcome, ()) = tokio::join!(work(running, started, &ending), retries);
         watching.abort();
         beacon.finish().await;

@@ -1,8 +1,7 @@
-//! Waits while no cluster can run: for a cluster, a beacon node or power.
+//! Waits while no cluster can run: for a cluster or for power.
 
 use std::sync::Arc;
 
-use hearth_api::view::StartStep;
 use hearth_history::chain_search::ChainSearch;
 use hearth_home::clock;
 use hearth_home::folder::FolderError;
@@ -18,32 +17,30 @@ use crate::run_error::RunError;
 use crate::runner::RunnerFolder;
 use crate::status_service::StatusService;
 
-/// Waits until the node has a cluster and a beacon node, or is stopped. Meanwhile it shows the state of its
-/// beacon nodes, compares watched validators, and applies new settings at once. Returns the folders of the
-/// clusters.
+/// Waits until the node has a cluster, or is stopped. Meanwhile it shows the state of its
+/// beacon nodes, compares watched validators, and applies new settings at once.
 pub(super) async fn wait(
     list: impl Fn() -> Result<Vec<RunnerFolder>, FolderError>,
     importer: &ClusterImporter,
     status: &StatusService,
     stop: &CancellationToken,
-) -> Result<Vec<RunnerFolder>, RunError> {
+) -> Result<(), RunError> {
     let (events, settings_handle) = (&status.events, &status.settings);
+    if !list()?.is_empty() {
+        return Ok(());
+    }
     tracing::info!("no cluster yet, waiting for setup");
     loop {
         let (changed, arrived) = (settings_handle.changed(), importer.arrived());
         let (settings, clusters) = (settings_handle.in_effect(), list()?);
         let blind = settings.beacon_nodes.is_empty();
-        if !blind && !clusters.is_empty() {
+        events.send(StatusEvent::NoChain);
+        if !clusters.is_empty() {
             tracing::info!("found a cluster, starting its duties");
-            return Ok(clusters);
+            return Ok(());
         }
-        events.send(if clusters.is_empty() {
-            StatusEvent::Running
-        } else {
-            StatusEvent::Starting(StartStep::NoBeaconNode)
-        });
+        events.send(StatusEvent::Running);
         let watching = async {
-            events.send(StatusEvent::NoChain);
             let connected = if blind {
                 None
             } else {
@@ -67,7 +64,7 @@ pub(super) async fn wait(
             );
         };
         tokio::select! {
-            () = stop.cancelled() => return Ok(clusters),
+            () = stop.cancelled() => return Ok(()),
             () = changed => {}
             () = arrived => {}
             () = watching => {}

@@ -50,6 +50,8 @@ pub struct ObolServices {
     pub settings: SettingsHandle,
     /// Messages to operators whose nodes are offline.
     pub contacts: Contacts,
+    /// Invitations for the operators of a cluster that this node changes.
+    pub requests: tokio::sync::watch::Receiver<hearth_setup::forming::ChangeRequests>,
     /// Receives all events.
     pub observer: Arc<dyn Observer>,
 }
@@ -212,6 +214,7 @@ impl OpenCluster {
             Members { id: self.id(), cluster: &self.member.cluster, node_keys: &self.member.operators };
         let mut protocols =
             PeerProtocols::open(self.path(), &self.installation, members, &self.settings, spec, events);
+        protocols.requests.follow(node.requests.clone());
         protocols.switch.follow(Arc::clone(beacon), view.clone());
         protocols.peer_info.report_chain(OwnChain { statuses: beacon.status(), spec: Arc::clone(spec) });
         protocols.duty_accounts.open(AccountSource {

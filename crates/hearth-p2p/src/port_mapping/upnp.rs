@@ -1,6 +1,7 @@
 //! Router with UPnP.
 //!
 //! Any device in the home network can answer the search, so every response is read within limits: see `device`.
+//! The package `igd-next` is no option: it takes the first device that answers, and cannot prefer the gateway.
 
 mod device;
 mod firewall;

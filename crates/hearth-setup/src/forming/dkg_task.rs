@@ -341,13 +341,24 @@ pub(super) async fn settle(
     local: &LocalNode,
     peers: BTreeMap<u8, Vec<String>>,
 ) -> Result<(), UiError> {
-    let settings = SettingsHandle::of_cluster(folder, resources.settings.in_effect(), Settings::default());
+    let node = resources.settings.in_effect();
+    let names_node = node.nickname.is_empty() && node.wait_for_cluster;
+    let has_own_name = !names_node && local.nickname != node.nickname;
+    let settings = SettingsHandle::of_cluster(folder, node, Settings::default());
     let peers = peers.into_iter().map(|(operator, addresses)| PeerAddresses { number: operator, addresses });
     let change = ChangeSettingsRequest {
+        // Otherwise the cluster follows the name of the node.
+        nickname: has_own_name.then(|| local.nickname.clone()),
         listen: Some(local.listen.clone()),
         relays: Some(local.relays.clone()),
         peers: Some(peers.collect()),
         ..ChangeSettingsRequest::default()
     };
-    settings.change(change).await.map(drop)
+    settings.change(change).await?;
+    // Last, because a waiting node opens its clusters after a change of its settings.
+    let named = ChangeSettingsRequest { nickname: Some(local.nickname.clone()), ..Default::default() };
+    if names_node && resources.settings.change(named.clone()).await.is_err() {
+        settings.change(named).await?;
+    }
+    Ok(())
 }

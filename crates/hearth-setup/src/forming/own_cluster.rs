@@ -14,7 +14,7 @@ use hearth_crypto::k1::NodeKey;
 use hearth_files::state::AGREED_FEES;
 use hearth_home::Installation;
 use hearth_home::folder::{LOCK, cluster_folders};
-use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Organizer};
+use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Numbering, Organizer};
 use hearth_obol::change::{ChangeEffect, Switch};
 use hearth_obol::cluster::{Lock, OVERRIDES_FILE, UsableLock};
 use hearth_runtime::run_blocking;
@@ -197,6 +197,15 @@ impl OwnCluster {
             record: Some(operator.enr.clone()),
         });
         expected.chain(request.joins.then(ExpectedOperator::default)).collect()
+    }
+
+    /// Numbers of the participants of a change, in the order of their seats.
+    pub(super) fn numbering(&self, request: &PlanChangeRequest) -> Numbering {
+        let (me, last) = (self.me.share().get(), u8::try_from(self.lock.operators().len()).unwrap_or(u8::MAX));
+        let (leaving, staying): (Vec<u8>, Vec<u8>) =
+            (1..=last).filter(|number| *number != me).partition(|number| request.leaving.contains(number));
+        let new = request.joins.then(|| leaving.first().copied().unwrap_or(last.saturating_add(1)));
+        Numbering { seats: std::iter::once(me).chain(staying).chain(new).collect(), leaving }
     }
 
     /// Parameters of the changed cluster.

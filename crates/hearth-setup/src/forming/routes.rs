@@ -89,7 +89,8 @@ impl Routes {
             (Some(remedy), Some(charon)) => Some(format!("{remedy} {charon}")),
             (remedy, charon) => remedy.or(charon),
         };
-        let has_no_route = !self.has_relay && matches!(way, ReachWay::Untested | ReachWay::None);
+        let has_no_route =
+            self.has_network() && !self.has_relay && matches!(way, ReachWay::Untested | ReachWay::None);
         let needs_relay = has_no_route || self.lacks_obol;
         let relay_learns = (self.has_relay || needs_relay).then(relay_learns);
         Reachability { way, found, remedy, relay_learns, needs_relay }
@@ -110,13 +111,17 @@ impl Routes {
             ReachWay::Direct
         } else if is_relayed {
             ReachWay::Relay
-        } else if self.one_home {
+        } else if self.one_home && self.has_network() {
             ReachWay::OneHome
         } else if is_mapped || self.has_public_ipv4() {
             ReachWay::Untested
         } else {
             ReachWay::None
         }
+    }
+
+    fn has_network(&self) -> bool {
+        !self.own.iter().all(|own| own.ip().is_loopback())
     }
 
     /// Whether this node has a public address of IPv4, by itself or at its router. Most homes have public IPv6
@@ -134,7 +139,7 @@ impl Routes {
 
     /// Returns the reason why no route works, and what helps.
     fn obstacle(&self) -> (String, String) {
-        if self.own.iter().all(|own| own.ip().is_loopback()) {
+        if !self.has_network() {
             return (text!("reach.noNetwork"), text!("reach.noNetworkRemedy"));
         }
         if self.has_relay {
@@ -276,6 +281,13 @@ mod tests {
                 "by cable or Wi-Fi",
             ),
             (
+                "one home without a network",
+                Routes { own: vec![at("127.0.0.1:3610")], one_home: true, ..plain() },
+                ReachWay::None,
+                vec!["127.0.0.1:3610"],
+                "by cable or Wi-Fi",
+            ),
+            (
                 "one home, without waiting",
                 Routes { one_home: true, waited: false, has_relay: true, ..plain() },
                 ReachWay::OneHome,
@@ -336,6 +348,7 @@ mod tests {
             ("untested", Routes { router: open(), ..plain() }, true),
             ("silent relay", Routes { has_relay: true, ..plain() }, false),
             ("relay", relayed(), false),
+            ("no network", Routes { own: vec![at("127.0.0.1:3610")], ..plain() }, false),
             ("one home", Routes { one_home: true, ..plain() }, false),
             ("another relay than the operators with Charon", Routes { lacks_obol: true, ..relayed() }, true),
             ("own address", Routes { entered: true, lacks_obol: true, ..Routes::default() }, true),

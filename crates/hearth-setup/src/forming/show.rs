@@ -87,7 +87,7 @@ fn seat(
     with_code: bool,
 ) -> FormingSeat {
     let Some(SeatState { kind, taken, here, status }) = state else {
-        return FormingSeat { number, ..FormingSeat::default() };
+        return FormingSeat { number, operator: lobby.operator_of(number), ..FormingSeat::default() };
     };
     let link = lobby.link(number).filter(|_| !taken);
     let (connected, step) = match lobby.ceremony() {
@@ -100,6 +100,7 @@ fn seat(
     };
     FormingSeat {
         number,
+        operator: lobby.operator_of(number),
         nickname: name(&status.nickname),
         named: *kind == Kind::Named,
         taken: *taken,

@@ -18,7 +18,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let (home, networks) = (place.path().to_owned(), Networks::known());
     let (settings, installation) =
         (SettingsHandle::new(&home, Default::default()), Arc::new(Installation::at(home.join("state"))));
-    let importer = ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation), true);
+    let importer = ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation));
     let resources = LobbyResources { home: home.clone(), settings, installation, importer };
     let request = PlanClusterRequest {
         name: "Family".into(),

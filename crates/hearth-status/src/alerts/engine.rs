@@ -20,8 +20,8 @@ use super::budget;
 use super::computer;
 use super::duties::{DutyWatch, MissedStages};
 use super::findings::{
-    channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding, other_chain_finding,
-    withdrawal_finding,
+    change_findings, channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding,
+    other_chain_finding, withdrawal_finding,
 };
 use super::node::{self, NodeCause};
 use super::operators::{Known, seat_findings};
@@ -107,6 +107,7 @@ pub(super) enum Cause {
     OtherChain(LockHash),
     Leaving(LockHash),
     FeesWanted(LockHash),
+    ChangeRequested(LockHash, u8),
     NewRules,
     OperatorsNotReady(LockHash),
     NoBuilders(LockHash),
@@ -358,6 +359,7 @@ impl AlertEngine {
             findings.extend(self.ssv.unread(cluster.id));
             findings.push(leaving_finding(now_ms, cluster));
             findings.push(fees_finding(cluster));
+            findings.extend(change_findings(cluster));
             findings.extend(gloas_findings(cluster));
             for seat in cluster.seats.iter().filter(|seat| !seat.me) {
                 let signatures = self.signatures.get(&cluster.id);

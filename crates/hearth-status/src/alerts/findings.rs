@@ -129,6 +129,19 @@ pub(super) fn fees_finding(cluster: &ClusterView) -> Finding {
     }
 }
 
+/// Findings for operators that wait for this one to take part in a change of the cluster.
+pub(super) fn change_findings(cluster: &ClusterView) -> impl Iterator<Item = Finding> {
+    cluster.seats.iter().filter(|seat| seat.asks_change).map(|seat| Finding {
+        cause: Cause::ChangeRequested(cluster.id, seat.number),
+        cluster: Some(cluster.id),
+        kind: AlertKind::ChangeRequested { seat: seat.number, name: seat.called_first() },
+        severity: Severity::Warning,
+        verdict: Verdict::Bad,
+        delays: AT_ONCE,
+        explained: false,
+    })
+}
+
 /// Finding for a channel that does not deliver. Before its first message, nothing has failed.
 pub(super) fn channel_finding(channel: &ChannelView) -> Finding {
     let ChannelView { id, kind, goes_to, last, .. } = channel;

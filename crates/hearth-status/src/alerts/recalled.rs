@@ -35,6 +35,13 @@ impl AlertEngine {
         self.tracks.values_mut().filter(is_affected).for_each(|track| track.recall(now_ms));
     }
 
+    /// Ends the alerts of a cluster that a change has replaced. It does not start again.
+    pub fn end_replaced(&mut self, cluster: LockHash) {
+        let is_affected =
+            |track: &&mut Track| track.alert().is_some_and(|alert| alert.cluster == Some(cluster));
+        self.tracks.values_mut().filter(is_affected).for_each(Track::confirm);
+    }
+
     /// Assigns an alert from before the start to the first finding with its subject.
     pub(super) fn adopt(&mut self, finding: &Finding) {
         if !self.tracks.keys().any(|cause| matches!(cause, Cause::Recalled(_))) {

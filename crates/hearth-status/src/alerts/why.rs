@@ -70,6 +70,7 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::SignedElsewhere { .. } => text!("condition.signedElsewhere"),
         AlertKind::OtherChain => text!("condition.chainSplit", duties = OTHER_CHAIN_DUTIES),
         AlertKind::Leaving { .. } => text!("condition.exiting"),
+        AlertKind::ChangeRequested { .. } => text!("condition.changeRequested"),
         AlertKind::FeesWanted { .. } => text!("condition.feeRecipientProposed"),
         AlertKind::NewRules { .. } => text!("condition.networkUpgrade"),
         AlertKind::OperatorsNotReady { .. } => text!("condition.notReady"),

@@ -179,6 +179,11 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             };
             (text!("alert.exiting.title", n = validators, time), text, Some(action))
         }
+        AlertKind::ChangeRequested { name, .. } => (
+            text!("alert.changeRequested.title", name),
+            text!("alert.changeRequested.text"),
+            Some(text!("alert.changeRequested.action")),
+        ),
         AlertKind::FeesWanted { fee_recipient, names, needed } => (
             text!("alert.feeRecipientProposed.title"),
             text!("alert.feeRecipientProposed.text", names = names.join(", "), fee_recipient, needed),

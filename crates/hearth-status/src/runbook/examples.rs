@@ -39,6 +39,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::IncompatibleVersion { seat, name: name.clone(), reason: reason.clone() },
         AlertKind::PeerSlow { seat, name: name.clone(), limit_ms: 235 },
         AlertKind::RelayOnly { seat, name: name.clone() },
+        AlertKind::ChangeRequested { seat: 2, name: name.clone() },
         AlertKind::FeesWanted { fee_recipient: "0x…".into(), names: vec![name.clone()], needed },
     ];
     let url = || "http://127.0.0.1:5052".to_owned();

@@ -127,6 +127,7 @@ fn reports_of_the_operators_show_whether_one_is_absent_and_who_reaches_it() {
         at_ms: minute * MINUTE,
         facts: Vec::new(),
         unseen: Some(unseen.to_vec()),
+        backup_tested: None,
     };
     let asks = || vec![yes, unseen, unseen, unseen, no];
     // Sam was last seen in minute 10, and it is minute 15.
@@ -165,11 +166,11 @@ fn missed_duties_have_the_steps_of_the_stage_at_which_they_stopped() {
         steps.into_iter().map(|step| step.say).collect::<Vec<_>>().join(" ")
     };
     for (stage, expected) in [
-        (DutyStage::Fetch, "A second beacon node"),
-        (DutyStage::Agree, "The clock"),
+        (DutyStage::Fetch, "a second beacon node"),
+        (DutyStage::Agree, "the clock"),
         (DutyStage::Sign, "why this node did not sign"),
-        (DutyStage::Collect, "This computer is online"),
-        (DutyStage::Submit, "A beacon node answers"),
+        (DutyStage::Collect, "this computer is online"),
+        (DutyStage::Submit, "a beacon node answers"),
     ] {
         assert!(says(Some(stage)).contains(expected), "{stage:?}: {}", says(Some(stage)));
     }

@@ -2,7 +2,8 @@
 
 use anyhow::bail;
 use hearth_api::deposit::{
-    ChainCheck, DepositFile, DepositStep, DepositWord, FetchDepositsReply, LockCheck, SignDepositsReply,
+    BackupCheck, ChainCheck, DepositFile, DepositStep, DepositWord, FetchDepositsReply, LockCheck,
+    SignDepositsReply,
 };
 use hearth_api::earnings::Coin;
 use hearth_api::view::{ClusterView, OperatorStatus};
@@ -35,6 +36,8 @@ pub(super) fn obstacles(known: &Known) -> Vec<String> {
     }
     let others = cluster.seats.iter().filter(|seat| !seat.me && !seat.lock.is_same());
     open.extend(others.map(|seat| format!("{}: {}", seat.called_first(), lock(seat, cluster))));
+    let exposed = cluster.seats.iter().filter(|seat| !seat.me && !seat.backup.is_done());
+    open.extend(exposed.map(|seat| format!("{}: {}", seat.called_first(), backup(seat))));
     let blind = cluster.seats.iter().filter(|seat| seat.chain.prevents_deposit());
     open.extend(blind.map(|seat| format!("{}: {}", subject(seat), chain(seat))));
     open
@@ -61,6 +64,19 @@ fn chain(seat: &OperatorStatus) -> &'static str {
         ChainCheck::OlderVersion => {
             "runs an older Hearth, so it is not known whether it follows the chain. Ask this operator"
         }
+    }
+}
+
+/// Backup of another operator, as the end of "Maya: …".
+fn backup(seat: &OperatorStatus) -> String {
+    match seat.backup {
+        BackupCheck::Tested => "has a tested backup".into(),
+        BackupCheck::Confirmed => "has a tested backup, confirmed by you".into(),
+        BackupCheck::Missing => "has no tested backup. A new one shows here within two minutes".into(),
+        BackupCheck::NotReported => format!(
+            "does not report a backup. Ask whether it is tested, then run: hearth deposit confirm {} --backup",
+            seat.number
+        ),
     }
 }
 
@@ -175,6 +191,7 @@ pub(super) fn text(known: &Known, now_ms: u64) -> String {
         lines.push(format!("  Queue      {}.{note}", deposit_queue(queue, now_ms)));
     }
     let seats = cluster.seats.iter().filter(|seat| !seat.me);
+    lines.extend(seats.clone().map(|seat| format!("  Backups    {}: {}.", seat.called_first(), backup(seat))));
     lines.extend(seats.map(|seat| format!("  Operators  {}: {}.", seat.called_first(), lock(seat, cluster))));
     lines.extend(cluster.seats.iter().map(|seat| format!("  Duties     {}: {}.", subject(seat), chain(seat))));
     lines.extend(others(cluster, now_ms).into_iter().map(|announced| format!("  Announced  {announced}")));
@@ -289,6 +306,7 @@ mod tests {
             me,
             lock,
             chain: ChainCheck::Following,
+            backup: BackupCheck::Tested,
             nickname: Some(if me { "Maya" } else { "Sam" }.into()),
             ..OperatorStatus::default()
         };
@@ -382,6 +400,18 @@ mod tests {
             assert!(text.contains(said) && text.contains("Sam"), "{lock:?}: {text}");
             assert_eq!(text.contains("hearth deposit start"), ready, "{lock:?}: {text}");
         }
+    }
+
+    #[test]
+    fn deposit_waits_for_the_backup_of_every_operator() {
+        let open = |backup| {
+            let mut known = known(first(), LockCheck::Proven);
+            known.cluster.seats[1].backup = backup;
+            obstacles(&known).join("\n")
+        };
+        assert_eq!([open(BackupCheck::Tested), open(BackupCheck::Confirmed)], ["", ""]);
+        assert!(open(BackupCheck::Missing).starts_with("Sam: has no tested backup"));
+        assert!(open(BackupCheck::NotReported).ends_with("hearth deposit confirm 2 --backup"));
     }
 
     #[test]

@@ -1,26 +1,45 @@
-//! Starts clusters that failed, while others of the node run.
+//! Starts clusters that failed or are new, while others of the node run.
 
+use std::collections::BTreeSet;
+
+use futures::FutureExt;
 use hearth_monitor::status::StatusSender;
 use tokio::sync::mpsc;
 
 use super::{ClusterSet, Shared, Work, log_failure};
 use crate::run_error::RunError;
-use crate::runner::RunnerFolder;
+use crate::runner::{RunnerFolder, runner_folders};
 
 impl ClusterSet<'_> {
-    /// Tries to start the failed clusters, with growing pauses, and sends those that run. Returns after a stop,
-    /// or when none is left.
-    pub(super) async fn try_again(mut self, mut shared: Shared, starts: mpsc::Sender<Work>) {
-        let mut attempts = 0_u32;
-        while !self.failures.is_empty() {
+    /// Tries to start the failed clusters, with growing pauses, and new ones at once. Sends those that run, and
+    /// returns after a stop. `first`: folders at the start.
+    pub(super) async fn try_again(
+        mut self,
+        first: &[RunnerFolder],
+        mut shared: Shared,
+        starts: mpsc::Sender<Work>,
+    ) {
+        let (mut known, mut attempts) =
+            (first.iter().map(|it| it.path.clone()).collect::<BTreeSet<_>>(), 0_u32);
+        loop {
             attempts = attempts.saturating_add(1);
+            let mut folders = Vec::new();
             tokio::select! {
                 () = shared.stop.cancelled() => return,
-                () = tokio::time::sleep((self.pause)(attempts)) => {}
+                () = tokio::time::sleep((self.pause)(attempts)), if !self.failures.is_empty() => {}
+                () = &mut self.news.arrived => {
+                    self.news.arrived = self.news.importer.arrived().boxed();
+                    folders = runner_folders(self.news.kinds, self.home.path()).unwrap_or_default();
+                    folders.retain(|folder| known.insert(folder.path.clone()));
+                    (shared.are_several, attempts) = (true, 0);
+                }
             }
             for (folder, error) in std::mem::take(&mut self.failures) {
                 if folder.kind.folders(self.home.path()).is_ok_and(|existing| !existing.contains(&folder.path))
                 {
+                    // A restored backup can get this folder again, or these validators.
+                    known.remove(&folder.path);
+                    self.runners.retain(|_, path| *path != folder.path);
                     self.failed.update(&folder.path, None);
                     continue;
                 }
@@ -28,6 +47,9 @@ impl ClusterSet<'_> {
                     self.failures.push((folder, error));
                     continue;
                 }
+                folders.push(folder);
+            }
+            for folder in folders {
                 let Some(outcome) = self.start_one(&folder, &mut shared).await else { return };
                 match outcome {
                     Ok(work) => {

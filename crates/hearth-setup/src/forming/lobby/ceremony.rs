@@ -89,20 +89,21 @@ impl Lobby {
             Ended::Formed(result, warning) => {
                 self.problem = warning;
                 self.outcome = Some(Outcome::Formed(*result.lock_hash.as_bytes()));
+                // The cluster maps the port itself, and some routers refuse a second owner.
+                self.route_search.close().await;
                 let settled = settle(resources, &self.folder, &self.local, self.peers()).await;
                 if let Err(error) = settled {
                     self.problem = Some(unsettled(error));
                 }
                 self.store_announcement();
                 let _left = std::fs::remove_file(self.folder.join(LOBBY));
-                // The cluster maps the port itself, and some routers refuse a second owner.
-                self.route_search.close().await;
                 self.formed = Some(FormedCluster {
                     cluster: result.lock_hash,
                     words: cluster_words(&result.lock_hash).map(str::to_owned).to_vec(),
                     validators: result.validators.iter().map(|key| show::hex(key)).collect(),
-                    restart_needed: resources.importer.report_import(),
+                    restart_needed: false,
                 });
+                resources.importer.report_import();
             }
             Ended::Kept(why, _) if !self.folder.join(JOURNAL).exists() => self.failed(why.into()),
             Ended::Kept(why, needed) => {
@@ -174,7 +175,7 @@ mod tests {
         let settings = SettingsHandle::new(&home, Settings::default());
         let installation = Arc::new(Installation::at(home.join("state")));
         let verify = settings.in_effect().verify_options();
-        let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation), true);
+        let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation));
         let resources = LobbyResources { home, settings, installation, importer };
         let local = LocalNode {
             nickname: "Ana".into(),

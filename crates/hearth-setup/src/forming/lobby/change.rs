@@ -174,7 +174,8 @@ impl Lobby {
         let local = local.through_relays().await?;
         let (organizer, others) = ((own.record(), local.nickname.clone()), own.others(request, names));
         let (now, terms) = (clock::now(), (terms, cluster));
-        let organizer = Organizer::for_change(terms, organizer, others, now, &mut rand::rng());
+        let mut organizer = Organizer::for_change(terms, organizer, others, now, &mut rand::rng());
+        organizer.numbering = Some(own.numbering(request));
         let side = Side::Organizer(Box::new(organizer));
         let change = ChangeTask::of_member(own, &node, &side);
         let folder = new_folder(resources);
@@ -239,7 +240,9 @@ impl Lobby {
             };
             let checked = checked.and_then(|plan| match &self.side {
                 Side::Participant(participant) => {
-                    invited::check(&plan, &participant.invite().terms, &task.me).map(|()| plan).map_err(refused)
+                    let invite = participant.invite();
+                    let leaving = invite.numbering.as_ref().map(|it| it.leaving.as_slice());
+                    invited::check(&plan, &invite.terms, leaving, &task.me).map(|()| plan).map_err(refused)
                 }
                 Side::Organizer(_) | Side::Named(_) => Ok(plan),
             });
@@ -396,7 +399,10 @@ impl Lobby {
             Ok::<_, UiError>(joined.is_ok())
         });
         let joined = completed.await?;
-        Ok(is_new && (!joined || resources.importer.report_import()))
+        if is_new && joined {
+            resources.importer.report_import();
+        }
+        Ok(!joined)
     }
 
     /// Addresses of the participant with this node key.

@@ -7,7 +7,7 @@ use hearth_api::forming::{ClusterChangeView, ClusterPlan, Forming};
 use hearth_api::reach::Reachability;
 use hearth_cluster::ChangePlan;
 use hearth_home::clock;
-use hearth_lobby::{Check, CheckKind, SeatAccess, SeatState};
+use hearth_lobby::{Check, CheckKind, Numbering, SeatAccess, SeatState};
 use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, MATCHING_WORDS};
 use hearth_obol::enr::Enr;
 use hearth_text::text;
@@ -18,6 +18,7 @@ use super::super::kept::Side;
 use super::super::show;
 use super::Lobby;
 use super::change::ChangeTask;
+use crate::forming::ChangeRequests;
 use crate::planned::{PlanView, Planned};
 
 impl Lobby {
@@ -156,7 +157,32 @@ impl Lobby {
     }
 
     pub(in super::super) fn changed(&self) -> Option<ClusterChangeView> {
-        self.change.as_ref().map(ChangeTask::show)
+        let mut change = self.change.as_ref().map(ChangeTask::show)?;
+        if let Some(numbering) = self.numbering().filter(|_| change.leaving.is_empty()) {
+            change.leaving.clone_from(&numbering.leaving);
+        }
+        Some(change)
+    }
+
+    fn numbering(&self) -> Option<&Numbering> {
+        match &self.side {
+            Side::Organizer(organizer) => organizer.numbering.as_ref(),
+            Side::Participant(participant) => participant.invite().numbering.as_ref(),
+            Side::Named(_) => None,
+        }
+    }
+
+    /// Number of a seat's operator in the cluster that is changed.
+    pub(in super::super) fn operator_of(&self, seat: u8) -> Option<u8> {
+        self.numbering()?.seats.get(usize::from(seat).checked_sub(1)?).copied()
+    }
+
+    /// Invitations for the operators who stay and have not taken their seats.
+    pub(in super::super) fn requests(&self) -> ChangeRequests {
+        let Side::Organizer(organizer) = &self.side else { return ChangeRequests::default() };
+        let awaited = (1..).zip(organizer.seats()).filter(|(_, seat)| seat.is_awaited());
+        let links = awaited.filter_map(|(seat, _)| Some((self.operator_of(seat)?, self.link(seat)?.0)));
+        ChangeRequests { cluster: organizer.changed(), links: links.collect() }
     }
 
     pub(in super::super) const fn ceremony(&self) -> Option<&DkgTask> {

@@ -8,12 +8,21 @@ use hearth_text::text;
 
 use crate::forming::own_cluster::terms_after;
 
-/// Checks that a plan has the terms that this operator sees, and its node key.
+/// Checks that a plan has the terms that this operator sees, and its node key. `leaving`: operators that
+/// leave, if the invitation names them.
 ///
 /// Errors: the reason why this node shows no words.
-pub(super) fn check(plan: &ChangePlan, invited: &ClusterTerms, me: &NodePublicKey) -> Result<(), String> {
+pub(super) fn check(
+    plan: &ChangePlan,
+    invited: &ClusterTerms,
+    leaving: Option<&[u8]>,
+    me: &NodePublicKey,
+) -> Result<(), String> {
     if terms_after(plan.lock(), plan.effect().after) != *invited {
         return Err(text!("change.notInvitation"));
+    }
+    if leaving.is_some_and(|leaving| leaving != plan.effect().leaving) {
+        return Err(text!("change.otherLeaver"));
     }
     if plan.participants().iter().all(|participant| participant.key != *me) {
         return Err(text!("change.notIncluded"));
@@ -69,7 +78,7 @@ mod tests {
             let Some(Ok(plan)) = plan else { continue };
             let runs = plan.definition();
             for (me, invited) in (1..5).flat_map(|me| invitations.iter().map(move |invited| (me, invited))) {
-                if check(&plan, invited, &key(me)).is_err() {
+                if check(&plan, invited, None, &key(me)).is_err() {
                     continue;
                 }
                 accepted += 1;
@@ -79,6 +88,13 @@ mod tests {
                 let effect = plan.effect();
                 let gone = (1..=4_u8).filter(|number| leaving >> (number - 1) & 1 == 1).collect::<Vec<_>>();
                 assert_eq!((&effect.leaving, u32::from(effect.joining)), (&gone, joining.count_ones()));
+                for named in [&[][..], &[2], &[4], &[3, 4]] {
+                    assert_eq!(
+                        check(&plan, invited, Some(named), &key(me)).is_ok(),
+                        named == gone,
+                        "{change:?}"
+                    );
+                }
             }
         }
         assert!(accepted > 20, "{accepted}");

@@ -118,7 +118,7 @@ pub(super) mod tests {
         let settings = SettingsHandle::new(&home, Settings::load(&folders[0]).unwrap());
         let installation = Arc::new(Installation::at(place.path().join("state")));
         let verify = settings.in_effect().verify_options();
-        let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation), true);
+        let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation));
         (folders, LobbyResources { home, settings, installation, importer }, place)
     }
 

@@ -1,0 +1,79 @@
+//! Earnings, operators and validators of a cluster over time. Days are those of UTC.
+
+use hearth_types::{Gwei, LockHash, ValidatorIndex};
+use serde::{Deserialize, Serialize};
+
+use crate::earnings::Earned;
+
+/// Requests the trends of a cluster.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct TrendsRequest {
+    /// Cluster, by the hash of its lock. Default: the node's only one.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<LockHash>,
+    /// Whether to list each validator. That takes a moment for thousands.
+    pub validators: bool,
+}
+
+/// Trends of a cluster.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct TrendsReply {
+    /// Earnings of each day since the first balance, oldest first. Those of a time in which the node was off count
+    /// for the day of its return.
+    pub days: Vec<EarnedDay>,
+    /// Each operator on each of the last 30 days with data, oldest first.
+    pub operators: Vec<OperatorDay>,
+    /// Validators that the chain knows, by index.
+    pub validators: Vec<ValidatorFigures>,
+    /// Start of the earnings of these validators. `None`: there are none.
+    pub validators_since_ms: Option<u64>,
+}
+
+/// Earnings of all validators on one day.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct EarnedDay {
+    /// Start of the day.
+    pub from_ms: u64,
+    /// Start of the first hour that they cover. It is before that day if the node was off.
+    pub since_ms: u64,
+    /// Its earnings.
+    pub earned: Earned,
+}
+
+/// An operator on one day, as this node saw it.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OperatorDay {
+    /// Start of the day.
+    pub from_ms: u64,
+    /// Number of the operator.
+    pub number: u8,
+    /// Attestation duties in which its partial signature arrived in time.
+    pub signed: u32,
+    /// Those in which it could have arrived.
+    pub of: u32,
+    /// Mean round-trip time. `None`: it was not connected, or is this node.
+    pub rtt_ms: Option<u32>,
+}
+
+/// Balance and results of a validator.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ValidatorFigures {
+    /// The validator.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub index: ValidatorIndex,
+    /// Its balance.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub balance: Gwei,
+    /// Rewards minus penalties in Gwei. `None`: they are not known.
+    pub earned: Option<i64>,
+    /// Attestations of the last 30 days that were done.
+    pub done: u32,
+    /// Those that were missed.
+    pub missed: u32,
+}

@@ -1,0 +1,267 @@
+//! `hearth invite` and `hearth join`: form a cluster by links, as the window does.
+
+use std::process::ExitCode;
+
+use anyhow::bail;
+use clap::Args;
+use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::forming::{
+    FormingRequest, FormingStage, InviteReply, LeaveFormingRequest, OwnSeat, PlanClusterRequest,
+    ReadChangeRequest, ReadInviteRequest,
+};
+use hearth_api::view::NodeView;
+
+use super::key_change::{self, Change, Options};
+use super::{NodeArguments, agreed, asking, print_json};
+use crate::output;
+use crate::plan_text::plan_text;
+
+/// Options of `hearth invite`.
+#[derive(Args)]
+pub(crate) struct InviteArguments {
+    /// Name of the new cluster. Without it, the command continues with the one that you have planned.
+    #[arg(requires_all = ["network", "withdrawal_address"])]
+    cluster: Option<String>,
+    /// Network, such as hoodi or mainnet.
+    #[arg(long, requires = "cluster")]
+    network: Option<String>,
+    /// Address that gets the stake and all rewards. It can never change.
+    #[arg(long, value_name = "ADDRESS", requires = "cluster")]
+    withdrawal_address: Option<String>,
+    /// Address that gets the fees of blocks. Default: the withdrawal address
+    #[arg(long, value_name = "ADDRESS", requires = "cluster")]
+    fee_recipient: Option<String>,
+    /// Number of operators, including you.
+    #[arg(long, default_value_t = 4, requires = "cluster")]
+    operators: u8,
+    /// Number of validators.
+    #[arg(long, default_value_t = 1, requires = "cluster")]
+    validators: u32,
+    /// Add rewards to the stake, up to 2048 ETH for each validator.
+    #[arg(long, requires = "cluster")]
+    compounding: bool,
+    /// Cancel the planned cluster. Its invitations become invalid.
+    #[arg(long, conflicts_with = "cluster")]
+    cancel: bool,
+    #[command(flatten)]
+    options: Options,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+/// Options of `hearth join`.
+#[derive(Args)]
+pub(crate) struct JoinArguments {
+    /// The invitation in quotes, or the whole message. Without it, the command continues with your seat, or answers
+    /// the request of an operator to change your cluster.
+    link: Option<String>,
+    /// Number of the operator whose request you answer, if there are several.
+    #[arg(long, value_name = "NUMBER", conflicts_with = "link")]
+    from: Option<u8>,
+    /// Take or give up the seat without the question. You still have to compare the words.
+    #[arg(long)]
+    yes: bool,
+    /// Give up your seat.
+    #[arg(long, conflicts_with = "link")]
+    leave: bool,
+    #[command(flatten)]
+    options: Options,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
+    let InviteArguments { cluster, network, withdrawal_address, fee_recipient, options, .. } = arguments;
+    asking(async {
+        let mut node = connect(&arguments.node).await?;
+        if arguments.cancel {
+            if node.forming(FormingRequest::default()).await?.forming.is_some_and(|it| it.change.is_some()) {
+                bail!("this node takes part in a change of a cluster. To cancel that: hearth keys cancel");
+            }
+            return leave(&mut node, arguments.node.json, false).await;
+        }
+        let (Some(name), Some(network), Some(withdrawal)) = (cluster, network, withdrawal_address) else {
+            if !is_forming(&mut node).await? {
+                bail!(
+                    "no cluster is planned. To plan one: hearth invite NAME --network hoodi --withdrawal-address 0x…"
+                );
+            }
+            return key_change::run(&mut node, Change::Continue, options, arguments.node.json).await;
+        };
+        other_network(&node.status(StatusRequest {}).await?, network).into_iter().for_each(output::stderr_line);
+        let plan = PlanClusterRequest {
+            name: name.clone(),
+            network: network.clone(),
+            operators: arguments.operators,
+            threshold: None,
+            validators: arguments.validators,
+            withdrawal_address: withdrawal.clone(),
+            fee_recipient: fee_recipient.as_ref().unwrap_or(withdrawal).clone(),
+            compounding: arguments.compounding,
+            seat: OwnSeat::default(),
+        };
+        key_change::run(&mut node, Change::NewCluster(Box::new(plan)), options, arguments.node.json).await
+    })
+}
+
+pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
+    let (options, json) = (&arguments.options, arguments.node.json);
+    asking(async {
+        let mut node = connect(&arguments.node).await?;
+        if arguments.leave {
+            return leave(&mut node, json, arguments.yes).await;
+        }
+        if arguments.link.is_none() && is_forming(&mut node).await? {
+            return key_change::run(&mut node, Change::Continue, options, json).await;
+        }
+        let view = node.status(StatusRequest {}).await?;
+        let invite = if let Some(link) = &arguments.link {
+            node.read_invite(ReadInviteRequest { link: link.clone(), file: None }).await?
+        } else {
+            // A link can claim any name. The sender of a request is known by the key of their node.
+            let (request, organizer) = request(&view, arguments.from)?;
+            InviteReply { organizer, ..node.read_change(request).await? }
+        };
+        output::stderr_line(preview(&invite, &view));
+        if let Some(obstacle) = &invite.obstacle {
+            bail!("you cannot use this invitation: {}", output::plain(obstacle));
+        }
+        if !arguments.yes
+            && !agreed("Do you know the organizer, and want this seat? Type yes to continue:", "yes")
+        {
+            output::stderr_line("Nothing has changed.");
+            return Ok(ExitCode::FAILURE);
+        }
+        key_change::run(&mut node, Change::Accept(invite.link), options, json).await
+    })
+}
+
+/// Connects to a node, which needs no cluster for these commands.
+async fn connect(node: &NodeArguments) -> Result<Client, UiError> {
+    node.connect().await.map_err(|error| match error.code {
+        ErrorCode::NotRunning => UiError {
+            stake: "Nothing has changed.".into(),
+            remedy: format!(
+                "Start a node, and keep it running: {}",
+                node.command("hearth run --wait-for-cluster")
+            ),
+            ..error
+        },
+        _ => error,
+    })
+}
+
+async fn is_forming(node: &mut Client) -> Result<bool, UiError> {
+    let forming = node.forming(FormingRequest::default()).await?.forming;
+    Ok(forming.is_some_and(|forming| forming.stage != FormingStage::Formed))
+}
+
+async fn leave(node: &mut Client, json: bool, yes: bool) -> anyhow::Result<ExitCode> {
+    let forming = node.forming(FormingRequest::default()).await?.forming;
+    let stops_others = forming.is_some_and(|forming| forming.stage == FormingStage::Ceremony);
+    if stops_others
+        && !yes
+        && !agreed("This stops the key ceremony for all operators. Type yes to continue:", "yes")
+    {
+        output::stderr_line("Nothing has changed.");
+        return Ok(ExitCode::FAILURE);
+    }
+    let reply = node.leave_forming(LeaveFormingRequest { confirmed: true }).await?;
+    match (json, &reply.forming) {
+        (true, _) => print_json(&reply),
+        (false, Some(_)) => {
+            output::line("The key ceremony stops for all operators. To leave as well, repeat this command.")
+        }
+        (false, None) => output::line("This node forms no cluster."),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The only request for a change, or that of an operator, with its sender.
+fn request(view: &NodeView, from: Option<u8>) -> anyhow::Result<(ReadChangeRequest, String)> {
+    let mut requests = Vec::new();
+    for cluster in &view.clusters {
+        let asking =
+            cluster.seats.iter().filter(|seat| seat.asks_change && from.is_none_or(|it| it == seat.number));
+        requests.extend(asking.map(|seat| {
+            let request = ReadChangeRequest { cluster: Some(cluster.id), operator: seat.number };
+            (request, format!("{} (number {})", seat.called_first(), seat.number))
+        }));
+    }
+    if requests.len() > 1 {
+        let senders = requests.into_iter().map(|(_, sender)| sender).collect::<Vec<_>>().join(", ");
+        bail!(
+            "several operators ask for a change: {senders}. Choose one with --from NUMBER, or ask for a link"
+        );
+    }
+    let Some(request) = requests.pop() else {
+        bail!("no operator waits for you. With an invitation: hearth join 'hearth://join/…'")
+    };
+    Ok(request)
+}
+
+/// Warning if the beacon node cannot serve a cluster of this network.
+fn other_network(view: &NodeView, needed: &str) -> Option<String> {
+    let followed = &view.network.as_ref()?.name;
+    (!followed.eq_ignore_ascii_case(needed.trim()))
+        .then(|| format!("Your beacon node follows {followed}. This cluster needs {}.", output::plain(needed)))
+}
+
+fn preview(invite: &InviteReply, view: &NodeView) -> String {
+    let seats =
+        view.clusters.iter().filter(|cluster| Some(cluster.id) == invite.change).flat_map(|it| &it.seats);
+    let leaves = |number: &u8| {
+        let seat = seats.clone().find(|seat| seat.number == *number);
+        format!("{} leaves.", seat.map_or_else(|| format!("Operator {number}"), |seat| seat.called_first()))
+    };
+    let what = if invite.change.is_some() { "change a cluster" } else { "a new cluster" };
+    let leaving: Vec<String> = invite.leaving.iter().map(leaves).collect();
+    let plan = format!(
+        "{} invites you to {what}.\n\n{}",
+        output::plain(&invite.organizer),
+        plan_text(&invite.plan, &leaving)
+    );
+    let notes = invite.relay_learns.clone().into_iter().chain(other_network(view, &invite.plan.network));
+    std::iter::once(plan).chain(notes).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::forming::ClusterPlan;
+    use hearth_api::view::{ClusterView, OperatorStatus};
+    use hearth_monitor::status::network_view;
+    use hearth_testkit::{chain_spec, cluster_view};
+    use hearth_types::ForkName;
+
+    use super::*;
+
+    #[test]
+    fn invitation_names_who_leaves_and_a_beacon_node_of_another_network() {
+        let seat =
+            |number, name: &str| OperatorStatus { number, nickname: Some(name.into()), ..Default::default() };
+        let seats = vec![seat(1, "Sam"), OperatorStatus { asks_change: true, ..seat(2, "Maya") }];
+        let cluster = ClusterView { seats, ..cluster_view() };
+        let mut network = network_view(&chain_spec(ForkName::Fulu, 32));
+        network.name = "mainnet".into();
+        let view = NodeView { network: Some(network), clusters: vec![cluster.clone()], ..NodeView::default() };
+        let asked = ReadChangeRequest { cluster: Some(cluster.id), operator: 2 };
+        assert_eq!(request(&view, None).unwrap(), (asked.clone(), "Maya (number 2)".into()));
+        let mut both = view.clone();
+        both.clusters[0].seats[0].asks_change = true;
+        assert!(request(&both, None).unwrap_err().to_string().contains("Sam (number 1), Maya (number 2)"));
+        assert_eq!(request(&both, Some(2)).unwrap().0, asked);
+        for (network, is_warned) in [("hoodi", true), ("mainnet", false)] {
+            let plan = ClusterPlan { network: network.into(), ..ClusterPlan::default() };
+            let invite =
+                InviteReply { plan, change: Some(cluster.id), leaving: vec![1], ..InviteReply::default() };
+            let shown = preview(&invite, &view);
+            assert!(shown.contains("Sam leaves."), "{shown}");
+            assert_eq!(
+                shown.contains("Your beacon node follows mainnet. This cluster needs hoodi."),
+                is_warned
+            );
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! `hearth validators`.
+
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_api::cluster::{ClusterRequest, ValidatorDetail, ValidatorStage};
+use hearth_api::commands::StatusRequest;
+use hearth_api::earnings::Coin;
+use hearth_api::trends::{TrendsRequest, ValidatorFigures};
+use serde_json::json;
+
+use super::which::ClusterArguments;
+use super::words::moment;
+use super::{Labels, NodeArguments, asking, now_ms, print_json};
+use crate::output;
+
+/// Options of `hearth validators`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    node: NodeArguments,
+    #[command(flatten)]
+    which: ClusterArguments,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    asking(async {
+        let mut node = arguments.node.connect().await?;
+        let cluster = arguments.which.of(&mut node).await?;
+        let trends = node.trends(TrendsRequest { cluster, validators: true }).await?;
+        let validators = node.cluster(ClusterRequest { cluster }).await?.validators;
+        let figures: BTreeMap<_, _> = trends.validators.iter().map(|it| (Some(it.index), it)).collect();
+        let rows = validators.iter().map(|validator| (validator, figures.get(&validator.index).copied()));
+        if arguments.node.json {
+            let rows: Vec<_> = rows
+                .map(|(validator, figures)| json!({ "validator": validator, "figures": figures }))
+                .collect();
+            print_json(
+                &json!({ "validators": rows, "earned_since_ms": trends.validators_since_ms, "days": trends.days }),
+            );
+            return Ok(ExitCode::SUCCESS);
+        }
+        let coin = node.status(StatusRequest {}).await?.network.map(|network| network.coin).unwrap_or_default();
+        let labels = arguments.node.labels();
+        output::line(columns(["Index", "Key", "State", "Balance", "Earned", "Success"]));
+        rows.for_each(|(validator, figures)| output::line(line(validator, figures, &coin, &labels)));
+        if let Some(since_ms) = trends.validators_since_ms {
+            output::line(format!(
+                "\nEarned: since {}. Success: attestations of 30 days.",
+                moment(since_ms, now_ms())
+            ));
+        }
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+fn columns([index, key, state, balance, earned, success]: [&str; 6]) -> String {
+    format!("{index:>8}  {key:<11}  {state:<10}  {balance:>14}  {earned:>10}  {success:>7}")
+}
+
+fn line(
+    validator: &ValidatorDetail,
+    figures: Option<&ValidatorFigures>,
+    coin: &Coin,
+    labels: &Labels,
+) -> String {
+    let state = match validator.stage {
+        ValidatorStage::Unknown => "unknown",
+        ValidatorStage::NotDeposited => "no deposit",
+        ValidatorStage::Pending => "waiting",
+        ValidatorStage::Active => "active",
+        ValidatorStage::Inactive => "exited",
+        ValidatorStage::Slashed => "slashed",
+    };
+    let success = figures
+        .and_then(|it| (u64::from(it.done) * 1_000).checked_div(u64::from(it.done) + u64::from(it.missed)));
+    let [index, balance, earned, success] = [
+        validator.index.map(|index| index.to_string()),
+        figures.map(|it| coin.amount(it.balance.get())),
+        figures.and_then(|it| it.earned).map(|gwei| coin.change(gwei)),
+        success.map(|permille| format!("{}.{} %", permille / 10, permille % 10)),
+    ]
+    .map(|text| text.unwrap_or_else(|| "-".into()));
+    let key = validator.pubkey.abbreviated().to_string();
+    columns([&index, &key, state, &balance, &earned, &success]) + &labels.after(&validator.pubkey)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::{Gwei, ValidatorIndex, ValidatorPubkey};
+
+    use super::*;
+
+    #[test]
+    fn validator_has_its_figures_and_unknown_ones_are_not_zero() {
+        let (pubkey, index) = (ValidatorPubkey::new([0xab; 48]), ValidatorIndex::new(7));
+        let validator = ValidatorDetail {
+            pubkey,
+            index: Some(index),
+            stage: ValidatorStage::Active,
+            activation_ms: None,
+            exit_ms: None,
+            paid_out: false,
+            fee_recipient: String::new(),
+            withdrawal_address: String::new(),
+            exit: None,
+        };
+        let figures = ValidatorFigures {
+            index,
+            balance: Gwei::new(32_010_000_000),
+            earned: Some(-5_000_000),
+            done: 1_999,
+            missed: 1,
+        };
+        let labels = Labels([(pubkey, "Family".to_owned())].into());
+        let words = |figures| {
+            line(&validator, figures, &Coin::default(), &labels)
+                .split_whitespace()
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
+        assert_eq!(words(Some(&figures)), "7 0xabab…abab active 32.01 ETH -0.005 99.9 % \"Family\"");
+        assert_eq!(words(None), "7 0xabab…abab active - - - \"Family\"");
+    }
+}

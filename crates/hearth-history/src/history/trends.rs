@@ -1,0 +1,232 @@
+//! Earnings and operators by day, and figures of each validator.
+//!
+//! Round-trip times and the earnings of single validators have their own tables, so that older versions can still
+//! open the file.
+
+use std::collections::BTreeMap;
+
+use hearth_api::earnings::Earned;
+use hearth_api::error::UiError;
+use hearth_api::trends::{EarnedDay, OperatorDay, TrendsReply, ValidatorFigures};
+use hearth_types::{Gwei, LockHash, ValidatorIndex};
+use rusqlite::{Connection, Row, params};
+
+use super::DutyHistory;
+use super::store::{HOUR_MS, Store, clamp, number};
+
+/// Rows of `validator_earnings` are totals since `since_ms`, and are never removed.
+pub(super) const TABLES: &str = "
+    CREATE TABLE IF NOT EXISTS latencies (
+        cluster BLOB NOT NULL, hour INTEGER NOT NULL, number INTEGER NOT NULL,
+        samples INTEGER NOT NULL, sum_ms INTEGER NOT NULL,
+        PRIMARY KEY (hour, cluster, number)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS validator_earnings (
+        cluster BLOB NOT NULL, validator INTEGER NOT NULL, since_ms INTEGER NOT NULL, earned INTEGER NOT NULL,
+        PRIMARY KEY (cluster, validator)) WITHOUT ROWID;
+";
+
+const DAY_MS: u64 = 24 * HOUR_MS;
+/// Days with operators and attestations, including today.
+const DAYS: u64 = 30;
+
+impl DutyHistory {
+    /// Adds round-trip times to operators, by their numbers. Never waits.
+    pub fn add_latencies(&self, cluster: LockHash, now_ms: u64, times: BTreeMap<u8, u32>) {
+        self.note(move |store| store.add_latencies(cluster, now_ms, &times));
+    }
+
+    /// Trends of a cluster. `validators`: whether to list each of them.
+    pub async fn trends(
+        &self,
+        cluster: LockHash,
+        validators: bool,
+        now_ms: u64,
+    ) -> Result<TrendsReply, UiError> {
+        self.read(move |store| store.trends(cluster, validators, now_ms)).await
+    }
+}
+
+/// Adds the earnings of single validators in a time that begins at `from_ms`.
+pub(super) fn add_earnings(
+    connection: &Connection,
+    cluster: &[u8],
+    from_ms: u64,
+    each: &BTreeMap<ValidatorIndex, i64>,
+) -> rusqlite::Result<()> {
+    let mut add = connection.prepare_cached(
+        "INSERT INTO validator_earnings (cluster, validator, since_ms, earned) VALUES (?1, ?2, ?3, ?4)
+         ON CONFLICT DO UPDATE SET earned = earned + ?4",
+    )?;
+    for (validator, earned) in each {
+        add.execute(params![cluster, number(validator.get()), number(from_ms), earned])?;
+    }
+    Ok(())
+}
+
+impl Store {
+    fn add_latencies(&self, cluster: LockHash, now_ms: u64, times: &BTreeMap<u8, u32>) -> rusqlite::Result<()> {
+        let mut add = self.connection.prepare_cached(
+            "INSERT INTO latencies (cluster, hour, number, samples, sum_ms) VALUES (?1, ?2, ?3, 1, ?4)
+             ON CONFLICT DO UPDATE SET samples = samples + 1, sum_ms = sum_ms + ?4",
+        )?;
+        for (operator, ms) in times {
+            add.execute(params![cluster.as_bytes().as_slice(), number(now_ms / HOUR_MS), operator, ms])?;
+        }
+        Ok(())
+    }
+
+    fn trends(&self, cluster: LockHash, validators: bool, now_ms: u64) -> rusqlite::Result<TrendsReply> {
+        let from = number((now_ms / DAY_MS).saturating_sub(DAYS - 1) * 24);
+        let since = "SELECT min(since_ms) FROM validator_earnings WHERE cluster = ?1";
+        let since: Option<i64> =
+            self.connection.query_row(since, [cluster.as_bytes().as_slice()], |row| row.get(0))?;
+        Ok(TrendsReply {
+            days: self.earned_days(cluster)?,
+            operators: self.operator_days(cluster, from)?,
+            validators: if validators { self.validator_figures(cluster, from)? } else { Vec::new() },
+            validators_since_ms: since.map(unsigned),
+        })
+    }
+
+    /// Rows of a query about a cluster from an hour on.
+    fn rows<T>(
+        &self,
+        query: &str,
+        cluster: LockHash,
+        from: i64,
+        read: impl FnMut(&Row<'_>) -> rusqlite::Result<T>,
+    ) -> rusqlite::Result<Vec<T>> {
+        self.connection.prepare(query)?.query_map(params![cluster.as_bytes().as_slice(), from], read)?.collect()
+    }
+
+    fn earned_days(&self, cluster: LockHash) -> rusqlite::Result<Vec<EarnedDay>> {
+        let days = "SELECT hour / 24, sum(earned), sum(withdrawn), sum(deposited), sum(moved),
+                sum((unknown > 0) * (hour - since + 1)), min(since)
+             FROM earnings WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1 ORDER BY 1";
+        self.rows(days, cluster, 0, |row| {
+            let gwei = |column| row.get(column).map(unsigned).map(Gwei::new);
+            let (withdrawn, deposited, moved) = (gwei(2)?, gwei(3)?, gwei(4)?);
+            let earned =
+                Earned { gwei: row.get(1)?, withdrawn, deposited, moved, unknown_hours: clamp(row.get(5)?) };
+            let since_ms = unsigned(row.get(6)?).saturating_mul(DAY_MS / 24);
+            Ok(EarnedDay { from_ms: unsigned(row.get(0)?).saturating_mul(DAY_MS), since_ms, earned })
+        })
+    }
+
+    fn operator_days(&self, cluster: LockHash, from: i64) -> rusqlite::Result<Vec<OperatorDay>> {
+        // An operator without a signature on a day has a row too. Duties in an absence count for this operator.
+        let days = "WITH
+            counts (hour, number, signed, absent, samples, sum_ms) AS (
+                SELECT hour, number, signed, 0, 0, 0 FROM operators WHERE cluster = ?1 AND hour >= ?2
+                UNION ALL SELECT hour, operator, 0, duties, 0, 0 FROM absences WHERE cluster = ?1 AND hour >= ?2
+                UNION ALL SELECT hour, number, 0, 0, samples, sum_ms FROM latencies WHERE cluster = ?1 AND hour >= ?2
+                UNION ALL SELECT hour, number, 0, 0, 0, 0 FROM hours, (SELECT DISTINCT number FROM operators WHERE cluster = ?1)
+                    WHERE cluster = ?1 AND hour >= ?2),
+            due (day, duties) AS (SELECT hour / 24, sum(duties) FROM hours WHERE cluster = ?1 GROUP BY 1)
+            SELECT hour / 24, number, sum(signed), sum(absent) + coalesce(max(duties), 0), sum(sum_ms) / sum(samples)
+            FROM counts LEFT JOIN due ON day = hour / 24 GROUP BY 1, 2 ORDER BY 1, 2";
+        self.rows(days, cluster, from, |row| {
+            Ok(OperatorDay {
+                from_ms: unsigned(row.get(0)?).saturating_mul(DAY_MS),
+                number: row.get(1)?,
+                signed: clamp(row.get(2)?),
+                of: clamp(row.get(3)?),
+                rtt_ms: row.get::<_, Option<i64>>(4)?.map(clamp),
+            })
+        })
+    }
+
+    fn validator_figures(&self, cluster: LockHash, from: i64) -> rusqlite::Result<Vec<ValidatorFigures>> {
+        let results = "SELECT validator, sum(done), sum(missed) FROM validators WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1";
+        let results = self
+            .rows(results, cluster, from, |row| Ok((row.get(0)?, [clamp(row.get(1)?), clamp(row.get(2)?)])))?;
+        let earned = "SELECT validator, earned FROM validator_earnings WHERE cluster = ?1 AND since_ms >= ?2";
+        let earned = self.rows(earned, cluster, 0, |row| Ok((row.get(0)?, row.get(1)?)))?;
+        let (results, earned) =
+            (BTreeMap::<i64, [u32; 2]>::from_iter(results), BTreeMap::<i64, i64>::from_iter(earned));
+        let figures = |(index, balance): (ValidatorIndex, Gwei)| {
+            let [done, missed] = results.get(&number(index.get())).copied().unwrap_or_default();
+            ValidatorFigures { index, balance, earned: earned.get(&number(index.get())).copied(), done, missed }
+        };
+        Ok(self.balances(cluster)?.into_iter().flat_map(|balances| balances.validators).map(figures).collect())
+    }
+}
+
+fn unsigned(number: i64) -> u64 {
+    u64::try_from(number).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_status::Settlement;
+
+    use super::super::{BalanceUpdate, Balances, ClusterReplacement};
+    use super::*;
+
+    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const DAY: u64 = 20_000 * DAY_MS;
+
+    fn store() -> (tempfile::TempDir, Store) {
+        let folder = tempfile::tempdir().unwrap();
+        let store = Store::open(&folder.path().join("history.sqlite")).unwrap();
+        (folder, store)
+    }
+
+    #[test]
+    fn earnings_are_added_up_by_day_and_by_validator() {
+        let (_folder, mut store) = store();
+        let [seven, eight] = [7, 8].map(ValidatorIndex::new);
+        let mut from_ms = DAY;
+        for (hours, earned) in
+            [(0, None), (1, Some([30, -4])), (2, Some([20, 6])), (24, None), (25, Some([5, 5]))]
+        {
+            let at_ms = DAY + hours * HOUR_MS;
+            let validators = [(seven, Gwei::new(32)), (eight, Gwei::new(31))].into();
+            let update = BalanceUpdate {
+                balances: Balances { at_ms, validators, stakes: BTreeMap::new(), miss: None },
+                from_ms: std::mem::replace(&mut from_ms, at_ms),
+                result: earned.map(|[one, other]| Settlement { earned: one + other, ..Settlement::default() }),
+                each: earned.into_iter().flat_map(|earned| [seven, eight].into_iter().zip(earned)).collect(),
+            };
+            store.store_balances(CLUSTER, &update).unwrap();
+        }
+        let new = LockHash::new([2; 32]);
+        store.follow(&ClusterReplacement { old: CLUSTER, new, numbers: BTreeMap::new() }).unwrap();
+        let trends = store.trends(new, true, from_ms).unwrap();
+        let days: Vec<_> =
+            trends.days.iter().map(|day| (day.from_ms, day.earned.gwei, day.earned.unknown_hours)).collect();
+        assert_eq!(days, [(DAY, 52, 0), (DAY + DAY_MS, 10, 23)]);
+        let each: Vec<_> = trends.validators.iter().map(|it| (it.index, it.balance.get(), it.earned)).collect();
+        assert_eq!(
+            (each, trends.validators_since_ms),
+            (vec![(seven, 32, Some(55)), (eight, 31, Some(7))], Some(DAY))
+        );
+    }
+
+    #[test]
+    fn operator_has_its_signatures_and_its_mean_latency_on_each_day() {
+        let (_folder, store) = store();
+        let (hour, cluster) = (DAY / HOUR_MS, format!("x'{}'", "01".repeat(32)));
+        let (next, old) = (hour + 24, hour - 29 * 24);
+        let rows = format!(
+            "INSERT INTO hours VALUES ({cluster}, {old}, 9), ({cluster}, {hour}, 10), ({cluster}, {hour} + 1, 10), ({cluster}, {next}, 10);
+             INSERT INTO operators VALUES ({cluster}, {old}, 1, 9), ({cluster}, {hour}, 1, 10), ({cluster}, {hour} + 1, 1, 10),
+                 ({cluster}, {hour}, 2, 7), ({cluster}, {next}, 1, 10);
+             INSERT INTO absences VALUES ({cluster}, {next} + 1, 1, 5, 0);"
+        );
+        store.connection.execute_batch(&rows).unwrap();
+        for (at_ms, ms) in [(DAY, 20), (DAY, 30), (DAY + HOUR_MS, 70)] {
+            store.add_latencies(CLUSTER, at_ms, &[(2, ms)].into()).unwrap();
+        }
+        let days = store.trends(CLUSTER, false, DAY + DAY_MS).unwrap().operators;
+        let days: Vec<_> =
+            days.iter().map(|it| (it.from_ms - DAY, it.number, it.signed, it.of, it.rtt_ms)).collect();
+        let expected = [
+            (0, 1, 20, 20, None),
+            (0, 2, 7, 20, Some(40)),
+            (DAY_MS, 1, 10, 15, None),
+            (DAY_MS, 2, 0, 10, None),
+        ];
+        assert_eq!(days, expected);
+    }
+}
