@@ -2,7 +2,7 @@
   import type { Snippet } from "svelte";
 
   let { title, aside, flush = false, children }: {
-    title?: string;
+    title?: string | undefined;
     aside?: Snippet;
     flush?: boolean;
     children: Snippet;
@@ -23,7 +23,7 @@
 <style>
   section {
     min-width: 0;
-    padding: var(--space-5);
+    padding: var(--space-4) var(--space-5);
     border: 1px solid var(--border);
     border-radius: var(--radius-card);
     background: var(--surface);
@@ -42,7 +42,7 @@
     align-items: center;
     justify-content: space-between;
     gap: var(--space-2) var(--space-4);
-    margin-bottom: var(--space-4);
+    margin-bottom: var(--space-3);
   }
   @media (max-width: 599px) {
     section {

@@ -10,14 +10,12 @@
   import SubmitButton from "./SubmitButton.svelte";
 
   /** Form that can be sent only after a statement is ticked. */
-  let { title, statement, missing, unconfirmed = t("form.needsConfirmation"), next = "", busy, error, act, onact, children }: {
-    title: string;
+  let { title, statement, missing, next = "", busy, error, act, onact, children }: {
+    title?: string;
     /** Statement to tick. */
     statement: string;
     /** Missing input above the statement; `null` if it is complete. */
     missing: string | null;
-    /** Request to tick the statement. */
-    unconfirmed?: string;
     /** Consequence of sending. */
     next?: string;
     busy: boolean;
@@ -37,16 +35,12 @@
 <Card {title}>
   <Form>
     {@render children()}
-    <Confirmation text={statement} bind:checked={() => confirmed, (checked) => (ticked = checked ? statement : null)} />
-    <ErrorCard {error} />
-    <SubmitButton
-      kind="first"
-      announced
-      {busy}
-      missing={missing ?? (confirmed ? null : unconfirmed)}
-      {next}
-      working={t("form.openingKeyShares")}
-      onclick={onact}>{act}</SubmitButton
-    >
+    <div class="stack gap-2 sticks">
+      <Confirmation text={statement} bind:checked={() => confirmed, (checked) => (ticked = checked ? statement : null)} />
+      <ErrorCard {error} />
+      <SubmitButton kind="first" announced {busy} missing={missing ?? (confirmed ? null : t("form.needsConfirmation"))} {next} working={t("form.openingKeyShares")} onclick={onact}>
+        {act}
+      </SubmitButton>
+    </div>
   </Form>
 </Card>

@@ -30,15 +30,16 @@
     align-items: flex-end;
     justify-content: space-between;
     gap: var(--space-4);
-    margin-bottom: var(--space-5);
+    margin-bottom: var(--space-4);
   }
   .words {
     display: grid;
     gap: var(--space-1);
+    flex: 1 1 20rem;
     min-width: 0;
   }
   h1 {
-    font-size: var(--size-6);
+    font-size: var(--size-5);
     overflow-wrap: anywhere;
   }
   h1:focus-visible {

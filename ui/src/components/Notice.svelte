@@ -21,8 +21,8 @@
 <style>
   section {
     display: flex;
-    gap: var(--space-4);
-    padding: var(--space-5);
+    gap: var(--space-3);
+    padding: var(--space-3) var(--space-4);
     border: 1px solid var(--tone);
     border-radius: var(--radius-card);
   }

@@ -39,6 +39,7 @@
 <style>
   div {
     display: grid;
+    align-content: start;
     justify-items: var(--demo-align, start);
     gap: var(--space-2);
   }

@@ -2,11 +2,13 @@
   import type { Snippet } from "svelte";
 
   /** Table that scrolls sideways if it is wide, so that the page never does. It can take the focus only when it scrolls. */
-  let { label, caption, columns, children }: {
+  let { label, caption, columns = [], head, children }: {
     label: string;
     /** Caption. One that equals the label is for screen readers only. */
     caption?: string;
-    columns: readonly string[];
+    columns?: readonly string[];
+    /** Cells of the first row, in place of `columns`. */
+    head?: Snippet;
     /** Rows. */
     children: Snippet;
   } = $props();
@@ -22,6 +24,7 @@
       <thead>
         <tr>
           {#each columns as column (column)}<th scope="col">{column}</th>{/each}
+          {@render head?.()}
         </tr>
       </thead>
       <tbody>{@render children()}</tbody>
@@ -31,10 +34,10 @@
 
 <style>
   .outer {
+    position: relative;
     overflow-x: auto;
   }
   .inner {
-    width: max-content;
-    min-width: 100%;
+    min-width: min-content;
   }
 </style>

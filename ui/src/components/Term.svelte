@@ -19,7 +19,7 @@
 
 <style>
   .around {
-    position: var(--term-anchor, relative);
+    position: relative;
   }
   button {
     padding: 0;

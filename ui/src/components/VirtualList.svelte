@@ -47,7 +47,7 @@
 
 <style>
   .view {
-    height: min(60vh, 36rem);
+    height: min(100vh - 22rem, 36rem);
     min-height: 12rem;
     overflow: auto;
     border: 1px solid var(--border);

@@ -4,16 +4,15 @@
   import { useApp } from "../model/app.svelte";
   import { followLink } from "../model/outside";
 
-  /** Link to a web page, with its address. It opens the browser. */
+  /** Link to a web page. It opens the browser. */
   let { url, label }: { url: string; label: string } = $props();
   const app = useApp();
 </script>
 
 <p>
-  <a href={url} target="_blank" rel="noreferrer" onclick={(event) => { followLink(app, event, url); }}>
+  <a href={url} title={url} target="_blank" rel="noreferrer" onclick={(event) => { followLink(app, event, url); }}>
     {label} <ExternalLink size={15} aria-hidden="true" />
   </a>
-  <span class="number muted">{url}</span>
 </p>
 
 <style>
@@ -22,8 +21,5 @@
   }
   a :global(svg) {
     vertical-align: -2px;
-  }
-  .number {
-    overflow-wrap: anywhere;
   }
 </style>

@@ -7,6 +7,7 @@ const exactTime = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2
 const day = new Intl.DateTimeFormat("en-GB", { weekday: "short", day: "numeric", month: "short" });
 const date = new Intl.DateTimeFormat("en-GB", { dateStyle: "long", timeZone: "UTC" });
 const month = new Intl.DateTimeFormat("en-GB", { month: "long", year: "numeric", timeZone: "UTC" });
+const shortDate = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", timeZone: "UTC" });
 const list = new Intl.ListFormat("en-GB");
 const whole = new Intl.NumberFormat("en-GB");
 
@@ -29,6 +30,11 @@ export function when(ms: number, nowMs: number): string {
 /** Date with its year: "10 September 2025" for "2025-09-10". */
 export function dateText(day: string): string {
   return date.format(Date.parse(day));
+}
+
+/** Day of UTC: "27 Nov". */
+export function dayText(ms: number): string {
+  return shortDate.format(ms);
 }
 
 /** Month with its year: "November 2026" for "2026-11". */

@@ -20,6 +20,12 @@ export function change(gwei: number, coin: Coin): string {
   return `${gwei < 0 ? "−" : "+"}${amount(BigInt(Math.abs(gwei)), coin)}`;
 }
 
+/** Amount with its sign and all decimals, for a spreadsheet: "-0.000015839". */
+export function exact(gwei: string | number, coin: Coin): string {
+  const signed = BigInt(gwei);
+  return signed < 0n ? `-${rounded(-signed, coin, () => 1n)}` : rounded(signed, coin, () => 1n);
+}
+
 /** Coins in decimal form, rounded to a multiple of `unit`, which is in billionths like its argument. */
 function rounded(gwei: bigint, coin: Coin, unit: (nano: bigint) => bigint): string {
   const nano = (gwei * NANO) / BigInt(coin.gwei);

@@ -19,29 +19,34 @@ export type Route =
   | { name: "join"; link: string | null }
   | { name: "plan" }
   | { name: "definition" }
-  | { name: "deposit"; cluster: string }
   | { name: "forming" }
   | { name: "bring-back" }
   | { name: "move-in" }
   | { name: "ssv"; page: SsvPage | null }
   | { name: "not-found"; path: string };
 
-/** Pages of a cluster without other parameters. If the address has no cluster, they show the first one. */
+/** Pages of a cluster. If the address has no cluster, they show the first one. */
 const CLUSTER_PAGES = [
+  "addresses",
   "change-keys",
   "charter",
   "compared",
+  "deposit",
   "diversity",
   "drills",
+  "earnings",
   "exit",
   "keys",
   "manage",
+  "operators",
+  "request",
+  "shares",
   "slashing",
 ] as const;
 type ClusterPage = (typeof CLUSTER_PAGES)[number];
 
-/** Page of a cluster. */
-export type ClusterRoute = { [Page in ClusterPage]: { name: Page; cluster: string | null } }[ClusterPage];
+/** Page of a cluster. `operator`: number of the one that it is about. */
+export type ClusterRoute = { [Page in ClusterPage]: { name: Page; cluster: string | null; operator?: number } }[ClusterPage];
 
 /** Whether a route is one of the pages that every cluster has. */
 export function isClusterRoute(route: Route): route is ClusterRoute {
@@ -76,7 +81,7 @@ export function dutiesOf(cluster: string | null, rest: Partial<DutiesRoute> = {}
 /** Duty in an address. */
 export type DutyPlace = { slot: string; kind: DutyKind };
 
-export const SETTINGS_TABS = ["general", "node", "alerts", "privacy", "advanced"] as const;
+export const SETTINGS_TABS = ["general", "node", "checks", "alerts", "privacy", "advanced"] as const;
 export type SettingsTab = (typeof SETTINGS_TABS)[number];
 
 /** Pages about SSV Network, in their order. Without one in the address, the latest one opens. */
@@ -109,6 +114,7 @@ export function parseRoute(hash: string): Route {
   const asked = new URLSearchParams(query);
   const [first, second, third] = parts.map(decode);
   const page = clusterPage(first === "clusters" ? third : first);
+  const about = /^\d{1,3}$/.test(asked.get("operator") ?? "") ? { operator: Number(asked.get("operator")) } : {};
   switch (first) {
     case undefined:
       return { name: "home" };
@@ -116,8 +122,8 @@ export function parseRoute(hash: string): Route {
       if (second === undefined) return { name: "clusters" };
       if (third === undefined) return { name: "cluster", cluster: second };
       if (third === "duties") return duties(second, asked);
-      if (third === "deposit" || third === "health") return { name: third, cluster: second };
-      if (page !== undefined) return { name: page, cluster: second };
+      if (third === "health") return { name: third, cluster: second };
+      if (page !== undefined) return { name: page, cluster: second, ...about };
       if (third === "validators") return { name: "validators", cluster: second, find: asked.get("find") ?? "" };
       break;
     case "duties":
@@ -154,13 +160,13 @@ export function parseRoute(hash: string): Route {
     }
     case "settings": {
       // An older address. The passwords of the key shares are on that page.
-      if (second === "security") return { name: "keys", cluster: null };
+      if (second === "security") return { name: "shares", cluster: null };
       const tab = SETTINGS_TABS.find((known) => known === (second ?? "general"));
       if (tab !== undefined) return { name: "settings", tab };
       break;
     }
     default:
-      if (page !== undefined && second === undefined) return { name: page, cluster: null };
+      if (page !== undefined && second === undefined) return { name: page, cluster: null, ...about };
   }
   return { name: "not-found", path };
 }
@@ -192,7 +198,8 @@ function decode(part: string): string {
 export function href(route: Route): string {
   const at = encodeURIComponent;
   if (isClusterRoute(route)) {
-    return route.cluster === null ? `#/${route.name}` : `#/clusters/${at(route.cluster)}/${route.name}`;
+    const page = route.operator === undefined ? route.name : `${route.name}?operator=${route.operator}`;
+    return route.cluster === null ? `#/${page}` : `#/clusters/${at(route.cluster)}/${page}`;
   }
   switch (route.name) {
     case "home":
@@ -214,8 +221,6 @@ export function href(route: Route): string {
     }
     case "health":
       return route.cluster === null ? "#/alerts" : `#/clusters/${at(route.cluster)}/health`;
-    case "deposit":
-      return `#/clusters/${at(route.cluster)}/deposit`;
     case "logs":
       return route.slot === null ? "#/logs" : `#/logs?slot=${at(route.slot)}`;
     case "validators": {

@@ -1,4 +1,4 @@
-import { ALERT_SUBJECT, type Alert, type ClusterView, type Health } from "$api";
+import { ALERT_SUBJECT, type Alert, type ClusterView } from "$api";
 
 import { t } from "../lib/messages";
 
@@ -21,17 +21,4 @@ export function alertTitle({ title, cluster }: Pick<Alert, "title" | "cluster">,
 export function isOpen({ severity, rests, recovering_since_ms, resolved_ms }: Alert): boolean {
   if ((resolved_ms ?? recovering_since_ms) !== null) return false;
   return severity === "critical" || (severity !== "info" && rests === null);
-}
-
-/**
- * Health of a cluster in a list. The node also counts alerts about the whole computer for each cluster, but above a list they are shown
- * once.
- */
-export function healthInList(cluster: ClusterView, health: Health, alerts: readonly Alert[]): Health {
-  if (cluster.refuses !== null || (health.flame !== "needs_you" && health.flame !== "low")) return health;
-  const own = alerts.filter((alert) => alert.cluster === cluster.id && isOpen(alert));
-  const numbers = { here: health.here, operators: cluster.seats.length };
-  const sentence = health.spare === 0 ? t("clusters.allNeeded", numbers) : t("clusters.online", numbers);
-  if (own.some(({ action }) => action !== null)) return { ...health, flame: "needs_you", sentence };
-  return { ...health, flame: own.length > 0 || health.spare === 0 ? "low" : "lit", sentence };
 }

@@ -5,6 +5,7 @@ import type { Backend } from "../backend/backend";
 import type { Clock } from "../lib/clock";
 import { t } from "../lib/messages";
 import { parseRoute } from "../lib/router";
+import { Custody } from "./custody.svelte";
 import { FormingModel } from "./forming.svelte";
 import { NodeModel } from "./node.svelte";
 import { Preferences } from "./preferences.svelte";
@@ -12,6 +13,8 @@ import { Router } from "./router.svelte";
 import { Toasts } from "./toasts.svelte";
 import { UnsavedForms } from "./unsaved";
 import { Validators } from "./validators.svelte";
+import { verdictOn, type Verdict } from "./verdict";
+import { tasksIn } from "./verdict/tasks";
 
 /** Shared state of all screens. */
 export class App {
@@ -22,6 +25,7 @@ export class App {
   readonly unsaved = new UnsavedForms();
   readonly newCluster: FormingModel;
   readonly validators: Validators;
+  readonly custody: Custody;
   /** Clusters that waited for their first duty while the window was open. */
   readonly waitingForDuty = new SvelteSet<string>();
   /** Whether the window shows a demo instead of the real node. */
@@ -29,7 +33,14 @@ export class App {
   /** Text of an invitation that was pasted. It is not stored, because anyone who has it can take the seat. */
   invitation = "";
   /** Open dialog of those that every screen can open. */
-  dialog = $state.raw<"palette" | "restart" | "stop" | null>(null);
+  dialog = $state.raw<"palette" | "restart" | "stop" | "awake" | "disclosure" | null>(null);
+
+  readonly #tasks = $derived.by(() => {
+    const { view, stale, minuteMs: nowMs } = this.node;
+    if (view === null || stale) return [];
+    const { keys, asksAwake } = this.custody;
+    return tasksIn({ view, nowMs, keys, validators: this.validators.all, forming: this.newCluster.unfinished, asksAwake, asks: !this.demo });
+  });
 
   constructor(
     readonly backend: Backend,
@@ -42,6 +53,12 @@ export class App {
     this.toasts = new Toasts(clock);
     this.newCluster = new FormingModel(backend, clock);
     this.validators = new Validators(backend);
+    this.custody = new Custody(backend);
+  }
+
+  /** State of a cluster, or with `null` of all. No screen has a verdict of its own. */
+  verdict(cluster: string | null): Verdict {
+    return verdictOn(this.node.stale ? null : this.node.view, this.#tasks, cluster);
   }
 
   follow(): () => void {

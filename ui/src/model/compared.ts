@@ -11,17 +11,6 @@ export function sharePoints(steps: readonly VoteStep[]): SharePoint[] {
   });
 }
 
-/** Lowest percentage of a chart: a whole number below all values. */
-export function lowestShare(points: readonly SharePoint[]): number {
-  const least = Math.min(99, ...points.flatMap(({ ours, network }) => [ours, network]));
-  return Math.max(0, Math.ceil(least) - 1);
-}
-
-/** Percentage such as "99.69 %". */
-export function exactPercent(share: number): string {
-  return `${share.toFixed(2)} %`;
-}
-
 /** Indexes of validators in a typed list. */
 export function indexesIn(typed: string): string[] {
   return [...new Set(typed.split(/[\s,;]+/).filter((part) => /^\d{1,13}$/.test(part)))];

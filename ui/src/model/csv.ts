@@ -1,6 +1,8 @@
-import type { DutyRecord } from "$api";
+import type { Coin, DutyRecord, EarnedDay } from "$api";
 
+import { exact } from "../lib/money";
 import { markOf } from "./chain";
+import type { ValidatorRow } from "./validator-table";
 
 const HEAD = [
   "cluster",
@@ -50,13 +52,39 @@ export function dutiesCsv(duties: readonly DutyRecord[]): string {
       duty.on_chain?.best,
     ];
   });
-  return [HEAD, ...lines].map((line) => line.map(field).join(",")).join("\r\n");
+  return csv([HEAD, ...lines]);
 }
 
-/** Escaped field. An operator's name cannot become a formula in a spreadsheet. */
-function field(value: string | number | null | undefined): string {
+/** Validators as CSV, with amounts in coins. */
+export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string {
+  const head = ["name", "index", "public_key", "withdrawal_address", "state", "currency", "balance", "earned", "earned_since", "unknown_hours", "done_30_days", "missed_30_days"];
+  const lines = rows.map(({ label, index, pubkey, withdrawal_address: address, stage, figures, sinceMs, unknownHours }) => {
+    const [balance, earned] = [figures?.balance ?? null, figures?.earned ?? null].map((gwei) => (gwei === null ? null : exact(gwei, coin)));
+    const since = earned === null || sinceMs === null ? null : new Date(sinceMs).toISOString();
+    return [label, index, pubkey, address, stage, coin.symbol, balance, earned, since, since === null ? null : unknownHours, figures?.done, figures?.missed];
+  });
+  return csv([head, ...lines]);
+}
+
+/** Earnings of each day of UTC as CSV, with amounts in coins. */
+export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
+  const lines = days.map(({ from_ms: fromMs, since_ms: sinceMs, earned: { gwei, withdrawn, deposited, moved, unknown_hours: unknown } }) => {
+    const amounts = [gwei, withdrawn, deposited, moved].map((one) => exact(one, coin));
+    return [new Date(fromMs).toISOString().slice(0, 10), coin.symbol, ...amounts, unknown, new Date(sinceMs).toISOString()];
+  });
+  return csv([["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from"], ...lines]);
+}
+
+type Field = string | number | null | undefined;
+
+function csv(lines: readonly (readonly Field[])[]): string {
+  return lines.map((line) => line.map(field).join(",")).join("\r\n");
+}
+
+/** Escaped field. A name cannot become a formula in a spreadsheet. */
+function field(value: Field): string {
   if (value === null || value === undefined) return "";
   const text = String(value);
-  const harmless = typeof value === "string" && /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  const harmless = /^[=+\-@\t\r]/.test(text) && !/^-\d+(\.\d+)?$/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
 }

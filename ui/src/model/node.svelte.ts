@@ -3,7 +3,6 @@ import type { ClusterView, Health, NodeView } from "$api";
 import type { Backend } from "../backend/backend";
 import type { Clock } from "../lib/clock";
 import { applyEvent, isMinorChange, isStale, noConnection, shownHealth, type Connection } from "./connection";
-import { noTimes, recordTimes, type PathTimes } from "./path-times";
 import { restartSentence } from "./restart";
 
 /** Time for the first response before the window shows that no node responds. */
@@ -23,7 +22,6 @@ const IDLE_AFTER_MS = 60_000;
 export class NodeModel {
   #connection = $state.raw<Connection>(noConnection);
   #nowMs = $state(0);
-  #times = $state.raw<PathTimes>(noTimes);
   readonly #sinceMs: number;
   #touchedMs: number;
   #draw: (() => void) | null = null;
@@ -41,7 +39,8 @@ export class NodeModel {
   readonly lost = $derived(this.#connection.lost);
   /** Whether the window still waits for the first response. */
   readonly opening: boolean;
-  readonly times = $derived(this.#times);
+  /** Whether the node has a cluster, even one that does not run. */
+  readonly hasClusters = $derived(this.view !== null && this.view.clusters.length + this.view.left_out.length > 0);
 
   constructor(
     readonly backend: Backend,
@@ -61,21 +60,19 @@ export class NodeModel {
   }
 
   follow(): () => void {
-    let received = { connection: noConnection, times: noTimes };
+    let received = noConnection;
     let drawnMs = -Infinity;
     let cancelDrawing: (() => void) | null = null;
     const draw = (): void => {
       cancelDrawing = null;
       drawnMs = this.#nowMs = this.clock.now();
-      this.#connection = received.connection;
-      this.#times = received.times;
+      this.#connection = received;
     };
     this.#draw = draw;
     const stopFollowing = this.backend.follow((event) => {
-      const before = received.connection;
+      const before = received;
       const connection = applyEvent(before, event);
-      const hasView = event.kind === "event" && connection.view !== null;
-      received = { connection, times: hasView ? recordTimes(received.times, connection.view) : received.times };
+      received = connection;
       if (connection.gap && !before.gap) this.backend.resync();
       // Minor changes are drawn with the next tick.
       if (connection === before || cancelDrawing !== null || (!this.stale && isMinorChange(this.#connection, connection))) return;
@@ -87,7 +84,7 @@ export class NodeModel {
       const now = this.clock.now();
       const idle = now - this.#touchedMs > IDLE_AFTER_MS && now - drawnMs < IDLE_TICK_MS;
       // A change to or from stale is drawn at once, also while the window is idle.
-      if (idle && isStale(received.connection.view, now) === this.stale) return;
+      if (idle && isStale(received.view, now) === this.stale) return;
       if (cancelDrawing === null) draw();
       else this.#nowMs = this.clock.now();
     });

@@ -2,17 +2,15 @@ export const THEMES = ["system", "light", "dark"] as const;
 export type Theme = (typeof THEMES)[number];
 export const MOTIONS = ["system", "less"] as const;
 export type Motion = (typeof MOTIONS)[number];
-export const LAYOUTS = ["ring", "table"] as const;
-export type Layout = (typeof LAYOUTS)[number];
 
 /** Steps of the setup, in their order. */
 export const STEPS = ["how", "beacon", "checks", "running", "name", "done"] as const;
 export type Step = (typeof STEPS)[number];
 
-type Kept = { setup: Step; theme: Theme; motion: Motion; technical: boolean; operators: Layout };
+type Kept = { setup: Step; theme: Theme; motion: Motion; technical: boolean };
 
 const KEY = "hearth.preferences";
-const DEFAULTS: Kept = { setup: "how", theme: "system", motion: "system", technical: false, operators: "ring" };
+const DEFAULTS: Kept = { setup: "how", theme: "system", motion: "system", technical: false };
 
 /** Preferences for this window, in the browser's storage. */
 export class Preferences {
@@ -51,13 +49,6 @@ export class Preferences {
     this.#keep({ technical });
   }
 
-  get operators(): Layout {
-    return this.#kept.operators;
-  }
-  set operators(operators: Layout) {
-    this.#keep({ operators });
-  }
-
   #keep(change: Partial<Kept>): void {
     this.#kept = { ...this.#kept, ...change };
     this.storage.setItem(KEY, JSON.stringify(this.#kept));
@@ -73,12 +64,11 @@ function read(text: string | null): Kept {
   } catch {
     // Invalid JSON: all preferences get their defaults.
   }
-  const { setup, theme, motion, technical, operators } = found;
+  const { setup, theme, motion, technical } = found;
   return {
     setup: STEPS.find((known) => known === setup) ?? DEFAULTS.setup,
     theme: THEMES.find((known) => known === theme) ?? DEFAULTS.theme,
     motion: MOTIONS.find((known) => known === motion) ?? DEFAULTS.motion,
     technical: technical === true,
-    operators: LAYOUTS.find((known) => known === operators) ?? DEFAULTS.operators,
   };
 }

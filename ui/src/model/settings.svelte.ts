@@ -1,4 +1,4 @@
-import type { ChangeSettingsRequest, SettingsReply, UiError } from "$api";
+import type { ChangeSettingsRequest, NodeSettings, SettingsReply, UiError } from "$api";
 
 import type { Backend } from "../backend/backend";
 import { asUiError } from "../backend/errors";
@@ -28,6 +28,12 @@ export class SettingsModel {
     readonly backend: Backend,
     readonly cluster: string | null = null,
   ) {}
+
+  /** Whether the command line overrides a setting. Nodes of earlier versions do not tell. */
+  isGiven(name: keyof NodeSettings): boolean {
+    const { command_line: given = [] }: Partial<SettingsReply> = this.reply ?? {};
+    return given.includes(name);
+  }
 
   load(): Promise<boolean> {
     return this.#run(() => this.backend.call("settings", { cluster: this.cluster }), false);

@@ -15,6 +15,7 @@ export type RowsBy = "family" | "validator";
 /** Slot with at least one duty. */
 export type Column = {
   slot: string;
+  dueMs: number;
   epoch: string;
   /** Whether it is the first column of its epoch. */
   opens: boolean;
@@ -61,11 +62,11 @@ export function familyOf(kind: DutyKind): Family {
 export function timeline(duties: readonly DutyRecord[], network: NetworkView, rowsBy: RowsBy): Timeline {
   const columns: Column[] = [];
   const columnOf = new Map<string, number>();
-  for (const { slot } of [...duties].reverse()) {
+  for (const { slot, due_ms: dueMs } of [...duties].reverse()) {
     if (columnOf.has(slot)) continue;
     const epoch = epochOf(slot, network);
     columnOf.set(slot, columns.length);
-    columns.push({ slot, epoch, opens: columns.at(-1)?.epoch !== epoch });
+    columns.push({ slot, dueMs, epoch, opens: columns.at(-1)?.epoch !== epoch });
   }
   const cells = new Map<string, DutyRecord[]>();
   const keys = new Set<string>();

@@ -11,6 +11,7 @@ import { byId, labelsIn, type KnownValidator } from "./validator-names";
 export class Validators {
   #display = $state.raw<DisplaySettings | null>(null);
   #details = $state.raw<readonly (ValidatorDetail & { cluster: string })[]>([]);
+  #loads = 0;
 
   readonly #labels = $derived(labelsIn(this.#display));
   readonly all: readonly KnownValidator[] = $derived(
@@ -26,6 +27,7 @@ export class Validators {
 
   /** Loads the settings, and the validators of these clusters. */
   async load(clusters: readonly string[]): Promise<void> {
+    const load = ++this.#loads;
     // A node of an earlier version has no names, and a cluster that still starts has no details.
     const display = this.backend.call("display", {}).catch(() => null);
     const details = clusters.map((cluster) =>
@@ -34,8 +36,8 @@ export class Validators {
         () => [],
       ),
     );
-    this.#display = await display;
-    this.#details = (await Promise.all(details)).flat();
+    const [shown, all] = [await display, (await Promise.all(details)).flat()];
+    if (load === this.#loads) [this.#display, this.#details] = [shown, all];
   }
 
   /** Changes names or the explorer. Throws the error of the node. */
@@ -63,11 +65,11 @@ export class Validators {
   }
 }
 
-/** Keeps the validators up to date: after a connection, and when a cluster comes or changes its stage. */
-export function followValidators({ node, validators }: App): void {
+/** Keeps the validators up to date: each minute, on each screen, and when a cluster comes or changes its stage. */
+export function followValidators({ node, validators, router }: App): void {
   const clusters = $derived((node.view?.clusters ?? []).map(({ id, stage, validators: n }) => `${id} ${stage} ${n}`).join());
   $effect(() => {
-    void clusters;
+    void [clusters, node.minuteMs, router.route];
     if (node.stale) return;
     untrack(() => {
       void validators.load((node.view?.clusters ?? []).map(({ id }) => id));
@@ -76,7 +78,7 @@ export function followValidators({ node, validators }: App): void {
 }
 
 /** Validators whose name, index or key contains every typed word. */
-export function matchingValidators(all: readonly KnownValidator[], typed: string): KnownValidator[] {
+export function matchingValidators<T extends KnownValidator>(all: readonly T[], typed: string): T[] {
   const words = typed.toLowerCase().split(/\s+/).filter((word) => word !== "");
   return all.filter(({ label, index, pubkey }) => {
     const text = `${label ?? ""} ${index ?? ""} ${pubkey}`.toLowerCase();

@@ -85,7 +85,7 @@ export function modeWord(mode: Mode): string {
 }
 
 /** Place with more about an alert. */
-export type Fix = "misses" | "charter" | "cluster" | "manage" | "beacons" | "channels" | "here";
+export type Fix = "misses" | "charter" | "cluster" | "request" | "manage" | "beacons" | "channels" | "here";
 
 export function fixOf(kind: AlertKind): Fix {
   switch (kind.code) {
@@ -105,6 +105,8 @@ export function fixOf(kind: AlertKind): Fix {
     case "other_withdrawal_address":
     case "leaving":
       return "cluster";
+    case "change_requested":
+      return "request";
     case "fees_wanted":
       return "manage";
     case "no_beacon_node":

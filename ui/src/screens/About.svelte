@@ -45,6 +45,7 @@
 
 <Head title={t("nav.about")} {sentence} />
 <div class="stack gap-4">
+  <Updates />
   <Card title={t("about.versions")}>
     <Facts {facts} />
     {#if its !== null && its.version !== own}
@@ -54,12 +55,6 @@
       </div>
     {/if}
   </Card>
-  <Card title={t("logs.help")}>
-    <p>
-      <a href={href({ name: "logs", slot: null })}>{t("notConnected.log")}</a> · <a href={href({ name: "report" })}>{t("report.open")}</a> ·
-      <a href={href({ name: "glossary" })}>{t("glossary.all")}</a>
-    </p>
-  </Card>
-  <Updates />
-  <Card title={t("about.privacy")}><p>{t("about.privacyText")}</p></Card>
+  <p class="muted">{t("about.privacyText")}</p>
+  <p><a href={href({ name: "report" })}>{t("report.open")}</a> · <a href={href({ name: "glossary" })}>{t("glossary.all")}</a></p>
 </div>

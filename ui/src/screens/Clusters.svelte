@@ -2,66 +2,48 @@
   import Button from "../components/Button.svelte";
   import Flame from "../components/Flame.svelte";
   import Head from "../components/Head.svelte";
-  import Skeleton from "../components/Skeleton.svelte";
-  import { countdown } from "../lib/format";
   import { count, t } from "../lib/messages";
   import { href } from "../lib/router";
-  import { healthInList } from "../model/alerts";
   import { useApp } from "../model/app.svelte";
-  import { clusterStage, dutyKind, severityWord } from "../model/words";
-  import NotRunning from "./cluster/NotRunning.svelte";
-  import ComputerAlerts from "./ComputerAlerts.svelte";
-  import FormingNotice from "./forming/FormingNotice.svelte";
+  import { percent } from "../model/chart";
+  import { clusterStage } from "../model/words";
+  import Banner from "./cluster/Banner.svelte";
+  import NoCluster from "./NoCluster.svelte";
   import Welcome from "./setup/Welcome.svelte";
 
   const app = useApp();
   const { node } = app;
   const clusters = $derived(node.view?.clusters ?? null);
   const leftOut = $derived(node.view?.left_out ?? []);
-  const alerts = $derived(node.view?.alerts ?? []);
-
-  function worst(id: string): string | null {
-    const open = alerts.find((alert) => alert.cluster === id && alert.recovering_since_ms === null);
-    return open === undefined ? null : `${severityWord(open.severity)}: ${open.title}`;
-  }
 </script>
 
-{#if clusters === null}
-  <Head title={t("clusters.title")} />
-  {#if node.opening}<Skeleton rows={4} />{/if}
-{:else if leftOut.length === 0 && node.isAwaited(null)}
-  <Head title={t("clusters.title")} />
-  <NotRunning />
+{#if clusters === null || (leftOut.length === 0 && node.isAwaited(null))}
+  <NoCluster asked={null} />
 {:else if clusters.length === 0 && leftOut.length === 0}
   <Welcome />
 {:else}
-  <Head title={t("clusters.title")} sentence={clusters.length === 0 ? t("clusters.noneRuns") : count("clusters.sentence", clusters.length)}>
+  <Head title={t("clusters.title")}>
     <div class="buttons gap-2">
       <Button onclick={() => { app.router.go({ name: "join", link: null }); }}>{t("clusters.join")}</Button>
       <Button onclick={() => { app.router.go({ name: "plan" }); }}>{t("clusters.start")}</Button>
       <Button onclick={() => { app.router.go({ name: "ssv", page: null }); }}>{t("ssv.title")}</Button>
     </div>
   </Head>
-  <div class="stack gap-4">
-    <FormingNotice />
-    <ComputerAlerts />
-    <ul class="stack gap-4">
+  <Banner cluster={null}>
+    <ul class="columns">
       {#each clusters as cluster (cluster.id)}
-        {@const health = healthInList(cluster, node.healthOf(cluster), alerts)}
-        {@const problem = worst(cluster.id)}
+        {@const { flame, tasks } = app.verdict(cluster.id)}
+        {@const { health, seats, earnings, effectiveness } = cluster}
         <li>
-          <Flame flame={health.flame} size={44} />
+          <Flame {flame} size={44} />
           <div>
             <h2><a href={href({ name: "cluster", cluster: cluster.id })}>{cluster.name}</a></h2>
-            <p class="sentence">{health.sentence}</p>
-            {#if !node.stale && problem !== null}<p class="muted">{problem}</p>{/if}
-            <p class="muted small">
-              {count("validators", cluster.validators)} · {clusterStage(cluster.stage)}
-              {#if !node.stale && cluster.next_duty !== null}
-                · {t("clusters.next", { duty: dutyKind(cluster.next_duty.kind) })}
-                <span class="number">{countdown(cluster.next_duty.due_ms - node.nowMs)}</span>
-              {/if}
-            </p>
+            {#if !node.stale}
+              <p class="sentence">{tasks.find((task) => task.cluster === cluster.id)?.text ?? t("clusters.online", { here: health.here, operators: seats.length })}</p>
+            {/if}
+            <p>{earnings.headline}</p>
+            {#if effectiveness.day !== null}<p>{percent(effectiveness.day)} {t("effect.doneIn", { period: t("effect.day") })}</p>{/if}
+            <p class="muted small">{count("validators", cluster.validators)} · {clusterStage(cluster.stage)}</p>
           </div>
         </li>
       {/each}
@@ -80,7 +62,7 @@
         </li>
       {/each}
     </ul>
-  </div>
+  </Banner>
 {/if}
 
 <style>

@@ -1,5 +1,8 @@
 <script lang="ts">
+  import Head from "../components/Head.svelte";
+  import { t } from "../lib/messages";
   import { useApp } from "../model/app.svelte";
+  import { clusterOf, needsCluster } from "../shell/places";
   import About from "./About.svelte";
   import RestoreBackup from "./import/RestoreBackup.svelte";
   import ImportCharon from "./import/ImportCharon.svelte";
@@ -21,49 +24,78 @@
   import ChangeKeys from "./keys/ChangeKeys.svelte";
   import Custody from "./keys/Custody.svelte";
   import Keys from "./keys/Keys.svelte";
-  import Manage from "./manage/Manage.svelte";
+  import Addresses from "./manage/Addresses.svelte";
+  import FeeRecipient from "./manage/FeeRecipient.svelte";
   import Logs from "./logs/Logs.svelte";
+  import NoCluster from "./NoCluster.svelte";
   import NotFound from "./NotFound.svelte";
+  import Operators from "./operators/Operators.svelte";
   import Report from "./report/Report.svelte";
   import Settings from "./Settings.svelte";
   import Setup from "./setup/Setup.svelte";
   import Slashing from "./slashing/Slashing.svelte";
   import Ssv from "./ssv/Ssv.svelte";
+  import Earnings from "./validators/Earnings.svelte";
   import Validators from "./validators/Validators.svelte";
 
   const app = useApp();
   const route = $derived(app.router.route);
-  const clusters = $derived(app.node.view?.clusters ?? []);
+  const { node } = app;
+  const asked = $derived(clusterOf(route));
   // The home page shows a single cluster without a list.
-  const only = $derived(clusters.length === 1 ? (clusters[0] ?? null) : null);
+  const isSingle = $derived(route.name === "home" && node.view?.clusters.length === 1);
+  const cluster = $derived(needsCluster(route) || isSingle ? node.chosen(asked) : null);
 </script>
 
-{#if route.name === "home" && only !== null}
-  <Cluster id={only.id} />
+{#if route.name === "compared" && !node.isAwaited(asked)}
+  <Compared cluster={cluster?.id ?? null} />
+{:else if (route.name === "keys" || route.name === "shares") && !node.isAwaited(asked)}
+  <!-- A cluster that cannot start still has key shares. -->
+  {#key cluster?.id}<Keys {cluster} page={route.name} />{/key}
+{:else if cluster !== null}
+  {#key cluster.id}
+    {#if route.name === "duties"}
+      <Duties {route} {cluster} />
+    {:else if route.name === "charter"}
+      <Charter {cluster} />
+    {:else if route.name === "operators"}
+      <Operators {cluster} opened={route.operator} />
+    {:else if route.name === "change-keys"}
+      <ChangeKeys {cluster} asked={route.operator} />
+    {:else if route.name === "request"}
+      {#key route.operator}<Join link={null} request={{ cluster: cluster.id, operator: route.operator ?? 0 }} />{/key}
+    {:else if route.name === "earnings"}
+      <Earnings {cluster} />
+    {:else if route.name === "manage"}
+      <Head title={t("feeRecipient.title")} />
+      <FeeRecipient {cluster} />
+    {:else if route.name === "addresses"}
+      <Head title={t("addresses.title")} sentence={cluster.name} />
+      <Addresses {cluster} />
+    {:else if route.name === "slashing"}
+      <Slashing cluster={cluster.id} />
+    {:else if route.name === "deposit"}
+      <Deposit {cluster} />
+    {:else if route.name === "exit"}
+      <Exit {cluster} />
+    {:else if route.name === "diversity"}
+      <Diversity {cluster} />
+    {:else if route.name === "drills"}
+      <Drills {cluster} />
+    {:else}
+      <Cluster {cluster} />
+    {/if}
+  {/key}
+{:else if needsCluster(route)}
+  <NoCluster {asked} />
 {:else if route.name === "home" || route.name === "clusters"}
   <Clusters />
-{:else if route.name === "cluster"}
-  {#key route.cluster}<Cluster id={route.cluster} />{/key}
-{:else if route.name === "duties"}
-  {#key route.cluster}<Duties {route} />{/key}
-{:else if route.name === "charter"}
-  <Charter cluster={route.cluster} />
-{:else if route.name === "compared"}
-  <Compared cluster={route.cluster} />
 {:else if route.name === "health"}
   <Health cluster={route.cluster} />
 {:else if route.name === "settings"}
   <Settings tab={route.tab} />
 {:else if route.name === "setup"}
   <Setup step={route.step} />
-{:else if route.name === "keys"}
-  <Keys cluster={route.cluster} />
-{:else if route.name === "change-keys"}
-  {#key route.cluster}<ChangeKeys cluster={route.cluster} />{/key}
-{:else if route.name === "manage"}
-  <Manage cluster={route.cluster} />
-{:else if route.name === "slashing"}
-  <Slashing cluster={route.cluster} />
 {:else if route.name === "bring-back"}
   <RestoreBackup />
 {:else if route.name === "move-in"}
@@ -76,10 +108,6 @@
   <Definition />
 {:else if route.name === "forming"}
   <Forming />
-{:else if route.name === "deposit"}
-  {#key route.cluster}<Deposit cluster={route.cluster} />{/key}
-{:else if route.name === "exit"}
-  {#key route.cluster}<Exit cluster={route.cluster} />{/key}
 {:else if route.name === "ssv"}
   <Ssv asked={route.page} />
 {:else if route.name === "about"}
@@ -94,10 +122,6 @@
   <Custody />
 {:else if route.name === "validators"}
   {#key route}<Validators cluster={route.cluster} find={route.find} />{/key}
-{:else if route.name === "diversity"}
-  <Diversity cluster={route.cluster} />
-{:else if route.name === "drills"}
-  <Drills cluster={route.cluster} />
 {:else}
   <NotFound path={route.path} />
 {/if}

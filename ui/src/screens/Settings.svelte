@@ -1,13 +1,15 @@
 <script lang="ts">
+  import Button from "../components/Button.svelte";
   import Card from "../components/Card.svelte";
   import Head from "../components/Head.svelte";
   import Segmented from "../components/Segmented.svelte";
-  import Tabs from "../components/Tabs.svelte";
   import { t } from "../lib/messages";
-  import { href, SETTINGS_TABS, type SettingsTab } from "../lib/router";
+  import type { SettingsTab } from "../lib/router";
   import { unreachable } from "../lib/unreachable";
   import { useApp } from "../model/app.svelte";
   import DisclosureCards from "./disclosure/DisclosureCards.svelte";
+  import Beacons from "./health/Beacons.svelte";
+  import Checks from "./health/Checks.svelte";
   import Advanced from "./node/Advanced.svelte";
   import BeaconChoice from "./node/BeaconChoice.svelte";
   import Channels from "./node/Channels.svelte";
@@ -22,23 +24,33 @@
   import TimeServers from "./node/TimeServers.svelte";
 
   let { tab }: { tab: SettingsTab } = $props();
-  const { preferences } = useApp();
-
-  const tabs = $derived(
-    SETTINGS_TABS.map((one) => ({ label: t(`settings.tab.${one}`), href: href({ name: "settings", tab: one }), current: one === tab })),
-  );
+  const app = useApp();
+  const { node, preferences } = app;
+  /** While the node opens its clusters, it has not listed its beacon nodes. The view then looks as if there were none. */
+  const opens = $derived(node.isAwaited(null));
 </script>
 
-<Head title={t("nav.settings")} sentence={tab === "general" ? t("settings.sentence") : undefined} />
-<Tabs label={t("settings.tabs")} {tabs} />
+<Head title={t(`settings.tab.${tab}`)} sentence={tab === "general" ? t("settings.sentence") : undefined} more={tab === "node" ? node.restart : null}>
+  {#if tab === "node"}
+    <div class="buttons gap-2">
+      <Button small onclick={() => (app.dialog = "restart")}>{t("restart.open")}</Button>
+      <Button small onclick={() => (app.dialog = "stop")}>{t("stop.open")}</Button>
+    </div>
+  {/if}
+</Head>
 {#if tab === "node"}
-  <div class="stack gap-4"><NameChoice /><BeaconChoice /><ExecutionClient /><Ports /><KeepRunning /></div>
+  <div class="stack gap-4"><BeaconChoice /><NameChoice /><ExecutionClient /><Ports /><KeepRunning /></div>
+{:else if tab === "checks"}
+  <div class="stack gap-4">
+    {#if node.view !== null && !opens}<Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />{/if}
+    <Checks checks={(node.view?.checks ?? []).filter(({ measured }) => !opens || measured.check !== "beacon_node")} stale={node.stale} />
+  </div>
 {:else if tab === "alerts"}
   <div class="stack gap-4"><Channels /><Contacts /></div>
 {:else if tab === "privacy"}
   <div class="stack gap-4"><DisclosureCards /><TimeServers /><ExplorerChoice /><ExplainDuties /><ObolApi /></div>
 {:else if tab === "general"}
-  <Card title={t("settings.tab.general")}>
+  <Card>
     <div class="rows">
       <div>
         <p><strong>{t("settings.theme")}</strong><br /><span class="muted">{t("settings.themeText")}</span></p>

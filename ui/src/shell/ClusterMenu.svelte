@@ -65,6 +65,7 @@
 
 <style>
   select {
-    max-width: 11rem;
+    max-width: 12rem;
+    font-weight: 600;
   }
 </style>

@@ -2,16 +2,16 @@
   import type { Alert } from "$api";
 
   import Bell from "@lucide/svelte/icons/bell";
-  import RotateCw from "@lucide/svelte/icons/rotate-cw";
   import Search from "@lucide/svelte/icons/search";
+  import Settings from "@lucide/svelte/icons/settings";
 
   import Flame from "../components/Flame.svelte";
   import Tag from "../components/Tag.svelte";
-  import { atExactClock, countdown } from "../lib/format";
+  import { atExactClock } from "../lib/format";
   import { count, t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
-  import { dutyKind, healthWord } from "../model/words";
+  import { healthWord } from "../model/words";
   import { stageSentence } from "../screens/forming/words";
   import ClusterMenu from "./ClusterMenu.svelte";
   import { clusterOf } from "./places";
@@ -20,48 +20,29 @@
   const { node, newCluster, router } = app;
   const clusters = $derived(node.view?.clusters ?? []);
   const chosen = $derived(clusterOf(router.route, clusters[0]?.id));
-  // The home page shows a single cluster.
-  const shown = $derived(router.route.name === "home" && clusters.length === 1 ? (clusters[0]?.id ?? null) : chosen);
-  const isEmpty = $derived(node.view?.node.state.kind === "running" && !node.stale && clusters.length === 0 && node.view.left_out.length === 0);
+  const shown = $derived(chosen ?? (clusters.length === 1 && router.route.name !== "clusters" ? (clusters[0]?.id ?? null) : null));
+  const { flame } = $derived(app.verdict(null));
+  const network = $derived(node.view?.network ?? null);
   const sentence = $derived.by(() => {
     if (node.opening) return t("state.opening");
-    return isEmpty && newCluster.unfinished !== null ? stageSentence(newCluster.unfinished) : node.health.sentence;
-  });
-  const next = $derived.by(() => {
-    const due = clusters.filter(({ id }) => chosen === null || id === chosen).flatMap((one) => one.next_duty ?? []);
-    return due.sort((a, b) => a.due_ms - b.due_ms)[0] ?? null;
+    return flame === "unlit" && newCluster.unfinished !== null ? stageSentence(newCluster.unfinished) : node.health.sentence;
   });
   const counts = (alert: Alert): boolean => alert.recovering_since_ms === null && (alert.rests === null || alert.severity === "critical");
   const open = $derived((node.view?.alerts ?? []).filter(counts).length);
 </script>
 
-<header class={{ test: node.view?.network?.test, long: sentence.length > 30 }}>
-  <a class="state" href={href({ name: "home" })}>
-    <Flame flame={isEmpty ? "unlit" : node.health.flame} size={28} />
-    {#if !isEmpty}<span class="aside">{healthWord(node.health.flame)}.</span>{/if}
-    <span class="sentence">{sentence}</span>
+<header class={{ test: network?.test }}>
+  <a class="state" href={href({ name: "home" })} title={sentence}>
+    <Flame {flame} size={28} />
+    {#if !node.hasClusters}<strong>{t("nav.home")}</strong>{/if}
+    <span class="aside">{flame === "unlit" ? "" : `${healthWord(flame)}.`} {sentence}</span>
   </a>
-  {#if node.view?.network?.test === true}<Tag tone="info">{t("header.test")}</Tag>{/if}
+  {#if clusters.length > 0}<ClusterMenu {shown} />{/if}
+  {#if network !== null}<Tag tone={network.test ? "info" : "plain"}>{network.test ? t("header.test", { network: network.name }) : network.name}</Tag>{/if}
   <div class="right">
-    {#if clusters.length > 0}<ClusterMenu {shown} />{/if}
-    {#if node.view !== null && node.stale}
-      <span class="next muted">{t("header.asOf")} <span class="number">{atExactClock(node.view.at_ms)}</span></span>
-    {:else if next !== null}
-      <span class="next" title={dutyKind(next.kind)}>
-        <span class="muted">{t("header.next")}</span>
-        <span class="number">{countdown(next.due_ms - node.nowMs)}</span>
-      </span>
-    {/if}
-    {#if node.restart !== null}
-      <button
-        class={["icon", { good: node.view?.node.restart?.good }]}
-        type="button"
-        title={node.restart}
-        aria-label={node.restart}
-        onclick={() => (app.dialog = "restart")}
-      >
-        <RotateCw size={20} aria-hidden="true" />
-      </button>
+    {#if node.view !== null && node.stale}<span class="muted">{t("header.asOf")} <span class="number">{atExactClock(node.view.at_ms)}</span></span>{/if}
+    {#if !node.hasClusters}
+      <a class="icon" href={href({ name: "settings", tab: "node" })} aria-label={t("nav.settings")}><Settings size={20} aria-hidden="true" /></a>
     {/if}
     <a
       class="icon"
@@ -81,9 +62,10 @@
   header {
     position: relative;
     display: flex;
+    flex-wrap: wrap;
     align-items: center;
-    gap: var(--space-4);
-    min-height: 4rem;
+    gap: var(--space-2) var(--space-3);
+    min-height: 3.5rem;
     padding: var(--space-2) var(--space-6);
     border-bottom: 1px solid var(--border);
   }
@@ -102,20 +84,11 @@
     color: var(--text);
     text-decoration: none;
   }
-  .sentence {
-    font-size: var(--size-3);
-    font-weight: 600;
-    line-height: 1.25;
-  }
   .right {
     display: flex;
     align-items: center;
     gap: var(--space-2);
     margin-inline-start: auto;
-  }
-  .next {
-    padding-inline: var(--space-2);
-    white-space: nowrap;
   }
   .icon {
     position: relative;
@@ -129,9 +102,6 @@
     border-radius: var(--radius-card);
     background: none;
     color: var(--text-muted);
-  }
-  .good {
-    color: var(--ok);
   }
   .icon:hover {
     background: var(--surface-2);
@@ -150,27 +120,9 @@
     line-height: 1.125rem;
     text-align: center;
   }
-  @media (max-width: 899px) {
+  @media (max-width: 599px) {
     header {
-      flex-wrap: wrap;
-      row-gap: var(--space-2);
       padding-inline: var(--space-4);
-    }
-    /* A long sentence has a line of its own. Next to the menu, it would take half of a small window. */
-    .long .state {
-      flex-basis: 100%;
-    }
-  }
-  @media (min-width: 700px) and (max-width: 899px) {
-    header:not(.long) .sentence {
-      white-space: nowrap;
-    }
-  }
-  @media (max-width: 699px) {
-    header,
-    .right {
-      flex-wrap: wrap;
-      gap: var(--space-2) var(--space-3);
     }
   }
 </style>

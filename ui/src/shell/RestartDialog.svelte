@@ -8,7 +8,6 @@
   import { t } from "../lib/messages";
   import { useApp } from "../model/app.svelte";
   import { Query } from "../model/query.svelte";
-  import RestartTime from "../screens/node/RestartTime.svelte";
   import Away from "./Away.svelte";
 
   /** Restart of the node: in turn with the other operators, or at once. */
@@ -32,7 +31,7 @@
       {#if restart.error === null}<Skeleton />{/if}
     {:else}
       <p role="status" class="lead">{reply.sentence}</p>
-      {#if !reply.waiting}<RestartTime />{/if}
+      {#if !reply.waiting && app.node.restart !== null}<p>{app.node.restart}</p>{/if}
       <p>{t("restart.inTurn")}</p>
       <div class="buttons">
         {#if reply.waiting}

@@ -6,14 +6,16 @@
   import { href } from "../lib/router";
   import { alertTitle } from "../model/alerts";
   import { provideApp, type App } from "../model/app.svelte";
+  import { followCustody } from "../model/custody.svelte";
   import { followNewCluster } from "../model/forming.svelte";
   import { followValidators } from "../model/validators.svelte";
-  import DisclosureQuestion from "../screens/disclosure/DisclosureQuestion.svelte";
+  import DisclosureProposal from "../screens/disclosure/DisclosureProposal.svelte";
   import AwakeQuestion from "../screens/node/AwakeQuestion.svelte";
   import Screen from "../screens/Screen.svelte";
   import DemoBanner from "./DemoBanner.svelte";
   import Header from "./Header.svelte";
   import NotConnected from "./NotConnected.svelte";
+  import PageTabs from "./PageTabs.svelte";
   import Palette from "./Palette.svelte";
   import RestartDialog from "./RestartDialog.svelte";
   import Sidebar from "./Sidebar.svelte";
@@ -27,8 +29,8 @@
 
   $effect(() => app.follow());
   followNewCluster(shared);
-  // svelte-ignore state_referenced_locally
-  followValidators(app);
+  followValidators(shared);
+  followCustody(shared);
 
   $effect(() => {
     document.title = t("app.title", { sentence: node.health.sentence });
@@ -106,13 +108,12 @@
 
 <a class="skip" href="#main" onclick={(event) => { event.preventDefault(); main?.focus(); }}>{t("skip")}</a>
 <div class="shell">
-  <Sidebar />
+  {#if node.hasClusters}<Sidebar />{/if}
   <div class="page">
     <div><Header />{#if app.demo}<DemoBanner />{/if}</div>
     <main bind:this={main} id="main" tabindex="-1">
       {#if unreachable}<NotConnected />{/if}
-      <AwakeQuestion />
-      <DisclosureQuestion />
+      <PageTabs />
       <Screen />
     </main>
   </div>
@@ -126,6 +127,10 @@
   <RestartDialog />
 {:else if app.dialog === "stop"}
   <StopDialog />
+{:else if app.dialog === "awake"}
+  <AwakeQuestion />
+{:else if app.dialog === "disclosure"}
+  <DisclosureProposal />
 {/if}
 
 <style>
@@ -150,13 +155,15 @@
   }
   .page {
     display: grid;
+    grid-column: 2;
     grid-template-rows: auto minmax(0, 1fr);
     min-width: 0;
     height: 100vh;
   }
   main {
     min-width: 0;
-    padding: var(--space-6) var(--space-6) var(--space-7);
+    padding: var(--space-5) var(--space-6);
+    scroll-padding-bottom: 7rem;
     overflow: hidden auto;
   }
   main:focus-visible {

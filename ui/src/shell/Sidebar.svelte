@@ -1,43 +1,27 @@
 <script lang="ts">
-  import Power from "@lucide/svelte/icons/power";
-
-  import Flame from "../components/Flame.svelte";
   import { t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
-  import { clusterOf, places, type Entry } from "./places";
+  import { clusterOf, isAt, sections } from "./places";
 
   const app = useApp();
   const here = $derived(app.router.route);
-  const list = $derived(places(clusterOf(here)));
+  const pressing = $derived(app.verdict(clusterOf(here)).tasks.find(({ about }) => about === "backup"));
 </script>
 
-{#snippet entry({ label, route, icon: Icon, also }: Entry)}
-  {@const current = here.name === route.name || also.includes(here.name)}
-  <li>
-    <a href={href(route)} aria-current={current ? "page" : undefined} title={label}>
-      <Icon size={20} />
-      <span>{label}</span>
-    </a>
-  </li>
-{/snippet}
-
 <nav aria-label={t("nav.label")}>
-  <div class="brand" aria-hidden="true">
-    <Flame flame="lit" size={26} />
-    <span>{t("app.name")}</span>
-  </div>
+  <div class="brand" aria-hidden="true"><span>{t("app.name")}</span></div>
   <ul>
-    {#each list.main as place (place.label)}{@render entry(place)}{/each}
-  </ul>
-  <ul class="foot">
-    {#each list.foot as place (place.label)}{@render entry(place)}{/each}
-    <li>
-      <button type="button" title={t("stop.open")} onclick={() => (app.dialog = "stop")}>
-        <Power size={20} aria-hidden="true" />
-        <span>{t("stop.open")}</span>
-      </button>
-    </li>
+    {#each sections(clusterOf(here)) as { label, icon: Icon, pages } (label)}
+      {@const { route } = pages[0]}
+      <li class={{ foot: route.name === "keys" }}>
+        <a href={href(route)} aria-current={pages.some((page) => isAt(here, page)) ? "page" : undefined} title={label}>
+          <Icon size={20} />
+          <span>{label}</span>
+          {#if route.name === "keys" && pressing !== undefined}<b role="img" aria-label={pressing.text}>!</b>{/if}
+        </a>
+      </li>
+    {/each}
   </ul>
 </nav>
 
@@ -46,44 +30,44 @@
     display: flex;
     flex-direction: column;
     gap: var(--space-4);
-    width: 13.5rem;
-    padding: var(--space-5) var(--space-3) var(--space-4);
+    width: 11.5rem;
+    padding: var(--space-4) var(--space-3) var(--space-4);
     border-inline-end: 1px solid var(--border);
     overflow: hidden auto;
   }
   .brand {
-    display: flex;
-    align-items: center;
-    gap: var(--space-2);
-    padding: 0 var(--space-3) var(--space-2);
+    padding: 0 var(--space-3);
     font-family: var(--font-head);
     font-size: var(--size-4);
   }
   ul {
-    display: grid;
+    display: flex;
+    flex: 1;
+    flex-direction: column;
     gap: 2px;
   }
   .foot {
     margin-top: auto;
   }
-  a,
-  button {
+  a {
     display: flex;
     align-items: center;
     gap: var(--space-3);
-    width: 100%;
     min-height: 2.375rem;
     padding: 0 var(--space-3);
-    border: 0;
     border-radius: var(--radius-card);
-    background: none;
     color: var(--text-muted);
-    text-align: start;
     text-decoration: none;
     transition: background var(--motion);
   }
-  a:hover,
-  button:hover {
+  b {
+    padding: 0 0.45rem;
+    border-radius: var(--radius-pill);
+    background: var(--warn);
+    color: var(--surface);
+    font-size: var(--size-1);
+  }
+  a:hover {
     background: var(--surface-2);
     color: var(--text);
   }
@@ -95,12 +79,10 @@
   a[aria-current] :global(svg) {
     color: var(--accent);
   }
-  a :global(svg),
-  button :global(svg) {
+  a :global(svg) {
     flex: none;
   }
-  a:focus-visible,
-  button:focus-visible {
+  a:focus-visible {
     outline-offset: -2px;
   }
   @media (max-width: 899px) {
@@ -109,19 +91,14 @@
       padding-inline: var(--space-2);
     }
     .brand {
-      justify-content: center;
-      padding-inline: 0;
-    }
-    .brand span {
       display: none;
     }
-    a,
-    button {
+    a {
       justify-content: center;
+      gap: 2px;
       padding: 0;
     }
-    a span,
-    button span {
+    a span {
       position: absolute;
       width: 1px;
       height: 1px;

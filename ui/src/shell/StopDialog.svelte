@@ -8,7 +8,6 @@
   import { useApp } from "../model/app.svelte";
   import { Query } from "../model/query.svelte";
   import { dutyKind } from "../model/words";
-  import RestartTime from "../screens/node/RestartTime.svelte";
 
   const app = useApp();
   const stop = new Query(app.backend, "stop");
@@ -42,7 +41,7 @@
     {:else}
       <p class="lead">{reply.consequence}</p>
       <p>{t("stop.what", { long: howLong(reply.within_ms) })} {t("stop.undo")}</p>
-      <RestartTime />
+      {#if app.node.restart !== null}<p>{app.node.restart}</p>{/if}
       <fieldset>
         <legend>{t("stop.checklist")}</legend>
         {#each statements as statement, index (statement)}

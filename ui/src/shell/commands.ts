@@ -1,8 +1,8 @@
 import { t } from "../lib/messages";
-import { dutiesOf, type Route } from "../lib/router";
+import { dutiesOf, href, type Route } from "../lib/router";
 import type { App } from "../model/app.svelte";
 import { statusForChat } from "../model/share";
-import { clusterOf, places } from "./places";
+import { clusterOf, sections } from "./places";
 
 /** Command of the palette. `also`: text that finds it as well. */
 export type PaletteCommand = { id: string; label: string; also?: string; act: () => void };
@@ -10,7 +10,6 @@ export type PaletteCommand = { id: string; label: string; also?: string; act: ()
 export function commands(app: App): PaletteCommand[] {
   const { node, preferences, router } = app;
   const cluster = clusterOf(router.route);
-  const { main, foot } = places(cluster);
   const opens = (id: string, label: string, route: Route): PaletteCommand => ({
     id,
     label,
@@ -19,7 +18,9 @@ export function commands(app: App): PaletteCommand[] {
     },
   });
   const place = (name: string): string => t("palette.goTo", { place: name });
-  const list: PaletteCommand[] = [...main, ...foot].map(({ label, route }) => opens(route.name, place(label), route));
+  const list = sections(cluster).flatMap(({ label: section, pages }) =>
+    pages.map(({ label, route }) => opens(href(route), place(label === section ? label : `${section}, ${label}`), route)),
+  );
   for (const { id, name } of node.view?.clusters ?? []) {
     list.push(opens(id, place(name), { name: "cluster", cluster: id }));
   }
@@ -30,20 +31,13 @@ export function commands(app: App): PaletteCommand[] {
     opens("ssv", t("ssv.title"), { name: "ssv", page: null }),
     opens("bring-back", t("restoreBackup.title"), { name: "bring-back" }),
     opens("move-in", t("importCharon.title"), { name: "move-in" }),
-    opens("fee-recipient", t("feeRecipient.title"), { name: "manage", cluster }),
-    opens("change-keys", t("changeKeys.title"), { name: "change-keys", cluster }),
+    opens("change-keys", t("palette.replace"), { name: "change-keys", cluster }),
     opens("exit", t("exit.open"), { name: "exit", cluster }),
-    opens("slashing", t("nav.slashing"), { name: "slashing", cluster }),
-    opens("drills", place(t("nav.drills")), { name: "drills", cluster }),
     opens("setup", place(t("nav.setup")), { name: "setup", step: "welcome" }),
     opens("misses", t("palette.misses"), dutiesOf(cluster, { misses: true })),
-    opens("compared", t("compared.open"), { name: "compared", cluster }),
     opens("watch", t("watch.title"), { name: "compared", cluster }),
-    opens("charter", place(t("charter.title")), { name: "charter", cluster }),
-    opens("validators", place(t("validator.title")), { name: "validators", cluster, find: "" }),
     opens("key-shares", place(t("custody.pictures")), { name: "key-shares" }),
     opens("glossary", place(t("glossary.title")), { name: "glossary" }),
-    opens("logs", place(t("logs.title")), { name: "logs", slot: null }),
     opens("report", t("report.open"), { name: "report" }),
     {
       id: "chat",

@@ -1,65 +1,92 @@
-import Activity from "@lucide/svelte/icons/activity";
 import ChartNoAxesColumn from "@lucide/svelte/icons/chart-no-axes-column";
+import Coins from "@lucide/svelte/icons/coins";
 import House from "@lucide/svelte/icons/house";
-import Info from "@lucide/svelte/icons/info";
 import KeyRound from "@lucide/svelte/icons/key-round";
 import Settings from "@lucide/svelte/icons/settings";
-import Shapes from "@lucide/svelte/icons/shapes";
-import SlidersHorizontal from "@lucide/svelte/icons/sliders-horizontal";
+import Users from "@lucide/svelte/icons/users";
 import type { Component } from "svelte";
 
 import { t } from "../lib/messages";
-import { dutiesOf, isClusterRoute, type Route } from "../lib/router";
+import { dutiesOf, isClusterRoute, type ClusterRoute, type Route, type SettingsTab } from "../lib/router";
 
-export type Entry = { label: string; route: Route; icon: Component<{ size?: number }>; also: readonly Route["name"][] };
+/** Tab. `also`: other routes that belong to it. */
+export type Page = { label: string; route: Route; also?: readonly Route["name"][] };
 
-/** Sidebar entries for the selected cluster. */
-export function places(cluster: string | null): { main: Entry[]; foot: Entry[] } {
-  return {
-    main: [
-      {
-        label: t("nav.home"),
-        route: { name: "home" },
-        icon: House,
-        also: ["clusters", "cluster", "charter", "setup", "plan", "join", "definition", "bring-back", "move-in", "forming", "deposit", "ssv"],
-      },
-      {
-        label: t("nav.duties"),
-        route: dutiesOf(cluster),
-        icon: ChartNoAxesColumn,
-        also: ["compared"],
-      },
-      { label: t("nav.health"), route: { name: "health", cluster }, icon: Activity, also: [] },
-      { label: t("nav.diversity"), route: { name: "diversity", cluster }, icon: Shapes, also: ["drills"] },
-      { label: t("nav.manage"), route: { name: "manage", cluster }, icon: SlidersHorizontal, also: ["exit", "validators"] },
-      { label: t("nav.keys"), route: { name: "keys", cluster }, icon: KeyRound, also: ["slashing", "change-keys", "key-shares"] },
-    ],
-    foot: [
-      { label: t("nav.settings"), route: { name: "settings", tab: "general" }, icon: Settings, also: [] },
-      { label: t("nav.about"), route: { name: "about" }, icon: Info, also: ["logs", "report", "glossary"] },
-    ],
-  };
+/** Entry of the menu, which opens the first of its pages. */
+export type Section = { label: string; icon: Component<{ size?: number }>; pages: readonly [Page, ...Page[]] };
+
+/** The menu with all tabs, for the selected cluster. A new feature gets a tab, and no entry. */
+export function sections(cluster: string | null): Section[] {
+  const of = (name: ClusterRoute["name"], label: string, ...also: Route["name"][]): Page => ({ label, route: { name, cluster }, also });
+  const setting = (tab: SettingsTab): Page => ({ label: t(`settings.tab.${tab}`), route: { name: "settings", tab } });
+  const start = ["clusters", "cluster", "setup", "plan", "join", "request", "definition", "bring-back", "move-in", "forming", "ssv"] as const;
+  return [
+    { label: t("nav.home"), icon: House, pages: [{ label: t("nav.home"), route: { name: "home" }, also: start }] },
+    {
+      label: t("validator.title"),
+      icon: Coins,
+      pages: [
+        { label: t("validator.title"), route: { name: "validators", cluster, find: "" } },
+        of("earnings", t("nav.earnings")),
+        of("deposit", t("steps.deposit")),
+        of("manage", t("feeRecipient.title")),
+        of("exit", t("nav.exit")),
+      ],
+    },
+    {
+      label: t("operators.title"),
+      icon: Users,
+      pages: [of("operators", t("operators.title"), "change-keys"), of("diversity", t("nav.diversity")), of("drills", t("nav.drills")), of("charter", t("charter.title"))],
+    },
+    {
+      label: t("nav.activity"),
+      icon: ChartNoAxesColumn,
+      pages: [
+        { label: t("nav.duties"), route: dutiesOf(cluster) },
+        of("compared", t("compared.title")),
+        { label: t("nav.health"), route: { name: "health", cluster } },
+        { label: t("logs.title"), route: { name: "logs", slot: null }, also: ["report"] },
+      ],
+    },
+    { label: t("nav.keys"), icon: KeyRound, pages: [of("keys", t("nav.keys")), of("shares", t("keys.title"), "key-shares")] },
+    {
+      label: t("nav.settings"),
+      icon: Settings,
+      pages: [
+        setting("node"),
+        setting("checks"),
+        of("addresses", t("addresses.title")),
+        setting("alerts"),
+        setting("privacy"),
+        of("slashing", t("nav.slashing")),
+        setting("general"),
+        setting("advanced"),
+        { label: t("nav.about"), route: { name: "about" }, also: ["glossary"] },
+      ],
+    },
+  ];
+}
+
+/** Whether a route belongs to a page. */
+export function isAt(here: Route, { route, also = [] }: Page): boolean {
+  if (here.name === "settings" && route.name === "settings") return here.tab === route.tab;
+  return here.name === route.name || also.includes(here.name);
+}
+
+/** Whether a screen is about one cluster. */
+export function needsCluster(route: Route): route is ClusterRoute | Extract<Route, { name: "duties" | "cluster" }> {
+  return route.name === "duties" || route.name === "cluster" || isClusterRoute(route);
 }
 
 /** Same screen for another cluster; `null` for all clusters. */
 export function elsewhere(route: Route, cluster: string | null): Route {
-  if (route.name === "health") return { ...route, cluster };
+  if (route.name === "health" || route.name === "validators") return { ...route, cluster };
   if (cluster === null) return { name: "clusters" };
   if (route.name === "duties") return { ...route, cluster, duty: null };
-  if (route.name === "validators" || isClusterRoute(route)) return { ...route, cluster };
-  return { name: "cluster", cluster };
+  return isClusterRoute(route) && route.name !== "request" ? { name: route.name, cluster } : { name: "cluster", cluster };
 }
 
 /** Cluster of a route; `null` if it has none. Screens that need a cluster use `first`. */
 export function clusterOf(route: Route, first: string | null = null): string | null {
-  if (route.name === "duties" || isClusterRoute(route)) return route.cluster ?? first;
-  switch (route.name) {
-    case "cluster":
-    case "deposit":
-    case "health":
-    case "validators":
-      return route.cluster;
-    default:
-      return null;
-  }
+  return "cluster" in route ? (route.cluster ?? (needsCluster(route) ? first : null)) : null;
 }

@@ -15,14 +15,14 @@ test("an operator keeps what they typed into a charter", () =>
     expect(await successor.inputValue(), "a refresh failed").toBe("Priya's sister");
     await window.act("return");
     await page.getByRole("link", { name: "Settings", exact: true }).click();
-    await page.waitForSelector("h1:has-text('Settings')");
+    await page.waitForSelector("h1:has-text('Node')");
     await page.goBack();
     await page.click("text=Propose a new charter");
     expect(await successor.inputValue(), "they looked at another page").toBe("Priya's sister");
   }));
 
 test("an operator signs a charter only after comparing its words, and can leave it", () =>
-  within({}, async ({ page }) => {
+  within({ at: "/operators" }, async ({ page }) => {
     await page.getByRole("link", { name: "Charter", exact: true }).click();
     await page.waitForSelector("text=There is a new proposal.");
     await page.waitForSelector("text=That took 46 of 67 allowed.");

@@ -15,7 +15,7 @@ async function prepareComputer(person: Person): Promise<void> {
   await person.sees("How it works");
   await press("Next");
   await person.sees("Your beacon node");
-  await press("Use http://127.0.0.1:5052");
+  await press("Use it: http://127.0.0.1:5052");
   await press("Next");
   await person.sees("Checks");
   await press("Next");

@@ -9,11 +9,15 @@ describe("a user of the window", () => {
     within({}, async (window) => {
       expect(await state(window)).toContain("4 of 4 operators online");
       await window.act("maya-dark");
-      await window.page.waitForSelector("header .state:has-text('3 of 4 operators online, all needed')");
+      await window.page.waitForSelector("header .state:has-text('3 of 4 operators online, none to spare')");
       expect(await window.page.getAttribute("a[aria-label$=alert]", "aria-label")).toBe("1 alert");
-      expect(await window.page.innerText("main")).toContain("Maya");
+      const banner = window.page.getByRole("region", { name: "State" });
+      expect(await banner.innerText()).toMatch(/Maya has been offline for 1 minute.\s+Still signing, none to spare./);
+      await banner.getByRole("button", { name: "Copy message" }).click();
+      expect(await window.page.evaluate(() => navigator.clipboard.readText())).toContain("Hi Maya");
       await window.act("maya-back");
       await window.page.waitForSelector("header .state:has-text('4 of 4 operators online')");
+      await banner.getByText("All is well.").waitFor();
     }));
 
   test("sees a lost connection within 15 seconds", () =>
@@ -29,7 +33,7 @@ describe("a user of the window", () => {
     }));
 
   test("causes new requests only for new data", () =>
-    within({}, async (window) => {
+    within({ at: "/duties" }, async (window) => {
       await window.advance(1_000);
       const asked = async (): Promise<number> => (await window.asked("history")) + (await window.asked("duties"));
       const before = await asked();
@@ -48,12 +52,8 @@ describe("a user of the window", () => {
   test("opens a duty with the keyboard only", () =>
     within({}, async (window) => {
       const { keyboard } = window.page;
-      await window.tabTo(/Sam you/);
-      await keyboard.press("ArrowRight");
-      expect(await window.focused()).toMatch(/Priya/);
-      await keyboard.press("End");
-      expect(await window.focused()).toMatch(/Tomás/);
-      await window.page.goto(window.page.url().replace(/#.*/, "#/duties"));
+      await window.tabTo(/^Activity/);
+      await keyboard.press("Enter");
       await window.page.waitForSelector("[role=gridcell]");
       await window.tabTo(/slot/);
       await keyboard.press("ArrowLeft");
@@ -81,7 +81,7 @@ describe("a user of the window", () => {
     }));
 
   test("can stop the node only after ticking every statement", () =>
-    within({}, async (window) => {
+    within({ at: "/settings/node" }, async (window) => {
       const { page } = window;
       await page.click("text=Stop node…");
       await page.locator("dialog").getByText("Good time to restart: now until").waitFor();
@@ -99,6 +99,7 @@ describe("a user of the window", () => {
       const { page } = window;
       await page.getByRole("button", { name: "I am ready", exact: true }).dblclick();
       await page.getByRole("button", { name: "I am not ready" }).waitFor();
+      await window.open({ at: "/settings/node" });
       await page.getByRole("button", { name: "Stop node…" }).dblclick();
       await page.waitForSelector("dialog input[type=checkbox]");
       await window.open({ scenario: "release", at: "/about" });
@@ -134,9 +135,9 @@ describe("a user of the window", () => {
     }));
 
   test("restarts the node in turn with the others, or at once", () =>
-    within({}, async (window) => {
+    within({ at: "/settings/node" }, async (window) => {
       const { page } = window;
-      await page.getByRole("button", { name: "Good time to restart" }).click();
+      await page.getByRole("button", { name: "Restart…" }).click();
       const dialog = page.locator("dialog");
       await dialog.getByText("continues without this node").waitFor();
       await dialog.getByRole("button", { name: "Restart at a good time" }).click();
@@ -187,7 +188,7 @@ describe("a user of the window", () => {
       const { page } = window;
       await page.waitForSelector("text=No beacon node is set. Choose one below.");
       await page.click("text=Search this computer");
-      await page.getByRole("button", { name: "Use http://127.0.0.1:5052" }).click();
+      await page.getByRole("button", { name: "Use it: http://127.0.0.1:5052" }).click();
       await page.waitForSelector("text=Saved.");
       await page.waitForSelector("text=used first");
       await page.getByLabel("Address of a beacon node").fill("127.0.0.1:5052");
@@ -195,7 +196,7 @@ describe("a user of the window", () => {
       await page.waitForSelector("[role=alert]:has-text('Your input was not accepted')");
       await page.getByLabel("Address of a beacon node").fill("http://nas.local:5052");
       await page.click("button:has-text('Test')");
-      await page.waitForSelector("text=hoodi · Lighthouse/v8.0.1 · 14 ms");
+      await page.waitForSelector("text=hoodi · http://nas.local:5052 · 14 ms");
       await page.click("button:has-text('Add')");
       await page.getByRole("button", { name: "Move up http://nas.local:5052" }).click();
       await page.waitForSelector("ol li:has-text('nas.local'):has-text('used first')");
@@ -203,7 +204,7 @@ describe("a user of the window", () => {
       await page.waitForSelector("li:has-text('127.0.0.1:5052'):has-text('spare')", { state: "detached" });
       await page.getByRole("button", { name: "Next", exact: true }).click();
       await window.advance(1_000);
-      await page.waitForSelector("text=Everything looks good.");
+      await page.waitForSelector("text=All checks passed.");
     }));
 
   test("sees why the setup does not continue with a wrong address", () =>
@@ -239,9 +240,9 @@ describe("a user of the window", () => {
     within({ scenario: "new", at: "/setup/beacon" }, async (window) => {
       const { page } = window;
       await page.waitForSelector("text=a fast SSD with 2 TB");
-      expect(await page.getByRole("button", { name: "Use http://192.168.1.20:5052" }).count(), "no search starts by itself").toBe(0);
+      expect(await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(), "no search starts by itself").toBe(0);
       await page.click("text=Search the home network");
-      await page.getByRole("button", { name: "Use http://192.168.1.20:5052" }).click();
+      await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).click();
       await page.waitForSelector("text=used first");
       expect(await page.locator("text=a fast SSD with 2 TB").count()).toBe(0);
       await page.goto(page.url().replace("new", "slow"));
@@ -294,7 +295,7 @@ describe("a user of the window", () => {
     }));
 
   test("tests a backup only with the right passphrase", () =>
-    within({ at: "/keys" }, async (window) => {
+    within({ at: "/keys", scenario: "unsaved" }, async (window) => {
       const { page } = window;
       await page.waitForSelector("text=Not backed up yet");
       const [newFile, file] = [page.getByLabel("Save as", { exact: true }), page.getByLabel("Backup file", { exact: true })];
@@ -314,24 +315,43 @@ describe("a user of the window", () => {
       await page.click("button:has-text('Test backup')");
       await page.waitForSelector("text=This backup can be restored");
       await page.waitForSelector("text=Backed up, and the backup was tested.");
+      expect(await page.getByRole("img", { name: /Back/ }).count(), "the menu has no mark").toBe(0);
     }));
 
   test("invites the others to replace an operator", () =>
-    within({ at: "/keys" }, async (window) => {
+    within({ at: "/operators" }, async (window) => {
       const { page } = window;
-      await page.click("text=Change who holds the key");
-      await page.getByLabel("Tomás", { exact: true }).check();
+      await page.getByRole("link", { name: "Replace… Tomás" }).click();
       await page.waitForSelector("text=A new operator takes the place of Tomás");
-      await page.click("button:has-text('Invite the operators')");
-      await page.waitForSelector("text=Operator 4 leaves.");
+      await page.click("button:has-text('Ask the operators')");
+      await page.waitForSelector("text=Tomás leaves.");
+      const seats = await page.getByRole("region", { name: "Seats" }).locator("li").allInnerTexts();
+      expect(seats.map((seat) => seat.replace(/\s+/g, " "))).toEqual([
+        "1 Maya asked in their app Send a link instead",
+        "2 Sam (you) online",
+        "3 Priya asked in their app Send a link instead",
+        "4 New operator waiting for an operator Invite",
+      ]);
+      await page.getByRole("button", { name: "Cancel this change…" }).waitFor();
       for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
       await page.waitForSelector("h2:has-text('Compare the words')");
       expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(6);
     }));
 
+  test("reads the request to replace an operator, and takes part without a link", () =>
+    within({ scenario: "asked" }, async ({ page }) => {
+      await page.getByRole("button", { name: "Read the request" }).click();
+      await page.getByText("Tomás leaves.").waitFor();
+      await page.getByLabel("I have talked to Maya about this change.").check();
+      await page.getByRole("button", { name: "Take part" }).click();
+      await page.waitForSelector("h2:has-text('Seats')");
+    }));
+
   test("destroys the old key share, which makes the others worthless", () =>
-    within({ at: "/keys", scenario: "keys-replaced" }, async (window) => {
+    within({ scenario: "keys-replaced" }, async (window) => {
       const { page } = window;
+      await page.getByText("Old key shares can still sign.").waitFor();
+      await page.getByRole("button", { name: "See what to do" }).click();
       await page.waitForSelector("text=Still dangerous");
       await page.click("button:has-text('Destroy my old key shares')");
       const dialog = page.getByRole("dialog");
@@ -347,7 +367,7 @@ describe("a user of the window", () => {
     }));
 
   test("sees keys, signing history and duties of one cluster", () =>
-    within({ at: "/keys", scenario: "several" }, async (window) => {
+    within({ at: "/shares", scenario: "several" }, async (window) => {
       const first = window.page.locator("tbody th").first();
       const switcher = window.page.locator("header select");
       const ofOne = await first.innerText();
@@ -355,11 +375,14 @@ describe("a user of the window", () => {
       await window.page.waitForSelector(`tbody tr:not(:has-text("${ofOne.trim()}"))`);
       const ofGuild = await first.innerText();
       expect(ofGuild).not.toBe(ofOne);
-      await window.page.click("nav >> text=Slashing protection");
+      await window.page.evaluate(() => {
+        location.hash = location.hash.replace("shares", "slashing");
+      });
+      await window.page.waitForSelector("h1:has-text('Slashing protection')");
       await eventually(async () => { expect(await first.innerText()).toBe(ofGuild); });
-      await window.page.click("nav >> text=Duties");
+      await window.page.click("nav >> text=Activity");
       expect(await switcher.locator("option:checked").innerText()).toBe("Lighthouse Guild");
-      await window.page.click("nav >> text=Health & alerts");
+      await window.page.click("nav >> text=Alerts");
       await switcher.selectOption({ label: "All clusters" });
       await window.page.waitForSelector("text=The cluster in office-old does not run");
     }));
@@ -394,8 +417,8 @@ describe("a user of the window", () => {
     }));
 
   test("sets the address of another operator", () =>
-    within({ at: "/manage" }, async (window) => {
-      const addresses = window.page.getByRole("region", { name: "Addresses" });
+    within({ at: "/addresses" }, async (window) => {
+      const addresses = window.page.getByRole("main");
       const maya = addresses.getByLabel("Address of Maya");
       await maya.fill("home.example:3610");
       // New views of the node do not interrupt the typing.
@@ -535,15 +558,10 @@ describe("a user of the window", () => {
       await page.waitForSelector("text=Quiet hours are off.");
     }));
 
-  test("finds the quiet hours of the setup in the settings", () =>
+  test("is asked for nothing but the name in the last step of the setup", () =>
     within({ scenario: "new", at: "/setup/name" }, async ({ page }) => {
-      await page.getByLabel("From", { exact: true }).fill("23:30");
-      await page.getByRole("button", { name: "Next", exact: true }).click();
-      await page.waitForSelector("h1:has-text('Almost done')");
-      await page.evaluate(() => {
-        location.hash = "#/settings/alerts";
-      });
-      await page.waitForSelector("text=Every day from 23:30 to 07:00.");
+      await page.getByLabel("Name", { exact: true }).waitFor();
+      expect(await page.locator("main input").count()).toBe(1);
     }));
 
   test("turns the heartbeat on without seeing its secret URL", () =>
@@ -574,8 +592,10 @@ describe("a user of the window", () => {
   test("is asked once whether the computer may sleep", () =>
     within({ scenario: "awake" }, async (window) => {
       const { page } = window;
+      await page.getByText("All is well.").waitFor();
+      await page.click("text=Decide…");
       await page.click("button:has-text('Let it sleep')");
-      await page.waitForSelector("button:has-text('Let it sleep')", { state: "detached" });
+      await page.waitForSelector("text=Decide…", { state: "detached" });
       await page.goto(page.url().replace(/#.*/, "#/settings/node"));
       await page.getByRole("switch", { name: "Keep this computer awake", checked: false }).waitFor();
     }));
@@ -600,15 +620,17 @@ describe("a user of the window", () => {
     }));
 
   test("opens the missed duties of a dip in the chart", () =>
-    within({}, async (window) => {
+    within({ at: "/duties" }, async (window) => {
       const { page } = window;
-      await page.click("summary:has-text('As a table')");
-      await page.click("table a:has-text('show') >> nth=0");
+      const plot = page.getByRole("slider", { name: "Duties done" });
+      await plot.focus();
+      for (let step = 0; step < 24 && (await plot.getAttribute("aria-valuetext"))?.includes("missed") !== true; step += 1) await plot.press("ArrowLeft");
+      await plot.getByText(/\d missed\./).waitFor();
+      await plot.press("Enter");
       await page.waitForSelector(".head:has-text('Duties before slot')");
       await page.waitForSelector("[role=gridcell].missed");
       await page.click("label:has-text('All duties')");
       await page.click("button:has-text('Older duties')");
-      await page.waitForSelector(".head:has-text('recorded duties')");
       await page.click("button:has-text('Latest duties')");
       await page.waitForSelector(".head:has-text('Duties before slot')", { state: "detached" });
       await page.goBack();
@@ -633,7 +655,7 @@ describe("a user of the window", () => {
       await window.act("maya-dark");
       const steps = page.locator("article ol");
       await steps.getByRole("checkbox", { name: "Write to Maya." }).check();
-      expect(await steps.locator("[aria-current=step]").innerText()).toContain("Maya is online.");
+      expect(await steps.locator("[aria-current=step]").innerText()).toContain("Wait until Maya is online.");
       await window.act("maya-back");
       const cause = page.getByLabel("What was it? Maya is offline");
       await cause.fill("The router restarted");
@@ -678,11 +700,12 @@ describe("a user of the window", () => {
   test("decides once what the other operators see", () =>
     within({ scenario: "undisclosed" }, async (window) => {
       const { page } = window;
-      const question = page.getByRole("region", { name: "Tell the others which clients you run" });
+      await page.click("text=Decide…");
+      const question = page.getByRole("dialog", { name: "Tell the others which clients you run" });
       await question.getByText("Lighthouse").waitFor();
       await question.getByRole("button", { name: "Tell them" }).click();
       await window.advance(1_000);
-      await question.waitFor({ state: "detached" });
+      await page.waitForSelector("text=Decide…", { state: "detached" });
       await page.evaluate(() => {
         location.hash = "#/settings/privacy";
       });
@@ -760,7 +783,7 @@ describe("a user of the window", () => {
       await begin.click();
       await page.waitForSelector("h2:has-text('Creating the keys')");
       for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('Your cluster is ready')");
+      await page.waitForSelector("h2:has-text('The keys are made')");
       await page.click("button:has-text('Open the cluster')");
       await page.waitForSelector("header .state:has-text('4 of 4 operators online')");
     }));
@@ -768,9 +791,9 @@ describe("a user of the window", () => {
   test("opens a second cluster after forming or importing it, not the first", () =>
     within({ scenario: "formed-second", at: "/forming" }, async ({ page }) => {
       const open = page.getByRole("button", { name: "Open the cluster" });
-      const restart = page.getByText("If the cluster is new, restart the node.");
+      const second = page.getByRole("heading", { level: 1, name: "Sunday Supper" });
       await open.click();
-      await restart.waitFor();
+      await second.waitFor();
       await page.evaluate(() => {
         location.hash = "#/move-in";
       });
@@ -778,21 +801,21 @@ describe("a user of the window", () => {
       await page.click("text=Charon and its validator client are stopped");
       await page.click("button:has-text('Move to Hearth')");
       await open.click();
-      await restart.waitFor();
+      await second.waitFor();
     }));
 
-  test("learns that the backup of a new cluster needs a beacon node", () =>
+  test("sees a new cluster and backs it up without a beacon node", () =>
     within({ scenario: "formed-blind", at: "/forming" }, async ({ page }) => {
-      await page.getByText("This works as soon as you have added a beacon node.").waitFor();
-      expect(await page.getByRole("link", { name: "Back up and test" }).count()).toBe(0);
-      await page.getByRole("link", { name: "Find a beacon node" }).click();
-      await page.waitForSelector("h1:has-text('Your beacon node')");
+      await page.getByRole("button", { name: "Open the cluster" }).click();
+      await page.getByText("Your node has no beacon node, so it performs no duties.").waitFor();
+      await page.getByRole("button", { name: "Back up", exact: true }).click();
+      await page.getByLabel("Save as", { exact: true }).waitFor();
     }));
 
   test("can join or plan the next cluster once the first has its keys", () =>
     within({ scenario: "formed", at: "/forming" }, async ({ page }) => {
-      await page.waitForSelector("h2:has-text('Your cluster is ready')");
-      for (const [at, part] of [["join", "Your invitation"], ["plan", "Where the money goes"], ["definition", "Create my node record"]] as const) {
+      await page.waitForSelector("h2:has-text('The keys are made')");
+      for (const [at, part] of [["join", "Or an invitation file"], ["plan", "Where the money goes"], ["definition", "Create my node record"]] as const) {
         await page.evaluate((to) => {
           location.hash = `#/${to}`;
         }, at);
@@ -944,7 +967,7 @@ describe("a user of the window", () => {
       await page.click("button:has-text('Start the key ceremony')");
       await page.waitForSelector("h2:has-text('Creating the keys')");
       for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('Your cluster is ready')");
+      await page.waitForSelector("h2:has-text('The keys are made')");
     }));
 
   test("finds the addresses of the others again after a key ceremony failed", () =>
@@ -977,8 +1000,8 @@ describe("a user of the window", () => {
   test("can deposit only after a backup test and address check", () =>
     within({ scenario: "queued" }, async (window) => {
       const { page } = window;
-      await page.click("a:has-text('Make the deposit')");
-      await page.waitForSelector("text=This opens when everything above is done.");
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
+      await page.waitForSelector("text=You can deposit when the checklist is done.");
       await page.getByLabel("Type the last 6 characters").fill("1BeAed");
       const mine = page.locator("button:has-text('I will make this deposit')");
       expect(await mine.count(), "no backup was tested").toBe(0);
@@ -998,6 +1021,9 @@ describe("a user of the window", () => {
       expect(await mine.count(), "an operator runs a program that cannot prove its key share").toBe(0);
       await page.click("text=Tomás has the same hash");
       await window.advance(1_000);
+      expect(await mine.count(), "that program reports no backup").toBe(0);
+      await page.click("text=Tomás has tested a backup");
+      await window.advance(1_000);
       await mine.waitFor();
       await field.fill("1BeAee");
       expect(await mine.count(), "another address").toBe(0);
@@ -1010,10 +1036,9 @@ describe("a user of the window", () => {
       expect(page.context().pages().length, "the app opens the system's browser").toBe(1);
       expect(await page.innerText("main")).toContain("hoodi.launchpad.ethereum.org");
       expect(await page.innerText("main"), "the small one comes first").toContain("/deposit-data-1eth.json");
-      await page.getByText("Compare the cluster words").waitFor();
       // Another page was open meanwhile, so the address is compared again. The deposit is sent in any case.
       await field.fill("");
-      await page.waitForSelector("text=This opens when everything above is done.");
+      await page.waitForSelector("text=You can deposit when the checklist is done.");
       await page.click("text=I sent it");
       await window.advance(1_000);
       await page.waitForSelector("text=You sent this deposit");
@@ -1022,7 +1047,7 @@ describe("a user of the window", () => {
 
   test.each(["/exit", "/manage"])("learns at %s that there is no cluster only from the node", (at) =>
     within({ scenario: "gone", at }, async (window) => {
-      const none = window.page.getByText("There is no cluster to manage.");
+      const none = window.page.getByText("You are in no cluster.");
       await window.page.waitForSelector("#not-connected-title");
       expect(await none.count()).toBe(0);
       await window.open({ scenario: "empty", at });
@@ -1033,7 +1058,7 @@ describe("a user of the window", () => {
   test("signs an exit only after a delay and the typed phrase", () =>
     within({ at: "/manage" }, async (window) => {
       const { page } = window;
-      await window.tabTo(/^Exit a validator/);
+      await window.tabTo(/^Exit$/);
       await page.keyboard.press("Enter");
       await page.waitForSelector("text=No validator of this cluster is exiting.");
       const begin = page.locator("button:has-text('Exit…')");
@@ -1060,7 +1085,7 @@ describe("a user of the window", () => {
   test("signs an exit as the last operator needed", () =>
     within({ scenario: "leaving" }, async (window) => {
       const { page } = window;
-      await page.click("a:has-text('See what it means')");
+      await page.click("button:has-text('See what it means')");
       const validator = page.locator("li", { hasText: "Validator 1284311" });
       await validator.getByText("2 of the 3 operators needed: Maya, Tomás.").waitFor();
       await validator.getByRole("checkbox").check();
@@ -1085,8 +1110,8 @@ describe("a user of the window", () => {
   test("accepts a fee recipient as the last operator needed", () =>
     within({ scenario: "fees" }, async (window) => {
       const { page } = window;
-      await page.click("a:has-text('Compare and decide')");
-      const fees = page.getByRole("region", { name: "Fee recipient" });
+      await page.click("button:has-text('Compare and decide')");
+      const fees = page.getByRole("main");
       await fees.getByText("Proposed by Maya, Priya, 3 needed").waitFor();
       await fees.getByText("Operators with Charon (Tomás)").waitFor();
       const propose = fees.getByRole("button", { name: "Propose this fee recipient" });
@@ -1107,8 +1132,8 @@ describe("a user of the window", () => {
     within({ scenario: "deposit-announced" }, async (window) => {
       const { page } = window;
       await page.locator("main").getByText("Maya is making this deposit").waitFor();
-      expect(await page.locator("main a:has-text('Make the deposit')").count(), "one operator deposits").toBe(0);
-      await page.click("a:has-text('See the deposit')");
+      expect(await page.locator("main button:has-text('Make the deposit')").count(), "one operator deposits").toBe(0);
+      await page.click("button:has-text('See the deposit')");
       await page.getByRole("alert").getByText("Maya is making this deposit").waitFor();
       await page.goto(page.url().replace("deposit-announced", "deposit-elsewhere"));
       await page.getByRole("alert").getByText("to another address").waitFor();
@@ -1119,18 +1144,18 @@ describe("a user of the window", () => {
   test("cannot deposit before every node follows the chain", () =>
     within({ scenario: "deposit-too-early" }, async (window) => {
       const { page } = window;
-      await page.click("a:has-text('Make the deposit')");
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
       await page.waitForSelector("text=2 nodes cannot perform duties yet");
-      await page.waitForSelector("li:has-text('Priya'):has-text('still catching up')");
-      await page.waitForSelector("li:has-text('Maya'):has-text('is offline')");
-      await page.waitForSelector("li:has-text('Tomás'):has-text('this is not known')");
+      await page.waitForSelector("p:has-text('Priya'):has-text('still catching up')");
+      await page.waitForSelector("p:has-text('Maya'):has-text('is offline')");
+      await page.waitForSelector("p:has-text('Tomás'):has-text('this is not known')");
     }));
 
   test("cannot deposit while the node does not see the deposits of others", () =>
     within({ scenario: "queued" }, async (window) => {
       const { page } = window;
-      await page.click("a:has-text('Make the deposit')");
-      await page.waitForSelector("text=This opens when everything above is done.");
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
+      await page.waitForSelector("text=You can deposit when the checklist is done.");
       await window.act("lose");
       for (let beat = 0; beat < 16; beat += 1) await window.advance(1_000);
       await page.waitForSelector("text=Hearth first checks whether there is already a deposit.");
@@ -1145,7 +1170,7 @@ describe("a user of the window", () => {
       await page.evaluate(() => {
         location.hash = "#/";
       });
-      await page.click("a:has-text('Make the deposit')");
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
       const deposits = page.getByRole("region", { name: "Deposits of other amounts" });
       const amount = deposits.getByLabel("Amount for each validator, in ETH");
       await amount.fill("1.000,5");

@@ -14,13 +14,13 @@ describe("a user with special settings or only a keyboard", () => {
   test("hears a chosen operator's state, but not each measurement", () =>
     within({}, async ({ page }) => {
       await page.click("[data-seat='3'] .disc");
-      const announced = page.locator("main [aria-live=polite]", { hasText: "Priya" });
+      const announced = page.getByRole("dialog", { name: "Priya" }).locator("[aria-live=polite]");
       await announced.waitFor();
       expect(await announced.innerText()).not.toContain("ms");
     }));
 
   test("stays in an open dialog, and finds the focus afterwards", () =>
-    within({}, async (window) => {
+    within({ at: "/settings/node" }, async (window) => {
       const { page } = window;
       await window.tabTo(/^Stop node/);
       await page.keyboard.press("Enter");

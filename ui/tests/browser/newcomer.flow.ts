@@ -11,6 +11,7 @@ describe("a user without experience", () => {
       await page.waitForSelector("h1:has-text('Welcome to Hearth')");
       const ways = page.locator("main li h2");
       expect(await ways.allInnerTexts()).toEqual(["I have an invitation", "Start with friends", "With operators of SSV Network", "Look around"]);
+      expect(await page.getByRole("navigation").count(), "there is no menu without a cluster").toBe(0);
       await page.getByRole("button", { name: "Set up this node" }).click();
       await page.waitForSelector("h1:has-text('How it works')");
     }));
@@ -19,19 +20,8 @@ describe("a user without experience", () => {
     within({ scenario: "opening" }, async ({ page }) => {
       await page.getByText("Your clusters appear here as soon as it has opened them.").waitFor();
       expect(await page.getByText("How do you want to begin?").count()).toBe(0);
-      const pages = [
-        ["/manage", "Manage cluster"],
-        ["/charter", "Charter"],
-        ["/duties", "Duties"],
-        ["/compared", "Votes compared with the network"],
-        ["/change-keys", "Change who holds the key"],
-        ["/alerts", "Health & alerts"],
-      ] as const;
-      for (const [at, title] of pages) {
-        await page.evaluate((to) => {
-          location.hash = to;
-        }, at);
-        await page.getByRole("heading", { level: 1, name: title, exact: true }).waitFor();
+      for (const at of ["/manage", "/charter", "/duties", "/compared", "/change-keys", "/keys"]) {
+        await page.goto(page.url().replace(/#.*/, `#${at}`));
         await page.getByText("Your clusters appear here as soon as it has opened them.").waitFor();
         expect(await page.innerText("main"), at).not.toMatch(/you are in a cluster|when you join|has no beacon node|No beacon node is set/);
       }
@@ -40,10 +30,10 @@ describe("a user without experience", () => {
   test("does not back up another cluster in place of a new one", () =>
     within({ at: "/clusters/0x9a/keys" }, async (window) => {
       const { page } = window;
-      await page.getByText("If the cluster is new, restart the node.").waitFor();
-      expect([await page.getByLabel("Save as", { exact: true }).count(), await window.asked("keys")]).toEqual([0, 0]);
-      await page.getByRole("button", { name: "Restart the node", exact: true }).click();
-      await page.getByRole("dialog").getByRole("button", { name: "Restart now" }).waitFor();
+      await page.getByText("Your node does not run this cluster.").waitFor();
+      expect(await page.getByLabel("Save as", { exact: true }).count()).toBe(0);
+      await page.getByRole("button", { name: "All clusters" }).click();
+      await page.getByRole("link", { name: "Sunday Supper" }).waitFor();
     }));
 
   test("finds a long form as they left it, also after a reload", () =>
@@ -55,8 +45,8 @@ describe("a user without experience", () => {
       await page.getByRole("radio", { name: "7", exact: true }).check();
       await page.click("summary:has-text('How the others reach this computer')");
       await relay.fill("https://relay.example");
-      await page.getByRole("link", { name: "Duties" }).click();
-      await page.waitForSelector("h1:has-text('Duties')");
+      await page.getByRole("link", { name: "Settings" }).click();
+      await page.waitForSelector("h1:has-text('Node')");
       await page.goBack();
       expect(await name.inputValue()).toBe("Sunday hearth");
       await page.reload();
@@ -74,6 +64,16 @@ describe("a user without experience", () => {
       expect(await shown.count()).toBe(0);
       await page.getByRole("radio", { name: "mainnet" }).check();
       await shown.waitFor();
+    }));
+
+  test("learns that the beacon node follows another network, before the plan and before a seat", () =>
+    within({ scenario: "on-mainnet", at: "/plan" }, async (window) => {
+      const warning = window.page.getByRole("alert").getByText("Your beacon node follows mainnet. This cluster needs hoodi.");
+      expect(await warning.count()).toBe(0);
+      await window.page.getByRole("radio", { name: "hoodi" }).check();
+      await warning.waitFor();
+      await window.open({ scenario: "on-mainnet", at: "/join/1/friends" });
+      await warning.waitFor();
     }));
 
   test("saves a name with Next, and keeps it on the way back", () =>
@@ -109,7 +109,7 @@ describe("a user without experience", () => {
       await link.fill("hearth://join/1/friends");
       await page.getByRole("link", { name: "Find or set up a beacon node" }).click();
       await page.waitForSelector("h1:has-text('Your beacon node')");
-      await page.getByRole("link", { name: "Home", exact: true }).click();
+      await page.getByRole("link", { name: /^Home/ }).click();
       await page.getByRole("button", { name: "Join a cluster" }).click();
       await page.waitForSelector("button:has-text('Take this seat')");
       expect(await link.inputValue()).toBe("hearth://join/1/friends");
@@ -132,19 +132,19 @@ describe("a user without experience", () => {
       await page.waitForSelector("h1:has-text('Start a cluster')");
       await menu.selectOption({ label: "Join a cluster" });
       await page.waitForSelector("h1:has-text('Join a cluster')");
-      expect(await menu.locator("option:checked").innerText()).toBe("All clusters");
+      expect(await menu.locator("option:checked").innerText()).toBe("Sunday Supper");
       await page.keyboard.press("Control+k");
       await page.keyboard.type("start a cl");
       await page.keyboard.press("Enter");
       await page.waitForSelector("h1:has-text('Start a cluster')");
     }));
 
-  test("sees problems of the computer once, above the clusters", () =>
+  test("sees problems of the computer once, not at each cluster", () =>
     within({ scenario: "troubled", at: "/clusters" }, async ({ page }) => {
-      const computer = page.getByRole("region", { name: "This computer" });
+      const computer = page.getByRole("region", { name: "Next task" });
       await computer.getByText("A beacon node is not working").waitFor();
       const guild = page.locator("main li", { hasText: "Lighthouse Guild" });
-      expect(await guild.innerText()).toContain("7 of 7 operators online.");
+      expect(await guild.innerText()).toContain("7 of 7 online");
       expect(await guild.innerText()).not.toContain("beacon");
     }));
 
@@ -176,14 +176,14 @@ describe("a user without experience", () => {
     within({ scenario: "refusing" }, async ({ page }) => {
       await page.getByText("Your node has paused. The validator keeps running with the other 3 operators.").waitFor();
       await page.getByText("Reason: the signing history is damaged.").waitFor();
-      expect(await page.innerText("main")).not.toContain("can go offline");
+      expect(await page.innerText("main")).not.toContain("to spare");
       await page.getByRole("button", { name: "See what to do" }).click();
-      await page.waitForSelector("h1:has-text('Health & alerts')");
+      await page.waitForSelector("h1:has-text('Alerts')");
       await page.getByText("If the reason says when it signs again, wait until then.").waitFor();
     }));
 
   test("tests a new backup without typing its path again", () =>
-    within({ at: "/keys" }, async (window) => {
+    within({ at: "/keys", scenario: "unsaved" }, async (window) => {
       const { page } = window;
       const passphrases = page.getByLabel("Passphrase", { exact: true });
       await page.getByLabel("Save as", { exact: true }).fill("/media/stick/sam.hearthbackup");
@@ -249,6 +249,6 @@ describe("a user without experience", () => {
       const menu = page.locator("nav").first();
       expect(await menu.evaluate((nav) => [scrollY > 0, Math.abs(nav.getBoundingClientRect().top) < 1])).toEqual([true, true]);
       await menu.getByRole("link", { name: "Settings" }).click();
-      await page.waitForSelector("h1:has-text('Settings')");
+      await page.waitForSelector("h1:has-text('Node')");
     }));
 });

@@ -2,6 +2,7 @@ import axe from "axe-core";
 import { describe, expect, test } from "vitest";
 
 import { faultsAt } from "./controls";
+import { foldFaults } from "./fold";
 import { SCREENS } from "./routes";
 import { SMALLEST, within, type Window } from "./window";
 
@@ -24,10 +25,11 @@ async function findings({ page }: Window, runOnly?: string[]): Promise<string[]>
 
 describe("every screen", () => {
   // Opening a screen takes long, so each opens once.
-  test.each(SCREENS)("$name works in both themes, in small windows and without a mouse", ({ at, scenario, click }) =>
+  test.each(SCREENS)("$name shows its answer first, and works in both themes, in small windows and without a mouse", ({ at, scenario, click, answer }) =>
     within({ scenario: scenario ?? "calm", at }, async (window) => {
       const { page } = window;
       await window.advance(20_000);
+      expect(await foldFaults(window, answer), "first screen").toEqual([]);
       for (const what of [click ?? []].flat()) await page.click(what);
       expect(await findings(window), "axe, light").toEqual([]);
       await page.emulateMedia({ colorScheme: "dark" });

@@ -24,7 +24,8 @@ describe("a staker without friends", () => {
       await page.getByText("cannot know whether SSV Network runs your validators").waitFor();
       await field(page, "Address of the execution client").fill("http://127.0.0.1:8545");
       await page.getByRole("button", { name: "Save (Address of the execution client)" }).click();
-      await press("Show the largest operators");
+      // The largest operators are listed by themselves.
+      await page.waitForSelector("main progress");
       await finishTask(window);
       for (const number of [12, 13, 220, 221]) await press(`Add operator ${number}`);
       await press("Check these operators");

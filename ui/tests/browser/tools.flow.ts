@@ -66,6 +66,31 @@ describe("a user who looks for a problem", () => {
       await page.waitForSelector("tbody tr:only-child:has-text('Family')");
     }));
 
+  test("sorts, searches and exports 3,000 validators, with one page of them in the document", () =>
+    within({ scenario: "thousands", at: "/validators" }, async ({ page }) => {
+      const rows = page.locator("tbody tr");
+      await page.getByText("1 to 50 of 3,000").waitFor();
+      await page.getByRole("button", { name: "Index" }).click();
+      await rows.first().getByText("1292999").waitFor();
+      await page.getByRole("button", { name: "Success rate" }).click();
+      await rows.first().getByText("99.6 %").waitFor();
+      expect(await rows.count()).toBe(50);
+      await page.getByRole("button", { name: "Copy as CSV" }).click();
+      expect((await page.evaluate(() => navigator.clipboard.readText())).split("\n")).toHaveLength(3_001);
+      await page.getByLabel("Search", { exact: true }).fill("1291234");
+      await page.waitForSelector("tbody tr:only-child:has-text('1291234')");
+    }));
+
+  test("reads the earnings of a day with the pointer, the keyboard and a screen reader", () =>
+    within({ at: "/earnings" }, async ({ page }) => {
+      const plot = page.getByRole("slider", { name: "Earnings by day" });
+      await plot.hover({ position: { x: 85, y: 60 } });
+      await plot.locator(".tip").getByText("23 Oct").waitFor();
+      await plot.press("End");
+      await plot.locator(".tip").getByText("0.001638 ETH").waitFor();
+      expect(await page.getByRole("table", { name: "Earnings by day" }).getByRole("row").count()).toBe(31);
+    }));
+
   test("sees links to an explorer only after choosing one", () =>
     within({ at: "/validators" }, async (window) => {
       const { page } = window;
@@ -122,7 +147,7 @@ describe("a user who looks for a problem", () => {
       await page.getByRole("status").getByText("Saved on this computer.").waitFor();
       await window.advance(1_000);
       await page.keyboard.press("Escape");
-      await page.getByRole("button", { name: "Lighthouse (risk, you say), Consensus client of Tomás" }).waitFor();
+      await page.getByRole("button", { name: "Lighthouse (shared risk, entered by you), Consensus client of Tomás" }).waitFor();
       await page.getByText("If Lighthouse follows a wrong chain, 3 of you attest to it").first().waitFor();
     }));
 

@@ -35,7 +35,7 @@ afterAll(() => Promise.all(browsers.map((browser) => browser.close())));
 export const FAULTS = ["error", "warning"];
 
 /** Time in which everything happens that a test waits for, also on a busy machine. */
-const PATIENCE_MS = 60_000;
+const PATIENCE_MS = Number(process.env["PATIENCE_MS"] ?? 60_000);
 
 /** Waits until an assertion holds. `expect.poll` cannot be used, because several tests run at the same time. */
 export function eventually(assert: () => Promise<void>): Promise<void> {

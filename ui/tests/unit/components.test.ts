@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 import ErrorCard from "../../src/components/ErrorCard.svelte";
 import Facts from "../../src/components/Facts.svelte";
-import TallyTable from "../../src/screens/cluster/TallyTable.svelte";
+import Plot from "../../src/components/plot/Plot.svelte";
 import Timeline from "../../src/screens/duties/Timeline.svelte";
 import { START_MS } from "../../src/backend/fake/clocks";
 import { HOODI, World } from "../../src/backend/fake/world";
@@ -14,18 +14,15 @@ import { timeline } from "../../src/model/timeline";
 test("an error card shows the raw error only in its details", () => {
   render(ErrorCard, { props: { error: ownError("not_running", "os error 13") } });
   const card = screen.getByRole("alert");
-  expect([...card.querySelectorAll("dt")].map((line) => line.textContent)).toEqual([
-    "What happened",
-    "What it means for your stake",
-    "What to do",
-  ]);
-  expect(card.querySelector("dl")?.textContent).not.toContain("os error 13");
+  const { message, remedy, stake } = ownError("not_running", null);
+  expect([...card.querySelectorAll("p")].map((line) => line.textContent)).toEqual([`${message} ${remedy}`, stake]);
   expect(card.querySelector("details")?.textContent).toContain("os error 13");
 });
 
 test("rows with the same name are all shown", () => {
-  const tally = { done: 20, missed: 1, unknown: 0, mean_sent_ms: null, included: 20, mean_delay_milli: 1_000 };
-  render(TallyTable, { props: { label: "By hour", head: "From", rows: ["02:00", "02:00"].map((name) => ({ name, tally, href: null })) } });
+  // An hour comes twice when summer time ends.
+  const points = [0, 1].map((at) => ({ at, values: [1] }));
+  render(Plot, { props: { label: "By hour", series: ["Done"], points, from: 0, until: 2, stepMs: 1, unit: "%", time: () => "02:00" } });
   expect(screen.getAllByRole("rowheader", { name: "02:00" })).toHaveLength(2);
   render(Facts, { props: { facts: ["hearth 0.1.0", "charon v1.6.2"].map((value) => ({ term: "Alex", value })) } });
   expect(screen.getAllByText("Alex")).toHaveLength(2);

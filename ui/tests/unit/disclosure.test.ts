@@ -8,7 +8,7 @@ import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
 import { condition } from "../../src/backend/fake/disclosure";
 import { World } from "../../src/backend/fake/world";
 import { DisclosureModel, proposed } from "../../src/model/disclosure.svelte";
-import SeatCondition from "../../src/screens/cluster/SeatCondition.svelte";
+import SeatCondition from "../../src/screens/operators/SeatCondition.svelte";
 
 test("the question proposes only what the node knows and does not tell yet", async () => {
   const world = new World();

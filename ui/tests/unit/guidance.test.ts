@@ -1,11 +1,11 @@
-import type { Alert, ClusterView, Forming, HealthState } from "$api";
+import type { Alert, ClusterView, Forming } from "$api";
 import { describe, expect, test } from "vitest";
 
 import { alert } from "../../src/backend/fake/alerts";
 import { START_MS } from "../../src/backend/fake/clocks";
 import { ACTS } from "../../src/backend/fake/scenarios";
 import { guild, World } from "../../src/backend/fake/world";
-import { alertId, alertTitle, healthInList } from "../../src/model/alerts";
+import { alertId, alertTitle } from "../../src/model/alerts";
 import { stepOfCluster, stepOfForming } from "../../src/model/cluster-steps";
 import { restored } from "../../src/model/draft.svelte";
 import { alertNote } from "../../src/model/share";
@@ -25,31 +25,6 @@ function clusterWith(...acts: (keyof typeof ACTS)[]): { cluster: ClusterView; al
   if (cluster === undefined) throw new Error("the fake has a cluster");
   return { cluster, alerts };
 }
-
-describe("a cluster in the list", () => {
-  test("does not have the problems of the computer", () => {
-    const { cluster, alerts } = clusterWith();
-    expect(cluster.health.flame).toBe("needs_you");
-    expect(healthInList(cluster, cluster.health, alerts)).toMatchObject({ flame: "lit", sentence: "4 of 4 operators online." });
-  });
-
-  test.each<[string, Partial<Alert>, HealthState]>([
-    ["that the owner can fix", { action: "Do it." }, "needs_you"],
-    ["that others can fix", { action: null }, "low"],
-    ["of another cluster", { cluster: "0x1" }, "lit"],
-    ["that is only information", { severity: "info" }, "lit"],
-    ["that recovers", { recovering_since_ms: START_MS }, "lit"],
-    ["that is muted", { rests: { kind: "muted" } }, "lit"],
-  ])("shows an alert %s", (_, change, flame) => {
-    const { cluster } = clusterWith();
-    expect(healthInList(cluster, cluster.health, [{ ...SLOW, cluster: cluster.id, ...change }]).flame).toBe(flame);
-  });
-
-  test("that does not sign stays that way", () => {
-    const { cluster, alerts } = clusterWith("maya-dark", "tomas-dark");
-    expect(healthInList(cluster, cluster.health, alerts)).toBe(cluster.health);
-  });
-});
 
 test("alerts that began together have different keys", () => {
   const tooFew = { code: "not_signing" as const, here: 1, needed: 3, missing: ["Maya"], reason: null };
@@ -128,8 +103,10 @@ test("each stage of a new cluster has its step", () => {
 });
 
 test("a deposit comes after the tested backup", () => {
+  const { cluster } = clusterWith();
   const at = (stage: ClusterView["stage"], kind: "unknown" | "complete", tested: boolean) =>
-    stepOfCluster({ stage, deposit: { step: { kind }, stake: "0", said: [], queue: null, validators: [] } }, tested);
+    stepOfCluster({ ...cluster, stage, deposit: { ...cluster.deposit, step: { kind } } }, tested);
+  expect(at("unknown", "unknown", true), "the history has its duties").toBeNull();
   expect([at("queued", "unknown", false), at("queued", "unknown", true), at("queued", "complete", true), at("active", "complete", true)]).toEqual([
     "backup",
     "deposit",

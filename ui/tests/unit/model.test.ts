@@ -7,7 +7,7 @@ import { HOODI, World } from "../../src/backend/fake/world";
 import { dutiesOf, href, parseRoute } from "../../src/lib/router";
 import { applyUpdate } from "../../src/model/apply";
 import { chainVerdict, markOf, worstDelay, type ChainVerdict } from "../../src/model/chain";
-import { bars, percent, slots, verdictOn } from "../../src/model/chart";
+import { percent, permille, slots } from "../../src/model/chart";
 import { dutiesCsv } from "../../src/model/csv";
 import { applyEvent, isStale, noConnection, shownHealth } from "../../src/model/connection";
 import { amountIn, stakesIn } from "../../src/model/currency";
@@ -94,7 +94,7 @@ describe("an address", () => {
     ["#/slashing", "slashing"],
     ["#/clusters/x/exit", "exit"],
     ["#/drills", "drills"],
-    ["#/settings/security", "keys"],
+    ["#/settings/security", "shares"],
   ])("that is not in the menu, %s, stays valid", (hash, name) => {
     expect(parseRoute(hash).name).toBe(name);
   });
@@ -202,25 +202,10 @@ test("a held clock runs due timers in order", () => {
 });
 
 test("a chart rounds so that only a perfect result is 100 %", () => {
-  const tally = (done: number, missed: number, unknown = 0) => ({ done, missed, unknown, mean_sent_ms: null, included: 0, mean_delay_milli: null });
-  const steps = [
-    { from_ms: 0, tally: tally(3, 1) },
-    { from_ms: 50, tally: tally(0, 0) },
-    { from_ms: 100, tally: tally(5, 0) },
-    { from_ms: 150, tally: tally(1, 0, 1) },
-  ];
-  const reply = { from_ms: 0, until_ms: 200, total: tally(9, 1, 1), steps, validators: [], operators: [] };
-  expect(bars(reply, 50)).toEqual([
-    { from_ms: 0, at: 0, width: 0.25, tally: tally(3, 1), permille: 750 },
-    { from_ms: 100, at: 0.5, width: 0.25, tally: tally(5, 0), permille: 1_000 },
-    { from_ms: 150, at: 0.75, width: 0.25, tally: tally(1, 0, 1), permille: 500 },
-  ]);
+  const tallies = [{ done: 3, missed: 1 }, { done: 0, missed: 0 }, { done: 9_999, missed: 1 }, { done: 1, missed: 0, unknown: 1 }];
+  expect(tallies.map(permille)).toEqual([750, null, 999, 500]);
   expect([null, 1_000, 1_001, 2_000, 1_250].map(slots)).toEqual(["–", "1", "1.01", "2", "1.25"]);
   expect([null, 1_000, 999, 750].map(percent)).toEqual(["–", "100 %", "99.9 %", "75 %"]);
-});
-
-test("one missed duty of twenty is good", () => {
-  expect([1_000, 950, 949, 900, 899].map(verdictOn)).toEqual(["good", "good", "fair", "fair", "poor"]);
 });
 
 describe("before a deposit", () => {
@@ -241,7 +226,7 @@ describe("before a deposit", () => {
     chain: "following",
     misfit: null,
     condition: null,
-    contradicted_ms: null,
+    contradicted_ms: null, backup: "tested", asks_change: false,
     dependencies: [],
   });
   test.each([

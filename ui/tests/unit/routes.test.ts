@@ -37,6 +37,11 @@ const ROUTES: Record<Route["name"], true> = {
   "bring-back": true,
   "move-in": true,
   ssv: true,
+  addresses: true,
+  earnings: true,
+  operators: true,
+  request: true,
+  shares: true,
   "not-found": true,
 };
 

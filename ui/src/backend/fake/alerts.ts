@@ -23,7 +23,7 @@ export function alert(kind: AlertKind, severity: Severity, cluster: string | nul
 
 /** Steps against some alerts; see runbook.rs of hearth-status. */
 function steps(kind: AlertKind): RunbookStep[] {
-  const online: RunbookStep = { say: "This computer is online. If not, check its network and the router.", done: true, then: null };
+  const online: RunbookStep = { say: "Check that this computer is online. If not, look at its network and the router.", done: true, then: null };
   const write = (names: string): RunbookStep => ({
     say: `Write to ${names}.`,
     done: null,
@@ -39,9 +39,9 @@ function steps(kind: AlertKind): RunbookStep[] {
           { say: "This node signs.", done: false, then: null },
         ];
       }
-      return [online, write(kind.missing.join(" and ")), { say: `${kind.needed} operators are online.`, done: false, then: null }];
+      return [online, write(kind.missing.join(" and ")), { say: `Wait until ${kind.needed} operators are online.`, done: false, then: null }];
     case "operator_dark":
-      return [online, write(kind.name), { say: `${kind.name} is online.`, done: false, then: null }];
+      return [online, write(kind.name), { say: `Wait until ${kind.name} is online.`, done: false, then: null }];
     case "beacon_node_down":
       return [
         { say: "The program of the beacon node runs. If the command finds none, start it.", done: null, then: { kind: "run", command: "docker ps" } },

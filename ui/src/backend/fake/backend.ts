@@ -46,6 +46,7 @@ import { logs, REPORT } from "./logs";
 import { FakeWatchList, performance } from "./performance";
 import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
+import { trends } from "./trends";
 import { decide } from "./updates";
 import { beacon, CLUSTER_WORDS, facts, friends, pubkeyOf, type FakeCluster, type World } from "./world";
 
@@ -138,6 +139,7 @@ export class FakeBackend implements Backend {
     duties: (request) => this.#duties(request),
     explain_duty: (request) => this.#explain(request),
     history: (request) => this.#history(request),
+    trends: ({ cluster, validators }) => trends(this.#known(cluster), validators, this.clock.now()),
     performance: ({ cluster }) => performance(this.#find(cluster), this.clock.now()),
     watch: (request) => this.#watched.change(request, this.clock.now()),
     charter: ({ cluster }) => this.#charter(cluster).show(),
@@ -226,6 +228,7 @@ export class FakeBackend implements Backend {
     },
     set_reach: (request) => this.#forming.reach(request),
     read_invite: ({ link, file }) => this.#forming.read(file === null ? link : `hearth://join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`),
+    read_change: ({ cluster }) => ({ ...this.#forming.read("hearth://join/1/change"), change: cluster, leaving: [4] }),
     prepare_record: ({ seat }) => this.#forming.prepare(seat.nickname),
     set_definition: (request) => this.#forming.define(request),
     save_invite: () => this.#forming.save(),
@@ -355,6 +358,8 @@ export class FakeBackend implements Backend {
       settings,
       file: "/home/sam/.local/share/hearth/settings.toml",
       restart_needed: this.world.restartNeeded,
+      command_line: this.world.commandLine,
+      networks: ["mainnet", "hoodi", "sepolia", "gnosis", "chiado"],
       obol_relays: ["https://0.relay.obol.tech", "https://1.relay.obol.tech", "https://2.relay.obol.dev"],
       relay_learns: RELAY_LEARNS,
       operators_see: OPERATORS_SEE,
@@ -426,13 +431,12 @@ export class FakeBackend implements Backend {
 
   #addCluster(path: string): NewClusterReply {
     if (path.includes("absent")) throw new Failure({ ...refused, code: "unreadable", message: "The file could not be read." });
-    const added = friends();
-    const waited = this.world.clusters.length === 0;
-    if (waited) this.world.clusters = [added];
+    const added = { ...friends(), ...(this.world.beacons.length === 0 ? { stage: "unknown" as const, depositStep: { kind: "unknown" as const } } : {}) };
+    this.world.clusters = [...this.world.clusters.filter(({ id }) => id !== added.id), added];
     this.#publish();
     const folder = "/home/sam/.local/share/hearth/clusters/5f3a9c1e";
     const validators = added.validators.length;
-    return { folder, name: added.name, cluster: added.id, operator: 2, validators, warnings: [], restart_needed: !waited };
+    return { folder, name: added.name, cluster: added.id, operator: 2, validators, warnings: [], restart_needed: false };
   }
 
   /** Adds the cluster that was formed. */
@@ -443,7 +447,7 @@ export class FakeBackend implements Backend {
   }
 
   #keysOf(id: string | null): FakeKeys {
-    return stored(this.#keys, id, () => new FakeKeys(() => this.#find(id), () => this.clock.now(), this.world.oldShares));
+    return stored(this.#keys, id, () => new FakeKeys(() => this.#find(id), () => this.clock.now(), this.world.oldShares, this.world.backedUp));
   }
 
   #history({ cluster, period }: HistoryRequest): HistoryReply {

@@ -54,8 +54,8 @@ export function announce(cluster: FakeCluster, { progress }: AnnounceDepositRequ
   cluster.said = progress === "not_made" ? others : [...others, { seat: me, made: progress === "made", at_ms: nowMs }];
 }
 
-/** Stores that the owner compared the lock hash with an operator. */
-export function confirm(cluster: FakeCluster, { seat: number, confirmed }: ConfirmOperatorRequest): void {
-  const lock = confirmed ? "confirmed" : "not_reported";
-  cluster.seats = cluster.seats.map((seat) => (seat.number === number ? { ...seat, lock } : seat));
+/** Stores that the owner compared the lock hash with an operator, or asked for their backup. */
+export function confirm(cluster: FakeCluster, { seat: number, confirmed, backup }: ConfirmOperatorRequest): void {
+  const state = confirmed ? "confirmed" : "not_reported";
+  cluster.seats = cluster.seats.map((seat) => (seat.number === number ? { ...seat, [backup === true ? "backup" : "lock"]: state } : seat));
 }

@@ -30,7 +30,7 @@ const FACTS: readonly Text[] = [
 
 /** Report of an operator whose node is well, except for these facts. */
 export function condition(texts: Partial<Record<NodeFact, string>> = {}): NodeCondition {
-  return { at_ms: START_MS - 60_000, facts: CONDITION.map((one) => ({ ...one, text: texts[one.fact] ?? one.text })), unseen: [] };
+  return { at_ms: START_MS - 60_000, facts: CONDITION.map((one) => ({ ...one, text: texts[one.fact] ?? one.text })), unseen: [], backup_tested: true };
 }
 
 /** Facts that the other operators of a cluster see. */

@@ -96,6 +96,8 @@ export class FakeForming {
   #plan: ClusterPlan | null = null;
   /** Existing cluster that is changed. */
   #change: ClusterChangeView | null = null;
+  /** Numbers of the operators of a change, in the order of their seats. */
+  #numbers: number[] = [];
   #me = 1;
   #record: string | null = null;
   #seats: Seat[] = [];
@@ -146,6 +148,8 @@ export class FakeForming {
     if (operators < 3) throw refusal("At least 3 of the present operators must stay.");
     this.#record = null;
     this.#change = { cluster: cluster.id, leaving, effect: [], needs_contact: false, is_newcomer: false, shares_to_destroy: 2 };
+    const others = Array.from({ length: cluster.seats }, (_, index) => index + 1).filter((number) => number !== 2 && !leaving.includes(number));
+    this.#numbers = [2, ...others, ...(joins ? [leaving[0] ?? operators] : [])];
     this.#plan = { ...PLAN, name: cluster.name, operators };
     this.#takeSeat(1, seat.nickname);
     return this.show(null);
@@ -190,7 +194,7 @@ export class FakeForming {
     }
     const obstacle = link.includes("expired") ? "the invitation has expired; ask the organizer for a new one" : null;
     const plan = link.includes("weak") ? { ...PLAN, threshold: 2, threshold_warning: WEAK } : PLAN;
-    return { link, organiser: "Sam", plan, seat: 2, change: null, expires_ms: this.now() + 6 * 86_400_000, obstacle, relay_learns: RELAY_LEARNS };
+    return { link, organiser: "Sam", plan, seat: 2, change: null, leaving: [], expires_ms: this.now() + 6 * 86_400_000, obstacle, relay_learns: RELAY_LEARNS };
   }
 
   take({ link, seat }: TakeSeatRequest): { forming: Forming | null } {
@@ -391,6 +395,7 @@ export class FakeForming {
     const checks = taken && !named ? checksOf(number, failed) : [];
     return {
       number,
+      operator: this.#numbers[number - 1] ?? null,
       nickname,
       named,
       taken,

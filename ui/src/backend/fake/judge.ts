@@ -35,7 +35,7 @@ export function judge(state: NodeState, cluster: ClusterView, alerts: readonly A
     const worse = first !== undefined && first.severity !== action.severity ? `${first.title}. ` : "";
     return verdict("needs_you", `${worse}Action needed: ${action.title}.`);
   }
-  if (here === needed) return verdict("low", `${present}, all needed.`);
+  if (here === needed) return verdict("low", `${present}, none to spare.`);
   if (first !== undefined) return verdict("low", `${present}. ${first.title}.`);
   return verdict("lit", `${present}.`);
 }

@@ -22,8 +22,11 @@ export class FakeKeys {
   constructor(
     readonly cluster: () => FakeCluster | undefined,
     readonly now: () => number,
-    readonly oldShares: OldSharesStart = null,
-  ) {}
+    readonly oldShares: OldSharesStart,
+    backedUp: boolean,
+  ) {
+    if (backedUp) [this.#made, this.#testedMs] = [{ path: "/media/stick/hearth.hearthbackup", passphrase: "", ms: now() - 86_400_000 }, now() - 86_400_000];
+  }
 
   show(): KeysReply {
     const validators = this.cluster()?.validators ?? [];

@@ -62,7 +62,7 @@ export function performance(cluster: FakeCluster | undefined, nowMs: number): Pe
       { name: "Earned", value: "98.7 %", detail: "Of the highest possible rewards for votes" },
       { name: "In a year", value: "2.31 %", detail: "Of a possible 2.34 %. Only votes count, without blocks" },
       {
-        name: "Saved by the others",
+        name: "Earned while your node was away",
         value: "0.0018 ETH",
         detail: "Rewards of votes that they made without you, and the penalties for missing them",
       },

@@ -23,6 +23,15 @@ function queued(world: World, step: DepositStep): void {
   for (const cluster of world.clusters) [cluster.stage, cluster.depositStep] = ["queued", step];
 }
 
+/** Sets up a new cluster whose node has no beacon node of its network. */
+function waitsForChain(world: World, reason: string): void {
+  [world.node, world.network, world.backedUp] = [{ kind: "starting", waiting_for: reason }, null, false];
+  for (const cluster of world.clusters) {
+    [cluster.stage, cluster.depositStep] = ["unknown", { kind: "unknown" }];
+    cluster.seats = cluster.seats.map((seat) => (seat.me ? seat : { ...seat, state: "unknown", rtt_ms: null }));
+  }
+}
+
 /** Sets up a cluster with a live drill. */
 function drills(world: World, drill: DrillView): void {
   past(world);
@@ -168,7 +177,7 @@ export const SCENARIOS = {
   },
   "formed-blind": (world: World) => {
     forms(world, { organizer: false, stage: "formed", held: true });
-    world.beacons = [];
+    [world.beacons, world.backedUp] = [[], false];
   },
   "formed-second": (world: World) => {
     forms(world, { organizer: true, stage: "formed", held: true });
@@ -192,7 +201,33 @@ export const SCENARIOS = {
     world.settings = { ...world.settings, beacon_nodes: [] };
     world.computer = { clockMs: -240, memoryMib: 180, sleepMinutes: 20, batteryMinutes: 14 };
   },
+  unsaved: (world: World) => {
+    world.backedUp = false;
+  },
+  asked: (world: World) => {
+    for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: seat.number === 1 }));
+    ACTS["tomas-dark"](world, START_MS - 3 * 24 * 60 * MINUTE);
+  },
+  thousands: (world: World) => {
+    world.clusters = [{ ...guild(), validators: Array.from({ length: 3_000 }, (_, index) => String(1_290_000 + index)) }];
+    for (const cluster of world.clusters) cluster.hasDuties = false;
+  },
+  blind: (world: World) => {
+    waitsForChain(world, "no beacon node is set");
+    world.beacons = [];
+  },
+  "other-network": (world: World) => {
+    waitsForChain(world, "your beacon node follows the network mainnet, but this cluster needs hoodi");
+    world.beacons = world.beacons.map((one) => ({ ...one, state: "other_network" }));
+  },
+  "on-mainnet": (world: World) => {
+    [world.clusters, world.network] = [[], MAINNET];
+  },
+  "with-options": (world: World) => {
+    [world.commandLine, world.settings] = [["beacon_nodes"], { ...world.settings, beacon_nodes: [] }];
+  },
   queued: (world: World) => {
+    world.backedUp = false;
     for (const cluster of world.clusters) cluster.stage = "queued";
   },
   "deposit-announced": (world: World) => {

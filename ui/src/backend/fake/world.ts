@@ -68,6 +68,8 @@ export type FakeCluster = {
   /** Number of an operator that is connected but does not sign. */
   silent?: number;
   oneMissIn: number;
+  /** `false` saves the time to make up the duties of a large cluster. */
+  hasDuties?: boolean;
   /** Whether the chain has processed its deposits. */
   deposited?: boolean;
   /** Next step of the deposit, if it does not follow from the other fields. */
@@ -130,6 +132,10 @@ export class World {
   /** Version of the desktop app. */
   appVersion = "0.1.0";
   restartNeeded = false;
+  /** Settings that the command line overrides. */
+  commandLine: string[] = [];
+  /** Whether the clusters have a tested backup when the window opens. */
+  backedUp = true;
   /** The cluster that is being formed when the window opens. */
   forming: FormingStart | null = null;
   /** State of earlier key shares when the window opens. */
@@ -189,7 +195,7 @@ export class World {
   }
 
   #book(cluster: FakeCluster): FakeDutyLog | null {
-    return this.network === null || cluster.stage !== "active"
+    return this.network === null || cluster.stage !== "active" || cluster.hasDuties === false
       ? null
       : new FakeDutyLog(this.network, cluster, cluster.oneMissIn);
   }
@@ -278,6 +284,8 @@ export function seat(number: number, nickname: string | null, more: Partial<Oper
     started_ms: START_MS - 3 * 24 * 60 * 60_000,
     lock: more.client === undefined || more.client === "hearth" ? "proven" : "not_reported",
     chain: more.client === undefined || more.client === "hearth" ? "following" : "not_reported",
+    backup: more.client === undefined || more.client === "hearth" ? "tested" : "not_reported",
+    asks_change: false,
     misfit: null,
     condition: more.client === undefined || more.client === "hearth" ? condition(number === 1 ? { disk: "full in 3 days", alerts: "disk low" } : {}) : null,
     contradicted_ms: null,

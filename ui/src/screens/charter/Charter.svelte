@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { CharterChange } from "$api";
+  import type { CharterChange, ClusterView } from "$api";
 
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -10,25 +10,21 @@
   import { useApp } from "../../model/app.svelte";
   import { hasSigned } from "../../model/charter";
   import { Query } from "../../model/query.svelte";
-  import NotRunning from "../cluster/NotRunning.svelte";
-  import Explain from "../glossary/Explain.svelte";
   import CharterCard from "./CharterCard.svelte";
-  import ClusterTabs from "./ClusterTabs.svelte";
   import Leave from "./Leave.svelte";
   import MonthlyReport from "./MonthlyReport.svelte";
   import Propose from "./Propose.svelte";
 
   /** Charter of a cluster, and whether its operators met it. */
-  let { cluster: asked }: { cluster: string | null } = $props();
+  let { cluster }: { cluster: ClusterView } = $props();
   const { backend, node } = useApp();
   const charters = new Query(backend, "charter");
   const changes = new Query(backend, "change_charter");
 
-  const cluster = $derived(node.chosen(asked));
   // The cluster is a new object in every view, but its id stays.
-  const id = $derived(cluster?.id ?? null);
+  const id = $derived(cluster.id);
   function ask(): void {
-    if (id !== null) void charters.ask({ cluster: id });
+    void charters.ask({ cluster: id });
   }
   $effect(() => {
     // Other operators may have signed.
@@ -48,33 +44,32 @@
   }
 </script>
 
-<Head title={cluster?.name ?? t("charter.title")} sentence={reply?.sentence} />
-{#if cluster === null}
-  {#if node.isAwaited(asked)}<NotRunning />{:else if node.view !== null}<p>{t("charter.noCluster")}</p>{/if}
-{:else}
-  <ClusterTabs shown="charter" cluster={cluster.id} />
-  {#if node.stale && node.view !== null}
-    <p class="muted">{t("stale.asOf", { at: atExactClock(node.view.at_ms) })}</p>
-  {/if}
-  <div class="stack gap-4">
-    {#key cluster.id}<MonthlyReport {cluster} />{/key}
-    <ErrorCard error={charters.error} onretry={ask} />
-    {#if reply === null}
-      {#if charters.error === null}<Skeleton rows={4} />{/if}
-    {:else}
-      {#each current as charter (charter.hash)}
-        <CharterCard {charter} seats={cluster.seats} me={reply.me} busy={changes.busy} onsign={() => change({ kind: "sign", hash: charter.hash })} />
-      {/each}
-      <ErrorCard error={changes.error} />
-      <Card title={t("charter.change")}>
-        <div class="stack gap-4">
-          {#key cluster.id}
-            <Propose cluster={cluster.id} draft={reply.draft} needed={reply.needed} busy={changes.busy} onpropose={(form) => change({ kind: "propose", form })} />
-          {/key}
-          {#if bound}<Leave busy={changes.busy} onleave={() => change({ kind: "leave" })} />{/if}
-        </div>
-      </Card>
-    {/if}
-    <Explain terms={["charter", "attestation", "duty", "operator"]} />
-  </div>
+<Head title={t("charter.title")} sentence={reply?.sentence} />
+{#if node.stale && node.view !== null}
+  <p class="muted">{t("stale.asOf", { at: atExactClock(node.view.at_ms) })}</p>
 {/if}
+<div class="stack gap-4">
+  {@render cards(false)}
+  <MonthlyReport {cluster} />
+  {@render cards(true)}
+  <ErrorCard error={charters.error} onretry={ask} />
+  {#if reply === null}
+    {#if charters.error === null}<Skeleton rows={4} />{/if}
+  {:else}
+    <ErrorCard error={changes.error} />
+    <Card title={t("charter.change")}>
+      <div class="stack gap-4">
+        <Propose cluster={cluster.id} draft={reply.draft} needed={reply.needed} busy={changes.busy} onpropose={(form) => change({ kind: "propose", form })} />
+        {#if bound}<Leave busy={changes.busy} onleave={() => change({ kind: "leave" })} />{/if}
+      </div>
+    </Card>
+  {/if}
+</div>
+
+<!-- A charter that waits for this operator comes before the report. -->
+{#snippet cards(signed: boolean)}
+  {@const me = reply?.me ?? 0}
+  {#each current.filter((one) => hasSigned(one, me) === signed) as charter (charter.hash)}
+    <CharterCard {charter} seats={cluster.seats} {me} busy={changes.busy} onsign={() => change({ kind: "sign", hash: charter.hash })} />
+  {/each}
+{/snippet}

@@ -1,147 +1,86 @@
 <script lang="ts">
+  import type { ClusterView } from "$api";
+
   import Card from "../../components/Card.svelte";
-  import Head from "../../components/Head.svelte";
-  import Segmented from "../../components/Segmented.svelte";
-  import Skeleton from "../../components/Skeleton.svelte";
-  import { count, t } from "../../lib/messages";
+  import { countdown } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { amount, change } from "../../lib/money";
+  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { Query } from "../../model/query.svelte";
-  import { fingerprint } from "../../model/chain";
-  import ClusterTabs from "../charter/ClusterTabs.svelte";
-  import FormingNotice from "../forming/FormingNotice.svelte";
-  import ActivationStatus from "./ActivationStatus.svelte";
-  import ClusterSteps from "./ClusterSteps.svelte";
-  import Earnings from "./Earnings.svelte";
-  import Effectiveness from "./Effectiveness.svelte";
-  import ExitRequest from "./ExitRequest.svelte";
-  import FeeProposal from "./FeeProposal.svelte";
-  import FirstDuty from "./FirstDuty.svelte";
-  import Glance from "./Glance.svelte";
-  import NotRunning from "./NotRunning.svelte";
-  import Operators from "./Operators.svelte";
-  import Paused from "./Paused.svelte";
+  import { percent } from "../../model/chart";
+  import { stepOfCluster } from "../../model/cluster-steps";
+  import RealMoney from "../RealMoney.svelte";
+  import EarningsPlot from "../validators/EarningsPlot.svelte";
+  import Banner from "./Banner.svelte";
   import Ring from "./Ring.svelte";
-  import SeatPanel from "./SeatPanel.svelte";
-  import Stopped from "./Stopped.svelte";
+  import StepRow from "./StepRow.svelte";
   import Strip from "./Strip.svelte";
 
-  let { id }: { id: string } = $props();
-  const app = useApp();
-  const { node, preferences } = app;
-  const cluster = $derived(node.cluster(id));
-  const health = $derived(cluster === null ? null : node.healthOf(cluster));
-
-  // Details of the duties in the strip, with the operators that signed them.
-  const duties = new Query(app.backend, "duties");
-  const latest = $derived(fingerprint(cluster?.strip ?? []));
+  /** Home of a cluster: the verdict, the operators, and the money and the duties or the steps to the first one. */
+  let { cluster }: { cluster: ClusterView } = $props();
+  /** Duties until which the first one is news. */
+  const FEW = 8;
+  const { node, custody, waitingForDuty } = useApp();
+  const { id, earnings, seats, strip } = $derived(cluster);
+  const network = $derived(node.view?.network ?? null);
+  const isTested = $derived((custody.keys[id]?.practised_ms ?? null) !== null);
+  const step = $derived(stepOfCluster(cluster, isTested));
   $effect(() => {
-    if (latest === "") return;
-    void duties.ask({ cluster: id, validator: null, only_misses: false, before: null, limit: 32 });
+    if (step !== null) waitingForDuty.add(id);
   });
-
-  const keys = new Query(app.backend, "keys");
-  const isQueued = $derived(cluster?.stage === "queued");
-  $effect(() => {
-    if (isQueued && !node.stale) void keys.ask({ cluster: id });
-  });
-
-  let chosenSeat = $state<number | null>(null);
-  let chosenDuty = $state<string | null>(null);
-  const seat = $derived.by(() => {
-    const seats = cluster?.seats ?? [];
-    const wanted = (number: number | null) => seats.find((one) => one.number === number);
-    return wanted(chosenSeat) ?? seats.find((one) => one.state === "dark" || one.state === "not_signing") ?? seats.find((one) => one.me) ?? seats[0];
-  });
-  const shownDuty = $derived.by(() => {
-    const known = duties.latest?.duties ?? [];
-    return known.find((duty) => `${duty.slot} ${duty.kind}` === chosenDuty) ?? known.find((duty) => duty.outcome.kind !== "waiting") ?? null;
-  });
-  const signers = $derived(node.stale ? [] : (shownDuty?.signers ?? []));
-
-  const outlook = $derived.by(() => {
-    if (cluster === null || node.stale || health === null) return null;
-    if (health.flame === "dark" || health.here < cluster.needed) return null;
-    return health.spare === 0 ? t("cluster.noSpare") : count("cluster.spare", health.spare);
-  });
+  const isNew = $derived(waitingForDuty.has(id) && strip.length < FEW && strip.some(({ mark }) => mark === "done"));
 </script>
 
-{#if cluster === null || health === null}
-  <Head title={t("cluster.title")} />
-  {#if node.opening}<Skeleton rows={5} />{:else if node.isAwaited(id)}<NotRunning />{/if}
-{:else}
-  <ClusterSteps {cluster} keys={keys.latest} />
-  <!-- The top bar has the sentence of the whole node, which is the same for a single cluster. -->
-  <Head title={cluster.name} sentence={health.sentence === node.health.sentence ? undefined : health.sentence} more={outlook} />
-  <ClusterTabs shown="overview" cluster={cluster.id} />
-  <div class="stack gap-4">
-    {#if cluster.refuses !== null && (health.flame === "dark" || health.flame === "needs_you")}
-      <Paused {cluster} reason={cluster.refuses} />
-    {:else if health.flame === "dark"}
-      <Stopped {cluster} />
-    {/if}
-    <Earnings {cluster} />
-    <FormingNotice />
-    {#if isQueued}<ActivationStatus {cluster} />{/if}
-    <ExitRequest {cluster} />
-    <FeeProposal {cluster} />
-    <FirstDuty {cluster} />
-    <div class="sides">
-      <div class={{ wide: preferences.operators === "table" }}>
-        <Card title={t("operators.title")}>
-          {#snippet aside()}
-            <Segmented
-              legend={t("operators.layout")}
-              value={preferences.operators}
-              options={[
-                { value: "ring", label: t("operators.ring") },
-                { value: "table", label: t("operators.table") },
-              ]}
-              onchange={(layout) => (preferences.operators = layout)}
-            />
-          {/snippet}
-          <p class="aside">
-            {t("operators.summary", { operators: cluster.seats.length, here: health.here, needed: cluster.needed })}
-          </p>
-          {#if preferences.operators === "table"}
-            <Operators {cluster} nowMs={node.nowMs} stale={node.stale} technical={preferences.technical} />
-          {:else}
-            <div class="stack gap-5">
-              <Ring
-                {cluster}
-                flame={health.flame}
-                stale={node.stale}
-                {signers}
-                chosen={seat?.number ?? null}
-                onchoose={(number) => (chosenSeat = number)}
-              />
-              {#if seat !== undefined}<SeatPanel {cluster} {seat} />{/if}
-            </div>
+<h1 class="aside" tabindex="-1">{cluster.name}</h1>
+<Banner cluster={id} praise={isNew ? t("firstDuty.text", { n: seats.length }) : undefined}>
+  <div class="columns">
+    <Card>
+      <Ring {cluster} flame={node.healthOf(cluster).flame} stale={node.stale} />
+      <p class="lead online">{node.stale || seats.every(({ me, state }) => me || state === "unknown") ? t("operators.unknown") : t("clusters.online", { here: cluster.health.here, operators: seats.length })}</p>
+    </Card>
+    {#if step !== null}
+      <Card title={t("steps.label")}>
+        <StepRow current={step} upright skipped={isTested ? undefined : "backup"} links={{ backup: href({ name: "keys", cluster: id }), deposit: href({ name: "deposit", cluster: id }) }} />
+      </Card>
+    {:else}
+      <div class="stack gap-4">
+        {#if network !== null && earnings.balance !== null}
+          <Card>
+            <p class="row figure">
+              <a href={href({ name: "earnings", cluster: id })}>{amount(earnings.balance, network.coin)}</a>
+              {t("earnings.week", { change: change(earnings.week.gwei, network.coin) })}
+            </p>
+            <EarningsPlot cluster={id} coin={network.coin} days={30} height={135} />
+          </Card>
+        {/if}
+        <Card>
+          <p class="row figure"><strong>{percent(cluster.effectiveness.day)}</strong> {t("effect.doneIn", { period: t("effect.day") })}</p>
+          <Strip {cluster} />
+          {#if !node.stale && cluster.next_duty !== null}
+            <p class="muted">{t("header.next")} <span class="number">{countdown(cluster.next_duty.due_ms - node.nowMs)}</span></p>
           {/if}
         </Card>
       </div>
-      <div class="stack gap-4">
-        <Glance {cluster} />
-        <Strip {cluster} duties={duties.latest?.duties ?? []} shown={shownDuty} onshow={(key) => (chosenDuty = key)} />
-        <Effectiveness {cluster} />
-      </div>
-    </div>
+    {/if}
   </div>
-{/if}
+  {#if network !== null}<RealMoney test={network.test} />{/if}
+</Banner>
 
 <style>
-  .sides {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr) minmax(0, 1fr);
-    gap: var(--space-4);
-    align-items: start;
+  .columns {
+    align-items: stretch;
   }
-  .wide,
-  .wide + div {
-    grid-column: 1 / -1;
+  .online {
+    max-width: none;
+    text-align: center;
   }
-  @media (max-width: 959px) {
-    .sides {
-      grid-template-columns: minmax(0, 1fr);
-    }
+  .figure {
+    align-items: baseline;
+    margin-bottom: var(--space-2);
+  }
+  .figure > * {
+    color: var(--text);
+    font: 500 var(--size-5) var(--font-head);
+    text-decoration: none;
   }
 </style>

@@ -2,19 +2,11 @@
   import type { ClusterView, HealthState } from "$api";
 
   import { t } from "../../lib/messages";
-  import { neighbor, places } from "../../model/ring";
+  import { places } from "../../model/ring";
   import Hearth from "./Hearth.svelte";
   import RingSeat from "./RingSeat.svelte";
 
-  let { cluster, flame, stale, signers, chosen, onchoose }: {
-    cluster: ClusterView;
-    flame: HealthState;
-    stale: boolean;
-    /** Numbers of the operators with a highlighted line. */
-    signers: readonly number[];
-    chosen: number | null;
-    onchoose: (seat: number) => void;
-  } = $props();
+  let { cluster, flame, stale }: { cluster: ClusterView; flame: HealthState; stale: boolean } = $props();
 
   const WIDTH = 520;
   const HEIGHT = 440;
@@ -31,7 +23,6 @@
   const seats = $derived(
     cluster.seats.map((seat) => (stale ? { ...seat, state: "unknown" as const, rtt_ms: null } : seat)),
   );
-  let group = $state<HTMLElement>();
 
   /** Visible part of the line between a seat and the fire. */
   function line(spot: { x: number; y: number }): string {
@@ -40,28 +31,15 @@
     const at = (distance: number): string => `${spot.x + (dx / length) * distance} ${spot.y + (dy / length) * distance}`;
     return `M${at(38)}L${at(length - 92)}`;
   }
-
-  function onkeydown(event: KeyboardEvent, index: number): void {
-    const next = neighbor(event.key, index, seats.length);
-    const number = next === null ? undefined : seats[next]?.number;
-    if (number === undefined) return;
-    event.preventDefault();
-    onchoose(number);
-    group?.querySelector<HTMLElement>(`[data-seat="${number}"]`)?.focus();
-  }
 </script>
 
-<div class="ring" role="group" aria-label={t("ring.label")} bind:this={group}>
+<div class="ring" role="group" aria-label={t("operators.title")}>
   <svg viewBox="0 0 {WIDTH} {HEIGHT}" aria-hidden="true">
     <ellipse class="orbit" cx={CENTER.x} cy={CENTER.y} rx={REACH.x} ry={REACH.y} />
     {#each seats as seat, index (seat.number)}
       {@const spot = spots[index]}
       {#if spot !== undefined}
-        <path
-          d={line(spot)}
-          class:bright={signers.includes(seat.number)}
-          class:broken={seat.state === "dark" || seat.state === "unknown"}
-        />
+        <path d={line(spot)} class:broken={seat.state === "dark" || seat.state === "unknown"} />
       {/if}
     {/each}
     <g transform="translate({CENTER.x} {CENTER.y})">
@@ -71,24 +49,8 @@
   {#each seats as seat, index (seat.number)}
     {@const spot = spots[index]}
     {#if spot !== undefined}
-      <div
-        class="spot"
-        class:upper={spot.upper}
-        style:left="{(spot.x / WIDTH) * 100}%"
-        style:top="{(spot.y / HEIGHT) * 100}%"
-      >
-        <RingSeat
-          {seat}
-          upper={spot.upper}
-          chosen={seat.number === chosen}
-          signed={signers.includes(seat.number)}
-          onchoose={() => {
-            onchoose(seat.number);
-          }}
-          onkeydown={(event) => {
-            onkeydown(event, index);
-          }}
-        />
+      <div class="spot" style:left="{(spot.x / WIDTH) * 100}%" style:top="{(spot.y / HEIGHT) * 100}%">
+        <RingSeat {seat} cluster={cluster.id} upper={spot.upper} />
       </div>
     {/if}
   {/each}
@@ -98,7 +60,7 @@
   .ring {
     position: relative;
     width: 100%;
-    max-width: 26rem;
+    max-width: 22rem;
     /* The names above the upper seats need space. */
     margin: var(--space-4) auto 0;
   }
@@ -114,18 +76,10 @@
   path {
     stroke: var(--border-strong);
     stroke-width: 1.5;
-    transition:
-      stroke var(--motion),
-      stroke-width var(--motion);
   }
   .broken {
     stroke: var(--ash);
     stroke-dasharray: 2 6;
-    stroke-linecap: round;
-  }
-  .bright {
-    stroke: var(--ember);
-    stroke-width: 3;
     stroke-linecap: round;
   }
   .spot {

@@ -3,53 +3,39 @@
 
   import Shape from "../../components/Shape.svelte";
   import { t } from "../../lib/messages";
-  import { operatorTitle, pathWord, operatorStateWord } from "../../model/words";
+  import { href } from "../../lib/router";
+  import { operatorTitle, operatorStateWord } from "../../model/words";
   import { seatShape } from "./seat-shape";
 
-  let { seat, upper, chosen, signed, onchoose, onkeydown }: {
+  let { seat, cluster, upper }: {
     seat: OperatorStatus;
+    cluster: string;
     /** Whether the text is above the circle. */
     upper: boolean;
-    chosen: boolean;
-    signed: boolean;
-    onchoose: () => void;
-    onkeydown: (event: KeyboardEvent) => void;
   } = $props();
 
   const name = $derived(operatorTitle(seat));
   const initial = $derived(seat.nickname ? [...seat.nickname][0]?.toUpperCase() : String(seat.number));
-  const path = $derived.by(() => {
-    if (seat.me) return t("seat.me");
-    if (["not_signing", "dark", "unknown"].includes(seat.state)) return operatorStateWord(seat.state);
-    return seat.rtt_ms === null ? pathWord(seat.path) : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`;
-  });
-  // Text for screen readers, with the same facts as the shape and the line.
-  const aloud = $derived(`${operatorStateWord(seat.state)}${signed ? t("ring.signed") : ""}`);
 </script>
 
-<button
-  type="button"
+<a
+  href={href({ name: "operators", cluster, operator: seat.number })}
   class={[seat.state, upper && "upper"]}
   data-seat={seat.number}
-  data-series={((seat.number - 1) % 7) + 1}
-  tabindex={chosen ? 0 : -1}
-  aria-pressed={chosen}
-  onclick={onchoose}
-  {onkeydown}
+  style:--tint="var(--operator-{((seat.number - 1) % 7) + 1})"
 >
   <span class="disc">
     <span class="initial" aria-hidden="true">{initial}</span>
     <span class="badge"><Shape shape={seatShape(seat.state)} size={18} /></span>
   </span>
   <span class="words">
-    <span class="name">{name}</span>
-    <span class="path">{path}</span>
-    <span class="aside">{aloud}</span>
+    <span class="name">{seat.me ? t("seat.me") : name}</span>
+    <span class={seat.state === "here" || seat.state === "unknown" ? "aside" : "path"}>{operatorStateWord(seat.state)}</span>
   </span>
-</button>
+</a>
 
 <style>
-  button {
+  a {
     position: absolute;
     left: -3rem;
     top: -1.375rem;
@@ -58,9 +44,8 @@
     align-items: center;
     gap: var(--space-1);
     width: 6rem;
-    padding: 0;
-    border: 0;
-    background: none;
+    color: var(--text);
+    text-decoration: none;
     line-height: 1.25;
     pointer-events: none;
   }
@@ -73,10 +58,10 @@
   .words {
     pointer-events: auto;
   }
-  button:focus-visible {
+  a:focus-visible {
     outline: none;
   }
-  button:focus-visible .disc {
+  a:focus-visible .disc {
     outline: 2px solid var(--focus);
     outline-offset: 4px;
   }
@@ -89,11 +74,6 @@
     border: 3px solid var(--tint);
     border-radius: 50%;
     background: var(--surface);
-    transition: box-shadow var(--motion);
-  }
-  button[aria-pressed="true"] .disc {
-    background: var(--accent-soft);
-    box-shadow: 0 0 0 4px var(--accent-soft);
   }
   .initial {
     color: var(--tint);
@@ -149,26 +129,5 @@
     color: var(--text-muted);
     font-size: var(--size-1);
     text-align: center;
-  }
-  [data-series="1"] {
-    --tint: var(--operator-1);
-  }
-  [data-series="2"] {
-    --tint: var(--operator-2);
-  }
-  [data-series="3"] {
-    --tint: var(--operator-3);
-  }
-  [data-series="4"] {
-    --tint: var(--operator-4);
-  }
-  [data-series="5"] {
-    --tint: var(--operator-5);
-  }
-  [data-series="6"] {
-    --tint: var(--operator-6);
-  }
-  [data-series="7"] {
-    --tint: var(--operator-7);
   }
 </style>

@@ -23,12 +23,13 @@
   let confirmed = $state(false);
 
   const money = (gwei: string): string => amountIn(reply.network, gwei);
+  const opens = (url: string): string => t("deposit.openLaunchpad", { host: new URL(url).host });
   const at = (ms: number): string => when(ms, app.node.nowMs);
   const send = (progress: DepositProgress): void => void announce.ask({ cluster: cluster.id, progress });
 </script>
 
-<Card title={t("deposit.make")}>
-  <div class="stack gap-4">
+<Card>
+  <div class="stack">
     {#if words.others.length > 0}
       <div role="alert">
         {#each words.others as { name, word } (word.seat)}
@@ -47,12 +48,12 @@
     {:else if words.mine !== null}
       {#if step.kind === "rest" && reply.top_up !== null}
         <p>{t("deposit.topUp", { amount: money(step.missing) })}</p>
-        <WebLink url={reply.top_up} label={t("deposit.openLaunchpad")} />
+        <WebLink url={reply.top_up} label={opens(reply.top_up)} />
         <p class="muted">{t("deposit.otherTool", { amount: money(step.amount) })}</p>
       {:else}
         <p>{t("deposit.makeText")}</p>
         {#if step.kind === "first" && reply.launchpad === null}<p>{t("deposit.noLaunchpad")}</p>{/if}
-        {#if step.kind === "first" && reply.launchpad !== null}<WebLink url={reply.launchpad} label={t("deposit.openLaunchpad")} />{/if}
+        {#if step.kind === "first" && reply.launchpad !== null}<WebLink url={reply.launchpad} label={opens(reply.launchpad)} />{/if}
       {/if}
       {#if hasOthers(step, file)}<p>{t("deposit.fileOthers")}</p>{/if}
       <p><span class="number">{file.path}</span> <ShowFile path={file.path} /></p>

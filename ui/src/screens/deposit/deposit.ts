@@ -1,4 +1,4 @@
-import type { ClusterView, DepositDetail, DepositFile, DepositStep, DepositView, DepositWord, OperatorStatus } from "$api";
+import type { BackupCheck, ClusterView, DepositDetail, DepositFile, DepositStep, DepositView, DepositWord, OperatorStatus } from "$api";
 
 import { t } from "../../lib/messages";
 import { operatorName, operatorTitle } from "../../model/words";
@@ -37,6 +37,16 @@ export function hasOthers(step: DepositStep, { deposits }: Pick<DepositFile, "de
 /** Whether an operator is known to have the same cluster. */
 export function isSame(seat: OperatorStatus): boolean {
   return seat.me || seat.lock === "proven" || seat.lock === "confirmed";
+}
+
+/** Backup of another operator. A node of an earlier version does not ask for them. */
+export function backupOf({ backup = "tested" }: Partial<Pick<OperatorStatus, "backup">>): BackupCheck {
+  return backup;
+}
+
+/** Whether a deposit need not wait for the backup of another operator. */
+export function hasBackup(seat: OperatorStatus): boolean {
+  return seat.me || ["tested", "confirmed"].includes(backupOf(seat));
 }
 
 /** State of an operator's cluster lock and key share, with the next step. */

@@ -1,79 +1,70 @@
 <script lang="ts">
-  import type { Dependency } from "$api";
+  import type { ClusterView, Dependency } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Head from "../../components/Head.svelte";
-  import Skeleton from "../../components/Skeleton.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { operatorsToAsk, questionFor } from "../../model/diversity";
   import { Query } from "../../model/query.svelte";
   import { operatorName } from "../../model/words";
-  import NotRunning from "../cluster/NotRunning.svelte";
-  import FailureTabs from "./FailureTabs.svelte";
   import PartDialog from "./PartDialog.svelte";
   import Parts from "./Parts.svelte";
 
   /** Clients, providers and connections that the operators share, and the effect if one fails. */
-  let { cluster: asked }: { cluster: string | null } = $props();
+  let { cluster }: { cluster: ClusterView } = $props();
   const app = useApp();
-  const cluster = $derived(app.node.chosen(asked));
-  const id = $derived(cluster?.id ?? null);
+  const id = $derived(cluster.id);
 
   // The view has the verdict. Only the history shows who goes offline together.
   const history = new Query(app.backend, "diversity");
   $effect(() => {
-    if (id !== null && !app.node.stale) void history.ask({ cluster: id, what_if: null });
+    if (!app.node.stale) void history.ask({ cluster: id, what_if: null });
   });
   const together = $derived(history.latest?.together ?? []);
-  const silent = $derived(cluster === null ? [] : operatorsToAsk(cluster));
+  const silent = $derived(operatorsToAsk(cluster));
 
   let chosen = $state.raw<{ operator: number; on: Dependency } | null>(null);
-  const seat = $derived(cluster?.seats.find(({ number }) => number === chosen?.operator));
+  const seat = $derived(cluster.seats.find(({ number }) => number === chosen?.operator));
 </script>
 
-<Head title={t("nav.diversity")} sentence={cluster?.diversity.sentence} more={cluster?.diversity.summary ?? null} />
-<FailureTabs shown="diversity" cluster={asked} />
-{#if cluster === null}
-  {#if app.node.opening}<Skeleton rows={4} />{:else if app.node.isAwaited(asked)}<NotRunning />{:else}<p>{t("manage.none")} <a href={href({ name: "home" })}>{t("notFound.home")}</a></p>{/if}
-{:else}
-  <div class="stack gap-4">
-    {#if cluster.diversity.change !== null}
-      <Card title={t("diversity.change")}><p>{cluster.diversity.change.sentence}</p></Card>
-    {/if}
-    {#if together.length > 0}
-      <Card title={t("diversity.together")}>
-        <ul class="stack">
-          {#each together as { operators, sentence } (operators.join())}<li>{sentence}</li>{/each}
-        </ul>
-      </Card>
-    {/if}
-    <Card title={t("diversity.parts")}>
+<Head title={t("nav.diversity")} sentence={cluster.diversity.sentence} more={cluster.diversity.summary} />
+<div class="stack gap-4">
+  {#if cluster.diversity.change !== null}
+    <Card title={t("diversity.change")}><p>{cluster.diversity.change.sentence}</p></Card>
+  {/if}
+  {#if together.length > 0}
+    <Card title={t("diversity.together")}>
+      <ul class="stack">
+        {#each together as { operators, sentence } (operators.join())}<li>{sentence}</li>{/each}
+      </ul>
+    </Card>
+  {/if}
+  <Card title={t("diversity.parts")}>
+    <div class="stack">
+      <p>{t("diversity.partsText")}</p>
+      <Parts {cluster} onchoose={(operator, on) => (chosen = { operator, on })} />
+      <p><a href={href({ name: "settings", tab: "privacy" })}>{t("disclosure.title")}</a></p>
+    </div>
+  </Card>
+  {#if silent.length > 0}
+    <Card title={t("diversity.askTitle")}>
       <div class="stack">
-        <p>{t("diversity.partsText")}</p>
-        <Parts {cluster} onchoose={(operator, on) => (chosen = { operator, on })} />
-        <p><a href={href({ name: "settings", tab: "privacy" })}>{t("disclosure.title")}</a></p>
+        <p>{t("diversity.askText")}</p>
+        <div class="buttons">
+          {#each silent as one (one.number)}
+            {@const name = operatorName(one)}
+            <Button small onclick={() => void app.copy(questionFor(cluster, one), t("diversity.asked", { name }))}>
+              {t("diversity.ask", { name })}
+            </Button>
+          {/each}
+        </div>
       </div>
     </Card>
-    {#if silent.length > 0}
-      <Card title={t("diversity.askTitle")}>
-        <div class="stack">
-          <p>{t("diversity.askText")}</p>
-          <div class="buttons">
-            {#each silent as one (one.number)}
-              {@const name = operatorName(one)}
-              <Button small onclick={() => void app.copy(questionFor(cluster, one), t("diversity.asked", { name }))}>
-                {t("diversity.ask", { name })}
-              </Button>
-            {/each}
-          </div>
-        </div>
-      </Card>
-    {/if}
-  </div>
-  {#if chosen !== null && seat !== undefined}
-    <PartDialog {cluster} {seat} on={chosen.on} onclose={() => (chosen = null)} />
   {/if}
+</div>
+{#if chosen !== null && seat !== undefined}
+  <PartDialog {cluster} {seat} on={chosen.on} onclose={() => (chosen = null)} />
 {/if}

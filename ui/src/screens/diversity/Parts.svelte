@@ -59,7 +59,7 @@
 </Table>
 
 <style>
-  /* Narrow, so that four operators fit into a window of the usual size. */
+  /* Narrow, so that seven operators fit into a window of the usual size. */
   .part {
     display: grid;
     gap: var(--space-1);
@@ -67,6 +67,10 @@
   }
   td {
     padding: var(--space-1) 0;
-    white-space: nowrap;
+  }
+  td :global(button.small) {
+    gap: var(--space-1);
+    padding-inline: var(--space-1);
+    text-align: start;
   }
 </style>

@@ -26,8 +26,8 @@
   const CELL = 30;
   const ROW = 40;
   const HEAD = 44;
-  /** Width of an epoch label. */
-  const LABEL = 118;
+  /** Width of a label with the time. */
+  const LABEL = 70;
   const TALLEST = 10 * ROW + HEAD;
 
   let view = $state<HTMLElement>();
@@ -52,10 +52,10 @@
   const shownColumns = $derived(withActive(across, active.column));
   const shownRows = $derived(withActive(down, active.row));
   const labels = $derived.by(() => {
-    const list: { at: number; epoch: string }[] = [];
-    columns.forEach(({ epoch, opens }, index) => {
+    const list: { at: number; dueMs: number }[] = [];
+    columns.forEach(({ dueMs, opens }, index) => {
       const last = list.at(-1);
-      if (opens && (last === undefined || (index - last.at) * CELL >= LABEL)) list.push({ at: index, epoch });
+      if (opens && (last === undefined || (index - last.at) * CELL >= LABEL)) list.push({ at: index, dueMs });
     });
     return list;
   });
@@ -180,8 +180,8 @@
     {onscroll}
   >
     <div class="axis" aria-hidden="true" style:width="{columns.length * CELL}px" style:height="{HEAD}px">
-      {#each shownLabels as { at, epoch } (at)}
-        <span style:transform="translateX({at * CELL}px)">{t("timeline.epoch", { epoch: grouped(epoch) })}</span>
+      {#each shownLabels as { at, dueMs } (at)}
+        <span style:transform="translateX({at * CELL}px)">{atClock(dueMs)}</span>
       {/each}
     </div>
     <!-- svelte-ignore a11y_interactive_supports_focus -->

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import type { ClusterView } from "$api";
   import { SvelteSet } from "svelte/reactivity";
 
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -6,30 +7,27 @@
   import Skeleton from "../../components/Skeleton.svelte";
   import SubmitButton from "../../components/SubmitButton.svelte";
   import { count, t } from "../../lib/messages";
-  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import NotRunning from "../cluster/NotRunning.svelte";
   import Choice from "./Choice.svelte";
   import ConfirmExit from "./ConfirmExit.svelte";
   import ExitEffects from "./ExitEffects.svelte";
   import { isOpen, summary } from "./exit";
 
   /** Voluntary exits: this operator signs them here, and sees the signatures of the others. */
-  let { cluster: asked }: { cluster: string | null } = $props();
+  let { cluster }: { cluster: ClusterView } = $props();
   /** Time between two updates from the node. */
   const REFRESH_MS = 2_000;
   const app = useApp();
   const { node } = app;
-  const cluster = $derived(node.chosen(asked));
-  const id = $derived(cluster?.id ?? null);
+  const id = $derived(cluster.id);
   const facts = new Query(app.backend, "cluster");
 
   function ask(): void {
     void facts.ask({ cluster: id });
   }
   $effect(() => {
-    if (node.stale || id === null) return undefined;
+    if (node.stale) return undefined;
     ask();
     return app.clock.every(REFRESH_MS, () => {
       // No new request while one is loading. An error stays on the screen.
@@ -43,7 +41,7 @@
   let deciding = $state.raw<readonly string[] | null>(null);
   let agreed = $state(0);
   const validators = $derived(facts.latest?.validators ?? []);
-  const seats = $derived(cluster?.seats ?? []);
+  const seats = $derived(cluster.seats);
   const open = $derived(validators.filter((one) => isOpen(one, seats)));
   const chosen = $derived(open.filter(({ pubkey }) => ticked.has(pubkey)));
   const missing = $derived(open.length === 0 ? t("exit.noneOpen") : chosen.length === 0 ? t("exit.needsChoice") : null);
@@ -68,14 +66,12 @@
 <Head title={t("exit.title")} sentence={facts.latest === null ? undefined : summary(validators, seats)} />
 <div class="stack gap-4">
   <ErrorCard error={facts.error} onretry={ask} />
-  {#if cluster === null}
-    {#if node.isAwaited(asked)}<NotRunning />{:else if node.view !== null}<p>{t("manage.none")} <a href={href({ name: "home" })}>{t("notFound.home")}</a></p>{/if}
-  {:else if facts.latest === null}
+  {#if facts.latest === null}
     {#if facts.error === null}<Skeleton rows={4} />{/if}
   {:else}
     <Choice {validators} {cluster} {ticked} />
     <ExitEffects {validators} {cluster} />
-    <div class="stack gap-2">
+    <div class="stack gap-2 sticks">
       <div role="status">{#if agreed > 0}<p><strong>{count("exit.agreed", agreed)}</strong></p>{/if}</div>
       <SubmitButton busy={false} {missing} next={count("exit.chosen", chosen.length)} onclick={begin}>{t("exit.begin")}</SubmitButton>
     </div>

@@ -3,17 +3,19 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import { names } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
   import { changedCluster } from "../../model/key-shares";
+  import { nameIn } from "./words";
 
   /** Change of an existing cluster: its effect, and what follows the ceremony. */
   let { change, forming, model }: { change: ClusterChangeView; forming: Forming; model: FormingModel } = $props();
   const app = useApp();
   const formed = $derived(forming.formed);
-  const leaving = $derived(change.leaving.join(", "));
+  const leaving = $derived(names(change.leaving.map((number) => nameIn(app.node.cluster(change.cluster), number))));
   const own = $derived(app.node.view?.clusters ?? []);
 
   async function close(): Promise<void> {
@@ -23,16 +25,16 @@
 </script>
 
 {#if formed === null}
-  <Card title={t("keyChange.title")}>
-    <div class="stack">
-      {#if change.effect.length > 0}<p><strong>{change.effect.join(" ")}</strong></p>
-      {:else if change.leaving.length > 0}<p>{count("keyChange.leaving", change.leaving.length, { numbers: leaving })}</p>{/if}
-      <p>{change.is_newcomer ? t("keyChange.newcomer") : t("keyChange.continues")}</p>
-      {#if change.shares_to_destroy > 0}<p>{count("keyChange.destroy", change.shares_to_destroy)}</p>{/if}
-    </div>
-  </Card>
+  <div>
+    {#if change.leaving.length > 0}<p><strong>{count("keyChange.leaving", change.leaving.length, { names: leaving })}</strong></p>{/if}
+    <p>
+      {change.effect.join(" ")}
+      {change.is_newcomer ? t("keyChange.newcomer") : t("keyChange.continues")}
+      {#if change.shares_to_destroy > 0}{count("keyChange.destroy", change.shares_to_destroy)}{/if}
+    </p>
+  </div>
 {:else}
-  <Card title={t("keyChange.formed")}>
+  <Card>
     <div class="stack">
       <p role="status">{change.is_newcomer && formed.restart_needed ? t("imported.restart") : t("keyChange.switches")}</p>
       <p>{t("keyChange.backup")} <a href={href({ name: "keys", cluster: changedCluster(change.cluster, formed.cluster, own) })}>{t("formed.backupGo")}</a></p>
@@ -43,6 +45,6 @@
 
 <style>
   p {
-    max-width: 46rem;
+    max-width: none;
   }
 </style>

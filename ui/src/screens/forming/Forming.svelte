@@ -1,6 +1,6 @@
 <script lang="ts">
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
@@ -60,12 +60,12 @@
 {:else}
   {#if step !== null}<StepRow current={step} />{/if}
   <Head title={forming.plan.name === "" ? t("forming.title") : forming.plan.name} sentence={change !== null && forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)} />
-  <div class="stack gap-5">
+  <div class="stack gap-4">
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}
     {#if change !== null}<ChangeFacts {change} {forming} {model} />{/if}
     <ErrorCard error={model.refreshError} />
     <ErrorCard error={model.error} />
-    {#if reach !== null && (forming.stage === "inviting" || needsObol || isUnreached)}<Reach {forming} {model} />{/if}
+    {#if reach !== null && (forming.stage === "inviting" || needsObol)}<Reach {forming} {model} />{/if}
     {#if forming.stage === "agreeing"}
       <!-- A confirmation belongs to one plan. -->
       {#key forming.definition_hash}<ConfirmWords {forming} {model} />{/key}
@@ -80,16 +80,17 @@
     {:else if forming.stage === "formed" && change === null}
       <Formed {forming} {model} />
     {/if}
+    {#if reach !== null && isUnreached && !needsObol}<Reach {forming} {model} />{/if}
     {#if knowsSeats && forming.stage !== "formed" && forming.stage !== "refused" && forming.stage !== "defining"}
-      <Seats {forming} {model} />
+      <Seats {forming} {model} changed={app.node.cluster(change?.cluster ?? "")} />
     {/if}
     {#if forming.stage !== "agreeing" && forming.stage !== "formed" && forming.stage !== "defining"}
-      <Card title={t("forming.plan")}><PlanFacts plan={forming.plan} isChange={(forming.change ?? null) !== null} /></Card>
+      <Disclosure title={t("forming.plan")}><PlanFacts plan={forming.plan} isChange={change !== null} /></Disclosure>
     {/if}
     {#if forming.stage !== "formed"}
       <div>
         <Button onclick={() => { leaving = true; }}>
-          {forming.stage === "ceremony" ? t("forming.stopCeremony") : isOrganizer(forming) ? t("forming.giveUp") : t("forming.leaveSeat")}
+          {forming.stage === "ceremony" ? t("forming.stopCeremony") : !isOrganizer(forming) ? t("forming.leaveSeat") : change === null ? t("forming.giveUp") : t("forming.cancelChange")}
         </Button>
       </div>
     {/if}

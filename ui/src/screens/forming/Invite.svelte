@@ -10,13 +10,16 @@
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
   import QrCode from "./QrCode.svelte";
+  import { numberOf } from "./words";
 
   /** Invitation to a free seat, as a message, a QR code or a file. */
-  let { seat, link, cluster, model, onassign, onclose }: {
+  let { seat, link, cluster, stays, model, onassign, onclose }: {
     seat: FormingSeat;
     link: string;
     /** Name of the cluster. */
     cluster: string;
+    /** Whether it is for an operator who stays in a changed cluster. */
+    stays: boolean;
     model: FormingModel;
     /** Gives the seat to a node record instead. */
     onassign: () => void;
@@ -24,7 +27,8 @@
   } = $props();
   const app = useApp();
   const shell = app.backend.app;
-  const message = $derived(t("seats.message", { name: cluster, seat: seat.number, link }));
+  const message = $derived(t(stays ? "seats.changeMessage" : "seats.message", { name: cluster, link }));
+  const number = $derived(numberOf(seat));
   /** Result of the last button. A toast would be behind this dialog. */
   let result = $state("");
 
@@ -32,12 +36,12 @@
     result = await app.copy(text, note);
   }
   async function save(): Promise<void> {
-    const path = (await shell?.choose({ what: "new_file", name: t("seats.fileName", { seat: seat.number }) })) ?? null;
+    const path = (await shell?.choose({ what: "new_file", name: t("seats.fileName", { seat: number }) })) ?? null;
     if (path !== null && (await model.act("save_invite", { seat: seat.number, path }))) result = t("seats.saved", { path });
   }
 </script>
 
-<Dialog title={t("invite.title", { seat: seat.number })} {onclose}>
+<Dialog title={t("invite.title", { seat: number })} {onclose}>
   <div class="stack gap-4">
     <p>{t("seats.linkText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}</p>
     <p class="message">{message}</p>
@@ -52,7 +56,7 @@
     </div>
     <p role="status">{result}</p>
     <ErrorCard error={model.error} />
-    {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: seat.number })} />{/if}
+    {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: number })} />{/if}
     <Disclosure title={t("invite.more")}>
       <p>{t("invite.renewText")}</p>
       <div><Button disabled={model.busy} onclick={() => void model.act("reopen_seat", { seat: seat.number })}>{t("seats.renew")}</Button></div>

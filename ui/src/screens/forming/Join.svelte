@@ -1,4 +1,5 @@
 <script lang="ts">
+  import type { ReadChangeRequest } from "$api";
   import { untrack } from "svelte";
 
   import Card from "../../components/Card.svelte";
@@ -6,33 +7,43 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
   import TextField from "../../components/TextField.svelte";
-  import { howLong } from "../../lib/format";
-  import { t } from "../../lib/messages";
+  import { howLong, names } from "../../lib/format";
+  import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { isChange, isNewcomer } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import StepRow from "../cluster/StepRow.svelte";
-  import Explain from "../glossary/Explain.svelte";
   import Busy from "./Busy.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
   import { mayInvite } from "./plan";
   import PlanFacts from "./PlanFacts.svelte";
   import Requirements from "./Requirements.svelte";
+  import { nameIn } from "./words";
 
-  /** Invitation to a cluster: shows the plan, then takes the seat. */
-  let { link }: { link: string | null } = $props();
+  /** Invitation to a cluster: shows the plan, then takes the seat. `request`: another operator of a cluster has sent it to this node. */
+  let { link, request }: { link: string | null; request?: ReadChangeRequest } = $props();
   const app = useApp();
   const model = app.newCluster.open();
   const preview = new Query(app.backend, "read_invite");
+  const sent = new Query(app.backend, "read_change");
   const own = new OwnSeatInput(app);
 
   // Kept while the user looks at another page, such as the one about beacon nodes.
-  let text = $state(untrack(() => link ?? app.invitation));
-  $effect(() => { app.invitation = text; });
+  let text = $state(untrack(() => (request === undefined ? (link ?? app.invitation) : "")));
+  $effect(() => {
+    if (request === undefined) app.invitation = text;
+  });
+  $effect(() => {
+    if (app.node.connected) untrack(() => request !== undefined && void sent.ask(request));
+  });
   let file = $state("");
-  const invite = $derived(preview.answer.kind === "done" ? preview.answer.reply : null);
+  const invite = $derived(sent.latest ?? (preview.answer.kind === "done" && text.trim() !== "" ? preview.answer.reply : null));
+  const changed = $derived(app.node.cluster(invite?.change ?? ""));
+  // The name in a link can be any. The sender of a request is known by the key of their node.
+  const organizer = $derived(request === undefined ? (invite?.organiser ?? "") : nameIn(changed, request.operator));
+  const { leaving = [] }: { leaving?: number[] } = $derived(invite ?? {});
   const isNew = $derived(invite !== null && isNewcomer(invite, app.node.view?.clusters ?? []));
 
   // A text that looks like an invitation is read at once. That creates nothing and sends nothing to the others. After a click on a link,
@@ -72,64 +83,51 @@
   }
 </script>
 
-{#if model.unfinished === null}<StepRow current="invite" />{/if}
-<Head title={t("join.title")} sentence={t("join.sentence")} />
+{#if model.unfinished === null && changed === null}<StepRow current="invite" />{/if}
+<Head title={request === undefined ? t("join.title") : t("keyChange.title")} sentence={changed === null ? t("requirements.all") : t("changeKeys.more")} />
 {#if model.unfinished !== null}
   <Busy name={model.unfinished.plan.name} />
 {:else}
-  <div class="stack gap-5">
-    <Card title={t("join.invitation")}>
-      <div class="stack">
-        <TextField mono label={t("join.link")} hint={t("join.linkHint")} bind:value={text} />
+  <div class="columns">
+    <div class="stack">
+      {#if request === undefined}<TextField mono label={t("join.link")} hint={invite === null ? t("join.linkHint") : null} bind:value={text} />{/if}
+      <ErrorCard error={sent.error ?? preview.error} />
+      {#if invite !== null}
+        <Card title={isNew ? t("join.preview", { organizer, name: invite.plan.name }) : t("verdict.change", { name: organizer })}>
+          <div class="stack">
+            {#if leaving.length > 0}<p><strong>{count("keyChange.leaving", leaving.length, { names: names(leaving.map((number) => nameIn(changed, number))) })}</strong></p>{/if}
+            {#if isChange(invite) && isNew}<p><strong>{t("keyChange.invited")}</strong></p>{/if}
+            <PlanFacts plan={invite.plan} isChange={isChange(invite)} />
+            <p class="small muted">
+              {t("join.valid", { left: howLong(invite.expires_ms - app.clock.now()) })}
+              {#if (invite.relay_learns ?? null) !== null}{t("reach.invitedByRelay")} {invite.relay_learns}{/if}
+            </p>
+          </div>
+        </Card>
+      {:else if request === undefined}
+        {#if preview.error === null && text.trim() !== "" && !mayInvite(text)}<p role="status">{t("join.foreign")}</p>{/if}
         <TextField mono choose={{ what: "file" }} label={t("join.file")} hint={t("join.fileHint")} bind:value={file} />
-        {#if preview.error !== null}
-          <ErrorCard error={preview.error} />
-        {:else if text.trim() !== "" && !mayInvite(text)}
-          <p role="status">{t("join.foreign")}</p>
-        {/if}
-      </div>
-    </Card>
-    {#if invite === null}
-      <p class="small">{t("join.other")} <a href={href({ name: "definition" })}>{t("definition.title")}</a></p>
-    {/if}
-    {#if invite !== null && text.trim() !== ""}
-      <Card title={t("join.preview", { organizer: invite.organiser, name: invite.plan.name })}>
-        <div class="stack">
-          {#if isChange(invite)}<p><strong>{t("keyChange.invited")}</strong></p>{/if}
-          <PlanFacts plan={invite.plan} />
-          <Explain terms={["cluster", "operator", "validator", "withdrawalAddress"]} />
-          <p class="muted">
-            {t("join.seat", { seat: invite.seat, operators: invite.plan.operators, left: howLong(Math.max(0, invite.expires_ms - app.clock.now())) })}
-          </p>
-          {#if (invite.relay_learns ?? null) !== null}<p class="muted">{t("reach.invitedByRelay")} {invite.relay_learns}</p>{/if}
-          {#if invite.obstacle !== null}
-            <p role="alert"><strong>{t("join.obstacle", { obstacle: invite.obstacle })}</strong></p>
-          {/if}
-        </div>
-      </Card>
-      {#if invite.obstacle === null}
-        <Requirements />
+        <p class="small">{t("join.other")} <a href={href({ name: "definition" })}>{t("definition.title")}</a></p>
+      {/if}
+    </div>
+    <div class="stack">
+      {#if invite !== null && invite.obstacle !== null}
+        <p role="alert"><strong>{t("join.obstacle", { obstacle: invite.obstacle })}</strong></p>
+      {:else if invite !== null}
+        {#if isNew}<Requirements network={invite.plan.network} />{/if}
         <ConfirmForm
-          title={t("plan.you")}
-          statement={t("join.statement", { organizer: invite.organiser })}
+          statement={t(request === undefined ? "join.statement" : "join.talked", { organizer })}
           missing={own.missing}
-          unconfirmed={t("join.needsConfirmation")}
-          next={t("join.next", { organizer: invite.organiser })}
+          next={t(isNew ? "join.next" : "changeKeys.words", { organizer })}
           busy={model.busy}
           error={model.error}
-          act={t("join.take")}
+          act={isNew ? t("join.take") : t("join.takePart")}
           onact={() => void take()}
         >
           <OwnSeat {own} />
-          {#if isNew}<p class="muted">{own.announcement}</p>{/if}
+          {#if isNew}<p class="small muted">{own.announcement}</p>{/if}
         </ConfirmForm>
       {/if}
-    {/if}
+    </div>
   </div>
 {/if}
-
-<style>
-  p {
-    max-width: 46rem;
-  }
-</style>

@@ -4,12 +4,14 @@
   import Button from "../../components/Button.svelte";
   import Dialog from "../../components/Dialog.svelte";
   import { t } from "../../lib/messages";
+  import { changeIn } from "../../model/key-shares";
   import { isOrganizer } from "./words";
 
   /** Confirmation with the consequences of leaving. */
   let { forming, busy, onclose, onleave }: { forming: Forming; busy: boolean; onclose: () => void; onleave: () => void } = $props();
   const words = $derived(
     forming.stage === "ceremony" ? { title: t("leave.ceremony"), text: t("leave.ceremonyText"), act: t("leave.stop") }
+    : changeIn(forming) !== null && isOrganizer(forming) ? { title: t("leave.change"), text: t("leave.changeText"), act: t("leave.endChange") }
     : isOrganizer(forming) ? { title: t("leave.organizer"), text: t("leave.organizerText"), act: t("leave.giveUp") }
     : { title: t("leave.participant"), text: t("leave.participantText"), act: t("leave.leave") },
   );

@@ -12,7 +12,6 @@
   import { stakesIn } from "../../model/currency";
   import { keepDraft } from "../../model/draft.svelte";
   import StepRow from "../cluster/StepRow.svelte";
-  import Explain from "../glossary/Explain.svelte";
   import RealMoney from "../RealMoney.svelte";
   import Busy from "./Busy.svelte";
   import NetworkChoice from "./NetworkChoice.svelte";
@@ -26,7 +25,7 @@
   const model = app.newCluster.open();
   const own = new OwnSeatInput(app);
 
-  const followed = $derived(app.node.view?.network?.name ?? null);
+  const followed = $derived([app.node.view?.network?.name].find((known) => known !== undefined && own.canPlan(known)) ?? null);
   const SIZES = ["3", "4", "5", "6", "7", "10"] as const;
 
   let name = $state("");
@@ -80,13 +79,13 @@
 </script>
 
 {#if model.unfinished === null}<StepRow current="plan" />{/if}
-<Head title={t("plan.title")} sentence={t("plan.sentence")} />
+<Head title={t("plan.title")} sentence={t("requirements.all")} />
 {#if model.unfinished !== null}
   <Busy name={model.unfinished.plan.name} />
 {:else}
   <Form>
-    <div class="stack gap-5">
-      <Explain terms={["cluster", "operator", "validator", "withdrawalAddress", "feeRecipient"]} />
+    <Requirements {network} />
+    <div class="columns">
       <Card title={t("plan.what")}>
         <div class="stack">
           <TextField label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
@@ -119,29 +118,24 @@
       </Card>
       <Card title={t("plan.money")}>
         <div class="stack">
-          <p>{t("plan.moneyText")}</p>
           <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={withdrawal} />
           <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={again} />
           <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
+          <p class="small muted">{t("plan.moneyText")}</p>
         </div>
       </Card>
-      <Requirements />
       <Card title={t("plan.you")}>
         <div class="stack">
           <OwnSeat {own} />
           <p class="muted">{own.announcement}</p>
         </div>
       </Card>
+    </div>
+    <div class="stack gap-2 sticks">
       <ErrorCard error={model.error} />
-      <SubmitButton
-        kind="first"
-        announced
-        busy={model.busy}
-        {missing}
-        next={t("plan.next")}
-        working={t("form.openingKeyShares")}
-        onclick={() => void plan()}>{t("plan.make")}</SubmitButton
-      >
+      <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("plan.next")} working={t("form.openingKeyShares")} onclick={() => void plan()}>
+        {t("plan.make")}
+      </SubmitButton>
     </div>
   </Form>
 {/if}

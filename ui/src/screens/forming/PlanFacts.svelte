@@ -4,7 +4,7 @@
   import Copy from "../../components/Copy.svelte";
   import Facts from "../../components/Facts.svelte";
   import { count, t } from "../../lib/messages";
-  import { stakesIn } from "../../model/currency";
+  import { amountIn, stakesIn } from "../../model/currency";
   import RealMoney from "../RealMoney.svelte";
   import { needed, severalAddresses } from "./plan";
 
@@ -14,19 +14,19 @@
   const online = $derived(Math.max(plan.threshold, needed(plan.operators)));
   const several = $derived(severalAddresses(plan));
   const stakes = $derived(stakesIn(plan.network));
+  const total = $derived(amountIn(plan.network, String(32_000_000_000n * BigInt(plan.validators))));
   const facts = $derived([
     { term: t("plan.network"), value: plan.real_money ? t("forming.realMoney", { network: plan.network }) : t("forming.testMoney", { network: plan.network }) },
-    { term: t("forming.validators"), value: count("validators", plan.validators) },
-    { term: t("forming.stake"), value: plan.compounding ? t("plan.compounds", stakes) : stakes.least },
-    ...(several.length > 0 ? [] : [{ term: t("forming.withdrawal"), value: plan.withdrawal_address, mono: true, copy: plan.withdrawal_address }]),
+    { term: t("forming.stake"), value: t(isChange ? "forming.staked" : "forming.stakeText", { validators: count("validators", plan.validators), each: plan.compounding ? t("plan.compounds", stakes) : stakes.least, total }) },
+    ...(several.length > 0 ? [] : [{ term: t("forming.owner"), gloss: t("gloss.withdrawalAddress"), value: plan.withdrawal_address, mono: true, copy: plan.withdrawal_address }]),
     // A change keeps the fee recipient in force, which may not be that of its lock.
-    ...(isChange ? [] : [{ term: t("forming.feeRecipient"), value: plan.fee_recipient, mono: true, copy: plan.fee_recipient }]),
+    ...(isChange ? [] : [{ term: t("forming.feeRecipient"), gloss: t("gloss.feeRecipient"), value: plan.fee_recipient, mono: true, copy: plan.fee_recipient }]),
   ]);
 </script>
 
-<div class="stack gap-4">
+<div class="stack">
   <RealMoney test={!plan.real_money} />
-  <p class="sentence">
+  <p>
     {t("forming.planSentence", { needed: online, operators: plan.operators, away: count("forming.mayBeOffline", plan.operators - online) })}
     {#if plan.threshold < online}{t("forming.planKey", { threshold: plan.threshold })}{/if}
   </p>
@@ -46,10 +46,6 @@
 </div>
 
 <style>
-  .sentence {
-    font-size: var(--size-3);
-    max-width: 46rem;
-  }
   .warning {
     max-width: 46rem;
     padding: var(--space-3) var(--space-4);

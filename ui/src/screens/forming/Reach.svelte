@@ -23,7 +23,7 @@
   }
 </script>
 
-<Card title={t("reach.title")}>
+<Card>
   <div class="stack">
     <p role="status"><strong>{reach.found}</strong></p>
     {#if reach.remedy !== null}<p>{reach.remedy}</p>{/if}

@@ -1,70 +1,35 @@
 <script lang="ts">
-  import Check from "@lucide/svelte/icons/check";
-  import Circle from "@lucide/svelte/icons/circle";
-
-  import Card from "../../components/Card.svelte";
+  import Notice from "../../components/Notice.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
 
-  /** Requirements of an operator, shown before they take a seat: a computer that stays on, and a beacon node. */
+  /** Requirements that this computer does not meet for a cluster of a network, shown before anyone takes a seat. */
+  let { network }: { network?: string } = $props();
   const { node } = useApp();
-  const beacons = $derived(node.stale ? [] : (node.view?.beacons ?? []));
-  const ready = $derived(beacons.some(({ state }) => state === "ready"));
-  const syncing = $derived(beacons.some(({ state }) => state === "syncing"));
-  const sleep = $derived(node.view?.checks.find(({ measured }) => measured.check === "sleep") ?? null);
-  const awake = $derived(!node.stale && sleep?.grade === "good");
+  const view = $derived(node.stale ? null : node.view);
+  const followed = $derived(view?.network?.name);
+  const isOther = $derived(followed !== undefined && network !== undefined && followed !== network);
+  const beacon = $derived.by(() => {
+    if (isOther) return t("requirements.otherNetwork", { followed: followed ?? "", network: network ?? "" });
+    if (view === null || view.beacons.some(({ state }) => state === "ready")) return null;
+    return view.beacons.some(({ state }) => state === "syncing") ? t("requirements.beaconSyncing") : t("requirements.noBeacon");
+  });
+  const sleep = $derived(view?.checks.find(({ measured, grade }) => measured.check === "sleep" && (grade === "amber" || grade === "red")));
 </script>
 
-<Card title={t("requirements.title")}>
-  <ul class="stack gap-4">
-    <li>
-      {@render mark(awake, sleep?.grade === "amber" || sleep?.grade === "red" ? t("setup.no") : t("unknown"))}
-      <div>
-        <strong>{t("requirements.computer")}</strong>
-        <p class="muted">{t("requirements.computerText")}</p>
-        {#if sleep?.grade === "amber" || sleep?.grade === "red"}
-          <p>{sleep.found} <a href={href({ name: "setup", step: "checks" })}>{t("requirements.checks")}</a></p>
-        {/if}
-      </div>
-    </li>
-    <li>
-      {@render mark(ready, t("setup.no"))}
-      <div>
-        <strong>{t("requirements.beacon")}</strong>
-        <p class="muted">{t("requirements.beaconText")}</p>
-        {#if ready}
-          <p>{t("requirements.hasBeacon")}</p>
-        {:else}
-          <p>
-            {syncing ? t("requirements.beaconSyncing") : t("requirements.noBeacon")}
-            <a href={href({ name: "setup", step: "beacon" })}>{t("requirements.setUp")}</a>
-          </p>
-        {/if}
-      </div>
-    </li>
-  </ul>
-</Card>
-
-{#snippet mark(met: boolean, otherwise: string)}
-  {#if met}<Check size={22} color="var(--ok)" aria-label={t("setup.yes")} />{:else}<Circle size={22} aria-label={otherwise} />{/if}
-{/snippet}
+{#if beacon !== null || sleep !== undefined}
+  <Notice tone="warning" announced={isOther}>
+    {#if beacon !== null}<p>{beacon} <a href={href({ name: "setup", step: "beacon" })}>{t("requirements.setUp")}</a></p>{/if}
+    {#if sleep !== undefined}<p>{sleep.found} <a href={href({ name: "setup", step: "checks" })}>{t("requirements.checks")}</a></p>{/if}
+  </Notice>
+{/if}
 
 <style>
-  li {
-    display: flex;
-    gap: var(--space-4);
-  }
-  li > :global(svg) {
-    flex: none;
-    margin-top: 0.1rem;
-  }
-  li > div {
-    display: grid;
-    gap: var(--space-1);
-    min-width: 0;
-  }
   p {
-    max-width: 46rem;
+    max-width: none;
+  }
+  a {
+    color: var(--text);
   }
 </style>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { Forming, FormingSeat } from "$api";
+  import type { ClusterView, Forming, FormingSeat } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -8,12 +8,14 @@
   import Tag from "../../components/Tag.svelte";
   import { t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
+  import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
   import Invite from "./Invite.svelte";
-  import { checkWord, isOrganizer, seatName, seatState } from "./words";
+  import { checkWord, isOrganizer, nameIn, numberOf, seatName, seatState } from "./words";
 
-  /** Seats with their operators and progress. The organizer assigns the free seats here. */
-  let { forming, model }: { forming: Forming; model: FormingModel } = $props();
+  /** Seats with their operators and progress. The organizer assigns the free seats here. `changed`: cluster of a change. */
+  let { forming, model, changed = null }: { forming: Forming; model: FormingModel; changed?: ClusterView | null } = $props();
+  const change = $derived(changeIn(forming));
   const mayFree = $derived(isOrganizer(forming) && forming.stage !== "ceremony");
   let inviting = $state<number | null>(null);
   let naming = $state<number | null>(null);
@@ -22,10 +24,15 @@
   const invited = $derived(forming.seats.find((seat) => seat.number === inviting));
   const leaver = $derived(mayFree ? forming.seats.find((seat) => seat.number === freeing && seat.taken) : undefined);
 
-  /** Before the waiting room only the version matters, because older ones do not support the words. */
-  function checksOf(seat: FormingSeat): FormingSeat["checks"] {
-    if (forming.stage === "gathering") return seat.checks;
-    return forming.stage === "inviting" ? seat.checks.filter((check) => check.kind === "version" && !check.good) : [];
+  /** Whether a seat belongs to an operator who stays in a changed cluster. */
+  function stays(seat: FormingSeat): boolean {
+    const number = numberOf(seat);
+    return typeof seat.operator === "number" && change?.leaving.includes(number) === false && number <= (changed?.seats.length ?? Infinity);
+  }
+
+  /** Failed checks. Before the waiting room only the version matters, because older ones do not support the words. */
+  function checksOf({ checks }: FormingSeat): FormingSeat["checks"] {
+    return checks.filter(({ good, kind }) => !good && (forming.stage === "gathering" || (forming.stage === "inviting" && kind === "version")));
   }
 
   /** Opens the invitation to a seat, or closes it. */
@@ -40,35 +47,29 @@
 </script>
 
 <Card title={t("seats.title")}>
-  <ul class="stack gap-4">
-    {#each forming.seats as seat (seat.number)}
-      {@const name = seatName(seat, forming.me)}
+  <ul class="stack">
+    {#each forming.seats.toSorted((one, other) => numberOf(one) - numberOf(other)) as seat (seat.number)}
+      {@const name = seat.taken || change === null ? seatName(seat, forming.me) : stays(seat) ? nameIn(changed, numberOf(seat)) : t("seats.newcomer")}
       {@const state = seatState(seat, forming.stage, seat.number === forming.me)}
-      <li>
+      <li class="stack gap-2">
         <div class="row">
-          <span class="number" aria-hidden="true">{seat.number}</span>
+          <span class="number" aria-hidden="true">{numberOf(seat)}</span>
           <h3>{name}</h3>
-          <Tag tone={state.tone}>{state.word}</Tag>
-          {#if seat.version !== ""}<span class="small muted">{seat.version.replace("/", " ")}</span>{/if}
+          <Tag tone={state.tone}>{!seat.taken && stays(seat) ? t("seats.asked") : state.word}</Tag>
           <!-- Nodes of earlier versions do not report it. -->
           {#if typeof seat.rtt_ms === "number"}<span class="small muted">{t("seats.latency", { ms: seat.rtt_ms })}</span>{/if}
+          <span class="end">
+            {#if seat.link !== null && stays(seat)}
+              <Button kind="quiet" small label="{t('invite.instead')}: {name}" onclick={() => { invite(seat.number); }}>{t("invite.instead")}</Button>
+            {:else if seat.link !== null}
+              <Button kind="first" small label={t("invite.openOf", { seat: numberOf(seat) })} onclick={() => { invite(seat.number); }}>{t("invite.open")}</Button>
+            {:else if mayFree && seat.number > 1 && seat.taken}
+              <Button kind="quiet" small label={t("seats.freeOf", { name })} onclick={() => { freeing = seat.number; }}>{t("seats.free")}</Button>
+            {/if}
+          </span>
         </div>
         {#if seat.named && forming.record === null}<p class="small muted">{t("seats.assigned")} <ShowFile folder path={forming.folder} /></p>{/if}
-        {#if checksOf(seat).length > 0}
-          <dl class="small">
-            {#each checksOf(seat) as check (check.kind)}
-              <div class:bad={!check.good}>
-                <dt>{check.good ? "✓" : "✗"} {checkWord(check.kind)}</dt>
-                <dd>{check.detail}</dd>
-              </div>
-            {/each}
-          </dl>
-        {/if}
-        {#if seat.link !== null}
-          <div><Button kind="first" small label={t("invite.openOf", { seat: seat.number })} onclick={() => { invite(seat.number); }}>{t("invite.open")}</Button></div>
-        {:else if mayFree && seat.number > 1 && seat.taken}
-          <div><Button small label={t("seats.freeOf", { name })} onclick={() => { freeing = seat.number; }}>{t("seats.free")}</Button></div>
-        {/if}
+        {#each checksOf(seat) as { kind, detail } (kind)}<p class="small"><strong>✗ {checkWord(kind)}:</strong> {detail}</p>{/each}
       </li>
     {/each}
   </ul>
@@ -78,6 +79,7 @@
     seat={invited}
     link={invited.link}
     cluster={forming.plan.name}
+    stays={stays(invited)}
     {model}
     onassign={() => { naming = inviting; invite(null); }}
     onclose={() => { invite(null); }}
@@ -101,15 +103,8 @@
 {/if}
 
 <style>
-  li {
-    display: grid;
-    gap: var(--space-2);
-    padding-bottom: var(--space-4);
-    border-bottom: 1px solid var(--border);
-  }
-  li:last-child {
-    padding-bottom: 0;
-    border-bottom: 0;
+  .end {
+    margin-inline-start: auto;
   }
   .number {
     display: grid;
@@ -120,23 +115,11 @@
     border-radius: 50%;
     font-weight: 600;
   }
-  h3 {
-    font-size: var(--size-3);
+  h3,
+  p {
     overflow-wrap: anywhere;
   }
-  dl {
-    display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(100%, 14rem), 1fr));
-    gap: var(--space-1) var(--space-4);
-  }
-  dt {
-    font-weight: 600;
-  }
-  dd {
-    color: var(--text-muted);
-    overflow-wrap: anywhere;
-  }
-  .bad dt {
+  strong {
     color: var(--bad);
   }
 </style>

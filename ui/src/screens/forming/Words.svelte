@@ -11,6 +11,7 @@
 
 <style>
   ol {
+    max-width: 40rem;
     display: grid;
     grid-template-columns: repeat(auto-fit, minmax(11rem, 1fr));
     gap: var(--space-2);

@@ -1,4 +1,4 @@
-import type { OwnSeat } from "$api";
+import type { OwnSeat, SettingsReply } from "$api";
 
 import { textIn } from "../../lib/input";
 import { t } from "../../lib/messages";
@@ -47,6 +47,12 @@ export class OwnSeatInput {
   get announcement(): string {
     const seen = this.#settings.latest?.operators_see ?? "";
     return seen === "" ? "" : `${seen} ${t("disclosure.turnOff")}`;
+  }
+
+  /** Whether a cluster can be planned for a network. Nodes of earlier versions do not tell. */
+  canPlan(network: string): boolean {
+    const { networks = [network] }: Partial<SettingsReply> = this.#settings.latest ?? {};
+    return networks.includes(network);
   }
 
   /** Missing input; `null` if it is complete. */

@@ -1,11 +1,23 @@
-import type { Forming, FormingSeat, Reachability, SeatCheckKind } from "$api";
+import type { ClusterView, Forming, FormingSeat, Reachability, SeatCheckKind } from "$api";
 
 import { t } from "../../lib/messages";
+import { operatorTitle } from "../../model/words";
+
+/** Name of an operator of a cluster that is changed. A newcomer does not have the cluster, and knows only numbers. */
+export function nameIn(cluster: ClusterView | null, number: number): string {
+  const seat = cluster?.seats.find((one) => one.number === number);
+  return seat === undefined ? t("seats.operator", { number }) : operatorTitle(seat);
+}
+
+/** Number that the operator on a seat has in the cluster. Nodes of earlier versions do not report it. */
+export function numberOf({ number, operator = null }: Pick<FormingSeat, "number"> & Partial<Pick<FormingSeat, "operator">>): number {
+  return operator ?? number;
+}
 
 /** Name of the operator on a seat. */
 export function seatName(seat: FormingSeat, me: number): string {
   if (!seat.taken) return t("seats.free.name");
-  const name = seat.nickname === "" ? t("seats.operator", { number: seat.number }) : seat.nickname;
+  const name = seat.nickname === "" ? t("seats.operator", { number: numberOf(seat) }) : seat.nickname;
   return seat.number === me ? t("seats.you", { name }) : name;
 }
 

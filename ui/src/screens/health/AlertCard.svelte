@@ -59,6 +59,8 @@
         return { to: href({ name: "charter", cluster }), label: t("alert.openCharter") };
       case "cluster":
         return cluster === null ? null : { to: href({ name: "cluster", cluster }), label: t("alert.openCluster") };
+      case "request":
+        return "seat" in alert.kind ? { to: href({ name: "request", cluster, operator: alert.kind.seat }), label: t("verdict.read") } : null;
       case "manage":
         return { to: href({ name: "manage", cluster }), label: t("alert.openManage") };
       case "beacons":

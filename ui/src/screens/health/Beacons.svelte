@@ -63,6 +63,8 @@
     display: inline-flex;
     align-items: center;
     gap: var(--space-2);
-    white-space: nowrap;
+  }
+  th {
+    overflow-wrap: anywhere;
   }
 </style>

@@ -55,7 +55,7 @@
     </div>
     <ErrorCard error={again.error} />
     <ul>
-      {#each checks as check, index (`${index} ${check.title}`)}
+      {#each checks.toSorted((one, other) => Number(one.grade === "good") - Number(other.grade === "good")) as check, index (`${index} ${check.title}`)}
         {@const grade = stale ? "unknown" : check.grade}
         <li>
           <span class={["grade", grade]}><Shape shape={shape(grade)} />{gradeWord(grade)}</span>

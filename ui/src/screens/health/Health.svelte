@@ -3,21 +3,16 @@
 
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
-  import Flame from "../../components/Flame.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
-  import { ago, howLong } from "../../lib/format";
   import { t } from "../../lib/messages";
-  import { alertId, alertTitle } from "../../model/alerts";
+  import { alertId, alertTitle, isOpen } from "../../model/alerts";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
   import { alertNote } from "../../model/share";
   import { alertKindWord } from "../../model/words";
-  import NotRunning from "../cluster/NotRunning.svelte";
   import AlertCard from "./AlertCard.svelte";
-  import Beacons from "./Beacons.svelte";
   import CauseQuestion from "./CauseQuestion.svelte";
-  import Checks from "./Checks.svelte";
   import PastAlerts from "./PastAlerts.svelte";
 
   let { cluster }: { cluster: string | null } = $props();
@@ -38,9 +33,6 @@
   const PAST = 50;
   const concerns = (of: string | null): boolean => cluster === null || of === null || of === cluster;
   const clusters = $derived(node.view?.clusters ?? []);
-  /** Whether the node starts and has not listed its beacon nodes yet. The view then looks as if there were none. */
-  const awaitsBeacons = $derived(node.view?.node.state.kind === "starting" && node.view.beacons.length === 0);
-  const checks = $derived((node.view?.checks ?? []).filter(({ measured }) => !awaitsBeacons || measured.check !== "beacon_node"));
   const current = $derived((node.view?.alerts ?? []).filter((alert) => concerns(alert.cluster)));
   const sign = $derived(node.view?.alerts.map(({ kind, since_ms }) => `${kind.code} ${since_ms}`).join() ?? null);
   function ask(): void {
@@ -60,37 +52,18 @@
     const isNew = ({ cause, resolved_ms }: Alert): boolean => cause === null && resolved_ms !== null && node.nowMs - resolved_ms < DAY_MS;
     return past.find(isTyped) ?? past.slice(0, 1).find(isNew) ?? null;
   });
-  const shown = $derived(cluster === null ? null : node.cluster(cluster));
-  const health = $derived(shown === null ? node.health : node.healthOf(shown));
-  const lastAlert = $derived.by(() => {
-    const last = past[0];
-    if (last === undefined || last.resolved_ms === null) return t("health.noAlerts");
-    return t("health.lastAlert", {
-      ago: ago(last.resolved_ms, node.nowMs),
-      long: howLong(last.resolved_ms - last.since_ms),
-    });
-  });
 </script>
 
-<Head title={t("nav.health")} />
+<Head title={t("nav.health")} sentence={current.some(isOpen) ? undefined : app.verdict(cluster).sentence} />
 <div class="stack gap-4">
-  <section class="verdict" aria-label={t("health.verdict")}>
-    <Flame flame={health.flame} size={48} />
-    <div>
-      <p class="sentence">{node.stale ? t("health.cannotSee") : health.sentence}</p>
-      {#if node.view !== null && node.stale}
-        <p class="muted">{t("notConnected.last", { ago: ago(node.view.at_ms, node.nowMs) })}</p>
-      {/if}
-    </div>
-  </section>
-
   <ErrorCard error={snoozed.error} />
   <ErrorCard error={muted.error} />
-  <Card title={t("health.current")}>
+  <section aria-labelledby="current">
+    <h2 id="current" class="aside">{t("health.current")}</h2>
     {#if node.view === null}
       <Skeleton />
     {:else if current.length === 0}
-      <p>{node.stale ? t("health.unknownNow") : t("health.quiet")} {lastAlert}</p>
+      <p>{node.stale ? t("health.unknownNow") : t("header.noAlerts")}</p>
     {:else}
       <ul class="stack">
         {#each current as alert (alertId(alert))}
@@ -108,17 +81,7 @@
         {/each}
       </ul>
     {/if}
-  </Card>
-
-  {#if node.view !== null}
-    {#if awaitsBeacons}
-      <NotRunning />
-    {:else}
-      <Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />
-    {/if}
-    <Checks {checks} stale={node.stale} />
-  {/if}
-
+  </section>
   <Card title={t("health.past")}>
     {#if answers.error !== null}
       <ErrorCard error={answers.error} onretry={ask} />
@@ -144,17 +107,3 @@
     {/if}
   </Card>
 </div>
-
-<style>
-  .verdict {
-    display: flex;
-    align-items: center;
-    gap: var(--space-4);
-    padding: var(--space-2) 0 var(--space-3);
-  }
-  .sentence {
-    font-family: var(--font-head);
-    font-size: var(--size-5);
-    line-height: 1.25;
-  }
-</style>

@@ -44,7 +44,6 @@
 
 <Card title={t("backup.title")}>
   <Form>
-    <p>{t("backup.text")}</p>
     <TextField mono choose={{ what: "new_file", name: t("backup.fileName") }} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={path} />
     <TextField kind="password" autocomplete="new-password" label={t("backup.passphrase")} hint={t("backup.passphraseHint")} bind:value={passphrase} />
     <TextField kind="password" autocomplete="new-password" label={t("backup.again")} bind:value={again} />
@@ -60,5 +59,6 @@
       {/if}
     </div>
     <SubmitButton kind="first" busy={made.busy} {missing} onclick={() => void write()}>{t("backup.write")}</SubmitButton>
+    <p class="small muted">{t("backup.text")}</p>
   </Form>
 </Card>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { OperatorStatus } from "$api";
+  import type { ClusterView, OperatorStatus } from "$api";
 
   import Card from "../../components/Card.svelte";
   import Copy from "../../components/Copy.svelte";
@@ -15,28 +15,26 @@
   import { charonCommand, hasLeaver, hasNewcomer, KEY_CHANGES, keyChangeWords, type KeyChange } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import { operatorName } from "../../model/words";
-  import NotRunning from "../cluster/NotRunning.svelte";
   import Busy from "../forming/Busy.svelte";
   import OwnSeat from "../forming/OwnSeat.svelte";
   import { OwnSeatInput } from "../forming/own-seat.svelte";
 
-  /** Plan of a change of who holds the key. */
-  let { cluster: asked }: { cluster: string | null } = $props();
+  /** Plan of a change of who holds the key. `asked`: number of the operator to replace. */
+  let { cluster, asked }: { cluster: ClusterView; asked: number | undefined } = $props();
   const app = useApp();
   const model = app.newCluster.open();
   const own = new OwnSeatInput(app);
   const facts = new Query(app.backend, "cluster");
-  const cluster = $derived(app.node.chosen(asked));
-  const id = $derived(cluster?.id ?? null);
+  const id = $derived(cluster.id);
   $effect(() => {
-    if (id !== null && !app.node.stale) void facts.ask({ cluster: id });
+    if (!app.node.stale) void facts.ask({ cluster: id });
   });
 
   let change = $state<KeyChange>("replace");
   let leaver = $state<number | null>(null);
-  const others = $derived(cluster?.seats.filter((seat) => !seat.me) ?? []);
+  const others = $derived(cluster.seats.filter((seat) => !seat.me));
   // An operator that cannot be reached is the most likely to leave.
-  const leaving = $derived(others.find((seat) => seat.number === leaver) ?? others.find((seat) => seat.state === "dark") ?? others[0]);
+  const leaving = $derived(others.find((seat) => seat.number === (leaver ?? asked)) ?? others.find((seat) => seat.state === "dark") ?? others[0]);
   const staying = $derived(hasLeaver(change) ? others.filter((seat) => seat !== leaving) : others);
   const charon = $derived(staying.filter((seat) => seat.client === "charon").map(operatorName));
   const record = $derived(facts.latest?.operators.find((operator) => operator.number === leaving?.number)?.enr ?? "enr:…");
@@ -56,17 +54,13 @@
   }
 </script>
 
-<Head title={t("changeKeys.title")} sentence={t("changeKeys.sentence")} more={t("changeKeys.more")} />
+<Head title={t("changeKeys.title")} sentence={t("changeKeys.more")} />
 {#if model.unfinished}
   <Busy name={model.unfinished.plan.name} />
-{:else if app.node.isAwaited(asked)}
-  <NotRunning />
-{:else if cluster === null}
-  {#if app.node.view !== null}<p>{t("keys.noneText")}</p>{/if}
 {:else}
   <Form>
-    <div class="stack gap-5">
-      <Card title={t("changeKeys.what")}>
+    <div class="stack gap-4">
+      <Card>
         <div class="stack">
           <Segmented
             legend={t("changeKeys.what")}
@@ -95,17 +89,13 @@
           <p>{t("changeKeys.hearthToo")}</p>
         </Notice>
       {:else}
-        <Card title={t("plan.you")}><div class="stack"><OwnSeat {own} /></div></Card>
-        <ErrorCard error={model.error} />
-        <SubmitButton
-          kind="first"
-          announced
-          busy={model.busy}
-          missing={own.missing}
-          next={t("changeKeys.next")}
-          working={t("form.openingKeyShares")}
-          onclick={() => void plan()}>{t("changeKeys.plan")}</SubmitButton
-        >
+        <Card><div class="stack"><OwnSeat {own} /></div></Card>
+        <div class="stack gap-2 sticks">
+          <ErrorCard error={model.error} />
+          <SubmitButton kind="first" announced busy={model.busy} missing={own.missing} next={t("changeKeys.next")} working={t("form.openingKeyShares")} onclick={() => void plan()}>
+            {t("changeKeys.plan")}
+          </SubmitButton>
+        </div>
       {/if}
     </div>
   </Form>

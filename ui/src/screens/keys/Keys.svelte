@@ -1,4 +1,7 @@
 <script lang="ts">
+  import type { ClusterView } from "$api";
+
+  import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Copy from "../../components/Copy.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -7,37 +10,39 @@
   import Table from "../../components/Table.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import { ago, short } from "../../lib/format";
-  import { t } from "../../lib/messages";
+  import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { stepOfCluster } from "../../model/cluster-steps";
   import { custody, earlierIn, switchIn } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
-  import ClusterSteps from "../cluster/ClusterSteps.svelte";
-  import NotRunning from "../cluster/NotRunning.svelte";
   import BackupAndTest from "./BackupAndTest.svelte";
-  import KeysTabs from "./KeysTabs.svelte";
   import KeySwitchNotice from "./KeySwitchNotice.svelte";
   import OldKeyShares from "./OldKeyShares.svelte";
   import ValidatorName from "../validators/ValidatorName.svelte";
 
   /** Time after which the backup should be tested again. */
   const TEST_AGAIN_MS = 90 * 86_400_000;
-  let { cluster: asked }: { cluster: string | null } = $props();
+  /** Most key shares in the list. */
+  const MOST = 100;
+  /** Backup of a cluster, or its key shares. */
+  let { cluster: shown, page }: { cluster: ClusterView | null; page: "keys" | "shares" } = $props();
   const app = useApp();
   const { node } = app;
-  const shown = $derived(node.chosen(asked));
   const cluster = $derived(shown?.id ?? null);
-  const awaited = $derived(node.isAwaited(asked));
   const keys = new Query(app.backend, "keys");
 
   function ask(): void {
     void keys.ask({ cluster });
   }
   $effect(() => {
-    if (!node.stale && !awaited) ask();
+    if (!node.stale) ask();
+  });
+  $effect(() => {
+    if (cluster !== null && keys.latest !== null) app.custody.note(cluster, keys.latest);
   });
 
-  const kept = $derived(awaited ? null : keys.latest);
+  const kept = $derived(keys.latest);
   const pending = $derived(kept === null ? null : switchIn(kept));
   const earlier = $derived(kept === null ? [] : earlierIn(kept));
   const when = (ms: number | null): string => (ms === null ? t("keys.never") : ago(ms, node.nowMs));
@@ -61,48 +66,40 @@
   );
 </script>
 
-{#if shown !== null}<ClusterSteps cluster={shown} keys={kept} />{/if}
-<Head title={t("nav.keys")} {sentence} more={t("keys.rule")} />
-<KeysTabs shown="keys" cluster={asked} />
+<Head title={page === "keys" ? t("nav.keys") : t("keys.title")} sentence={page === "keys" ? sentence : t("keys.rule")}>
+  {#if shown !== null && stepOfCluster(shown, (kept?.practised_ms ?? null) !== null) === "deposit"}
+    <Button kind="first" onclick={() => { app.router.go({ name: "deposit", cluster }); }}>{t("keys.toDeposit")}</Button>
+  {/if}
+</Head>
 <div class="stack gap-4">
   <ErrorCard error={keys.error} onretry={ask} />
-  {#if pending !== null && shown !== null}<KeySwitchNotice {pending} cluster={shown} onchange={ask} />{/if}
-  {#if earlier.length > 0 && shown !== null}<OldKeyShares generations={earlier} cluster={shown} onchange={ask} />{/if}
-  {#if awaited}
-    <NotRunning />
+  {#if kept === null}
+    {#if keys.error === null}<Skeleton rows={3} />{/if}
+  {:else if kept.shares.length === 0}
+    <p>{t("keys.noneText")}</p>
+  {:else if page === "keys"}
+    <div class="columns"><BackupAndTest {cluster} onchange={ask} /></div>
   {:else}
-    <Card title={t("keys.title")}>
-      {#if kept === null}
-        <Skeleton rows={3} />
-      {:else if kept.shares.length === 0}
-        <p>{t("keys.noneText")}</p>
-      {:else}
-        <div class="stack gap-4">
-          <p>{custody(kept)}</p>
-          <Facts {facts} />
-          <Table label={t("keys.title")} columns={[t("keys.validator"), t("keys.share")]}>
-            {#each kept.shares as { validator, share } (validator)}
-              <tr>
-                <th scope="row"><ValidatorName pubkey={validator} /></th>
-                <td class="number">{short(share)} <Copy text={share} what={t("keys.share")} /></td>
-              </tr>
-            {/each}
-          </Table>
-          <p><a href={href({ name: "change-keys", cluster: asked })}>{t("changeKeys.title")}</a></p>
-        </div>
-      {/if}
+    {#if pending !== null && shown !== null}<KeySwitchNotice {pending} cluster={shown} onchange={ask} />{/if}
+    {#if earlier.length > 0 && shown !== null}<OldKeyShares generations={earlier} cluster={shown} onchange={ask} />{/if}
+    <Card>
+      <div class="stack gap-4">
+        <p>{custody(kept)}</p>
+        <Facts {facts} />
+        <Table label={t("keys.title")} columns={[t("validator.name"), t("keys.share")]}>
+          {#each kept.shares.slice(0, MOST) as { validator, share } (validator)}
+            <tr>
+              <th scope="row"><ValidatorName pubkey={validator} /></th>
+              <td class="number">{short(share)} <Copy text={share} what={t("keys.share")} /></td>
+            </tr>
+          {/each}
+        </Table>
+        {#if kept.shares.length > MOST}<p class="muted">{count("deposit.more", kept.shares.length - MOST)}</p>{/if}
+      </div>
     </Card>
   {/if}
-  <Card title={t("keys.custody")}>
-    <div class="stack gap-4">
-      <p>{t("keys.custodyText")} <a href={href({ name: "key-shares" })}>{t("custody.pictures")}</a></p>
-      <p>
-        <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a> ·
-        <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>
-      </p>
-    </div>
-  </Card>
-  {#if kept !== null && kept.shares.length > 0}
-    {#key cluster}<BackupAndTest {cluster} onchange={ask} />{/key}
-  {/if}
+  <p>
+    <a href={href({ name: "key-shares" })}>{t("keys.custody")}</a> · <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a> ·
+    <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>
+  </p>
 </div>

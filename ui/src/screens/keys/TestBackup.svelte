@@ -42,6 +42,5 @@
       {/if}
     </div>
     <SubmitButton busy={opened.busy} missing={missingIn(path, passphrase)} onclick={() => void test()}>{t("testBackup.open")}</SubmitButton>
-    <p class="small muted">{t("testBackup.restore")} <code class="number">hearth backup restore</code></p>
   </Form>
 </Card>

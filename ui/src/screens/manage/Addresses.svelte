@@ -36,7 +36,7 @@
   }
 </script>
 
-<Card title={t("addresses.title")}>
+<Card>
   <Form>
     <p>{t("addresses.text")}</p>
     {#if kept !== null}

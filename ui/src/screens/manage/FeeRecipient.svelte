@@ -69,7 +69,7 @@
   <Button small disabled={withdrawal.busy} onclick={() => void withdrawal.ask({ cluster: id, fee_recipient: "", withdraw: true })}>{t("feeRecipient.withdraw")}</Button>
 {/snippet}
 
-<Card title={t("feeRecipient.title")}>
+<Card>
   <div class="stack">
     {#if known.error !== null}<ErrorCard error={known.error} />{:else if known.latest === null}<Skeleton rows={1} />{:else}<Facts {facts} />{/if}
     {#if proposed !== null && joined}

@@ -1,6 +1,6 @@
 <script lang="ts">
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
+  import Dialog from "../../components/Dialog.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
@@ -8,36 +8,20 @@
 
   /** Asks once whether the computer may sleep. Until the answer, the node keeps it awake. */
   const app = useApp();
-  const { node } = app;
   const settings = new SettingsModel(app.backend);
-  const held = $derived(!app.demo && !node.stale && node.view?.node.awake.kind === "held");
-  const open = $derived(held && settings.reply?.settings.keep_awake === null);
-  $effect(() => {
-    if (held) void settings.load();
-  });
 
-  function answer(keepAwake: boolean): void {
-    void settings.change({ keep_awake: keepAwake });
+  async function answer(keepAwake: boolean): Promise<void> {
+    if (await settings.change({ keep_awake: keepAwake })) [app.custody.asksAwake, app.dialog] = [false, null];
   }
 </script>
 
-{#if open}
-  <div class="question">
-    <Card title={t("awake.question")}>
-      <div class="stack">
-        <p>{t("awake.questionText")}</p>
-        <div class="buttons">
-          <Button kind="first" disabled={settings.busy} onclick={() => { answer(true); }}>{t("awake.yes")}</Button>
-          <Button disabled={settings.busy} onclick={() => { answer(false); }}>{t("awake.no")}</Button>
-        </div>
-        <ErrorCard error={settings.error} />
-      </div>
-    </Card>
+<Dialog title={t("awake.question")} onclose={() => (app.dialog = null)}>
+  <div class="stack">
+    <p>{t("awake.questionText")}</p>
+    <div class="buttons">
+      <Button kind="first" disabled={settings.busy} onclick={() => void answer(true)}>{t("awake.yes")}</Button>
+      <Button disabled={settings.busy} onclick={() => void answer(false)}>{t("awake.no")}</Button>
+    </div>
+    <ErrorCard error={settings.error} />
   </div>
-{/if}
-
-<style>
-  .question {
-    margin-bottom: var(--space-5);
-  }
-</style>
+</Dialog>

@@ -27,15 +27,16 @@
   const id = $props.id();
   let url = $state("");
   const chosen = $derived(settings.reply?.settings.beacon_nodes ?? []);
+  const given = $derived(settings.isGiven("beacon_nodes") ? (app.node.view?.beacons ?? []).map((one) => one.url) : []);
   const searching = $derived(search.busy);
 
   function look(urls: string[]): void {
     void search.ask({ urls });
   }
   function facts(found: FoundBeacon): string {
-    const { version, network, latency_ms } = found;
+    const { url: at, network, latency_ms } = found;
     const latency = latency_ms === null ? null : `${latency_ms} ms`;
-    return [network, version, latency].filter((fact) => fact !== null).join(" · ");
+    return [network, at, latency].filter((fact) => fact !== null).join(" · ");
   }
   async function use(one: string): Promise<boolean> {
     // The new list replaces the stored one, so that must be known.
@@ -46,7 +47,7 @@
   }
   $effect(() => app.unsaved.add(async () => url.trim() === "" || (await use(url.trim()))));
   $effect(() => {
-    const hasNone = settings.reply !== null && chosen.length === 0;
+    const hasNone = settings.reply !== null && chosen.length + given.length === 0;
     if (searches && hasNone && untrack(() => search.answer.kind === "idle")) look([]);
   });
 
@@ -68,6 +69,8 @@
   <div class="stack">
     {#if settings.reply === null}
       {#if !settings.busy}<p class="muted">{t("health.unknownNow")}</p>{/if}
+    {:else if given.length > 0}
+      <p>{t("beaconChoice.given", { urls: given.join(", ") })}</p>
     {:else if chosen.length === 0}
       <p>{t("beaconChoice.none")}</p>
     {:else}
@@ -89,26 +92,6 @@
       </ol>
     {/if}
     <Saved {settings} />
-  </div>
-</Card>
-
-<Card title={t("beaconChoice.find")}>
-  <div class="stack">
-    <p>{t("beaconChoice.findText")}</p>
-    <div><Button disabled={searching} onclick={() => { look([]); }}>{t("beaconChoice.look")}</Button></div>
-    <Form>
-      <label for={id}>{t("beaconChoice.url")}</label>
-      <input {id} type="url" spellcheck="false" autocomplete="off" aria-describedby="{id}-hint" bind:value={url} />
-      <p id="{id}-hint" class="small muted">{t("beaconChoice.urlHint")}</p>
-      <div class="row">
-        <Button disabled={searching || url.trim() === ""} describedby="{id}-hint" onclick={() => { look([url.trim()]); }}>
-          {t("beaconChoice.test")}
-        </Button>
-        <Button submits disabled={settings.busy || url.trim() === ""} describedby="{id}-hint" onclick={() => { void use(url.trim()); }}>
-          {t("beaconChoice.add")}
-        </Button>
-      </div>
-    </Form>
     <div role="status">
       {#if searching}
         <p>{t("beaconChoice.looking")}</p>
@@ -123,7 +106,7 @@
           {#each found as one (one.url)}
             <li class="row">
               <div>
-                <p><strong class="number">{one.url}</strong> {beaconWord(one.state)}</p>
+                <p><strong>{one.version === null ? one.url : t("beaconChoice.found", { name: one.version.split("/")[0] ?? "" })}</strong> {beaconWord(one.state)}</p>
                 <p class="small muted">{facts(one)}</p>
                 {#if one.error !== null}<p class="small">{one.error}</p>{/if}
               </div>
@@ -145,11 +128,25 @@
         </ul>
       {/if}
     </div>
+    <div><Button disabled={searching} onclick={() => { look([]); }}>{t("beaconChoice.look")}</Button></div>
+    <Form>
+      <label for={id}>{t("beaconChoice.url")}</label>
+      <input {id} type="url" spellcheck="false" autocomplete="off" aria-describedby="{id}-hint" bind:value={url} />
+      <p id="{id}-hint" class="small muted">{t("beaconChoice.urlHint")}</p>
+      <div class="row">
+        <Button disabled={searching || url.trim() === ""} describedby="{id}-hint" onclick={() => { look([url.trim()]); }}>
+          {t("beaconChoice.test")}
+        </Button>
+        <Button submits disabled={settings.busy || url.trim() === ""} describedby="{id}-hint" onclick={() => { void use(url.trim()); }}>
+          {t("beaconChoice.add")}
+        </Button>
+      </div>
+    </Form>
     <ErrorCard error={search.error} />
     <SearchHome used={chosen} busy={settings.busy} onuse={(found) => { void use(found); }} />
   </div>
 </Card>
-{#if settings.reply !== null && chosen.length === 0}<BeaconGuide />{/if}
+{#if settings.reply !== null && chosen.length + given.length === 0}<BeaconGuide />{/if}
 
 <style>
   label {

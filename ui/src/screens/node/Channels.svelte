@@ -15,7 +15,6 @@
   import QuietHours from "./QuietHours.svelte";
 
   /** Notification channels, which deliver alerts to other devices. */
-  let { brief = false }: { brief?: boolean } = $props();
   const SEVERITIES: Severity[] = ["info", "warning", "critical"];
   const app = useApp();
   const model = new ChannelsModel(app.backend);
@@ -91,9 +90,9 @@
     </div>
   </Card>
   <AddChannel {model} />
-  {#if !brief}<Heartbeat {model} />{/if}
+  <Heartbeat {model} />
   <QuietHours {model} />
-  {#if !brief}<Digest {model} />{/if}
+  <Digest {model} />
 </div>
 
 <style>

@@ -13,6 +13,7 @@
 <Card title={t("ports.title")}>
   <div class="stack">
     <p>{t("ports.text")}</p>
+    {#if settings.isGiven("listen") || settings.isGiven("relays")}<p><strong>{t("ports.given")}</strong></p>{/if}
     <ListSetting
       {settings}
       label={t("ports.listen")}

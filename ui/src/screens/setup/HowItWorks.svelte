@@ -6,7 +6,6 @@
 
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
-  import Explain from "../glossary/Explain.svelte";
 
   const panels = [
     { icon: Flame, title: t("setup.validator.title"), text: t("setup.validator.text") },
@@ -26,7 +25,6 @@
   {/each}
 </ul>
 <p><a href={href({ name: "key-shares" })}>{t("custody.pictures")}</a></p>
-<Explain terms={["cluster", "operator", "attestation", "slashing"]} />
 
 <style>
   ul {

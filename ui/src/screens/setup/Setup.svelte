@@ -12,10 +12,9 @@
   import Checks from "../health/Checks.svelte";
   import BeaconChoice from "../node/BeaconChoice.svelte";
   import KeepRunning from "../node/KeepRunning.svelte";
-  import Channels from "../node/Channels.svelte";
   import NameChoice from "../node/NameChoice.svelte";
   import HowItWorks from "./HowItWorks.svelte";
-  import StepText from "./StepText.svelte";
+  import SetupStatus from "./SetupStatus.svelte";
   import { conditions, stepAt, stepName, stepOf, stepPlace } from "./steps";
 
   let { step: asked }: { step: string } = $props();
@@ -66,16 +65,17 @@
       <KeepRunning />
     {:else if step === "name"}
       <NameChoice />
-      <Channels brief />
+    {:else if step === "beacon"}
+      <p>{t("setup.beaconText")}</p>
+      <BeaconChoice searches />
+      {#if node.view !== null && node.view.beacons.length > 0}<Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />{/if}
+    {:else if step === "checks"}
+      <p>{t("setup.checksText")}</p>
+      <Checks checks={node.view?.checks ?? []} stale={node.stale} />
     {:else}
-      <Card><StepText {step} /></Card>
+      <Card><div class="stack"><SetupStatus /></div></Card>
     {/if}
-    {#if step === "beacon"}<BeaconChoice searches />{/if}
-    {#if step === "beacon" && node.view !== null && node.view.beacons.length > 0}
-      <Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />
-    {/if}
-    {#if step === "checks"}<Checks checks={node.view?.checks ?? []} stale={node.stale} />{/if}
-    <div class="buttons">
+    <div class="buttons sticks">
       {#if before !== null}
         <Button onclick={() => { router.go({ name: "setup", step: before }); }}>{t("setup.back")}</Button>
       {/if}

@@ -11,8 +11,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import FormingNotice from "../forming/FormingNotice.svelte";
-  import Conditions from "./Conditions.svelte";
+  import Banner from "../cluster/Banner.svelte";
   import { setupLength } from "./steps";
 
   /** First page of a node without a cluster: four ways to begin, and the setup of this computer. */
@@ -20,8 +19,7 @@
 </script>
 
 <Head title={t("welcome.title")} sentence={t("welcome.sentence")} />
-<div class="stack gap-4">
-  <FormingNotice />
+<Banner cluster={null}>
   <!-- A node forms one cluster at a time. -->
   {#if newCluster.unfinished === null}
     <ul>
@@ -51,11 +49,8 @@
     </ul>
   {/if}
   <Card title={t("welcome.computer")}>
-    <div class="stack">
-      <p>{t("welcome.computerText", { long: setupLength() })}</p>
-      <Conditions />
-      <div><Button onclick={() => { router.go({ name: "setup", step: "welcome" }); }}>{t("nav.setup")}</Button></div>
-    </div>
+    {#snippet aside()}<Button onclick={() => { router.go({ name: "setup", step: "welcome" }); }}>{t("nav.setup")}</Button>{/snippet}
+    <p>{t("welcome.computerText", { long: setupLength() })}</p>
   </Card>
   <p>
     {t("welcome.other")}
@@ -64,19 +59,19 @@
     <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a> ·
     <a href={href({ name: "compared", cluster: null })}>{t("watch.title")}</a>
   </p>
-</div>
+</Banner>
 
 <style>
   ul {
     display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(100%, 15rem), 1fr));
+    grid-template-columns: repeat(auto-fit, minmax(min(100%, 13rem), 1fr));
     gap: var(--space-4);
   }
   li {
     display: grid;
-    align-content: start;
-    gap: var(--space-3);
-    padding: var(--space-5);
+    grid-template-rows: auto auto 1fr;
+    gap: var(--space-2);
+    padding: var(--space-4);
     border: 1px solid var(--border);
     border-radius: var(--radius-card);
     background: var(--surface);

@@ -9,18 +9,13 @@
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
   import { blocks, votes } from "../../model/signing-history";
-  import NotRunning from "../cluster/NotRunning.svelte";
-  import Explain from "../glossary/Explain.svelte";
-  import KeysTabs from "../keys/KeysTabs.svelte";
   import ValidatorName from "../validators/ValidatorName.svelte";
   import Export from "./Export.svelte";
   import Import from "./Import.svelte";
   import KnownSlashings from "./KnownSlashings.svelte";
 
-  let { cluster: asked }: { cluster: string | null } = $props();
+  let { cluster }: { cluster: string } = $props();
   const app = useApp();
-  const cluster = $derived(app.node.chosen(asked)?.id ?? null);
-  const awaited = $derived(app.node.isAwaited(asked));
   const record = new Query(app.backend, "slashing");
 
   function ask(): void {
@@ -28,52 +23,43 @@
   }
   // Runs again after a reconnect.
   $effect(() => {
-    if (!app.node.stale && !awaited) ask();
+    if (!app.node.stale) ask();
   });
 
-  const kept = $derived(awaited ? null : record.latest);
+  const kept = $derived(record.latest);
   const sentence = $derived(
     kept === null ? undefined : kept.validators.length === 0 ? t("signingHistory.none") : count("signingHistory.sentence", kept.validators.length),
   );
 </script>
 
 <Head title={t("nav.slashing")} {sentence} more={t("signingHistory.what")} />
-<KeysTabs shown="slashing" cluster={asked} />
 <div class="stack gap-4">
-  <Explain terms={["slashing", "slashingProtection", "attestation", "epoch"]} />
   <ErrorCard error={record.error} onretry={ask} />
-  {#if awaited}
-    <NotRunning />
-  {:else}
-    {#key cluster}
-      <Import {cluster} onimported={ask} />
-      <Export {cluster} />
-    {/key}
-    <Card title={t("signingHistory.title")}>
-      {#if kept === null}
-        {#if record.busy}
-          <p class="muted">{t("signingHistory.waiting")}</p>
-          <Skeleton rows={3} />
-        {:else}
-          <p class="muted">{t("signingHistory.unknown")}</p>
-        {/if}
-      {:else if kept.validators.length === 0}
-        <p>{t("signingHistory.noneText")}</p>
+  <div class="columns"><Import {cluster} onimported={ask} /><Export {cluster} /></div>
+  <Card title={t("signingHistory.title")}>
+    {#if kept === null}
+      {#if record.busy}
+        <p class="muted">{t("signingHistory.waiting")}</p>
+        <Skeleton rows={3} />
       {:else}
-        <Table label={t("signingHistory.title")} columns={[t("signingHistory.validator"), t("signingHistory.votes"), t("signingHistory.blocks"), t("signingHistory.entries")]}>
-          {#each kept.validators as { pubkey, reach, entries } (pubkey)}
-            <tr>
-              <th scope="row"><ValidatorName {pubkey} /></th>
-              <td class="number">{votes(reach)}</td>
-              <td class="number">{blocks(reach)}</td>
-              <td class="number">{grouped(entries)}</td>
-            </tr>
-          {/each}
-        </Table>
-        <p class="muted small">{t("signingHistory.size", { size: bytes(kept.bytes) })}</p>
+        <p class="muted">{t("signingHistory.unknown")}</p>
       {/if}
-    </Card>
-  {/if}
+    {:else if kept.validators.length === 0}
+      <p>{t("signingHistory.noneText")}</p>
+    {:else}
+      <Table label={t("signingHistory.title")} columns={[t("signingHistory.validator"), t("signingHistory.votes"), t("signingHistory.blocks"), t("signingHistory.entries")]}>
+        {#each kept.validators as { pubkey, reach, entries } (pubkey)}
+          <tr>
+            <th scope="row"><ValidatorName {pubkey} /></th>
+            <td class="number">{votes(reach)}</td>
+            <td class="number">{blocks(reach)}</td>
+            <td class="number">{grouped(entries)}</td>
+          </tr>
+        {/each}
+      </Table>
+      <p class="muted small">{t("signingHistory.size", { size: bytes(kept.bytes) })}</p>
+    {/if}
+  </Card>
   <KnownSlashings />
 </div>
 

@@ -62,6 +62,6 @@
       {/each}
     {/if}
     <TextField mono choose={{ what: "folder" }} label={t("ssv.folder")} hint={t("ssv.folderHint")} bind:value={plan.input.folder} />
-    <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("ssv.new.next")} onclick={create}>{t("ssv.new.create")}</SubmitButton>
+    <div class="stack gap-2 sticks"><SubmitButton kind="first" announced busy={model.busy} {missing} next={t("ssv.new.next")} onclick={create}>{t("ssv.new.create")}</SubmitButton></div>
   </Form>
 </Card>

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { untrack } from "svelte";
   import { SSV_PAGES, type SsvOperator } from "$api";
 
   import Button from "../../components/Button.svelte";
@@ -14,7 +15,6 @@
   import { t } from "../../lib/messages";
   import type { SettingsModel } from "../../model/settings.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
-  import Explain from "../glossary/Explain.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import RealMoney from "../RealMoney.svelte";
   import { isUsable, SSV_NETWORKS, toggled } from "./choice";
@@ -25,15 +25,23 @@
   let { plan, model, settings }: { plan: SsvPlan; model: SsvModel; settings: SettingsModel } = $props();
   const found = $derived(model.reply?.operators ?? null);
   const usable = $derived(isUsable(found, plan.chosen));
+  let isListed = false;
 
   const find = (numbers: number[]): void => void model.start(plan.network, { kind: "operators", numbers });
   const accepts = (operator: SsvOperator): string => (operator.private ? t("ssv.operators.admitted") : t("ssv.operators.everyone"));
+  $effect(() => {
+    if (!settings.hasExecutionClient || model.reply === null) return;
+    untrack(() => {
+      if (!isListed && found === null && !model.busy) find(plan.chosen);
+      isListed = true;
+    });
+  });
 </script>
 
+{#if !settings.hasExecutionClient && settings.reply !== null}<ExecutionClient {settings} />{/if}
 <Card title={t("ssv.operators.title")}>
   <div class="stack gap-4">
     <p>{t("ssv.operators.text")}</p>
-    <Explain terms={["operator", "keyShare", "threshold"]} />
     <div class="row">
       <strong>{t("plan.network")}</strong>
       <Segmented
@@ -44,21 +52,6 @@
       />
     </div>
     <RealMoney test={plan.network !== "mainnet"} />
-    <Form>
-      <TextField
-        mono
-        label={t("ssv.operators.numbers")}
-        hint={settings.hasExecutionClient ? t("ssv.operators.numbersHint") : t("ssv.operators.keysHint")}
-        bind:value={plan.input.operators}
-      />
-      {#if settings.hasExecutionClient}
-        <div class="buttons">
-          <Button submits kind="first" disabled={model.busy || plan.chosen.length === 0} onclick={() => { find(plan.chosen); }}>{t("ssv.operators.check")}</Button>
-          <Button disabled={model.busy} onclick={() => { find([]); }}>{t("ssv.operators.list")}</Button>
-        </div>
-      {/if}
-    </Form>
-    <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
     <TaskStatus {model} task="operators" />
     {#if found !== null}
       {#if found.unusable !== null}
@@ -97,10 +90,21 @@
       </Table>
       <p class="small muted">{t("ssv.operators.onlyAccounts")}</p>
     {/if}
+    <Form>
+      <TextField
+        mono
+        label={t("ssv.operators.numbers")}
+        hint={settings.hasExecutionClient ? t("ssv.operators.numbersHint") : t("ssv.operators.keysHint")}
+        bind:value={plan.input.operators}
+      />
+      {#if settings.hasExecutionClient}
+        <div class="buttons">
+          <Button submits disabled={model.busy || plan.chosen.length === 0} onclick={() => { find(plan.chosen); }}>{t("ssv.operators.check")}</Button>
+          <Button disabled={model.busy} onclick={() => { find([]); }}>{t("ssv.operators.list")}</Button>
+        </div>
+      {/if}
+    </Form>
+    <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
   </div>
 </Card>
-{#if settings.hasExecutionClient}
-  <Disclosure title={t("executionClient.title")}><ExecutionClient {settings} /></Disclosure>
-{:else if settings.reply !== null}
-  <ExecutionClient {settings} />
-{/if}
+{#if settings.hasExecutionClient}<Disclosure title={t("executionClient.title")}><ExecutionClient {settings} /></Disclosure>{/if}

@@ -57,8 +57,8 @@
   {:else}
     <Watch {plan} {model} />
   {/if}
-  <div class="buttons">
+  <div class={["buttons", { sticks: page !== "keys" }]}>
     {#if before !== undefined}<Button onclick={() => { go(before); }}>{t("setup.back")}</Button>{/if}
-    {#if after !== undefined}<Button kind="first" onclick={() => { go(after); }}>{t("setup.next")}</Button>{/if}
+    {#if after !== undefined}<Button kind={page === "keys" ? "plain" : "first"} onclick={() => { go(after); }}>{t("setup.next")}</Button>{/if}
   </div>
 </div>

@@ -78,7 +78,10 @@
 
 <style>
   .validator {
-    overflow-wrap: anywhere;
+    overflow-wrap: break-word;
+  }
+  .number {
+    word-break: break-all;
   }
   strong {
     margin-inline-end: var(--space-2);

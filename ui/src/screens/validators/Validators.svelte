@@ -1,42 +1,101 @@
 <script lang="ts">
+  import type { TrendsReply } from "$api";
+
+  import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Head from "../../components/Head.svelte";
+  import SaveCsv from "../../components/SaveCsv.svelte";
   import Table from "../../components/Table.svelte";
-  import TextField from "../../components/TextField.svelte";
+  import { grouped, when } from "../../lib/format";
   import { count, t } from "../../lib/messages";
+  import { amount, change } from "../../lib/money";
   import { useApp } from "../../model/app.svelte";
+  import { percent, permille } from "../../model/chart";
+  import { validatorsCsv } from "../../model/csv";
+  import { sorted, validatorRows, type Column, type Order } from "../../model/validator-table";
   import { matchingValidators } from "../../model/validators.svelte";
   import ValidatorName from "./ValidatorName.svelte";
 
   /** Validators of a cluster, or of all. `find`: text to search for at first. */
   let { cluster, find }: { cluster: string | null; find: string } = $props();
-  /** Most rows of the table. */
-  const MOST = 100;
-  const { node, validators } = useApp();
+  const PAGE = 50;
+  const COLUMNS: Column[] = ["name", "index", "state", "balance", "earned", "success"];
+  const { backend, node, validators } = useApp();
   let typed = $state<string | null>(null);
-  const search = $derived(typed ?? find);
-  const all = $derived(validators.all.filter((one) => cluster === null || one.cluster === cluster));
-  const found = $derived(matchingValidators(all, search));
+  let order = $state.raw<Order>({ by: "index", descending: false });
+  let skipped = $state(0);
+  let trends = $state.raw<TrendsReply[]>([]);
+
+  const ids = $derived((node.view?.clusters ?? []).flatMap(({ id }) => (cluster === null || id === cluster ? [id] : [])).join());
+  $effect(() => {
+    void node.minuteMs;
+    if (node.stale || ids === "") return;
+    // A node of an earlier version has no figures.
+    const replies = ids.split(",").map((id) => backend.call("trends", { cluster: id, validators: true }).catch(() => []));
+    void Promise.all(replies).then((all) => (trends = all.flat()));
+  });
+
+  const coin = $derived(node.view?.network?.coin ?? null);
+  const all = $derived(sorted(validatorRows(validators.all.filter((one) => cluster === null || one.cluster === cluster), trends), order));
+  const found = $derived(matchingValidators(all, typed ?? find));
+  const since = $derived(Math.min(...trends.map((reply) => reply.validators_since_ms ?? Infinity)));
 </script>
 
-<Head title={t("validator.title")} sentence={count("validators", all.length)} more={t("validator.text")} />
-<div class="stack gap-4">
-  <TextField label={t("validator.search")} hint={t("validator.searchHint")} bind:value={() => search, (text) => (typed = text)} />
-  <Card>
+<Head title={t("validator.title")} sentence={count("validators", all.length, { n: grouped(all.length) })}>
+  <input type="search" aria-label={t("validator.search")} placeholder={t("validator.searchHint")} bind:value={() => typed ?? find, (text) => ([typed, skipped] = [text, 0])} />
+  {#if coin !== null && found.length > 0}<SaveCsv name="validators" csv={() => validatorsCsv(found, coin)} />{/if}
+</Head>
+<Card>
+  <div class="stack">
     {#if found.length === 0}
       <p role="status">{t("validator.none")}</p>
     {:else}
-      <Table label={t("validator.title")} columns={[t("validator.column"), t("validator.index"), t("validator.state"), t("cluster.title")]}>
-        {#each found.slice(0, MOST) as one (one.pubkey)}
+      <Table label={t("validator.title")}>
+        {#snippet head()}
+          {#each COLUMNS as by (by)}
+            {@const way = order.by !== by ? undefined : order.descending ? "descending" : "ascending"}
+            <th scope="col" aria-sort={way}>
+              <button type="button" onclick={() => ([order, skipped] = [{ by, descending: way === "ascending" }, 0])}>
+                {t(`validator.${by}`)} <span aria-hidden="true">{way === undefined ? "" : order.descending ? "↓" : "↑"}</span>
+              </button>
+            </th>
+          {/each}
+        {/snippet}
+        {#each found.slice(skipped, skipped + PAGE) as { pubkey, index, stage, figures, cluster: of } (pubkey)}
           <tr>
-            <th scope="row"><ValidatorName pubkey={one.pubkey} /></th>
-            <td class="number">{one.index ?? t("unknown")}</td>
-            <td>{one.stage === "unknown" ? t("unknown") : t(`validator.stage.${one.stage}`)}</td>
-            <td>{node.cluster(one.cluster)?.name ?? ""}</td>
+            <th scope="row"><ValidatorName {pubkey} />{#if ids.includes(",")}<p class="small muted">{node.cluster(of)?.name}</p>{/if}</th>
+            <td class="number">{index ?? "–"}</td>
+            <td>{t(`validator.stage.${stage}`).split(".")[0]}</td>
+            <td class="number">{figures === null || coin === null ? "–" : amount(figures.balance, coin)}</td>
+            <td class="number">{figures === null || figures.earned === null || coin === null ? "–" : change(figures.earned, coin)}</td>
+            <td class="number">{percent(figures === null ? null : permille(figures))}</td>
           </tr>
         {/each}
       </Table>
-      {#if found.length > MOST}<p class="muted small">{t("validator.more", { n: MOST })}</p>{/if}
     {/if}
-  </Card>
-</div>
+    {#if found.length > PAGE}
+      <div class="row">
+        <Button small disabled={skipped === 0} onclick={() => (skipped -= PAGE)}>{t("setup.back")}</Button>
+        <span role="status">{t("validator.page", { first: grouped(skipped + 1), last: grouped(Math.min(skipped + PAGE, found.length)), all: grouped(found.length) })}</span>
+        <Button small disabled={skipped + PAGE >= found.length} onclick={() => (skipped += PAGE)}>{t("setup.next")}</Button>
+      </div>
+    {/if}
+    {#if since !== Infinity}<p class="small muted">{t("validator.figures", { since: when(since, node.minuteMs) })}</p>{/if}
+  </div>
+</Card>
+
+<style>
+  th button {
+    min-height: 1.5rem;
+    padding: 0;
+    border: 0;
+    background: none;
+    text-align: start;
+  }
+  td.number {
+    white-space: nowrap;
+  }
+  input {
+    width: min(15rem, 100%);
+  }
+</style>

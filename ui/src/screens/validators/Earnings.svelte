@@ -3,17 +3,21 @@
 
   import Card from "../../components/Card.svelte";
   import Facts, { type Fact } from "../../components/Facts.svelte";
+  import Head from "../../components/Head.svelte";
+  import Segmented from "../../components/Segmented.svelte";
   import { howLong, when } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { amount, change } from "../../lib/money";
   import { useApp } from "../../model/app.svelte";
-  import RealMoney from "../RealMoney.svelte";
+  import EarningsPlot from "./EarningsPlot.svelte";
 
   /** Balance and earnings of a cluster, its next block and its next sync committee. */
   let { cluster }: { cluster: ClusterView } = $props();
   const { node } = useApp();
   const network = $derived(node.view?.network ?? null);
   const earnings = $derived(cluster.earnings);
+  const PERIODS = (["30", "90", "365"] as const).map((value) => ({ value, label: count("time.days", Number(value)) }));
+  let days = $state("30");
 
   const block = $derived.by(() => {
     const { block_ms, block_every_ms } = cluster.upcoming;
@@ -36,16 +40,17 @@
     if (week.withdrawn !== "0") list.push({ term: t("earnings.withdrawn"), value: amount(week.withdrawn, network.coin) });
     if (Number(week.moved) > 0) list.push({ term: t("earnings.moved"), value: amount(week.moved, network.coin) });
     if (total.unknown_hours > 0) list.push({ term: t("earnings.notKnown"), value: count("time.hours", total.unknown_hours) });
-    list.push({ term: t("earnings.block"), value: block }, { term: t("earnings.committee"), value: committee });
+    list.push({ term: t("earnings.block"), value: block }, { term: t("earnings.committee"), gloss: t("gloss.syncCommittee"), value: committee });
     return list;
   });
 </script>
 
-{#if network !== null}<RealMoney test={network.test} />{/if}
-{#if earnings.headline !== "" && network !== null}
-  <Card title={earnings.headline}>
+<Head title={t("nav.earnings")} sentence={earnings.sentence === "" ? t("earnings.none") : earnings.sentence} />
+{#if earnings.balance !== null && network !== null}
+  <Card title={t("earnings.plot")}>
+    {#snippet aside()}<Segmented legend={t("effect.period")} options={PERIODS} value={days} onchange={(chosen) => (days = chosen)} />{/snippet}
     <div class="stack">
-      <p>{earnings.sentence}</p>
+      <EarningsPlot cluster={cluster.id} coin={network.coin} days={Number(days)} height={180} saves />
       <Facts {facts} />
       <p class="small muted">{t("earnings.tips")}</p>
     </div>

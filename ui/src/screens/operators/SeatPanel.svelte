@@ -4,23 +4,19 @@
   import Facts, { type Fact } from "../../components/Facts.svelte";
   import MessageToCopy from "../../components/MessageToCopy.svelte";
   import Shape from "../../components/Shape.svelte";
-  import Sparkline from "../../components/Sparkline.svelte";
-  import Tag from "../../components/Tag.svelte";
   import { ago, offset } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { pathKey } from "../../model/path-times";
   import { missingNote, missingOperators } from "../../model/share";
-  import { operatorName, operatorTitle, pathWord, operatorStateWord } from "../../model/words";
+  import { operatorName, pathWord, operatorStateWord } from "../../model/words";
   import SeatAbsence from "./SeatAbsence.svelte";
   import SeatCondition from "./SeatCondition.svelte";
-  import { seatShape } from "./seat-shape";
+  import { seatShape } from "../cluster/seat-shape";
 
   let { cluster, seat }: { cluster: ClusterView; seat: OperatorStatus } = $props();
   const { node, preferences } = useApp();
 
   const state = $derived(node.stale ? "unknown" : seat.state);
-  const times = $derived(node.times.get(pathKey(cluster.id, seat.number)) ?? []);
   const note = $derived(missingOperators(cluster).includes(seat) ? missingNote([seat], cluster, node.nowMs) : null);
   const facts = $derived.by(() => {
     const list: Fact[] = [];
@@ -51,54 +47,15 @@
   });
 </script>
 
-<div class="panel">
+<div class="stack">
   <!-- Without the measurements, because a screen reader would read each change. -->
-  <div class="who" aria-live="polite">
-    <div class="name">
-      <Shape shape={seatShape(state)} size={18} />
-      <h3>{operatorTitle(seat)}</h3>
-      {#if seat.me}<Tag>{t("seat.me")}</Tag>{/if}
-    </div>
-    <p class="muted">{operatorStateWord(state)}</p>
-  </div>
+  <p class="row lead" aria-live="polite"><Shape shape={seatShape(state)} size={18} />{operatorStateWord(state)}</p>
   {#if seat.misfit !== null}<p class="small">{seat.misfit}.</p>{/if}
   <SeatAbsence {cluster} {seat} nowMs={node.nowMs} />
   <Facts {facts} narrow />
   {#if !seat.me}<SeatCondition condition={seat.condition} nowMs={node.nowMs} />{/if}
-  {#if times.length > 1 && state !== "unknown"}
-    <div class="times">
-      <Sparkline values={times} width={210} />
-      <p class="small muted">
-        {t("seat.times", { low: Math.min(...times), high: Math.max(...times) })}
-      </p>
-    </div>
-  {/if}
   {#if note !== null && !node.stale}
     <p class="small muted">{t("note.title", { name: operatorName(seat) })}</p>
     <MessageToCopy text={note} />
   {/if}
 </div>
-
-<style>
-  .panel {
-    display: grid;
-    gap: var(--space-3);
-    padding: var(--space-4);
-    border-radius: var(--radius-card);
-    background: var(--bg);
-  }
-  .who {
-    display: grid;
-    gap: var(--space-1);
-  }
-  .name {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    gap: var(--space-2);
-  }
-  h3 {
-    font-size: var(--size-4);
-    overflow-wrap: anywhere;
-  }
-</style>

@@ -12,13 +12,6 @@
 {#if condition === null}
   <p class="small muted">{t("seat.notReported")}</p>
 {:else}
-  <h4>{t("seat.report", { ago: ago(condition.at_ms, nowMs) })}</h4>
+  <h3>{t("seat.report", { ago: ago(condition.at_ms, nowMs) })}</h3>
   <Facts facts={condition.facts.map(({ title, text }) => ({ term: title, value: text }))} narrow />
 {/if}
-
-<style>
-  h4 {
-    margin: 0;
-    font-size: var(--size-2);
-  }
-</style>

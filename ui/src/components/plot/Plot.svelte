@@ -1,0 +1,207 @@
+<script lang="ts">
+  import { t } from "../../lib/messages";
+  import { neighbor } from "../../model/ring";
+  import { linePath, ticks, type Point } from "./scale";
+
+  /** Values over time, as bars or as a line for each series. The pointer and the arrow keys show a value, and screen readers get a table. */
+  let { label, series, points, from, until, stepMs, unit, time, lines = false, height = 150, covers = [0], since, onopen }: {
+    label: string;
+    series: readonly string[];
+    points: readonly Point[];
+    from: number;
+    until: number;
+    stepMs: number;
+    unit: string;
+    /** Text for the start of a step. */
+    time: (ms: number) => string;
+    lines?: boolean;
+    height?: number;
+    /** Values that the axis has in any case. */
+    covers?: readonly number[];
+    /** Moment to mark with a line. */
+    since?: { at: number; label: string } | undefined;
+    /** Called for a dip after a click or Enter. */
+    onopen?: (point: Point) => void;
+  } = $props();
+  const [TOP, BOTTOM] = [8, 22];
+  const DASHES = ["none", "7 3", "2 4", "9 3 2 3"];
+  const digits = new Intl.NumberFormat("en-GB", { maximumSignificantDigits: 4 });
+  const written = (value: number | null): string => (value === null ? "–" : `${digits.format(value)} ${unit}`);
+
+  let width = $state(400);
+  let chosen = $state<number | null>(null);
+  const all = $derived([...covers, ...points.flatMap(({ values }) => values.filter((value) => value !== null))]);
+  const levels = $derived(ticks(Math.min(...all), Math.max(...all), height < 130 ? 2 : 4));
+  const [low, high] = $derived([levels[0] ?? 0, levels.at(-1) ?? 1]);
+  const left = $derived(14 + 7 * written(high).length);
+  const x = (ms: number): number => left + ((ms - from) / (until - from)) * (width - left);
+  const y = (value: number): number => TOP + ((high - value) / (high - low)) * (height - TOP - BOTTOM);
+  const stepWidth = $derived(x(from + stepMs) - left);
+  const middle = (ms: number): number => x(ms) + stepWidth / 2;
+  /** Starts of the steps with a label. */
+  const dates = $derived.by(() => {
+    const room = 30 + 7 * time(from).length;
+    const every = Math.max(1, Math.ceil(room / Math.max(stepWidth, 0.01))) * stepMs;
+    const starts = Array.from({ length: Math.ceil((until - from) / every) }, (_, index) => from + index * every);
+    return starts.filter((ms) => middle(ms) < width - room / 2 + 15);
+  });
+  const tint = (index: number): string => (series.length === 1 ? "var(--accent)" : `var(--operator-${(index % 7) + 1})`);
+  const facts = ({ values, note }: Point): string[] => [
+    ...values.map((value, index) => (series.length === 1 ? written(value) : `${series[index] ?? ""}: ${written(value)}`)),
+    ...(note === undefined ? [] : [note]),
+  ];
+  const at = $derived(Math.min(chosen ?? Infinity, points.length - 1));
+  const point = $derived(points[at]);
+
+  function onpointermove({ clientX, currentTarget }: PointerEvent & { currentTarget: HTMLElement }): void {
+    const distances = points.map((one) => Math.abs(middle(one.at) + currentTarget.getBoundingClientRect().left - clientX));
+    chosen = distances.indexOf(Math.min(...distances));
+  }
+  function open(): void {
+    if (point?.dip === true) onopen?.(point);
+  }
+  function onkeydown(event: KeyboardEvent): void {
+    if (event.key === "Enter") open();
+    if (event.key === "Escape") chosen = null;
+    const next = neighbor(event.key, at, points.length);
+    if (next === null) return;
+    event.preventDefault();
+    chosen = next;
+  }
+</script>
+
+{#if point === undefined}
+  <p class="muted empty" style:height="{height}px">{t("plot.empty")}</p>
+{:else}
+  <div>
+    <div
+      class={["area", { opens: onopen !== undefined && point.dip }]}
+      style:height="{height}px"
+      role="slider"
+      tabindex="0"
+      aria-label={label}
+      aria-valuemin={0}
+      aria-valuemax={points.length - 1}
+      aria-valuenow={at}
+      aria-valuetext={[time(point.at), ...facts(point)].join(", ")}
+      bind:clientWidth={width}
+      {onpointermove}
+      {onkeydown}
+      onclick={open}
+      onpointerleave={() => (chosen = null)}
+      onfocus={() => (chosen = at)}
+      onblur={() => (chosen = null)}
+    >
+      <svg aria-hidden="true">
+        {#if chosen !== null}<rect class="chosen" x={x(point.at)} y={TOP} width={Math.max(1, stepWidth)} height={y(low) - TOP} />{/if}
+        {#each levels as level (level)}
+          <line x1={left} x2={width} y1={y(level)} y2={y(level)} />
+          <text x={left - 6} y={y(level) + 4} text-anchor="end">{level === high ? written(level) : digits.format(level)}</text>
+        {/each}
+        {#each dates as ms (ms)}<text x={middle(ms)} y={height - 4} text-anchor="middle">{time(ms)}</text>{/each}
+        {#if since !== undefined}
+          <line class="since" x1={x(since.at)} x2={x(since.at)} y1={TOP} y2={y(low)} />
+          <text x={x(since.at) + 4} y={y(low) - 4}>{since.label}</text>
+        {/if}
+        {#each series, index}
+          {#if lines}<path d={linePath(points, index, stepMs, (ms, value) => `${middle(ms)} ${y(value)}`)} stroke={tint(index)} stroke-dasharray={DASHES[index % 4]} />{/if}
+          {#each points as { at: ms, values, dip } (ms)}
+            {@const value = values[index] ?? null}
+            {#if value !== null && lines}
+              <circle cx={middle(ms)} cy={y(value)} r="2" fill={tint(index)} />
+            {:else if value !== null}
+              <rect x={x(ms) + stepWidth / 8} width={(stepWidth * 3) / 4} y={Math.min(y(value), y(0) - 1)} height={Math.max(1, Math.abs(y(value) - y(0)))} fill={dip === true ? "var(--warn)" : tint(index)} />
+            {/if}
+          {/each}
+        {/each}
+      </svg>
+      {#if chosen !== null}
+        <div class={["tip", "small", { late: middle(point.at) > (left + width) / 2 }]} aria-hidden="true">
+          <strong>{time(point.at)}</strong>
+          {#each facts(point) as fact, index (index)}<span>{fact}</span>{/each}
+        </div>
+      {/if}
+    </div>
+    {#if series.length > 1}
+      <ul class="row small" aria-hidden="true">
+        {#each series as name, index (index)}
+          <li><svg width="26" height="8"><path d="M0 4H26" stroke={tint(index)} stroke-dasharray={DASHES[index % 4]} /></svg> {name}</li>
+        {/each}
+      </ul>
+    {/if}
+    <div class="aside">
+      <table>
+        <caption>{label}</caption>
+        <thead><tr><th scope="col">{t("effect.period")}</th>{#each series as name, index (index)}<th scope="col">{name}</th>{/each}</tr></thead>
+        <tbody>
+          {#each points as { at: ms, values, note } (ms)}
+            <tr><th scope="row">{time(ms)}</th>{#each values as value, index (index)}<td>{written(value)} {note ?? ""}</td>{/each}</tr>
+          {/each}
+        </tbody>
+      </table>
+    </div>
+  </div>
+{/if}
+
+<style>
+  div {
+    position: relative;
+  }
+  .aside {
+    position: absolute;
+  }
+  .empty {
+    display: grid;
+    place-items: center;
+    max-width: none;
+    border-bottom: 1px solid var(--border);
+  }
+  .opens {
+    cursor: pointer;
+  }
+  .area svg {
+    position: absolute;
+    width: 100%;
+    height: 100%;
+  }
+  line {
+    stroke: var(--border);
+  }
+  .since {
+    stroke: var(--border-strong);
+    stroke-dasharray: 2 3;
+  }
+  path {
+    fill: none;
+    stroke-width: 2;
+    stroke-linejoin: round;
+  }
+  text {
+    fill: var(--text-muted);
+    font-size: 12px;
+  }
+  .chosen {
+    fill: var(--surface-2);
+  }
+  .tip {
+    position: absolute;
+    z-index: 4;
+    top: 0;
+    right: 0;
+    display: grid;
+    max-width: 60%;
+    padding: var(--space-1) var(--space-3);
+    border: 1px solid var(--border-strong);
+    border-radius: var(--radius-input);
+    background: var(--surface);
+    pointer-events: none;
+  }
+  /* On the other side than the chosen step. */
+  .late {
+    right: auto;
+    left: 0;
+  }
+  ul {
+    margin-top: var(--space-2);
+  }
+</style>

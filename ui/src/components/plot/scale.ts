@@ -1,0 +1,25 @@
+/** Values of all series in one step of time. `dip`: it stands out. `note`: more about it. */
+export type Point = { at: number; values: readonly (number | null)[]; dip?: boolean; note?: string };
+
+/** Round values that cover a range, in at most about `steps` steps. */
+export function ticks(low: number, high: number, steps: number): number[] {
+  const rough = (high > low ? high - low : 1) / steps;
+  const unit = 10 ** Math.floor(Math.log10(rough));
+  const step = unit * ([1, 2, 5].find((factor) => factor * unit >= rough) ?? 10);
+  const first = Math.floor(low / step + 1e-9);
+  const last = Math.max(first + 1, Math.ceil(high / step - 1e-9));
+  return Array.from({ length: last - first + 1 }, (_, index) => Number(((first + index) * step).toPrecision(12)));
+}
+
+/** Path of a series. It has a gap where a step has no value. */
+export function linePath(points: readonly Point[], series: number, stepMs: number, place: (at: number, value: number) => string): string {
+  let before = -Infinity;
+  const parts = points.map(({ at, values }) => {
+    const value = values[series] ?? null;
+    if (value === null) return "";
+    const isJoined = at - before < 1.5 * stepMs;
+    before = at;
+    return `${isJoined ? "L" : "M"}${place(at, value)}`;
+  });
+  return parts.join("");
+}

@@ -1,0 +1,43 @@
+import { untrack } from "svelte";
+
+import type { KeysReply } from "$api";
+
+import type { Backend } from "../backend/backend";
+import type { App } from "./app.svelte";
+
+/** Facts for the verdict that the view does not have: key shares with their backups, and an open question. */
+export class Custody {
+  /** By the id of their cluster. */
+  keys = $state.raw<Readonly<Record<string, KeysReply>>>({});
+  /** Whether the owner has not decided if this computer may sleep. */
+  asksAwake = $state(false);
+  #loads = 0;
+
+  constructor(readonly backend: Backend) {}
+
+  /** Takes the newer reply of a screen. */
+  note(cluster: string, keys: KeysReply): void {
+    this.#loads += 1;
+    this.keys = { ...untrack(() => this.keys), [cluster]: keys };
+  }
+
+  /** A request that fails keeps the earlier reply. */
+  async load(clusters: readonly string[]): Promise<void> {
+    const load = ++this.#loads;
+    const settings = this.backend.call("settings", { cluster: null }).catch(() => null);
+    const replies = clusters.map((cluster) => this.backend.call("keys", { cluster }).then((keys) => [[cluster, keys] as const], () => []));
+    const [keys, reply] = [(await Promise.all(replies)).flat(), await settings];
+    const loaded = Object.fromEntries(keys);
+    this.keys = load === this.#loads ? { ...this.keys, ...loaded } : { ...loaded, ...this.keys };
+    this.asksAwake = reply?.settings.keep_awake === null;
+  }
+}
+
+/** Loads the facts again each minute, on each screen, and when a cluster comes or changes its stage. */
+export function followCustody({ node, custody, router }: App): void {
+  const clusters = $derived((node.view?.clusters ?? []).map(({ id, stage }) => `${id} ${stage}`).join());
+  $effect(() => {
+    void [clusters, node.minuteMs, router.route];
+    if (!node.stale) void untrack(() => custody.load((node.view?.clusters ?? []).map(({ id }) => id)));
+  });
+}

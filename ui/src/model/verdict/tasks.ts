@@ -1,0 +1,146 @@
+import type { Alert, ClusterView, Forming, KeysReply, NodeView } from "$api";
+
+import { ago, howLong, names } from "../../lib/format";
+import { count, t } from "../../lib/messages";
+import { estimate } from "../../lib/money";
+import type { ClusterRoute } from "../../lib/router";
+import { isAwaited } from "../../screens/exit/exit";
+import { isOpen } from "../alerts";
+import { earlierIn, leftToDestroy, switchIn } from "../key-shares";
+import { lostSince } from "../outage";
+import { missingNote, missingOperators } from "../share";
+import type { KnownValidator } from "../validator-names";
+import type { Action, Rank, Task } from "../verdict";
+import { operatorName, operatorTitle } from "../words";
+import { nextStep } from "./activation";
+
+/** Everything that the verdict depends on. `asks`: whether the owner may be asked questions. */
+export type Known = {
+  view: NodeView;
+  nowMs: number;
+  keys: Readonly<Record<string, KeysReply>>;
+  validators: readonly KnownValidator[];
+  forming: Forming | null;
+  asksAwake: boolean;
+  asks: boolean;
+};
+
+/** Tasks of a node. Within a rank, the more urgent one is earlier. */
+export function tasksIn(known: Known): Task[] {
+  const { view, forming, asks, asksAwake } = known;
+  const own = (rank: Rank, text: string, action: Action): Task => ({ rank, cluster: null, text, actions: [action] });
+  const tasks = view.clusters.flatMap((cluster) => signing(cluster, known));
+  if (forming !== null) {
+    const text = forming.plan.name === "" ? t("plan.busyUnnamed") : t("verdict.forming", { name: forming.plan.name });
+    tasks.push(own(view.clusters.length > 0 ? "warning" : "note", text, { label: t("forming.goThere"), route: { name: "forming" } }));
+  }
+  const choose = { label: t("checks.fixBeacon"), route: { name: "setup", step: "beacon" } } as const;
+  const { state } = view.node;
+  if (view.clusters.length > 0 && view.beacons.length === 0) tasks.push(own("warning", t("beacons.none"), choose));
+  else if (state.kind === "starting" && view.beacons.some((one) => one.state === "other_network")) {
+    tasks.push(own("critical", `${state.waiting_for.charAt(0).toUpperCase()}${state.waiting_for.slice(1)}.`, choose));
+  }
+  // Any operator can keep requests open, so they get only one place before the other warnings.
+  const asked = view.clusters.flatMap((cluster) => requests(cluster, known));
+  tasks.push(...view.clusters.flatMap((cluster) => offline(cluster, known)), ...asked.slice(0, 1));
+  for (const alert of view.alerts.filter((one) => isOpen(one) && !hasTask(one, known))) {
+    const { severity, cluster, title } = alert;
+    tasks.push({ rank: severity === "critical" ? "critical" : "warning", cluster, text: `${title}.`, actions: [toAlerts(cluster)] });
+  }
+  tasks.push(...view.clusters.flatMap((cluster) => [...custody(cluster, known.keys[cluster.id]), ...nextStep(cluster, known)]), ...asked.slice(1));
+  if (asks && asksAwake && view.node.awake.kind === "held") tasks.push(own("question", t("awake.question"), { label: t("verdict.decide"), dialog: "awake" }));
+  if (asks && view.clusters.some((cluster) => cluster.asks_disclosure)) {
+    tasks.push(own("question", t("disclosure.askClients"), { label: t("verdict.decide"), dialog: "disclosure" }));
+  }
+  return tasks;
+}
+
+/** Whether another task says the same as an alert, with names and better buttons. */
+function hasTask({ kind, cluster: id }: Alert, { view }: Known): boolean {
+  const cluster = view.clusters.find((one) => one.id === id);
+  if (cluster === undefined) return false;
+  if (kind.code === "operator_dark" || kind.code === "operator_not_signing") return missingOperators(cluster).some(({ number }) => number === kind.seat);
+  return kind.code === "not_signing" ? isSilent(cluster) : kind.code === "change_requested";
+}
+
+function isSilent({ health: { flame }, refuses }: ClusterView): boolean {
+  return flame === "dark" || (refuses !== null && flame === "needs_you");
+}
+
+function toAlerts(cluster: string | null): Action {
+  return { label: t("paused.see"), route: { name: "health", cluster } };
+}
+
+function opens(label: string, name: ClusterRoute["name"], { id }: ClusterView, operator?: number): Action {
+  return { label, route: { name, cluster: id, ...(operator === undefined ? {} : { operator }) } };
+}
+
+/** This node or the whole cluster does not sign. */
+function signing(cluster: ClusterView, { view, nowMs }: Known): Task[] {
+  if (!isSilent(cluster)) return [];
+  const { id, refuses: reason, health, needed } = cluster;
+  const task = { rank: "critical", cluster: id, actions: [toAlerts(id)] } as const;
+  if (cluster.stage !== "active") return [{ ...task, text: health.sentence }];
+  if (reason !== null) {
+    const others = cluster.seats.filter(({ me, state }) => !me && (state === "here" || state === "slow")).length;
+    // The cause may stop the other operators as well, such as a slashing.
+    const effect = health.flame !== "dark" ? "paused.running" : others >= needed ? "paused.online" : "paused.stopped";
+    return [{ ...task, text: count(effect, others, { needed }), more: t("paused.reason", { reason }) }];
+  }
+  const [missing, alert] = [missingOperators(cluster), view.alerts.find((one) => one.kind.code === "not_signing" && one.cluster === id)];
+  const lost = alert === undefined ? null : lostSince(alert.since_ms, nowMs, cluster, view.network);
+  const since = alert === undefined ? t("stopped.title") : t("stopped.since", { ago: ago(alert.since_ms, nowMs) });
+  const text = missing.length === 0 ? since : `${since} ${t("stopped.waiting", { names: names(missing.map(operatorName)) })}`;
+  const cost = lost === null || view.network === null ? "" : t("stopped.lost", { amount: estimate(lost, view.network.coin) });
+  // An alert with an action has its cause on this computer.
+  const own = alert?.action ?? null;
+  const write = own === null && missing.length > 0 ? [{ label: t("note.copy"), copy: missingNote(missing, cluster, nowMs) }] : [];
+  return [{ ...task, text, more: own ?? `${cost} ${t("stopped.cost")}`.trim(), actions: [...write, ...task.actions] }];
+}
+
+/** Operators whose signatures are missing. */
+function offline(cluster: ClusterView, { view, nowMs }: Known): Task[] {
+  const { id, stage, health } = cluster;
+  if (isSilent(cluster) && cluster.refuses === null) return [];
+  const spare = health.spare === 0 ? t("verdict.noSpare") : count("cluster.spare", health.spare);
+  return missingOperators(cluster).flatMap((seat): Task[] => {
+    const alerts = view.alerts.filter((one) => one.cluster === id && "seat" in one.kind && one.kind.seat === seat.number && isOpen(one));
+    if (stage === "exited" && alerts.length === 0) return [];
+    const [name, { last_seen_ms: seenMs }] = [operatorTitle(seat), seat];
+    const away = seenMs === null ? t("verdict.offline", { name }) : t("verdict.offlineFor", { name, long: howLong(Math.max(60_000, nowMs - seenMs)) });
+    return [{
+      rank: alerts.some(({ severity }) => severity === "critical") ? "critical" : "warning",
+      cluster: id,
+      text: seat.state === "dark" ? away : t("verdict.silent", { name }),
+      ...(stage === "active" && ["lit", "low", "needs_you"].includes(health.flame) ? { more: spare } : {}),
+      actions: [{ label: t("note.copy"), copy: missingNote([seat], cluster, nowMs) }, opens(t("operators.replace"), "change-keys", cluster, seat.number)],
+    }];
+  });
+}
+
+/** Decisions for which other operators wait. */
+function requests(cluster: ClusterView, { view, validators, forming }: Known): Task[] {
+  const task = (text: string, action: Action): Task => ({ rank: "warning", cluster: cluster.id, text, actions: [action] });
+  const resting = view.alerts.flatMap(({ kind, cluster: id, rests }) => (kind.code === "change_requested" && id === cluster.id && rests !== null ? [kind.seat] : []));
+  const asking = forming === null ? cluster.seats.filter((seat) => seat.asks_change && !resting.includes(seat.number)) : [];
+  const tasks = asking.map((seat) => task(t("verdict.change", { name: operatorTitle(seat) }), opens(t("verdict.read"), "request", cluster, seat.number)));
+  const exits = validators.filter((one) => one.cluster === cluster.id && isAwaited(one, cluster.seats)).length;
+  if (exits > 0) tasks.push(task(count("exit.awaited", exits), opens(t("exit.see"), "exit", cluster)));
+  const proposers = cluster.seats.filter(({ number }) => cluster.fee_wish?.operators.includes(number) ?? false);
+  if (proposers.length > 0 && !proposers.some(({ me }) => me)) {
+    tasks.push(task(count("feeRecipient.others", proposers.length, { names: names(proposers.map(operatorTitle)) }), opens(t("feeRecipient.see"), "manage", cluster)));
+  }
+  return tasks;
+}
+
+/** Key shares that could be lost, or misused. */
+function custody(cluster: ClusterView, keys: KeysReply | undefined): Task[] {
+  if (keys === undefined || keys.shares.length === 0 || cluster.stage === "exited") return [];
+  const task = (text: string, action: Action): Task => ({ rank: "warning", cluster: cluster.id, text, about: "backup", actions: [action] });
+  const [tasks, see] = [[] as Task[], opens(t("paused.see"), "shares", cluster)];
+  if (switchIn(keys)?.client_has_old === true) tasks.push(task(t("keySwitch.client"), see));
+  if (keys.backed_up_ms === null) tasks.push(task(t("verdict.backUp"), opens(t("steps.backup"), "keys", cluster)));
+  else if (keys.practised_ms === null) tasks.push(task(t("keys.notTested"), opens(t("backup.test"), "keys", cluster)));
+  if (earlierIn(keys).some((one) => leftToDestroy(one) > 0)) tasks.push(task(t("verdict.oldShares"), see));
+  return tasks;
+}

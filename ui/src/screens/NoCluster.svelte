@@ -1,0 +1,20 @@
+<script lang="ts">
+  import Button from "../components/Button.svelte";
+  import Head from "../components/Head.svelte";
+  import Skeleton from "../components/Skeleton.svelte";
+  import { t } from "../lib/messages";
+  import { useApp } from "../model/app.svelte";
+
+  /** Screen in place of any about a cluster that the node does not run. */
+  let { asked }: { asked: string | null } = $props();
+  const { node, router } = useApp();
+  const starts = $derived(node.view?.node.state.kind === "starting");
+  const sentence = $derived(node.view === null ? undefined : starts ? t("cluster.starting") : asked === null ? t("cluster.none") : t("cluster.notRunning"));
+</script>
+
+<Head title={t("cluster.title")} {sentence} />
+{#if node.opening || starts}
+  <Skeleton rows={4} />
+{:else if node.view !== null}
+  <Button kind="first" onclick={() => { router.go({ name: "clusters" }); }}>{node.hasClusters ? t("header.allClusters") : t("notFound.home")}</Button>
+{/if}

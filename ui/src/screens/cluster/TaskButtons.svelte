@@ -1,0 +1,20 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import type { Action } from "../../model/verdict";
+
+  /** Buttons of a task. `leads`: whether the first is the main button of the screen. */
+  let { actions, leads }: { actions: readonly Action[]; leads: boolean } = $props();
+  const app = useApp();
+
+  function act(action: Action): void {
+    if ("route" in action) app.router.go(action.route);
+    else if ("copy" in action) void app.copy(action.copy, t("copy.note"));
+    else app.dialog = action.dialog;
+  }
+</script>
+
+{#each actions as action, index (action.label)}
+  <Button small={!leads} kind={leads && index === 0 ? "first" : "plain"} onclick={() => { act(action); }}>{action.label}</Button>
+{/each}

@@ -1,0 +1,77 @@
+<script lang="ts">
+  import type { ClusterView, OperatorDay } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import Dialog from "../../components/Dialog.svelte";
+  import Facts from "../../components/Facts.svelte";
+  import Head from "../../components/Head.svelte";
+  import Plot from "../../components/plot/Plot.svelte";
+  import Shape from "../../components/Shape.svelte";
+  import Table from "../../components/Table.svelte";
+  import { dayText, short } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import { percent, permille } from "../../model/chart";
+  import { followTrends, lastDays } from "../../model/trends.svelte";
+  import { operatorStateWord, operatorTitle, pathWord } from "../../model/words";
+  import { seatShape } from "../cluster/seat-shape";
+  import SeatPanel from "./SeatPanel.svelte";
+
+  /** Operators today and over a month. `opened`: number of the one whose details are open. */
+  let { cluster, opened }: { cluster: ClusterView; opened: number | undefined } = $props();
+  const app = useApp();
+  const { node, router, preferences } = app;
+  const { id, seats, needed } = $derived(cluster);
+  const trends = followTrends(app, () => id);
+  const period = $derived(lastDays(30, node.minuteMs));
+  const days = $derived((trends.latest?.operators ?? []).filter(({ from_ms: at }) => at >= period.from));
+  const series = $derived(seats.map(operatorTitle));
+  const open = $derived(seats.find(({ number }) => number === opened));
+
+  function uptime(known: readonly OperatorDay[]): number | null {
+    const [done, all] = known.reduce(([sum, most], { signed, of }) => [sum + signed, most + of], [0, 0]);
+    return permille({ done, missed: all - done });
+  }
+  const byDay = (value: (day: OperatorDay) => number | null) =>
+    [...new Set(days.map(({ from_ms: at }) => at))].map((at) => ({
+      at,
+      values: seats.map(({ number }) => days.filter((day) => day.from_ms === at && day.number === number).map(value)[0] ?? null),
+    }));
+  const uptimes = $derived(byDay((day) => (day.of === 0 ? null : (uptime([day]) ?? 0) / 10)));
+  const latencies = $derived(byDay((day) => day.rtt_ms));
+</script>
+
+<Head title={t("operators.title")} sentence={node.stale ? undefined : t("operators.summary", { operators: seats.length, here: cluster.health.here, needed })}>
+  <Button small onclick={() => { router.go({ name: "change-keys", cluster: id }); }}>{t("operators.change")}</Button>
+</Head>
+<div class="stack gap-4">
+  <Card>
+    <Table label={t("operators.title")} columns={[t("seat.name"), t("seat.state"), t("seat.path"), t("operators.uptime"), t("watch.change")]}>
+      {#each seats as seat (seat.number)}
+        {@const [state, name] = [node.stale ? "unknown" : seat.state, operatorTitle(seat)] as const}
+        <tr>
+          <th scope="row"><a href={href({ name: "operators", cluster: id, operator: seat.number })}>{seat.me ? t("seats.you", { name }) : name}</a></th>
+          <td><span class="row gap-2"><Shape shape={seatShape(state)} />{operatorStateWord(state)}</span></td>
+          <td>{seat.me || seat.rtt_ms === null ? "–" : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`}</td>
+          <td class="number">{percent(uptime(days.filter(({ number }) => number === seat.number)))}</td>
+          <td>
+            {#if !seat.me}<a href={href({ name: "change-keys", cluster: id, operator: seat.number })}>{t("operators.replace")}<span class="aside"> {name}</span></a>{/if}
+          </td>
+        </tr>
+      {/each}
+    </Table>
+  </Card>
+  <div class="columns">
+    <Card title={t("operators.uptime")}>
+      <Plot lines label={t("operators.uptime")} {series} points={uptimes} {...period} covers={[99, 100]} unit="%" time={dayText} />
+      <p class="small muted">{t("operators.uptimeText")}</p>
+    </Card>
+    <Card title={t("seat.rtt")}><Plot lines label={t("seat.rtt")} {series} points={latencies} {...period} unit="ms" time={dayText} /></Card>
+  </div>
+  <Facts facts={[{ term: t("lock.hash"), gloss: t("gloss.lockHash"), value: preferences.technical ? id : short(id), mono: true, copy: id }]} />
+</div>
+{#if open !== undefined}
+  <Dialog side title={operatorTitle(open)} onclose={() => { router.replace({ name: "operators", cluster: id }); }}><SeatPanel {cluster} seat={open} /></Dialog>
+{/if}

@@ -1,0 +1,46 @@
+import type { Window } from "./window";
+
+/** Most words on the home page of a cluster, without figures and the names of operators. */
+const MOST_WORDS = 50;
+
+/**
+ * Faults of a screen in a window of the default size: its heading, its answer or its main button needs scrolling, or a table is cut off. The
+ * home page of a cluster needs no scrolling at all, and has few words.
+ */
+export async function foldFaults({ page }: Window, answer: string | undefined): Promise<string[]> {
+  const main = page.locator("main");
+  const first = [main.locator(".head"), main.locator("button.first:visible"), main.locator("button[type=submit]:visible")];
+  const found = (await Promise.all(first.map(async (part) => ((await part.count()) > 0 ? [part.first()] : [])))).flat();
+  // A button that sends a form is the main one only if there is no other, and no answer.
+  const parts = answer === undefined ? found.slice(0, 2) : [...found.slice(0, 1), main.locator(answer).first()];
+  const hidden = parts.map((part) =>
+    part.evaluate((element) => {
+      const bottom = Math.round(element.getBoundingClientRect().bottom);
+      return bottom > innerHeight ? [`ends at ${bottom}: ${element.textContent.trim().slice(0, 40)}`] : [];
+    }),
+  );
+  const { isHome, overflow, words, cut } = await main.evaluate(measure);
+  return [
+    ...(await Promise.all(hidden)).flat(),
+    ...cut.map((table) => `cut off: ${table}`),
+    ...(isHome && overflow > 0 ? [`Home scrolls by ${overflow} pixels`] : []),
+    ...(isHome && words.length > MOST_WORDS ? [`Home has ${words.length} words: ${words.join(" ")}`] : []),
+  ];
+}
+
+/** Runs in the page. */
+function measure(main: HTMLElement): { isHome: boolean; overflow: number; words: string[]; cut: string[] } {
+  const words: string[] = [];
+  const nodes = document.createTreeWalker(main, NodeFilter.SHOW_TEXT);
+  while (nodes.nextNode() !== null) {
+    if (nodes.currentNode.parentElement?.closest(".aside, .name, .initial") !== null) continue;
+    words.push(...(nodes.currentNode.nodeValue ?? "").split(/\s+/).filter((word) => /\p{L}/u.test(word)));
+  }
+  const tables = [...main.querySelectorAll("[role=group]:has(table)")].filter((table) => table.scrollWidth > table.clientWidth + 1);
+  return {
+    isHome: main.querySelector("[data-seat]") !== null,
+    overflow: main.scrollHeight - main.clientHeight,
+    words,
+    cut: tables.map((table) => table.getAttribute("aria-label") ?? ""),
+  };
+}

@@ -1,0 +1,178 @@
+import { execFileSync, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, mkdirSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import { join } from "node:path";
+
+import type { Browser, Page } from "playwright-core";
+import { expect, test } from "vitest";
+
+import { program, Programs } from "./programs";
+import { PORT } from "./serve";
+import { DEFAULT, launch } from "./window";
+
+const [BRIDGES, PEERS, OTHER_PORT] = [4290, 4300, 4310];
+const OTHER = `http://127.0.0.1:${OTHER_PORT}`;
+const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+
+/** An operator with a real node and a window. */
+type Home = { name: string; page: Page; node: ChildProcess; number: number; folder: string };
+
+async function moveIn(programs: Programs, browser: Browser, name: string, number: number, beacon: string | null): Promise<Home> {
+  const folder = join(programs.folder, `h${number}`);
+  mkdirSync(folder, { mode: 0o700 });
+  // They describe the network of the demo.
+  copyFileSync(join(programs.folder, "d/node0/settings.toml"), join(folder, "settings.toml"));
+  const node = await programs.hearth(["run", "--wait-for-cluster", "--time-servers", "off", "--no-updates", "--data-dir", folder], "waiting");
+  await programs.bridge(folder, BRIDGES + number);
+  const page = await browser.newPage({ viewport: DEFAULT, reducedMotion: "reduce" });
+  // Nodes report a backup within two minutes.
+  page.setDefaultTimeout(Number(process.env["PATIENCE_MS"] ?? 240_000));
+  await page.goto(`http://127.0.0.1:${PORT}/?ws=ws://127.0.0.1:${BRIDGES + number}`);
+  const home = { name, page, node, number, folder };
+  if (beacon !== null) await addBeacon(home, beacon);
+  return home;
+}
+
+const go = ({ page }: Home, at: string): Promise<unknown> => page.goto(page.url().replace(/#.*|$/, `#${at}`));
+const press = ({ page }: Home, name: string): Promise<void> => page.getByRole("main").getByRole("button", { name, exact: true }).click();
+const sees = ({ page }: Home, text: string | RegExp): Promise<void> => page.getByRole("main").getByText(text).first().waitFor();
+const each = (homes: readonly Home[], work: (home: Home) => Promise<unknown>): Promise<unknown> => Promise.all(homes.map(work));
+
+async function addBeacon(home: Home, url: string): Promise<void> {
+  await go(home, "/settings/node");
+  await home.page.getByLabel("Address of a beacon node").fill(url);
+  await press(home, "Add");
+  await sees(home, "used first");
+  await go(home, "/");
+}
+
+async function fillSeat({ page, name, number }: Home, port: number): Promise<void> {
+  await page.getByLabel("Your name").fill(name);
+  await page.getByText("How the others reach this computer").click();
+  for (const field of ["Public address", "Listen on"]) await page.getByLabel(field, { exact: true }).fill(`127.0.0.1:${port + number}`);
+}
+
+/** Passes the link of a seat from the organizer to a friend, who reads it. */
+async function invite(organizer: Home, seat: number, friend: Home): Promise<void> {
+  await press(organizer, `Invite an operator to seat ${seat}`);
+  const message = await organizer.page.locator("dialog .message").innerText();
+  await organizer.page.keyboard.press("Escape");
+  await go(friend, "/join");
+  await friend.page.getByLabel("Link", { exact: true }).fill(message);
+}
+
+async function accept(home: Home, port: number, button: string): Promise<void> {
+  await fillSeat(home, port);
+  await home.page.getByRole("checkbox").check();
+  await press(home, button);
+}
+
+/** From the words to the home page of the cluster. */
+async function makeKeys(organizer: Home, all: readonly Home[]): Promise<void> {
+  await each(all, async (home) => {
+    await home.page.getByRole("button", { name: "They match" }).waitFor();
+    for (const box of await home.page.getByRole("checkbox").all()) await box.check();
+    await press(home, "They match");
+    await press(home, "I am ready");
+  });
+  await press(organizer, "Start the key ceremony");
+  await each(all, (home) => press(home, "Open the cluster"));
+}
+
+async function backUp(home: Home): Promise<void> {
+  const { page } = home;
+  await press(home, "Back up");
+  await page.getByLabel("Save as", { exact: true }).fill(`${home.folder}.hearthbackup`);
+  for (const field of await page.locator("input[type=password]").all()) await field.fill("amber bridge candle");
+  await press(home, "Save backup");
+  await sees(home, "Backup saved to");
+  await press(home, "Test backup");
+  await sees(home, "Backed up, and the backup was tested.");
+}
+
+/** The same beacon node, but with the fork version of Hoodi. */
+function onHoodi(beacon: string): Server {
+  return createServer((request, response) => {
+    if (request.url?.includes("/events") === true) return void response.writeHead(404).end();
+    fetch(new URL(request.url ?? "", beacon), { headers: { accept: "application/json" } })
+      .then(async (reply) => response.writeHead(reply.status, { "content-type": "application/json" }).end((await reply.text()).replaceAll("0x00de3001", "0x10000910")))
+      .catch(() => response.destroy());
+  }).listen(OTHER_PORT, "127.0.0.1");
+}
+
+test.runIf(program !== undefined)("friends form a cluster, back it up, deposit, lose an operator and replace her", async () => {
+  const [programs, browser] = [new Programs(), await launch()];
+  let other: Server | undefined;
+  try {
+    await programs.hearth(["demo", "--operators", "3", "--slots", "2000", "--keep", join(programs.folder, "d")], "included in the next block");
+    const status = execFileSync(program ?? "", ["status", "--json", "--data-dir", join(programs.folder, "d/node0")], { encoding: "utf8" });
+    const beacon = (JSON.parse(status) as { beacons: { url: string }[] }).beacons[0]?.url ?? "";
+    other = onHoodi(beacon);
+    const home = (name: string, number: number, url: string | null): Promise<Home> => moveIn(programs, browser, name, number, url);
+    const four = await Promise.all([home("Sam", 1, beacon), home("Maya", 2, beacon), home("Priya", 3, null), home("Tomás", 4, OTHER)]);
+    const [sam, maya, priya, tomas] = four;
+
+    await sam.page.getByText("hearth-test · TEST").waitFor();
+    await press(sam, "Start a cluster");
+    await sam.page.getByLabel("Name of the cluster").fill("Family");
+    await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
+    await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
+    await fillSeat(sam, PEERS);
+    await press(sam, "Create invitations");
+    for (const friend of [maya, priya, tomas]) await invite(sam, friend.number, friend);
+    await sees(priya, "You have no beacon node.");
+    await sees(tomas, "Your beacon node follows hoodi. This cluster needs hearth-test.");
+    await each([maya, priya, tomas], (friend) => accept(friend, PEERS, "Take this seat"));
+    await makeKeys(sam, four);
+
+    // The cluster is shown and backed up, also where it cannot run.
+    await sees(priya, "Your node has no beacon node, so it performs no duties.");
+    await sees(tomas, "Your beacon node follows the network hoodi, but this cluster needs hearth-test.");
+    await each([sam, priya, tomas], backUp);
+    await go(tomas, "/settings/node");
+    await press(tomas, `Remove ${OTHER}`);
+    await sees(tomas, "No beacon node is set.");
+    await each([priya, tomas], (friend) => addBeacon(friend, beacon));
+    await each(four, (one) => go(one, "/").then(() => sees(one, "4 of 4 online")));
+
+    await press(sam, "Make the deposit");
+    await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
+    await sees(sam, "Maya has no tested backup.");
+    await sees(sam, "You can deposit when the checklist is done.");
+    await backUp(maya);
+    await press(sam, "I will make this deposit");
+    await sees(sam, "deposit-data-1eth.json");
+    await sees(priya, "Sam is making this deposit");
+
+    maya.node.kill("SIGKILL");
+    await once(maya.node, "exit");
+    await go(sam, "/");
+    await sees(sam, /Maya (has been|is) offline/);
+    await press(sam, "Replace…");
+    await fillSeat(sam, PEERS + 20);
+    await press(sam, "Ask the operators");
+    await sees(sam, "Maya leaves.");
+    await each([priya, tomas], async (friend) => {
+      await press(friend, "Read the request");
+      await sees(friend, "Maya leaves.");
+      await accept(friend, PEERS + 20, "Take part");
+    });
+    const noor = await home("Noor", 5, beacon);
+    await invite(sam, 2, noor);
+    await accept(noor, PEERS + 20, "Take this seat");
+    await makeKeys(sam, [sam, priya, tomas, noor]);
+    await each([sam, noor], (one) => go(one, "/operators").then(() => sees(one, "4 of 4 are online.")));
+    expect(await sam.page.locator("tbody th a").allInnerTexts()).toEqual(["Sam (you)", "Noor", "Priya", "Tomás"]);
+    await sees(noor, "Noor (you)");
+    await go(sam, "/");
+    await sees(sam, "Back up your key share.");
+    expect(await sam.page.innerText("main")).not.toContain("Maya");
+  } catch (problem) {
+    for (const page of browser.contexts().flatMap((context) => context.pages())) console.info(await page.innerText("body"));
+    throw problem;
+  } finally {
+    other?.close().closeAllConnections();
+    await programs.end();
+  }
+});

@@ -1,0 +1,111 @@
+import type { AlertKind, DepositStep, NodeView } from "$api";
+import { expect, test } from "vitest";
+
+import { alert } from "../../src/backend/fake/alerts";
+import { START_MS } from "../../src/backend/fake/clocks";
+import { FakeKeys } from "../../src/backend/fake/keys";
+import { SCENARIOS } from "../../src/backend/fake/scenarios";
+import { guild, World } from "../../src/backend/fake/world";
+import { isOpen } from "../../src/model/alerts";
+import { verdictOn, type Verdict } from "../../src/model/verdict";
+import { tasksIn, type Known } from "../../src/model/verdict/tasks";
+
+const GOOD = "All is well.";
+const STEPS: DepositStep[] = [{ kind: "unknown" }, { kind: "complete" }, { kind: "settling", validators: 1 }, { kind: "rest", validators: 1, amount: "1", missing: "1" }];
+
+function known(world: World, view: NodeView = world.view(START_MS)): Known {
+  const keys = world.clusters.map((cluster) => [cluster.id, new FakeKeys(() => cluster, () => START_MS, world.oldShares, world.backedUp).show()] as const);
+  return { view, nowMs: START_MS, keys: Object.fromEntries(keys), validators: [], forming: null, asksAwake: true, asks: true };
+}
+
+/** Node in any state. Its alerts need not fit its operators, because alerts begin and end with a delay. */
+function anyWorld(seed: number): World {
+  let state = seed * 7_919 + 1;
+  const pick = <T>(...values: [T, ...T[]]): T => {
+    state = (state * 48_271) % 2_147_483_647;
+    return values[state % values.length] ?? values[0];
+  };
+  const rarely = (): boolean => pick(true, false, false, false, false, false, false, false, false);
+  const world = new World();
+  if (rarely()) world.clusters.push(guild());
+  if (rarely()) pick(SCENARIOS.blind, SCENARIOS["other-network"], SCENARIOS.starting, SCENARIOS.several, SCENARIOS.awake)(world);
+  [world.backedUp, world.oldShares] = [!rarely(), rarely() ? "replaced" : null];
+  for (const cluster of world.clusters) {
+    cluster.hasDuties = false;
+    if (rarely()) [cluster.stage, cluster.depositStep] = [pick("queued", "exited", "unknown"), pick({ kind: "unknown" }, ...STEPS)];
+    if (rarely()) cluster.refuses = "the signing history is damaged";
+    for (const { number, me } of cluster.seats) if (!me && rarely()) cluster.awaySinceMs.set(number, START_MS);
+    cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me && rarely() && rarely() }));
+    const kinds: AlertKind[] = [
+      { code: "operator_dark", seat: pick(1, 3), name: "Maya", here: 3, needed: 3 },
+      { code: "not_signing", here: 2, needed: 3, missing: ["Maya"], reason: null },
+      { code: "relay_only", seat: 3, name: "Priya" },
+    ];
+    for (const kind of kinds.filter(rarely)) {
+      const raised = alert(kind, pick("critical", "warning", "info"), pick(cluster.id, cluster.id, null), START_MS);
+      world.alerts.push({ ...raised, rests: rarely() ? { kind: "muted" } : null, recovering_since_ms: rarely() ? START_MS : null });
+    }
+  }
+  return world;
+}
+
+test("no verdict contradicts the alerts, the operators or the backup", () => {
+  const seen = new Set<string>();
+  for (let seed = 1; seed <= 3_000; seed += 1) {
+    const world = anyWorld(seed);
+    const facts = known(world);
+    const { view } = facts;
+    for (const id of [null, ...view.clusters.map((cluster) => cluster.id)]) {
+      const { flame, sentence, first, tasks } = verdictOn(view, tasksIn(facts), id);
+      const clusters = view.clusters.filter((cluster) => id === null || cluster.id === id);
+      const alerts = view.alerts.filter((one) => isOpen(one) && (id === null || one.cluster === null || one.cluster === id));
+      const living = clusters.filter(({ stage }) => stage !== "exited");
+      const about = `seed ${seed}, cluster ${id ?? "all"}: ${sentence}`;
+      const isAmiss =
+        alerts.length > 0 ||
+        view.node.state.kind !== "running" ||
+        clusters.some(({ health }) => health.flame !== "lit") ||
+        living.some(({ seats }) => !world.backedUp || world.oldShares !== null || seats.some(({ state }) => state === "dark"));
+      if (isAmiss) expect([sentence === GOOD, flame === "lit", first === null], about).toEqual([false, false, false]);
+      if (alerts.some(({ severity }) => severity === "critical")) expect(first?.rank, about).toBe("critical");
+      if (clusters.some(({ stage }) => stage === "queued")) expect(sentence, about).not.toBe(GOOD);
+      const stopped = clusters.filter(({ health }) => health.flame === "dark" || health.flame === "working").map((cluster) => cluster.id);
+      expect(tasks.filter(({ cluster, more }) => stopped.includes(cluster ?? "") && more?.includes("Still signing")), about).toEqual([]);
+      seen.add(sentence === GOOD ? "good" : (first?.rank ?? "none"));
+    }
+  }
+  expect([...seen]).toEqual(expect.arrayContaining(["good", "critical", "warning", "note"]));
+});
+
+function verdictIn(scenario: keyof typeof SCENARIOS): Verdict {
+  const world = new World();
+  SCENARIOS[scenario](world);
+  const facts = known(world);
+  return verdictOn(facts.view, tasksIn(facts), null);
+}
+
+test.each([
+  ["calm", GOOD, undefined],
+  ["undisclosed", GOOD, "Tell the others which clients you run?"],
+  ["unsaved", "Back up your key share.", undefined],
+  ["dark", "Maya has been offline for 12 minutes.", undefined],
+  ["asked", "Tomás has been offline for 3 days.", "Maya asks to change the cluster."],
+  ["blind", "Your node has no beacon node, so it performs no duties.", "Back up your key share."],
+  ["other-network", "Your beacon node follows the network mainnet, but this cluster needs hoodi.", "Back up your key share."],
+  ["queued", "Back up your key share.", "Your validators need their deposit."],
+] as const)("the banner and the next task when the node is %s", (scenario, banner, next) => {
+  const { sentence, second } = verdictIn(scenario);
+  expect([sentence, second?.text]).toEqual([banner, next]);
+});
+
+test("a node that does not respond has no good verdict", () => {
+  expect(verdictOn(null, [], null)).toMatchObject({ flame: "ash", sentence: "Not connected to the Hearth node." });
+});
+
+test("open requests do not push a missing backup off the screen", () => {
+  const world = new World();
+  for (const scenario of [SCENARIOS.unsaved, SCENARIOS.fees]) scenario(world);
+  for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me }));
+  const facts = known(world);
+  expect(verdictOn(facts.view, tasksIn(facts), null).second?.text).toBe("Back up your key share.");
+});
