@@ -233,7 +233,11 @@ async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
     let failing = || ImportCharonRequest { path: path.clone(), history: None, confirmed: true };
     let is_left_out = |view: &NodeView| view.left_out.iter().any(|it| it.reason.contains("this cluster needs"));
     let failed = window.move_in(failing()).await.expect("it is imported").folder;
-    wait_for_view(&mut window, "the cluster of another network", is_left_out).await;
+    let view = wait_for_view(&mut window, "the cluster of another network", is_left_out).await;
+    let (cluster, to) =
+        (view.left_out.first().and_then(|it| it.cluster), folder.path().join("other.hearthbackup"));
+    let back_up = BackUpRequest { cluster, path: to.display().to_string(), passphrase: passphrase.into() };
+    assert_ne!(window.back_up(back_up).await.expect("it can be backed up").cluster, "family");
     std::fs::rename(failed, folder.path().join("removed")).expect("it is moved away");
 
     let second = folder.path().join("second");

@@ -51,13 +51,21 @@ async fn deposit_to_activation() {
     life.row("hearth beacons", found.contains("Prysm"), &found);
     let words = life.folder.path().join("words");
     std::fs::write(&words, "correct horse battery staple and five more words").expect("the folder is ours");
-    for step in ["create", "test"] {
-        let told = life.ask(0, &format!("backup {step} {0}.backup --passphrase-file {0}", words.display()));
+    for (operator, step) in (0..OPERATORS).flat_map(|operator| [(operator, "create"), (operator, "test")]) {
+        let told = life.ask(
+            operator,
+            &format!("backup {step} {0}{operator}.backup --passphrase-file {0}", words.display()),
+        );
         life.row(&format!("hearth backup {step}"), told.starts_with("exit status: 0"), &told);
     }
     life.expect("the rest is 31 ETH", 6 * SLOTS, async |life| {
         let step = step(life).await;
         (matches!(step, DepositStep::Rest { validators: 2, missing, .. } if missing.get() == 31 * ETHER), step)
+    })
+    .await;
+    life.expect("all backups are reported", 8 * SLOTS, async |life| {
+        let told = life.ask(0, "deposit");
+        (told.matches("has a tested backup").count() == OPERATORS - 1, told)
     })
     .await;
     let told = life.ask(0, "deposit start --yes");

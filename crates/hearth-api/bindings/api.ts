@@ -1345,7 +1345,9 @@ export type FailedCluster = {
   /** Name of its folder. */
   folder: string,
   /** The reason, as a sentence without its full stop. */
-  reason: string, };
+  reason: string,
+  /** Hash of its lock, if it can be backed up: it only belongs to another network than the beacon nodes. */
+  cluster: string | null, };
 
 export type FailureEffect = "continues" | "stops" | "wrong_chain";
 

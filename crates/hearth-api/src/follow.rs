@@ -209,7 +209,7 @@ mod tests {
                     beacons,
                     left_out: seq
                         .is_multiple_of(2)
-                        .then(|| FailedCluster { folder: "f".into(), reason: seq.to_string() })
+                        .then(|| FailedCluster { folder: "f".into(), reason: seq.to_string(), cluster: None })
                         .into_iter()
                         .collect(),
                     ..NodeView::default()

@@ -195,6 +195,10 @@ pub struct FailedCluster {
     pub folder: String,
     /// The reason, as a sentence without its full stop.
     pub reason: String,
+    /// Hash of its lock, if it can be backed up: it only belongs to another network than the beacon nodes.
+    #[serde(default)]
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<LockHash>,
 }
 
 /// Cluster of the node.

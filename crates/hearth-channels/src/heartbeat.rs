@@ -121,7 +121,11 @@ mod tests {
             (
                 "a cluster that does not run",
                 change(|view| {
-                    view.left_out.push(FailedCluster { folder: "office".into(), reason: String::new() })
+                    view.left_out.push(FailedCluster {
+                        folder: "office".into(),
+                        reason: String::new(),
+                        cluster: None,
+                    })
                 }),
                 Some("the cluster in office does not run"),
             ),

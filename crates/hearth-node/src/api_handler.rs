@@ -341,6 +341,9 @@ impl Handler for ApiHandler {
     }
 
     async fn keys(&self, request: KeysRequest) -> Result<KeysReply, UiError> {
+        if let Some(left_out) = self.clusters.kept(request.cluster) {
+            return left_out.show().await;
+        }
         let keys = self.clusters.keys(request.cluster)?.show().await?;
         self.complete_keys(keys, request.cluster).await
     }
@@ -367,11 +370,11 @@ impl Handler for ApiHandler {
     }
 
     async fn back_up(&self, request: BackUpRequest) -> Result<BackupReply, UiError> {
-        self.clusters.keys(request.cluster)?.back_up(request).await
+        self.clusters.backups(request.cluster)?.back_up(request).await
     }
 
     async fn practise_restore(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
-        self.clusters.keys(request.cluster)?.test_backup(request).await
+        self.clusters.backups(request.cluster)?.test_backup(request).await
     }
 
     async fn bring_back(&self, request: RestoreBackupRequest) -> Result<NewClusterReply, UiError> {

@@ -1,5 +1,6 @@
 //! Handles for requests about one of several clusters.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
@@ -16,6 +17,8 @@ pub(crate) struct ClusterHandles {
     /// Requests absences in those that run.
     pub(crate) absences: NodeAbsences,
     each: Arc<Mutex<Vec<ClusterHandle>>>,
+    /// Key shares of clusters that cannot start on this network.
+    left_out: Arc<Mutex<BTreeMap<LockHash, KeysHandle>>>,
 }
 
 struct ClusterHandle {
@@ -31,10 +34,11 @@ struct ClusterHandle {
 
 impl ClusterHandles {
     pub(crate) fn new(no_cluster: KeysHandle) -> Self {
-        Self { no_cluster, absences: NodeAbsences::default(), each: Arc::default() }
+        Self { no_cluster, absences: NodeAbsences::default(), each: Arc::default(), left_out: Arc::default() }
     }
 
     pub(crate) fn add(&self, id: LockHash, name: &str) {
+        self.left_out().remove(&id);
         self.each().push(ClusterHandle {
             id,
             name: name.to_owned(),
@@ -47,6 +51,22 @@ impl ClusterHandles {
     pub(crate) fn remove(&self, id: LockHash) {
         self.each().retain(|handle| handle.id != id);
         self.absences.remove(id);
+    }
+
+    /// Accepts requests about the backup of a cluster after its removal.
+    pub(crate) fn keep_for_backups(&self, id: LockHash) {
+        let keys = self.each().iter().find(|handle| handle.id == id).and_then(|handle| handle.keys.clone());
+        self.left_out().extend(keys.map(|keys| (id, keys)));
+    }
+
+    /// Handle for the backup of such a cluster.
+    pub(crate) fn kept(&self, wanted: Option<LockHash>) -> Option<KeysHandle> {
+        self.left_out().get(&wanted?).cloned()
+    }
+
+    /// Handle for the backup of any cluster.
+    pub(crate) fn backups(&self, wanted: Option<LockHash>) -> Result<KeysHandle, UiError> {
+        self.kept(wanted).map_or_else(|| self.keys(wanted), Ok)
     }
 
     /// Accepts requests about the files of a cluster.
@@ -90,6 +110,10 @@ impl ClusterHandles {
         let closed = || UiError::because(ErrorCode::NotReady, text!("node.clusterStarts"));
         let each = self.each();
         which(&each, wanted)?.and_then(|handle| handle.running.clone()).ok_or_else(closed)
+    }
+
+    fn left_out(&self) -> MutexGuard<'_, BTreeMap<LockHash, KeysHandle>> {
+        self.left_out.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn each(&self) -> MutexGuard<'_, Vec<ClusterHandle>> {

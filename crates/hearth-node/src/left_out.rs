@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use hearth_api::view::FailedCluster;
 use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_types::LockHash;
 
 /// First and longest pause between two attempts.
 const FIRST_PAUSE: Duration = Duration::from_secs(60);
@@ -23,11 +24,19 @@ pub(crate) struct FailedClusters {
     reasons: BTreeMap<PathBuf, String>,
     /// Clusters that failed in the current attempt.
     found: BTreeSet<PathBuf>,
+    /// Clusters that can be backed up.
+    intact: BTreeMap<PathBuf, LockHash>,
 }
 
 impl FailedClusters {
     pub(crate) const fn new(events: StatusSender) -> Self {
-        Self { events, reasons: BTreeMap::new(), found: BTreeSet::new() }
+        Self { events, reasons: BTreeMap::new(), found: BTreeSet::new(), intact: BTreeMap::new() }
+    }
+
+    /// Notes whether a cluster that is about to fail can be backed up.
+    pub(crate) fn set_intact(&mut self, path: &Path, cluster: Option<LockHash>) {
+        self.intact.remove(path);
+        self.intact.extend(cluster.map(|cluster| (path.to_owned(), cluster)));
     }
 
     /// Records a failure of the current attempt.
@@ -57,6 +66,7 @@ impl FailedClusters {
         let entry = |(path, reason): (&PathBuf, &String)| FailedCluster {
             folder: name_of(path),
             reason: reason.clone(),
+            cluster: self.intact.get(path).copied(),
         };
         self.events.send(StatusEvent::LeftOut(self.reasons.iter().map(entry).collect()));
     }

@@ -8,6 +8,7 @@ use hearth_home::folder::FolderError;
 use hearth_obol_node::ObolError;
 use hearth_runtime::DriverError;
 use hearth_text::text;
+use hearth_types::LockHash;
 use thiserror::Error;
 
 /// Error that stops a node or a cluster.
@@ -45,6 +46,8 @@ pub enum RunError {
     /// Cluster and beacon node use different networks.
     #[error("{}", text!("start.otherNetwork", cluster, chain))]
     OtherNetwork {
+        /// Hash of its lock.
+        id: LockHash,
         /// Network of the cluster: its name, or else its genesis fork version.
         cluster: String,
         /// The same for the beacon node.
@@ -80,5 +83,10 @@ impl RunError {
     /// Whether a cluster cannot start before the node is started again.
     pub(crate) const fn lasts_until_restart(&self) -> bool {
         matches!(self, Self::Twice { .. } | Self::Obol(ObolError::Replaced(_)) | Self::OtherNetwork { .. })
+    }
+
+    /// Cluster that failed although its files are in order.
+    pub(crate) const fn intact_cluster(&self) -> Option<LockHash> {
+        if let Self::OtherNetwork { id, .. } = self { Some(*id) } else { None }
     }
 }

@@ -870,7 +870,8 @@ fn request_for_a_change_has_an_alert_while_it_is_open() {
 #[test]
 fn cluster_that_does_not_run_has_an_alert() {
     let mut owner = Owner::of(1);
-    owner.view.left_out = vec![FailedCluster { folder: "family".into(), reason: "its lock is damaged".into() }];
+    owner.view.left_out =
+        vec![FailedCluster { folder: "family".into(), reason: "its lock is damaged".into(), cluster: None }];
     owner.pass_slot(0, false);
     let alerts = owner.engine.current();
     assert_eq!((alerts.len(), alerts[0].severity, alerts[0].cluster), (1, Severity::Critical, None));

@@ -1,4 +1,4 @@
-import type { ClusterView, Health, NodeView } from "$api";
+import type { ClusterView, FailedCluster, Health, NodeView } from "$api";
 
 import type { Backend } from "../backend/backend";
 import type { Clock } from "../lib/clock";
@@ -103,6 +103,11 @@ export class NodeModel {
 
   cluster(id: string): ClusterView | null {
     return this.view?.clusters.find((cluster) => cluster.id === id) ?? null;
+  }
+
+  /** Cluster with this id that does not run, but can be backed up. */
+  leftOut(id: string | null): FailedCluster | null {
+    return this.view?.left_out.find(({ cluster }) => id !== null && cluster === id) ?? null;
   }
 
   /**

@@ -47,7 +47,7 @@
           </div>
         </li>
       {/each}
-      {#each leftOut as { folder, reason } (folder)}
+      {#each leftOut as { folder, reason, cluster } (folder)}
         <li>
           <Flame flame="dark" size={44} />
           <div>
@@ -56,7 +56,11 @@
             <p class="muted">{reason}.</p>
             <p>
               <a href={href({ name: "health", cluster: null })}>{t("paused.see")}</a> ·
-              <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
+              {#if typeof cluster === "string"}
+                <a href={href({ name: "keys", cluster })}>{t("steps.backup")}</a>
+              {:else}
+                <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
+              {/if}
             </p>
           </div>
         </li>

@@ -49,9 +49,9 @@
 
 {#if route.name === "compared" && !node.isAwaited(asked)}
   <Compared cluster={cluster?.id ?? null} />
-{:else if (route.name === "keys" || route.name === "shares") && !node.isAwaited(asked)}
+{:else if (route.name === "keys" || route.name === "shares") && (!node.isAwaited(asked) || node.leftOut(asked) !== null)}
   <!-- A cluster that cannot start still has key shares. -->
-  {#key cluster?.id}<Keys {cluster} page={route.name} />{/key}
+  {#key cluster?.id ?? asked}<Keys cluster={cluster?.id ?? asked} page={route.name} />{/key}
 {:else if cluster !== null}
   {#key cluster.id}
     {#if route.name === "duties"}

@@ -76,6 +76,16 @@ describe("a user without experience", () => {
       await warning.waitFor();
     }));
 
+  test("sees a refusal of the plan at its field", () =>
+    within({ scenario: "empty", at: "/plan" }, async ({ page }) => {
+      await page.getByLabel("Name of the cluster").fill("Family");
+      await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      await page.getByLabel("Type the last 6 characters").fill("1beaed");
+      await page.getByLabel("Fee recipient").fill("Maya");
+      await page.keyboard.press("Enter");
+      await page.getByRole("region", { name: "Where the money goes" }).getByText("Copy the fee recipient again").waitFor();
+    }));
+
   test("saves a name with Next, and keeps it on the way back", () =>
     within({ scenario: "new", at: "/setup/name" }, async (window) => {
       const { page } = window;

@@ -12,6 +12,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "cluster-other-network", at: "/", scenario: "other-network" },
   { name: "cluster-queued", at: "/", scenario: "queued" },
   { name: "cluster-unknown", at: "/clusters/0x9a" },
+  { name: "cluster-left-out", at: "/clusters/0x9a", scenario: "second-network" },
   { name: "operators", at: "/operators", answer: "[role=slider]" },
   { name: "operators-guild", at: "/operators", scenario: "guild", answer: "tbody" },
   { name: "request", at: "/request?operator=1", scenario: "asked" },

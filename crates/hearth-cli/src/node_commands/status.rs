@@ -123,7 +123,7 @@ fn text(view: &NodeView, now_ms: u64) -> String {
         lines.extend(cluster_lines(cluster, has_several, now_ms));
         lines.extend(earnings::lines(cluster, view.network.as_ref(), now_ms));
     }
-    for FailedCluster { folder, reason } in &view.left_out {
+    for FailedCluster { folder, reason, .. } in &view.left_out {
         lines.push(format!("\nThe cluster in {folder} does not run: {reason}."));
     }
     if !view.beacons.is_empty() {

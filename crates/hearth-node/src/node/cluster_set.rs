@@ -87,7 +87,7 @@ impl Admitted {
         };
         match spec.forks.forks().first().map(|genesis| genesis.version) {
             Some(chain) if chain != cluster => {
-                Err(RunError::OtherNetwork { cluster: name(cluster), chain: name(chain) })
+                Err(RunError::OtherNetwork { id: self.id, cluster: name(cluster), chain: name(chain) })
             }
             _ => Ok(()),
         }
@@ -114,7 +114,8 @@ impl Shared {
     async fn start(&mut self, cluster: Admitted, status: &StatusService) -> Result<Work, RunError> {
         let id = cluster.id;
         let started = async {
-            cluster.check_network(&self.spec, &status.settings.in_effect())?;
+            let fits = cluster.check_network(&self.spec, &status.settings.in_effect());
+            fits.inspect_err(|_| status.clusters.keep_for_backups(id))?;
             let Admitted { name, runner, .. } = cluster;
             let metrics = self.registered.cluster(id, &name);
             let services = status.services(id, metrics.clone(), &self.beacon, &self.spec);
@@ -272,6 +273,7 @@ impl ClusterSet<'_> {
 
     fn leave_out(&mut self, folder: RunnerFolder, error: RunError) {
         log_failure(&folder.path, &error);
+        self.failed.set_intact(&folder.path, error.intact_cluster());
         self.failed.add(&folder.path, error.to_string());
         self.failures.push((folder, error));
     }

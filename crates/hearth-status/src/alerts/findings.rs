@@ -12,7 +12,7 @@ const CHANNEL_FAILS: Delays = Delays { raise_ms: MINUTE, clear_ms: 0 };
 pub(super) const OTHER_CHAIN_DUTIES: u32 = 2;
 
 /// Finding for a cluster that does not run. It lasts until the node tries to run it again.
-pub(super) fn left_out_finding(FailedCluster { folder, reason }: &FailedCluster) -> Finding {
+pub(super) fn left_out_finding(FailedCluster { folder, reason, .. }: &FailedCluster) -> Finding {
     Finding {
         cause: Cause::LeftOut(folder.clone()),
         cluster: None,

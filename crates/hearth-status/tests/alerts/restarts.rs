@@ -92,8 +92,11 @@ fn alert_ends_after_a_restart_without_its_subject() {
             "its cluster fails to start",
             |view| {
                 view.clusters.clear();
-                view.left_out =
-                    vec![FailedCluster { folder: "family".into(), reason: "its lock is damaged".into() }];
+                view.left_out = vec![FailedCluster {
+                    folder: "family".into(),
+                    reason: "its lock is damaged".into(),
+                    cluster: None,
+                }];
             },
             false,
         ),

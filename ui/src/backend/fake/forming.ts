@@ -131,6 +131,7 @@ export class FakeForming {
     if (!/^0x[0-9a-fA-F]{40}$/.test(request.withdrawal_address)) {
       throw refusal("Copy the withdrawal address again: 0x and 40 digits, its capital letters as your wallet shows them.");
     }
+    if (!request.fee_recipient.startsWith("0x")) throw refusal("Copy the fee recipient again: 0x and 40 digits.");
     const operators = request.operators;
     const threshold = request.threshold ?? Math.ceil((operators * 2) / 3);
     const { name, network, validators, withdrawal_address, fee_recipient, compounding } = request;

@@ -92,7 +92,7 @@ export const SCENARIOS = {
   several: (world: World) => {
     world.clusters.push(guild());
     const [folder, reason] = ["office-old", "it holds key shares of validators that clusters/office holds as well"];
-    world.leftOut.push({ folder, reason });
+    world.leftOut.push({ folder, reason, cluster: null });
     world.alerts.push(alert({ code: "left_out", folder, reason }, "critical", null, START_MS - MINUTE));
   },
   starting: (world: World) => {
@@ -219,6 +219,9 @@ export const SCENARIOS = {
   "other-network": (world: World) => {
     waitsForChain(world, "your beacon node follows the network mainnet, but this cluster needs hoodi");
     world.beacons = world.beacons.map((one) => ({ ...one, state: "other_network" }));
+  },
+  "second-network": (world: World) => {
+    world.leftOut.push({ folder: "9a51c2e0", reason: "your beacon node follows the network hoodi, but this cluster needs mainnet", cluster: "0x9a" });
   },
   "on-mainnet": (world: World) => {
     [world.clusters, world.network] = [[], MAINNET];

@@ -59,6 +59,9 @@
     : own.missing,
   );
 
+  /** Field that a refusal of the node names. */
+  const refused = $derived((["forming.withdrawal", "forming.feeRecipient", "plan.validators", "plan.network", "plan.name"] as const).find((label) => model.error?.remedy.toLowerCase().includes(t(label).toLowerCase())));
+
   async function plan(): Promise<void> {
     const done = await model.act("plan_cluster", {
       name: name.trim(),
@@ -89,7 +92,9 @@
       <Card title={t("plan.what")}>
         <div class="stack">
           <TextField label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
+          {@render problem("plan.name")}
           <NetworkChoice {network} {followed} onchange={(value) => { chosen = value; }} />
+          {@render problem("plan.network")}
           <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
           <div class="field">
             <span class="label">{t("plan.operators")}</span>
@@ -105,6 +110,7 @@
             </p>
           </div>
           <TextField label={t("plan.validators")} hint={t("plan.validatorsHint")} bind:value={validators} />
+          {@render problem("plan.validators")}
           <div class="field">
             <span class="label">{t("plan.kind")}</span>
             <Segmented
@@ -119,8 +125,10 @@
       <Card title={t("plan.money")}>
         <div class="stack">
           <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={withdrawal} />
+          {@render problem("forming.withdrawal")}
           <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={again} />
           <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
+          {@render problem("forming.feeRecipient")}
           <p class="small muted">{t("plan.moneyText")}</p>
         </div>
       </Card>
@@ -132,13 +140,19 @@
       </Card>
     </div>
     <div class="stack gap-2 sticks">
-      <ErrorCard error={model.error} />
+      {@render problem(undefined)}
       <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("plan.next")} working={t("form.openingKeyShares")} onclick={() => void plan()}>
         {t("plan.make")}
       </SubmitButton>
     </div>
   </Form>
 {/if}
+
+{#snippet problem(at: typeof refused)}
+  {#if model.error !== null && refused === at}
+    <div {@attach (card) => { card.scrollIntoView({ block: "nearest" }); }}><ErrorCard error={model.error} /></div>
+  {/if}
+{/snippet}
 
 <style>
   .field {

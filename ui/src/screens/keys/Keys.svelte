@@ -1,6 +1,4 @@
 <script lang="ts">
-  import type { ClusterView } from "$api";
-
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Copy from "../../components/Copy.svelte";
@@ -26,10 +24,10 @@
   /** Most key shares in the list. */
   const MOST = 100;
   /** Backup of a cluster, or its key shares. */
-  let { cluster: shown, page }: { cluster: ClusterView | null; page: "keys" | "shares" } = $props();
+  let { cluster, page }: { cluster: string | null; page: "keys" | "shares" } = $props();
   const app = useApp();
   const { node } = app;
-  const cluster = $derived(shown?.id ?? null);
+  const shown = $derived(node.cluster(cluster ?? ""));
   const keys = new Query(app.backend, "keys");
 
   function ask(): void {

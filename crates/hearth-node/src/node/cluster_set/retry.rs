@@ -59,6 +59,7 @@ impl ClusterSet<'_> {
                     }
                     Err(error) => {
                         log_failure(&folder.path, &error);
+                        self.failed.set_intact(&folder.path, error.intact_cluster());
                         self.failed.update(&folder.path, Some(error.to_string()));
                         self.failures.push((folder, error));
                     }
