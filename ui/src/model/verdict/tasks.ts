@@ -14,7 +14,7 @@ import type { Action, Rank, Task } from "../verdict";
 import { operatorName, operatorTitle } from "../words";
 import { nextStep } from "./activation";
 
-/** Everything that the verdict depends on. `asks`: whether the owner may be asked questions. */
+/** Everything that the verdict depends on. `asks`: whether the owner is asked for answers and backups, which a demo does not need. */
 export type Known = {
   view: NodeView;
   nowMs: number;
@@ -47,7 +47,7 @@ export function tasksIn(known: Known): Task[] {
     const { severity, cluster, title } = alert;
     tasks.push({ rank: severity === "critical" ? "critical" : "warning", cluster, text: `${title}.`, actions: [toAlerts(cluster)] });
   }
-  tasks.push(...view.clusters.flatMap((cluster) => [...custody(cluster, known.keys[cluster.id]), ...nextStep(cluster, known)]), ...asked.slice(1));
+  tasks.push(...view.clusters.flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]), ...asked.slice(1));
   if (asks && asksAwake && view.node.awake.kind === "held") tasks.push(own("question", t("awake.question"), { label: t("verdict.decide"), dialog: "awake" }));
   if (asks && view.clusters.some((cluster) => cluster.asks_disclosure)) {
     tasks.push(own("question", t("disclosure.askClients"), { label: t("verdict.decide"), dialog: "disclosure" }));
