@@ -153,9 +153,15 @@ fn sample(placeholder: &str) -> &'static str {
         "HEX" => "0x00000042",
         "SECONDS" => "60",
         "SLOT_MS" => "3000",
+        "CONSENSUS/EXECUTION," => "teku/besu",
+        "KEY" => {
+            "0x97f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb"
+        }
+        "ETH" => "32",
+        "FACT" => "country",
         "PART=NAME" => "country=PT",
         "DATE" => "2026-11-01",
-        "ADDRESS" => "0x000000000000000000000000000000000000dEaD",
+        "ADDRESS" | "VALIDATOR|OWNER" => "0x000000000000000000000000000000000000dEaD",
         "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "KIND" | "LOG_LEVEL" | "NAME" | "NETWORK"
         | "NICKNAME" | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
         _ => "4",

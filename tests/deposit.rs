@@ -161,8 +161,8 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     }
     wait_for_view(&mut maya, "every operator is ready, still", all_ready).await;
     let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
-    assert!(refused.contains("hearth deposit confirm 4 --backup"), "{refused}");
-    for operator in ["2", "3", "4"] {
+    assert!(refused.contains("hearth deposit confirm 3 --backup"), "{refused}");
+    for operator in ["2", "3"] {
         assert!(run(&["deposit", "confirm", operator, "--backup", "--data-dir", &home]).status.success());
     }
     let backed_up = |view: &NodeView| only(view).seats.iter().all(|seat| seat.me || seat.backup.is_done());

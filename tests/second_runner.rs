@@ -4,7 +4,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use fantoccini::Locator;
 use futures::future::BoxFuture;
 use hearth_api::client::Client;
 use hearth_api::cluster::{ClusterReply, ValidatorDetail, ValidatorStage};
@@ -28,7 +27,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::desktop::app::{NO_APP, Setup, shows};
+use crate::desktop::app::{NO_APP, Setup, is_at, shows};
 use crate::desktop::eventually;
 
 const NAME: &str = "committee 7";
@@ -199,8 +198,7 @@ async fn runner_without_a_lock_is_in_the_window() {
     .await;
     let (_driver, window) = setup.window(&[]).await;
     shows(&window, &view.health.sentence).await;
-    let title = async || window.find(Locator::Css("h1")).await.ok()?.text().await.ok();
-    eventually("the page of the committee", async || title().await.filter(|title| title == NAME)).await;
+    is_at(&window, NAME).await;
     node.stop().await;
 }
 

@@ -12,9 +12,10 @@ mod second_runner;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use desktop::app::{AppSession, Group, NO_APP, Setup, shows};
+use desktop::app::{AppSession, Group, NO_APP, Setup, is_at, shows};
 use desktop::eventually;
 use fantoccini::Locator;
+use fantoccini::key::Key;
 use hearth_tests::{free_ports, hearth, output_text, run};
 use serde_json::{Value, json};
 
@@ -96,11 +97,7 @@ async fn app_shows_the_node_state_and_can_crash_without_it() {
 
     // The tray menu opens a screen, and the dialog that stops the node.
     setup.desktop().choose("Settings").await;
-    eventually("the settings", async || {
-        let title = client.find(Locator::Css("h1")).await.ok()?.text().await.ok()?;
-        (title == "Settings").then_some(())
-    })
-    .await;
+    is_at(&client, "General").await;
     setup.desktop().choose("Stop node…").await;
     eventually("the dialog", async || client.find(Locator::Css("dialog")).await.ok().map(drop)).await;
 
@@ -186,7 +183,8 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
 async fn enter_own_data(operator: &AppSession, name: &str, relay: &str) {
     operator.fill("Your name", name).await;
     let summary = operator.client.find(Locator::Css("main details summary")).await.expect("network options");
-    summary.click().await.expect("it opens");
+    // The bar with the main button can cover it.
+    summary.send_keys(&char::from(Key::Enter).to_string()).await.expect("it opens");
     operator.fill("Public address", "127.0.0.1:1").await;
     operator.fill("Listen on", &format!("127.0.0.1:{}", free_ports(1)[0])).await;
     if !relay.is_empty() {
@@ -232,7 +230,7 @@ async fn four_apps_form_a_cluster_through_a_relay() {
     }
     sam.press("Start the key ceremony").await;
     for one in &all {
-        one.wait_for_text("Your cluster is ready").await;
+        one.wait_for_text("The keys are made").await;
         let lock = Path::new(&one.setup.node).join("clusters");
         let folders = std::fs::read_dir(lock).expect("clusters").flatten();
         assert!(folders.into_iter().any(|folder| folder.path().join("cluster-lock.json").exists()));

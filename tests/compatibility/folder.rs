@@ -163,8 +163,6 @@ async fn a_node_runs_on_the_recorded_folder_with_its_whole_history() {
     let request = HistoryRequest { period: Period::Month, ..HistoryRequest::default() };
     let total = serde_json::to_value(window.history(request).await.unwrap().total).unwrap();
     assert_eq!((total["done"].as_u64(), total["missed"].as_u64()), (Some(done), Some(missed)), "{total}");
-    let days = window.trends(TrendsRequest { cluster: None, validators: true }).await.unwrap().operators;
-    assert!(days.iter().any(|day| day.signed > 0), "{days:?}");
 
     // The signing history is open once the chain is known.
     node.wait_for("HearthSim");
@@ -177,6 +175,8 @@ async fn a_node_runs_on_the_recorded_folder_with_its_whole_history() {
     };
     let old = json(text_of("slashing.json").as_bytes());
     assert_eq!(lost(&old["validators"], &signed["validators"], "validators"), None);
+    let days = window.trends(TrendsRequest { cluster: None, validators: true }).await.unwrap().operators;
+    assert!(days.iter().any(|day| day.signed > 0), "{days:?}");
     // A stop would wait for the duty of the long slot.
     node.kill();
 }

@@ -109,12 +109,18 @@ impl Drop for Setup {
 }
 
 async fn header(client: &Client) -> Option<String> {
-    client.find(Locator::Css("header .state")).await.ok()?.text().await.ok()
+    client.find(Locator::Css("header .state")).await.ok()?.attr("title").await.ok()?
 }
 
-/// Waits until the top bar shows a text.
+/// Waits until the tooltip of the flame in the top bar has a text.
 pub(crate) async fn shows(client: &Client, text: &str) {
     eventually(text, async || header(client).await.filter(|state| state.contains(text))).await;
+}
+
+/// Waits for the screen with this heading. On Home, only screen readers get it.
+pub(crate) async fn is_at(client: &Client, heading: &str) {
+    let shown = async || client.find(Locator::Css("h1")).await.ok()?.prop("textContent").await.ok()?;
+    eventually(heading, async || shown().await.filter(|shown| shown == heading)).await;
 }
 
 /// App of one operator, controlled by the test.
@@ -223,7 +229,7 @@ impl AppSession {
         let named = ["I am ready", "Try again together", "Start the key ceremony"];
         let named = named.map(|name| format!("contains(normalize-space(.), '{name}')")).join(" or ");
         let button = format!("//main//button[({named}) and not(@aria-disabled='true')]");
-        let ready = "//main//*[contains(normalize-space(text()), 'Your cluster is ready')]";
+        let ready = "//main//*[contains(normalize-space(text()), 'The keys are made')]";
         self.expect("a cluster", async || {
             let is_ready = self.client.find(Locator::XPath(ready)).await.is_ok();
             if !is_ready && let Ok(found) = self.client.find(Locator::XPath(&button)).await {
