@@ -7,7 +7,7 @@
   import Button from "./Button.svelte";
 
   /** Text input with a label and a hint. */
-  let { label, hint = null, kind = "text", autocomplete = "off", mono = false, choose, value = $bindable() }: {
+  let { label, hint = null, kind = "text", autocomplete = "off", mono = false, choose, onchange, value = $bindable() }: {
     label: string;
     hint?: string | null;
     /** A `password` is sent to the node and not stored here. */
@@ -17,6 +17,8 @@
     mono?: boolean;
     /** File dialog to offer, in the desktop app. */
     choose?: PathChoice;
+    /** Called after Enter, after leaving a changed field, and after the file dialog. */
+    onchange?: () => void;
     value: string;
   } = $props();
   const id = $props.id();
@@ -24,6 +26,7 @@
 
   async function browse(choice: PathChoice): Promise<void> {
     value = (await app?.choose(choice)) ?? value;
+    onchange?.();
   }
 </script>
 
@@ -37,6 +40,7 @@
       spellcheck="false"
       {autocomplete}
       aria-describedby={hint === null ? undefined : `${id}-hint`}
+      onchange={() => onchange?.()}
       bind:value
     />
     {#if choose !== undefined && app !== null}

@@ -81,7 +81,7 @@ export function dutiesOf(cluster: string | null, rest: Partial<DutiesRoute> = {}
 /** Duty in an address. */
 export type DutyPlace = { slot: string; kind: DutyKind };
 
-export const SETTINGS_TABS = ["general", "node", "checks", "alerts", "privacy", "advanced"] as const;
+export const SETTINGS_TABS = ["general", "node", "clients", "checks", "alerts", "privacy", "advanced"] as const;
 export type SettingsTab = (typeof SETTINGS_TABS)[number];
 
 /** Pages about SSV Network, in their order. Without one in the address, the latest one opens. */

@@ -85,7 +85,7 @@ export function modeWord(mode: Mode): string {
 }
 
 /** Place with more about an alert. */
-export type Fix = "misses" | "charter" | "cluster" | "request" | "manage" | "beacons" | "channels" | "here";
+export type Fix = "misses" | "charter" | "cluster" | "request" | "manage" | "beacons" | "clients" | "channels" | "here";
 
 export function fixOf(kind: AlertKind): Fix {
   switch (kind.code) {
@@ -114,6 +114,11 @@ export function fixOf(kind: AlertKind): Fix {
     case "beacon_node_slow":
     case "other_chain":
       return "beacons";
+    case "client_fails":
+    case "clients_disk":
+    case "checkpoint_unconfirmed":
+    case "client_version":
+      return "clients";
     case "channel_fails":
     case "alerts_not_sent":
       return "channels";

@@ -7,6 +7,7 @@
   import RestoreBackup from "./import/RestoreBackup.svelte";
   import ImportCharon from "./import/ImportCharon.svelte";
   import Charter from "./charter/Charter.svelte";
+  import Clients from "./clients/Clients.svelte";
   import Cluster from "./cluster/Cluster.svelte";
   import Clusters from "./Clusters.svelte";
   import Deposit from "./deposit/Deposit.svelte";
@@ -93,7 +94,7 @@
 {:else if route.name === "health"}
   <Health cluster={route.cluster} />
 {:else if route.name === "settings"}
-  <Settings tab={route.tab} />
+  {#if route.tab === "clients"}<Clients />{:else}<Settings tab={route.tab} />{/if}
 {:else if route.name === "setup"}
   <Setup step={route.step} />
 {:else if route.name === "bring-back"}

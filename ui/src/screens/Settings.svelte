@@ -23,7 +23,7 @@
   import Ports from "./node/Ports.svelte";
   import TimeServers from "./node/TimeServers.svelte";
 
-  let { tab }: { tab: SettingsTab } = $props();
+  let { tab }: { tab: Exclude<SettingsTab, "clients"> } = $props();
   const app = useApp();
   const { node, preferences } = app;
   /** While the node opens its clusters, it has not listed its beacon nodes. The view then looks as if there were none. */

@@ -54,6 +54,7 @@ export function sections(cluster: string | null): Section[] {
       icon: Settings,
       pages: [
         setting("node"),
+        setting("clients"),
         setting("checks"),
         of("addresses", t("addresses.title")),
         setting("alerts"),

@@ -119,7 +119,7 @@ describe("a user of the window", () => {
       const { page } = window;
       const next = page.getByRole("button", { name: "Next", exact: true });
       await next.click();
-      await page.waitForSelector("text=No beacon node is set. Choose one below.");
+      await page.waitForSelector("text=No beacon node is set.");
       await next.hover();
       await window.clickAgain();
       await page.getByRole("button", { name: "Back", exact: true }).click();
@@ -186,7 +186,7 @@ describe("a user of the window", () => {
   test("finds a local beacon node, uses it and sees a good check", () =>
     within({ scenario: "new", at: "/setup/beacon" }, async (window) => {
       const { page } = window;
-      await page.waitForSelector("text=No beacon node is set. Choose one below.");
+      await page.waitForSelector("text=No beacon node is set.");
       await page.click("text=Search this computer");
       await page.getByRole("button", { name: "Use it: http://127.0.0.1:5052" }).click();
       await page.waitForSelector("text=Saved.");
@@ -239,6 +239,7 @@ describe("a user of the window", () => {
   test("finds a beacon node in the home network, and can cancel the search", () =>
     within({ scenario: "new", at: "/setup/beacon" }, async (window) => {
       const { page } = window;
+      await page.click("text=Set up the clients yourself");
       await page.waitForSelector("text=a fast SSD with 2 TB");
       expect(await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(), "no search starts by itself").toBe(0);
       await page.click("text=Search the home network");

@@ -228,6 +228,7 @@ describe("before a deposit", () => {
     condition: null,
     contradicted_ms: null, backup: "tested", asks_change: false,
     dependencies: [],
+    managed_clients: [],
   });
   test.each([
     ["unknown", false, false],

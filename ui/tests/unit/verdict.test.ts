@@ -2,6 +2,7 @@ import type { AlertKind, DepositStep, NodeView } from "$api";
 import { expect, test } from "vitest";
 
 import { alert } from "../../src/backend/fake/alerts";
+import { runClients } from "../../src/backend/fake/clients";
 import { START_MS } from "../../src/backend/fake/clocks";
 import { FakeKeys } from "../../src/backend/fake/keys";
 import { SCENARIOS } from "../../src/backend/fake/scenarios";
@@ -96,6 +97,23 @@ test.each([
 ] as const)("the banner and the next task when the node is %s", (scenario, banner, next) => {
   const { sentence, second } = verdictIn(scenario);
   expect([sentence, second?.text]).toEqual([banner, next]);
+});
+
+test.each([
+  ["clients-download", "warning", "Downloading Geth and Prysm."],
+  ["clients-checkpoint", "note", "Hearth asks other providers whether Prysm has the real chain."],
+  ["clients-catching-up", "note", "Geth and Prysm catch up with the chain."],
+] as const)("clients on their way replace the choice of a beacon node: %s", (scenario, rank, text) => {
+  const { first, tasks } = verdictIn(scenario);
+  expect(first).toMatchObject({ rank, text, actions: [{ route: { name: "settings", tab: "clients" } }] });
+  expect(tasks.filter((task) => task.text.includes("no beacon node"))).toEqual([]);
+});
+
+test("clients are no task once they are ready, or while another beacon node works", () => {
+  const world = new World();
+  runClients(world, "download");
+  const facts = known(world);
+  expect([verdictIn("clients-ready").sentence, verdictOn(facts.view, tasksIn(facts), null).sentence]).toEqual([GOOD, GOOD]);
 });
 
 test("a node that does not respond has no good verdict", () => {

@@ -95,6 +95,8 @@ function words(kind: AlertKind): [string, string, string | null] {
         `${kind.reason}. Your node performs no duties for it. The other operators continue if enough of them are online. Your other clusters are not affected.`,
         "Fix the problem. If the cluster does not run after 10 minutes, restart the node.",
       ];
+    case "clients_disk":
+      return ["The disk of the Ethereum clients fills", kind.reason, "Free up space, sync the execution client again, or use a larger disk."];
     case "relay_only":
       return [
         `${kind.name} is connected only through a relay`,

@@ -34,6 +34,7 @@ import { FakeCharters, monthlyReport } from "./charter";
 import { allowContact, announceAbsence, drill, restart } from "./absences";
 import { FakeChannels } from "./channels";
 import { find, searchHome } from "./checks";
+import { changeClients, clientLog, suggest } from "./clients";
 import { announce, confirm, depositFiles } from "./deposits";
 import { FakeDisclosure } from "./disclosure";
 import { describe, judged, whatIf } from "./diversity";
@@ -158,6 +159,13 @@ export class FakeBackend implements Backend {
     checks: () => ({ checks: this.world.view(this.clock.now()).checks }),
     find_beacons: ({ urls }) => find(urls, this.world.beaconHere),
     search_home: ({ checked }) => searchHome(checked, this.world.beaconAtHome),
+    suggest_clients: (wish) => suggest(this.world, wish),
+    change_clients: (request) => {
+      const reply = changeClients(this.world, request);
+      this.#publish();
+      return reply;
+    },
+    client_log: ({ layer, lines }) => ({ lines: clientLog(layer).slice(-lines) }),
     settings: () => this.#settings(),
     change_settings: (request) => this.#change(request),
     update: ({ choice }) => {

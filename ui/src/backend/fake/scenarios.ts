@@ -1,8 +1,9 @@
-import type { AlertKind, DepositStep, DrillView, SsvReply } from "$api";
+import type { AlertKind, ClientsStage, ClientsView, DepositStep, DrillView, SsvReply } from "$api";
 
 import { CURRENT_DRILL, PROPOSED_DRILL } from "./absences";
 import { alert } from "./alerts";
 import { FINE } from "./checks";
+import { advanceClients, runClients } from "./clients";
 import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
@@ -43,6 +44,18 @@ function usesSsv(world: World, ssv: Partial<SsvReply>): void {
   world.clusters = [];
   world.settings = { ...world.settings, execution_client: "http://127.0.0.1:8545" };
   world.ssv = { ...world.ssv, ...ssv };
+}
+
+/** Sets up a new node on a computer without a beacon node. */
+function lacksClients(world: World, offer: World["clientsOffer"]): void {
+  [world.clusters, world.network, world.beacons, world.beaconHere, world.clientsOffer] = [[], null, [], false, offer];
+  world.settings = { ...world.settings, beacon_nodes: [] };
+}
+
+/** Sets up a node whose only beacon node is one that Hearth runs. */
+function hasClients(world: World, stage: ClientsStage): ClientsView {
+  world.beacons = [];
+  return runClients(world, stage);
 }
 
 /** State of the world when the window opens. */
@@ -307,6 +320,43 @@ export const SCENARIOS = {
     };
     usesSsv(world, { failed: { task: "make", error, retry_ms: START_MS + 19 * MINUTE } });
   },
+  "clients-offer": (world: World) => {
+    lacksClients(world, null);
+  },
+  "clients-doubt": (world: World) => {
+    lacksClients(world, "doubt");
+  },
+  "clients-programs": (world: World) => {
+    lacksClients(world, "programs");
+  },
+  "clients-download": (world: World) => {
+    waitsForChain(world, "no beacon node is set");
+    hasClients(world, "download");
+  },
+  "clients-checkpoint": (world: World) => {
+    lacksClients(world, null);
+    hasClients(world, "checkpoint");
+  },
+  "clients-catching-up": (world: World) => {
+    lacksClients(world, null);
+    hasClients(world, "catching_up");
+  },
+  "clients-ready": (world: World) => {
+    hasClients(world, "ready").updates = ["Maya tries Prysm 7.1.9 first. This node follows in about 20 hours."];
+  },
+  "clients-stopped": (world: World) => {
+    hasClients(world, "stopped");
+  },
+  "clients-removing": (world: World) => {
+    lacksClients(world, null);
+    hasClients(world, "removing");
+  },
+  "clients-problem": (world: World) => {
+    const clients = hasClients(world, "ready");
+    const reason = `41 GiB are free in ${clients.folder}. That lasts for about 6 days.`;
+    world.clients = { ...clients, free_gib: 41, full_in_days: 6, confined: false, problems: [{ topic: "disk", severity: "critical", reason }] };
+    world.alerts.push(alert({ code: "clients_disk", reason }, "critical", null, START_MS - 30 * MINUTE));
+  },
   slow: (world: World) => {
     world.answerMs = 5_000;
   },
@@ -338,6 +388,9 @@ export const ACTS = {
   },
   "beacon-back": (world: World, nowMs: number) => {
     end(world, "beacon_node_down", nowMs);
+  },
+  "clients-step": (world: World) => {
+    advanceClients(world);
   },
   lose: (world: World) => {
     world.connected = false;

@@ -3,6 +3,7 @@ import type {
   Alert,
   BeaconView,
   ChannelView,
+  ClientsView,
   ClusterReply,
   ClusterView,
   DepositQueue,
@@ -102,6 +103,10 @@ export class World {
   beaconHere = true;
   /** Whether one runs on another computer at home. */
   beaconAtHome = true;
+  /** Ethereum clients that Hearth runs. */
+  clients: ClientsView | null = null;
+  /** Difficulty with an offer of them: too little memory, or no catalogue of downloads. */
+  clientsOffer: "doubt" | "programs" | null = null;
   leftOut: FailedCluster[] = [];
   channels: ChannelView[] = [];
   readonly telling: NotificationSettings = { quiet: null, digest: true, muted: [] };
@@ -162,7 +167,7 @@ export class World {
       seq: this.seq,
       at_ms: nowMs,
       slot: this.network === null ? null : slotAt(this.network, nowMs),
-      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates },
+      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates, clients: this.clients },
       network: this.network,
       beacons: this.beacons.map((one) => ({
         ...one,
@@ -290,6 +295,7 @@ export function seat(number: number, nickname: string | null, more: Partial<Oper
     condition: more.client === undefined || more.client === "hearth" ? condition(number === 1 ? { disk: "full in 3 days", alerts: "disk low" } : {}) : null,
     contradicted_ms: null,
     dependencies: [],
+    managed_clients: [],
     ...more,
   };
 }
@@ -356,6 +362,7 @@ export function facts(cluster: FakeCluster): ClusterReply {
     cluster: cluster.id,
     name: cluster.name,
     created: "2026-05-02T18:20:11Z",
+    network: "hoodi",
     lock_version: "v1.11.0",
     needed: cluster.needed,
     words: "amber bridge candle meadow pepper violin",

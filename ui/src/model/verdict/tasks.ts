@@ -6,6 +6,7 @@ import { estimate } from "../../lib/money";
 import type { ClusterRoute } from "../../lib/router";
 import { isAwaited } from "../../screens/exit/exit";
 import { isOpen } from "../alerts";
+import { CLIENTS_TAB, clientsOf, isOnTheWay } from "../clients";
 import { earlierIn, leftToDestroy, switchIn } from "../key-shares";
 import { lostSince } from "../outage";
 import { missingNote, missingOperators } from "../share";
@@ -36,9 +37,14 @@ export function tasksIn(known: Known): Task[] {
   }
   const choose = { label: t("checks.fixBeacon"), route: { name: "setup", step: "beacon" } } as const;
   const { state } = view.node;
-  if (view.clusters.length > 0 && view.beacons.length === 0) tasks.push(own("warning", t("beacons.none"), choose));
-  else if (state.kind === "starting" && view.beacons.some((one) => one.state === "other_network")) {
+  const clients = clientsOf(view);
+  const lacksBeacon = view.clusters.length > 0 && view.beacons.length === 0;
+  if (state.kind === "starting" && view.beacons.some((one) => one.state === "other_network")) {
     tasks.push(own("critical", `${state.waiting_for.charAt(0).toUpperCase()}${state.waiting_for.slice(1)}.`, choose));
+  } else if (clients !== null && (lacksBeacon || (isOnTheWay(clients) && view.beacons.every((one) => one.state !== "ready")))) {
+    tasks.push(own(view.clusters.length > 0 ? "warning" : "note", clients.sentence, { label: t("ownClients.open"), route: CLIENTS_TAB }));
+  } else if (lacksBeacon) {
+    tasks.push(own("warning", t("beacons.none"), choose));
   }
   // Any operator can keep requests open, so they get only one place before the other warnings.
   const asked = view.clusters.flatMap((cluster) => requests(cluster, known));

@@ -3,6 +3,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { clientsOf, isOnTheWay } from "../../model/clients";
 
   /** Requirements that this computer does not meet for a cluster of a network, shown before anyone takes a seat. */
   let { network }: { network?: string } = $props();
@@ -13,7 +14,8 @@
   const beacon = $derived.by(() => {
     if (isOther) return t("requirements.otherNetwork", { followed: followed ?? "", network: network ?? "" });
     if (view === null || view.beacons.some(({ state }) => state === "ready")) return null;
-    return view.beacons.some(({ state }) => state === "syncing") ? t("requirements.beaconSyncing") : t("requirements.noBeacon");
+    const isComing = isOnTheWay(clientsOf(view)) || view.beacons.some(({ state }) => state === "syncing");
+    return isComing ? t("requirements.beaconSyncing") : t("requirements.noBeacon");
   });
   const sleep = $derived(view?.checks.find(({ measured, grade }) => measured.check === "sleep" && (grade === "amber" || grade === "red")));
 </script>

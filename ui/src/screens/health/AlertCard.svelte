@@ -14,6 +14,7 @@
   import { dutiesOf, href } from "../../lib/router";
   import { unreachable } from "../../lib/unreachable";
   import { alertId } from "../../model/alerts";
+  import { CLIENTS_TAB } from "../../model/clients";
   import type { AlertNote } from "../../model/share";
   import { fixOf, severityWord } from "../../model/words";
   import { settingsAgainst } from "./fix";
@@ -65,6 +66,8 @@
         return { to: href({ name: "manage", cluster }), label: t("alert.openManage") };
       case "beacons":
         return { to: href({ name: "settings", tab: "node" }), label: t("alert.openBeacons") };
+      case "clients":
+        return { to: href(CLIENTS_TAB), label: t("ownClients.open") };
       case "channels":
         return { to: href({ name: "settings", tab: "alerts" }), label: t("alert.openChannels") };
       case "here":

@@ -44,6 +44,7 @@ export function settingsAgainst(kind: AlertKind): SystemSettings | null {
     case "clock_off":
       return "clock";
     case "disk_low":
+    case "clients_disk":
       return "storage";
     case "on_battery":
       return "power";

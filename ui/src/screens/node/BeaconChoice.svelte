@@ -8,7 +8,9 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { CLIENTS_TAB, clientsOf } from "../../model/clients";
   import { Query } from "../../model/query.svelte";
   import { followSettings } from "../../model/settings.svelte";
   import { beaconWord } from "../../model/words";
@@ -29,6 +31,13 @@
   const chosen = $derived(settings.reply?.settings.beacon_nodes ?? []);
   const given = $derived(settings.isGiven("beacon_nodes") ? (app.node.view?.beacons ?? []).map((one) => one.url) : []);
   const searching = $derived(search.busy);
+  const isFound = $derived((search.latest?.found.length ?? 0) > 0);
+  const clients = $derived(clientsOf(app.node.view));
+  const stage = $derived(clients?.stage);
+  // The node adds the address of its own beacon node to the settings.
+  $effect(() => {
+    if (stage !== undefined) void settings.load();
+  });
 
   function look(urls: string[]): void {
     void search.ask({ urls });
@@ -48,7 +57,7 @@
   $effect(() => app.unsaved.add(async () => url.trim() === "" || (await use(url.trim()))));
   $effect(() => {
     const hasNone = settings.reply !== null && chosen.length + given.length === 0;
-    if (searches && hasNone && untrack(() => search.answer.kind === "idle")) look([]);
+    if (searches && hasNone && stage === undefined && untrack(() => search.answer.kind === "idle")) look([]);
   });
 
   /** The latest move. A click while it is saved applies to its result. */
@@ -67,12 +76,18 @@
 
 <Card title={t("beaconChoice.title")}>
   <div class="stack">
+    {#if clients !== null}<p>{clients.sentence} <a href={href(CLIENTS_TAB)}>{t("ownClients.open")}</a></p>{/if}
     {#if settings.reply === null}
       {#if !settings.busy}<p class="muted">{t("health.unknownNow")}</p>{/if}
     {:else if given.length > 0}
       <p>{t("beaconChoice.given", { urls: given.join(", ") })}</p>
     {:else if chosen.length === 0}
-      <p>{t("beaconChoice.none")}</p>
+      {#if clients === null}
+        <div class="row">
+          <p>{t("beaconChoice.none")}</p>
+          <Button kind={isFound ? "plain" : "first"} onclick={() => { app.router.go(CLIENTS_TAB); }}>{t("ownClients.setUp")}</Button>
+        </div>
+      {/if}
     {:else}
       <ol class="stack">
         {#each chosen as one, index (one)}
@@ -146,7 +161,7 @@
     <SearchHome used={chosen} busy={settings.busy} onuse={(found) => { void use(found); }} />
   </div>
 </Card>
-{#if settings.reply !== null && chosen.length + given.length === 0}<BeaconGuide />{/if}
+{#if settings.reply !== null && chosen.length + given.length === 0 && clients === null}<BeaconGuide />{/if}
 
 <style>
   label {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import Card from "../../components/Card.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
   import Facts from "../../components/Facts.svelte";
   import WebLink from "../../components/WebLink.svelte";
   import { t } from "../../lib/messages";
@@ -13,7 +13,7 @@
   ];
 </script>
 
-<Card title={t("beaconGuide.title")}>
+<Disclosure title={t("beaconGuide.title")}>
   <div class="stack gap-4">
     <p>{t("beaconGuide.text")}</p>
     <Facts {facts} />
@@ -27,4 +27,4 @@
     </div>
     <p><strong>{t("beaconGuide.meanwhile")}</strong></p>
   </div>
-</Card>
+</Disclosure>

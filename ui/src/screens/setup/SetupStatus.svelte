@@ -3,10 +3,11 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { clientsOf, isOnTheWay } from "../../model/clients";
   import Conditions from "./Conditions.svelte";
 
   const { node } = useApp();
-  const hasBeacon = $derived(node.view?.beacons.some(({ state }) => state === "ready" || state === "syncing") === true);
+  const hasBeacon = $derived(isOnTheWay(clientsOf(node.view)) || node.view?.beacons.some(({ state }) => state === "ready" || state === "syncing") === true);
 </script>
 
 <p>{t("setup.doneText")}</p>

@@ -1,0 +1,153 @@
+import type { ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOrder, ClientsStage, ClientsView, ClientsWish } from "$api";
+
+import { names } from "../../lib/format";
+import { CLIENTS_STEPS } from "../../model/clients";
+import { Failure } from "../backend";
+import { beacon, HOODI, type World } from "./world";
+
+const FOLDER = "/home/sam/.local/share/hearth-clients";
+const BEACON_NODE = "http://127.0.0.1:5152";
+const LAYERS = ["execution", "consensus"] as const;
+/** Clients by job, the suggested one first. */
+const KNOWN: Record<ClientLayer, [string, ...string[]]> = { execution: ["Geth", "Besu", "Nethermind", "Reth"], consensus: ["Prysm", "Lighthouse", "Nimbus", "Teku"] };
+const VERSIONS: Record<string, string> = { Geth: "1.17.5", Prysm: "7.1.8" };
+
+function refused(remedy: string): Failure {
+  return new Failure({ code: "value_refused", message: "Nothing was changed.", stake: "The node continues as before.", remedy, details: null });
+}
+
+function described(layer: ClientLayer, wanted: readonly string[]): { name: string; layer: ClientLayer; version: string; alternatives: string[] } {
+  const name = KNOWN[layer].find((one) => wanted.includes(one)) ?? KNOWN[layer][0];
+  return { name, layer, version: VERSIONS[name] ?? "26.7.0", alternatives: KNOWN[layer].filter((other) => other !== name) };
+}
+
+/** Offer with the node's texts; see offer.rs of hearth-clients. A folder with "usb" in its path is too small. */
+export function suggest({ clientsOffer }: World, wish: ClientsWish): ClientsOffer {
+  const wrong = wish.programs.find((path) => !path.startsWith("/"));
+  if (wrong !== undefined) throw refused(`${wrong} is no program file. Give its whole path.`);
+  const downloads = clientsOffer !== "programs";
+  const clients = LAYERS.map((layer) => described(layer, wish.clients)).map((client) => ({
+    ...client,
+    version: downloads ? client.version : null,
+    license: "GPL-3.0",
+    terms: client.name === "Prysm" ? "https://github.com/OffchainLabs/prysm/blob/develop/TERMS_OF_SERVICE.md" : null,
+    needs_program: !downloads && !wish.programs.some((path) => path.includes(client.name.toLowerCase())),
+  }));
+  const missing = clients.filter((client) => client.needs_program);
+  const network = wish.network ?? "hoodi";
+  const [needed, free] = [network === "mainnet" ? 1_190 : 240, wish.folder?.includes("usb") === true ? 58 : 1_730];
+  return {
+    network,
+    networks: ["hoodi", "mainnet"],
+    clients,
+    reason: wish.clients.length === 2 ? "You have chosen them." : "They fit this computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
+    folder: wish.folder ?? FOLDER,
+    needed_gib: needed,
+    free_gib: free,
+    download_mib: downloads ? 212 : 0,
+    hours: 3,
+    notes: [
+      "On a disk below 2 TB, the clients keep a short history. Checks about SSV Network need another execution client.",
+      "The other operators learn the versions of the clients that Hearth updates, so that you update in turn.",
+    ],
+    doubts: clientsOffer === "doubt" ? ["The clients need 17 GiB of memory, and this computer has 16 GiB."] : [],
+    obstacles: [
+      ...(missing.length > 0 ? ["This build of Hearth has no current catalogue of downloads."] : []),
+      ...missing.map(({ name }) => `Download ${name} from https://downloads.example/${name.toLowerCase()}/releases, check it as its makers describe, and unpack it.`),
+      ...(free < needed ? [`The clients need ${needed} GiB, and ${free} GiB are free. Choose a folder on a larger SSD.`] : []),
+    ],
+  };
+}
+
+/** Puts the clients into a stage, and installs them if there are none. The node uses them once their checkpoint is confirmed. */
+export function runClients(world: World, stage: ClientsStage, wanted = world.clients?.clients.map(({ name }) => name) ?? []): ClientsView {
+  const running = stage === "checkpoint" || stage === "catching_up" || stage === "ready";
+  const clients = LAYERS.map((layer, index) => ({ ...described(layer, wanted), failed_version: null, running, peers: running ? 34 + 37 * index : null }));
+  const pair = names(clients.map(({ name }) => name));
+  const sentences = {
+    download: `Downloading ${pair}.`,
+    checkpoint: `Hearth asks other providers whether ${clients[1]?.name ?? ""} has the real chain.`,
+    catching_up: `${pair} catch up with the chain.`,
+    ready: `${pair} follow the chain.`,
+    stopped: `${pair} are stopped.`,
+    removing: `Removing ${pair}.`,
+  };
+  const state = stage === "ready" ? "ready" : stage === "catching_up" ? "syncing" : stage === "stopped" ? "silent" : null;
+  world.beacons = world.beacons.filter(({ url }) => url !== BEACON_NODE);
+  if (state !== null) world.beacons.push({ ...beacon(BEACON_NODE, "Prysm/v7.1.8", 3), state });
+  world.settings = { ...world.settings, beacon_nodes: world.beacons.map(({ url }) => url) };
+  if (stage === "ready") world.network ??= HOODI;
+  return (world.clients = {
+    network: "hoodi",
+    folder: FOLDER,
+    beacon_node: BEACON_NODE,
+    free_gib: 1_512,
+    full_in_days: null,
+    confined: true,
+    updates: [],
+    problems: [],
+    ...world.clients,
+    stage,
+    sentence: sentences[stage],
+    percent: stage === "download" ? 35 : stage === "catching_up" ? 62 : null,
+    left_ms: stage === "catching_up" ? 2 * 3_600_000 : null,
+    clients,
+  });
+}
+
+/** Ends the current step, or the removal. */
+export function advanceClients(world: World): void {
+  const stage = world.clients?.stage;
+  const next = CLIENTS_STEPS.find((_, index) => index > 0 && CLIENTS_STEPS[index - 1] === stage);
+  if (next !== undefined) runClients(world, next);
+  if (stage === "removing") world.clients = null;
+}
+
+export function changeClients(world: World, { order, confirmed }: ChangeClientsRequest): ChangeClientsReply {
+  if (order.kind === "install") {
+    if (world.clients !== null) throw refused("Hearth runs clients for this node already.");
+    const { obstacles, doubts, network, folder } = suggest(world, order.wish);
+    const against = [...obstacles, ...(order.anyway ? [] : doubts)];
+    if (against.length > 0) throw refused(against.join(" "));
+    if (confirmed) Object.assign(runClients(world, "download", order.wish.clients), { network, folder });
+    return { effects: [], clients: world.clients };
+  }
+  if (world.clients === null) throw refused("Hearth runs no Ethereum clients for this node.");
+  const [effect, apply] = planned(world, world.clients, order);
+  if (confirmed) apply();
+  const onClusters = world.clusters.map(({ name }) => `${name} continues without this node: 3 other operators are online, 3 are needed.`);
+  return { effects: effect === null ? [] : [effect, ...onClusters], clients: world.clients };
+}
+
+/** Effect of an order, and the function that applies it. */
+function planned(world: World, now: ClientsView, order: Exclude<ClientsOrder, { kind: "install" }>): [string | null, () => unknown] {
+  const to = (stage: ClientsStage, wanted?: string[]) => () => runClients(world, stage, wanted);
+  switch (order.kind) {
+    case "start":
+      return [null, to("catching_up")];
+    case "stop":
+      return ["The clients stay stopped until you start them, also after a restart of the computer.", to("stopped")];
+    case "update":
+      if (!order.now || now.updates.length === 0) return [null, () => null];
+      return ["The clients restart with the new version, whatever the other operators do.", () => (world.clients = { ...now, updates: [] })];
+    case "switch": {
+      const name = order.client ?? "";
+      const old = now.clients.find(({ alternatives }) => alternatives.includes(name));
+      if (old === undefined) throw refused(`This version of ${name} runs already.`);
+      const pair = now.clients.map((one) => (one === old ? name : one.name));
+      return [`This deletes the data of ${old.name}. ${name} then syncs from the start, which takes hours or days.`, to("download", pair)];
+    }
+    case "resync": {
+      const name = now.clients.find(({ layer }) => layer === order.layer)?.name ?? "";
+      return [`This deletes the data of ${name}. It then syncs from the start, which takes hours or days.`, to("catching_up")];
+    }
+    case "remove":
+      return [`This deletes the programs and the data in ${now.folder}. A new sync takes hours or days.`, to("removing")];
+  }
+}
+
+/** Lines of a client. One looks like markup. */
+export function clientLog(layer: ClientLayer): string[] {
+  const line = (index: number): string => `INFO [09-12|14:02:${String(index).padStart(2, "0")}] Imported new chain segment layer=${layer} number=${1_204_300 + index}`;
+  return [...Array.from({ length: 40 }, (_, index) => line(index)), "WARN [09-12|14:02:41] Dropping peer name=<b>unknown</b>"];
+}

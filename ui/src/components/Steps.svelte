@@ -1,0 +1,71 @@
+<script lang="ts">
+  import { t } from "../lib/messages";
+
+  /** Numbered steps in a row, with the current one. */
+  let { label, steps, at, upright = false }: {
+    label: string;
+    /** `href`: page of a step. `skipped`: whether it is not done, even if it is an earlier one. */
+    steps: readonly { name: string; href?: string | undefined; skipped?: boolean }[];
+    /** Index of the current step. */
+    at: number;
+    /** Whether they are below each other. */
+    upright?: boolean;
+  } = $props();
+</script>
+
+<ol class:upright aria-label={label}>
+  {#each steps as { name, href, skipped }, index (name)}
+    {@const done = index < at && skipped !== true}
+    <li class={{ done, now: index === at }} aria-current={index === at ? "step" : undefined}>
+      <span class="mark" aria-hidden="true">{done ? "✓" : index + 1}</span>
+      {#if href === undefined}{name}{:else}<a {href}>{name}</a>{/if}
+      {#if done}<span class="aside">{t("ceremony.done")}</span>{/if}
+    </li>
+  {/each}
+</ol>
+
+<style>
+  ol {
+    display: flex;
+    flex-wrap: wrap;
+    gap: var(--space-2) var(--space-4);
+    margin-bottom: var(--space-4);
+    font-size: var(--size-1);
+  }
+  .upright {
+    display: grid;
+    gap: var(--space-3);
+    font-size: var(--size-3);
+  }
+  li {
+    display: flex;
+    align-items: center;
+    gap: var(--space-2);
+    color: var(--text-muted);
+  }
+  .mark {
+    display: grid;
+    flex: none;
+    place-items: center;
+    width: 1.5rem;
+    height: 1.5rem;
+    border: 1px solid var(--border-strong);
+    border-radius: 50%;
+    font-size: var(--size-1);
+    font-weight: 600;
+  }
+  .done .mark {
+    border-color: transparent;
+    background: var(--ok-soft);
+    color: var(--ok);
+  }
+  .now {
+    color: var(--text);
+    font-weight: 600;
+  }
+  .now .mark {
+    border-color: var(--accent);
+    background: var(--accent-soft);
+    color: var(--text);
+  }
+</style>

@@ -1,0 +1,28 @@
+import type { ClientsStage, ClientsView, NodeView } from "$api";
+
+import type { Route } from "../lib/router";
+
+/** Steps from the installation to clients that follow the chain. */
+export const CLIENTS_STEPS = ["download", "checkpoint", "catching_up", "ready"] as const satisfies readonly ClientsStage[];
+
+export const CLIENTS_TAB: Route = { name: "settings", tab: "clients" };
+
+/** Clients that Hearth runs. A node of an earlier version lacks the field. */
+export function clientsOf(view: NodeView | null): ClientsView | null {
+  return view?.node.clients ?? null;
+}
+
+/** Whether the clients become ready without the owner. */
+export function isOnTheWay(clients: ClientsView | null): boolean {
+  return CLIENTS_STEPS.some((step) => step !== "ready" && step === clients?.stage);
+}
+
+/** Whether a client runs on Java, which is another download. The node's replies say that only in a sentence. */
+export function needsJava(client: string): boolean {
+  return client === "Besu" || client === "Teku";
+}
+
+/** Paths of the fields that are not empty. */
+export function givenPaths(fields: readonly string[]): string[] {
+  return fields.map((path) => path.trim()).filter((path) => path !== "");
+}

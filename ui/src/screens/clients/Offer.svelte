@@ -1,0 +1,152 @@
+<script lang="ts">
+  import type { ClientLayer, ClientsWish } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import Confirmation from "../../components/Confirmation.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import Facts from "../../components/Facts.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import Skeleton from "../../components/Skeleton.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import WebLink from "../../components/WebLink.svelte";
+  import { grouped, howLong, names } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { givenPaths, needsJava } from "../../model/clients";
+  import { Query } from "../../model/query.svelte";
+  import Choice from "./Choice.svelte";
+
+  /** Clients that Hearth would install, with the button that installs them. */
+  const HOUR_MS = 3_600_000;
+  const { backend } = useApp();
+  const suggestion = new Query(backend, "suggest_clients");
+  const installation = new Query(backend, "change_clients");
+  const id = $props.id();
+  let network = $state<string | null>(null);
+  let folder = $state("");
+  const chosen = $state<Partial<Record<ClientLayer, string>>>({});
+  const paths = $state({ execution: "", consensus: "", java: "" });
+  /** The ticked doubts. Other ones need their own tick. */
+  let ticked = $state("");
+
+  const offer = $derived(suggestion.latest);
+  const doubts = $derived(offer?.doubts.join() ?? "");
+  const downloads = $derived(offer?.clients.filter(({ version }) => version === null) ?? []);
+  const missing = $derived.by(() => {
+    if (suggestion.error !== null || (offer?.obstacles.length ?? 0) > 0) return t("ownClients.blocked");
+    return doubts === "" || ticked === doubts ? null : t("form.needsConfirmation");
+  });
+  // The view with the new clients can arrive after the reply.
+  const busy = $derived(suggestion.busy || installation.busy || installation.answer.kind === "done");
+
+  /** The latest request. */
+  let wish: ClientsWish;
+  function ask(): void {
+    wish = { network, folder: givenPaths([folder])[0] ?? null, clients: Object.values(chosen), programs: givenPaths(Object.values(paths)), seat: null };
+    void suggestion.ask(wish);
+  }
+  ask();
+
+  function choose(layer: ClientLayer, name: string): void {
+    [chosen[layer], paths[layer]] = [name, ""];
+    if (!needsJava(name) && !downloads.some((other) => other.layer !== layer && needsJava(other.name))) paths.java = "";
+    ask();
+  }
+
+  /** Keeps the pair, because the owner may have downloaded the other client as well. */
+  function usePaths(): void {
+    for (const { layer, name } of offer?.clients ?? []) chosen[layer] ??= name;
+    ask();
+  }
+
+  async function install(): Promise<void> {
+    if (offer === null) return;
+    const shown = { ...wish, network: offer.network, clients: offer.clients.map(({ name }) => name) };
+    await installation.ask({ order: { kind: "install", wish: shown, anyway: doubts !== "" }, confirmed: true });
+    if (installation.error === null) document.querySelector("h1")?.focus();
+    else ask();
+  }
+</script>
+
+{#if offer === null}
+  <ErrorCard error={suggestion.error} onretry={ask} />
+  {#if suggestion.error === null}<Skeleton />{/if}
+{:else}
+  <Card>
+    <div class="stack">
+      <div role="status">
+        <p class="lead">{t("ownClients.pair", { names: names(offer.clients.map(({ name }) => name)), network: offer.network })}</p>
+        <p>{offer.reason}</p>
+      </div>
+      {#if offer.obstacles.length > 0}
+        <Notice tone="error">
+          <div class="stack gap-2">
+            {#each offer.obstacles as obstacle, index (index)}<p>{obstacle}</p>{/each}
+            <div><Button small disabled={busy} onclick={ask}>{t("ownClients.checkAgain")}</Button></div>
+          </div>
+        </Notice>
+      {/if}
+      {#if downloads.length > 0}
+        <div class="columns">
+          {#each downloads as { layer, name } (layer)}
+            <TextField label={t("ownClients.program", { name })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths[layer]} />
+          {/each}
+          {#if downloads.some(({ name }) => needsJava(name))}
+            <TextField label={t("ownClients.program", { name: "Java" })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths.java} />
+          {/if}
+        </div>
+      {/if}
+      <Facts
+        facts={[
+          { term: t("ownClients.space"), value: t("ownClients.spaceOf", { needed: grouped(offer.needed_gib), free: grouped(offer.free_gib) }) },
+          ...(offer.download_mib > 0 ? [{ term: t("ownClients.step.download"), value: `${grouped(offer.download_mib)} MiB` }] : []),
+          { term: t("ownClients.time"), value: t("ownClients.about", { long: howLong(offer.hours * HOUR_MS) }) },
+          { term: t("keys.folder"), value: offer.folder },
+          ...offer.clients.map(({ layer, name, version, license }) => ({
+            term: t(`ownClients.layer.${layer}`),
+            value: t("ownClients.licensed", { name: `${name} ${version ?? ""}`.trim(), license: license }),
+          })),
+        ]}
+      />
+      <ul class="small muted">
+        {#each offer.notes as note, index (index)}<li>{note}</li>{/each}
+      </ul>
+      <Disclosure title={t("ownClients.change")}>
+        <div class="row choices">
+          <Choice label={t("plan.network")} names={offer.networks} value={network ?? offer.network} onchange={(name) => { network = name; ask(); }} />
+          {#each offer.clients as { layer, name, alternatives } (layer)}
+            <Choice label={t(`ownClients.layer.${layer}`)} names={[name, ...alternatives].sort()} value={chosen[layer] ?? name} onchange={(other) => { choose(layer, other); }} />
+          {/each}
+        </div>
+        <TextField label={t("keys.folder")} hint={t("ownClients.folderHint")} mono choose={{ what: "folder" }} onchange={ask} bind:value={folder} />
+      </Disclosure>
+      <div class="stack gap-2 sticks">
+        {#if doubts !== ""}
+          <Notice tone="warning">
+            {#each offer.doubts as doubt, index (index)}<p>{doubt}</p>{/each}
+          </Notice>
+          <Confirmation text={t("ownClients.anyway")} bind:checked={() => ticked === doubts, (checked) => (ticked = checked ? doubts : "")} />
+        {/if}
+        <ErrorCard error={suggestion.error} onretry={ask} />
+        <ErrorCard error={installation.error} />
+        <div class="row">
+          <Button kind="first" disabled={busy || missing !== null} describedby={id} onclick={() => void install()}>{t("ownClients.install")}</Button>
+          <div {id} class="small">
+            {#if missing !== null}<p class="muted">{missing}</p>{/if}
+            {#each offer.clients as { name, terms } (name)}
+              {#if terms !== null}<WebLink url={terms} label={t("ownClients.terms", { name })} />{/if}
+            {/each}
+          </div>
+        </div>
+      </div>
+    </div>
+  </Card>
+{/if}
+
+<style>
+  .choices {
+    column-gap: var(--space-5);
+  }
+</style>
