@@ -58,6 +58,11 @@ async fn deposit_to_activation() {
         );
         life.row(&format!("hearth backup {step}"), told.starts_with("exit status: 0"), &told);
     }
+    // Without an invitation that has announced it, a node reports nothing unasked.
+    for operator in 0..OPERATORS {
+        let told = life.ask(operator, "tell backup");
+        life.row("hearth tell backup", told.starts_with("exit status: 0"), &told);
+    }
     life.expect("the rest is 31 ETH", 6 * SLOTS, async |life| {
         let step = step(life).await;
         (matches!(step, DepositStep::Rest { validators: 2, missing, .. } if missing.get() == 31 * ETHER), step)

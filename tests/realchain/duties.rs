@@ -26,6 +26,8 @@ const HEALTHY: Range<u64> = 8..3 * SLOTS;
 const ONE_STOPPED: Range<u64> = HEALTHY.end..HEALTHY.end + 43;
 /// Slots in which no operator has a beacon node.
 const OUTAGE: Range<u64> = ONE_STOPPED.end + 8..ONE_STOPPED.end + 58;
+/// More than the rewards between two withdrawals.
+const DUST_GWEI: u64 = 100_000_000;
 const FEE_CHANGE: u64 = 2 * SLOTS;
 
 #[tokio::test]
@@ -75,9 +77,12 @@ async fn duties_to_exit() {
         let shown: Vec<_> =
             life.validators(0).await.iter().map(|one| (one.exit_ms.is_some(), one.paid_out)).collect();
         let real = (FILLERS..FILLERS + life.keys.len()).map(validator);
-        let real =
-            real.map(|one| (number(&one["validator"]["exit_epoch"]) < u64::MAX, number(&one["balance"]) == 0));
-        (real.eq(shown.iter().copied()) && shown[EXITING] == (true, true), shown)
+        // A member of the sync committee earns in each slot, also after its stake is paid out.
+        let real = real.map(|one| {
+            (number(&one["validator"]["exit_epoch"]) < u64::MAX, number(&one["balance"]) < DUST_GWEI)
+        });
+        let real = Vec::from_iter(real);
+        (real == shown && shown[EXITING] == (true, true), (shown, real))
     })
     .await;
     // An attestation can reach the chain until the end of the next epoch.
