@@ -32,6 +32,8 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-api", &["types", "text"]),
     ("hearth-status", &["types", "api", "text"]),
     ("hearth-channels", &["api", "text"]),
+    // Starts other programs, so it knows neither keys nor clusters.
+    ("hearth-clients", &["api", "files", "status", "text", "update"]),
     ("hearth-history", &["types", "text", "beacon", "api", "status"]),
     // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
     ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),
@@ -115,6 +117,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
         &[
             "api",
             "beacon",
+            "clients",
             "cluster",
             "duties",
             "files",
@@ -140,6 +143,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
         "hearth-cli",
         &[
             "api",
+            "clients",
             "cluster",
             "files",
             "home",
@@ -199,13 +203,13 @@ const HOMES: &[(&str, &[&str])] = &[
     ("rsa", &["hearth-ssv"]),
     ("ed25519-dalek", &["hearth-update"]),
     // Operators of SSV Network have certificates that no one vouches for. No other client may accept those.
-    ("reqwest", &["hearth-beacon", "hearth-channels", "hearth-ssv-client", "hearth-update"]),
+    ("reqwest", &["hearth-beacon", "hearth-channels", "hearth-clients", "hearth-ssv-client", "hearth-update"]),
     ("self_update", &["hearth-update"]),
     ("tough", &["hearth-update"]),
     ("lettre", &["hearth-channels"]),
     ("rusqlite", &["hearth-slashing", "hearth-history"]),
-    ("landlock", &["hearth-signer-process"]),
-    ("seccompiler", &["hearth-signer-process"]),
+    ("landlock", &["hearth-clients", "hearth-signer-process"]),
+    ("seccompiler", &["hearth-clients", "hearth-signer-process"]),
     ("clap", &["hearth-cli", "xtask"]),
     ("keyring", &["hearth-cli"]),
     ("ratatui", &["hearth-cli"]),

@@ -60,6 +60,7 @@ impl Runner for Committee {
             exit: None,
         };
         let facts = ClusterReply {
+            network: None,
             cluster: LockHash::new([7; 32]),
             name: NAME.into(),
             created: String::new(),

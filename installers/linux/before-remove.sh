@@ -2,7 +2,7 @@
 # Runs before the removal. On an update ("upgrade", or 1 from rpm), the node keeps running.
 set -e
 
-# Prints the processes of this program that run a node on this system. A container can have the same program.
+# Prints the processes of this program that run a node or its Ethereum clients on this system. A container can have the same program.
 nodes() {
     for process in /proc/[0-9]*; do
         # After an update, the name of the old program ends with " (deleted)".
@@ -11,8 +11,9 @@ nodes() {
             *) continue ;;
         esac
         [ "$(readlink "$process/ns/mnt")" = "$(readlink /proc/self/ns/mnt)" ] || continue
-        [ "$(tr '\0' '\n' 2>/dev/null <"$process/cmdline" | sed -n 2p)" = run ] || continue
-        echo "${process#/proc/}"
+        case "$(tr '\0' ' ' 2>/dev/null <"$process/cmdline" | cut -d ' ' -f 2,3)" in
+            "run "* | "clients run") echo "${process#/proc/}" ;;
+        esac
     done
 }
 
@@ -30,7 +31,7 @@ stop_nodes() {
 case "$1" in
     remove | purge | 0)
         if [ -d /run/systemd/system ]; then
-            systemctl stop 'hearth@*.service' || true
+            systemctl stop 'hearth@*.service' 'hearth-clients@*.service' || true
             systemctl disable 'hearth@.service' || true
         fi
         stop_nodes /usr/bin/hearth

@@ -101,6 +101,7 @@ fn about() -> AboutNote {
             system: text("Linux"),
             provider: text("Example Telecom"),
             country: text("Germany"),
+            managed: Vec::new(),
         },
         connection: text("Home"),
         wake: Some(WakeAddress { address: "maya@example.org".into(), utc_offset_minutes: -210 }),

@@ -9,7 +9,7 @@ use hearth_tests::{GENESIS_FORK_VERSION, PAUSE, Running, TIMEOUT, output_text};
 use hearth_types::ValidatorPubkey;
 use serde_json::Value;
 
-use crate::genesis;
+use crate::genesis::{self, Fillers};
 use crate::http::request;
 use crate::wallet::DEPOSIT_CONTRACT;
 
@@ -32,7 +32,7 @@ const PRYSM: &str = "--accept-terms-of-use --chain-config-file config.yaml --dis
 pub(crate) struct Chain {
     /// Running programs by name: `validator`, and `geth` and `beacon` with the number of their pair.
     running: BTreeMap<String, Running>,
-    programs: PathBuf,
+    pub(crate) programs: PathBuf,
     folder: PathBuf,
     starts: usize,
     pub(crate) genesis_ms: u64,
@@ -70,6 +70,16 @@ fn configuration(genesis_time: u64, seconds: u64) -> String {
 impl Chain {
     /// Starts this many pairs of clients. `ours` are active from genesis.
     pub(crate) fn start(folder: &Path, ours: &[ValidatorPubkey], seconds: u64, pairs: u16) -> Self {
+        Self::start_with(folder, ours, seconds, pairs, Fillers::Usual)
+    }
+
+    pub(crate) fn start_with(
+        folder: &Path,
+        ours: &[ValidatorPubkey],
+        seconds: u64,
+        pairs: u16,
+        fillers: Fillers,
+    ) -> Self {
         let programs =
             std::env::var_os("HEARTH_CHAIN_PROGRAMS").expect("`cargo xtask realchain` sets it").into();
         let genesis_time = now_ms() / 1_000 + SECONDS_TO_GENESIS;
@@ -93,7 +103,7 @@ impl Chain {
         chain.output(&generate);
         genesis::complete_execution(&folder.join("genesis.json"), &chain.output("geth --dev dumpgenesis"));
         chain.output(&format!("{generate} --geth-genesis-json-in genesis.json"));
-        genesis::complete_beacon(&folder.join("genesis.ssz"), ours);
+        genesis::complete_beacon(&folder.join("genesis.ssz"), ours, fillers);
         for pair in 0..pairs {
             chain.output(&format!("geth init --datadir geth{pair} genesis.json"));
             chain.start_geth(pair);
@@ -133,16 +143,27 @@ impl Chain {
         self.running.insert(name, running);
     }
 
+    /// Settings with which a Geth connects to the first one.
+    pub(crate) fn geth_peers(&self) -> String {
+        let log = self.running.get("geth0").map(Running::log).unwrap_or_default();
+        let peer = log.split_once("self=").and_then(|(_, rest)| rest.split_whitespace().next());
+        format!("[Node.P2P]\nStaticNodes = {:?}\n", Vec::from_iter(peer.map(|peer| peer.trim_matches('"'))))
+    }
+
+    /// Address of the first beacon node for its peers.
+    pub(crate) fn first_beacon(&self) -> Option<String> {
+        // Without discovery, only the log has the id of the first beacon node.
+        let log = self.running.get("beacon0").map(Running::log).unwrap_or_default();
+        let peer = log
+            .split_once("multiAddr=")
+            .and_then(|(_, rest)| rest.split_whitespace().next()?.rsplit('/').next());
+        peer.map(|id| format!("/ip4/127.0.0.1/tcp/{PEERS}/p2p/{id}"))
+    }
+
     pub(crate) fn start_geth(&mut self, pair: u16) {
         let [http, engine, peers] = [EXECUTION, ENGINE, PEERS - 1].map(|port| port + 100 * pair);
         // After an outage, the second one gets its missing blocks from the first.
-        let log = self.running.get("geth0").map(Running::log).unwrap_or_default();
-        let peer = log.split_once("self=").and_then(|(_, rest)| rest.split_whitespace().next());
-        let peers_file = format!(
-            "[Node.P2P]\nStaticNodes = {:?}\n",
-            Vec::from_iter(peer.map(|peer| peer.trim_matches('"')))
-        );
-        std::fs::write(self.folder.join("geth.toml"), peers_file).expect("the folder is ours");
+        std::fs::write(self.folder.join("geth.toml"), self.geth_peers()).expect("the folder is ours");
         let line = format!(
             "geth --config geth.toml --datadir geth{pair} --networkid {CHAIN_ID} --syncmode full --nodiscover --bootnodes= --nat none \
              --port {peers} --ipcdisable --cache 256 --http --http.port {http} --rpc.txfeecap 0 \
@@ -153,12 +174,7 @@ impl Chain {
 
     pub(crate) fn start_beacon(&mut self, pair: u16) {
         let [http, engine, grpc, peers] = [BEACON, ENGINE, GRPC, PEERS].map(|port| port + 100 * pair);
-        // Without discovery, only the log has the id of the first beacon node.
-        let log = self.running.get("beacon0").map(Running::log).unwrap_or_default();
-        let peer = log
-            .split_once("multiAddr=")
-            .and_then(|(_, rest)| rest.split_whitespace().next()?.rsplit('/').next());
-        let peer = peer.map(|id| format!(" --peer /ip4/127.0.0.1/tcp/{PEERS}/p2p/{id}"));
+        let peer = self.first_beacon().map(|address| format!(" --peer {address}"));
         let line = format!(
             "beacon-chain {PRYSM} --datadir beacon{pair} --genesis-state genesis.ssz --contract-deployment-block 0 \
              --execution-endpoint http://127.0.0.1:{engine} --jwt-secret jwt.hex --no-discovery --bootstrap-node= \

@@ -39,7 +39,7 @@ impl Blocks {
     }
 
     /// Head that an attester voted for, if a block has the vote.
-    fn vote(&self, slot: u64, position: u64) -> Option<&Value> {
+    pub(crate) fn vote(&self, slot: u64, position: u64) -> Option<&Value> {
         let later = self
             .0
             .range(slot + 1..slot + 2 * SLOTS)

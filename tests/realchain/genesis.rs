@@ -16,6 +16,15 @@ const COMMITTEE_BYTES: usize = 513 * 48;
 const FIRST_DEPOSIT_REQUEST: usize = SYNC_COMMITTEES + 2 * COMMITTEE_BYTES + 4 + 8 + 8 + 4;
 const VALIDATOR_BYTES: usize = 121;
 const PLANNED_PROPOSERS: usize = 64;
+const LARGE_GWEI: u64 = 2_048_000_000_000;
+
+/// Stake of the validators that are not ours.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Fillers {
+    Usual,
+    /// Ours then rarely propose, as on a public network. No operator restarts shortly before a block.
+    Large,
+}
 
 /// Adds Geth's system contracts from `development`, and the ether of the test account.
 pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
@@ -35,7 +44,7 @@ pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
 
 /// Puts our validators behind the fillers, and lets all pay to the test account. The state has one more validator,
 /// which is never active.
-pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey]) {
+pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fillers) {
     let mut state = std::fs::read(path).expect("it was made");
     let offset = |at: usize| u32::from_le_bytes(state[at..at + 4].try_into().expect("four bytes")) as usize;
     let [fixed_end, validators, balances] =
@@ -49,6 +58,11 @@ pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey]) {
     let credentials = hex::decode(format!("01{:0>62}", &ACCOUNT[2..])).expect("hexadecimal digits");
     (0..active).for_each(|index| put(record(index) + 48, &credentials));
     (FILLERS..).zip(ours).for_each(|(index, key)| put(record(index), key.as_bytes()));
+    for index in (0..FILLERS).filter(|_| fillers == Fillers::Large) {
+        put(record(index) + 48, &[2]);
+        put(record(index) + 80, &LARGE_GWEI.to_le_bytes());
+        put(balances + 8 * index, &LARGE_GWEI.to_le_bytes());
+    }
     put(record(active) + 80, &[&[0; 9][..], &[0xff; 16]].concat());
     put(balances + 8 * active, &[0; 8]);
     // Prysm takes no deposit while this index is unset, and Fulu never sets it.

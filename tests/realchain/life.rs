@@ -53,7 +53,12 @@ impl Life {
     /// Starts the nodes of the cluster in `folder`, each with the beacon node at its port.
     pub(crate) fn begin(folder: TempDir, chain: Chain, ports: [u16; OPERATORS]) -> Self {
         let urls = ports.map(|port| format!("http://127.0.0.1:{port}"));
-        let mut commands = node_commands(folder.path(), OPERATORS, |operator| &urls[operator]);
+        let commands = node_commands(folder.path(), OPERATORS, |operator| &urls[operator]);
+        Self::with(folder, chain, commands)
+    }
+
+    /// Starts them with these commands.
+    pub(crate) fn with(folder: TempDir, chain: Chain, mut commands: Vec<Command>) -> Self {
         for (operator, command) in commands.iter_mut().enumerate() {
             command.env("HEARTH_STATE_DIR", folder.path().join(format!("state{operator}")));
         }

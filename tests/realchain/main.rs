@@ -9,6 +9,7 @@
 )]
 
 mod chain;
+mod clients;
 mod compare;
 mod deposit;
 mod duties;
@@ -16,6 +17,8 @@ mod genesis;
 mod http;
 mod life;
 mod link;
+#[path = "../clients/publisher.rs"]
+mod publisher;
 mod renewal;
 mod stalled;
 mod wallet;

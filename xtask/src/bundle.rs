@@ -46,6 +46,7 @@ fn contents(programs: &Path) -> Vec<PackageFile> {
         file(programs.join("completions.fish"), "/usr/share/fish/vendor_completions.d/hearth.fish", 0o644),
         file(programs.join("completions.zsh"), "/usr/share/zsh/vendor-completions/_hearth", 0o644),
         file(linux.join("hearth@.service"), "/usr/lib/systemd/system/hearth@.service", 0o644),
+        file(linux.join("hearth-clients@.service"), "/usr/lib/systemd/system/hearth-clients@.service", 0o644),
         file(linux.join("always-on"), "/usr/lib/hearth/always-on", 0o755),
         file(linux.join("org.hearth.app.policy"), "/usr/share/polkit-1/actions/org.hearth.app.policy", 0o644),
         file(linux.join("org.hearth.app.rules"), "/usr/share/polkit-1/rules.d/org.hearth.app.rules", 0o644),

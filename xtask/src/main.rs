@@ -3,6 +3,7 @@
 mod bench;
 #[cfg(unix)]
 mod bundle;
+mod catalogue;
 mod check;
 mod compatibility;
 mod fuzz;
@@ -164,6 +165,13 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
+    /// Download and check all Ethereum clients, and write an unsigned catalogue. See docs/internals/catalogue.md.
+    #[command(disable_help_flag = true)]
+    Catalogue {
+        /// Arguments of the tool. --help lists them.
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<OsString>,
+    },
     /// Save pictures of all screens in both themes to ui/screens.
     Screens,
     /// Run a cluster with two nodes of the oldest compatible version and two of this one.
@@ -249,6 +257,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Release(arguments) => release::run(&arguments)?,
         Task::Reproduce { other } => reproduce::run(other.as_deref())?,
         Task::ReleaseManifest { arguments } => release::run_tool(arguments)?,
+        Task::Catalogue { arguments } => catalogue::run(&arguments)?,
         Task::Windows { installer, only, tools } => windows::run(installer, only, &tools)?,
         Task::Screens => window::screens()?,
         Task::Fuzz { target, minutes } => fuzz::run(target, minutes)?,

@@ -84,6 +84,9 @@ const TOOLS: &[Tool] = &[
         elsewhere: "nft and ip",
         need: Need::Everything,
     },
+    // For the tool that makes a catalogue of clients.
+    Tool { command: &["curl", "--version"], debian: "curl", elsewhere: "curl", need: Need::Everything },
+    Tool { command: &["gpg", "--version"], debian: "gnupg", elsewhere: "GnuPG", need: Need::Everything },
     // Other systems have their own web engine.
     #[cfg(target_os = "linux")]
     Tool {

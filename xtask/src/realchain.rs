@@ -30,6 +30,8 @@ enum Part {
     Duties,
     /// The clients of one operator fail, with slots of 12 s.
     Stalled,
+    /// Hearth installs, runs and updates the clients of all operators.
+    Clients,
 }
 
 impl Part {
@@ -38,6 +40,7 @@ impl Part {
             Self::Deposit => "deposit::",
             Self::Duties => "duties::",
             Self::Stalled => "stalled::",
+            Self::Clients => "clients::",
         }
     }
 }

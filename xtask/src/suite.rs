@@ -100,8 +100,11 @@ const LIGHT_RUNS: [Run; 5] = [
     patient("hearth-setup"),
 ];
 
+/// Programs with real nodes that get the processor time of the computing ones, when those are done.
+const LAST_RUNS: [Run; 1] = [patient("hearth-tests clients")];
+
 fn runs() -> impl Iterator<Item = &'static Run> {
-    LONE_RUNS.iter().chain(&PUNCTUAL_RUNS).chain(&PATIENT_RUNS).chain(&LIGHT_RUNS)
+    LONE_RUNS.iter().chain(&PUNCTUAL_RUNS).chain(&PATIENT_RUNS).chain(&LIGHT_RUNS).chain(&LAST_RUNS)
 }
 
 /// Programs that compute longest. They start first, so that none runs alone at the end.
@@ -251,7 +254,7 @@ impl Suite {
         let mut computing: Vec<&TestProgram> = computing.collect();
         computing.sort_by_key(|program| !FIRST.contains(&program.name.as_str()));
         let computing = computing.into_iter().map(|program| program.job(Priority::SpareTime, &[]));
-        let computing: Vec<Job> = others.into_iter().chain(computing).collect();
+        let computing: Vec<Job> = others.into_iter().chain(computing).chain(jobs_of(&LAST_RUNS)).collect();
         Ok(Self {
             total: punctual.len() + patient.len() + light.len() + computing.len() + lone.len(),
             punctual: Queue::new(punctual),

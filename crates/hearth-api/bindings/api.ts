@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 9;
+export const LEVEL = 10;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -47,6 +47,9 @@ export type Commands = {
   settings: { request: SettingsRequest; reply: SettingsReply; acts: false };
   change_settings: { request: ChangeSettingsRequest; reply: SettingsReply; acts: true };
   update: { request: UpdateRequest; reply: UpdatesView; acts: true };
+  suggest_clients: { request: ClientsOptions; reply: ClientsOffer; acts: true };
+  change_clients: { request: ChangeClientsRequest; reply: ChangeClientsReply; acts: true };
+  client_log: { request: ClientLogRequest; reply: ClientLogReply; acts: false };
   display: { request: DisplayRequest; reply: DisplaySettings; acts: false };
   change_display: { request: ChangeDisplayRequest; reply: DisplaySettings; acts: true };
   disclosure: { request: DisclosureRequest; reply: DisclosureReply; acts: true };
@@ -362,7 +365,15 @@ export type AlertKind = { "code": "not_signing",
   /** Announced fee for the same. */
   announced: string, } | { "code": "ssv_unknown",
   /** The cause as a sentence without its full stop. */
-  reason: string, } | { "code": "ssv_unread" } | { "code": "update_undone",
+  reason: string, } | { "code": "ssv_unread" } | { "code": "client_fails",
+  /** The problem in whole sentences. */
+  reason: string, } | { "code": "clients_disk",
+  /** The problem in whole sentences. */
+  reason: string, } | { "code": "checkpoint_unconfirmed",
+  /** The problem in whole sentences. */
+  reason: string, } | { "code": "client_version",
+  /** The problem in whole sentences. */
+  reason: string, } | { "code": "update_undone",
   /** Version that failed. */
   version: string,
   /** Description of the failure, as a sentence. */
@@ -477,6 +488,18 @@ export type ChangeCharterRequest = {
   cluster: string | null,
   /** The change. */
   change: CharterChange, };
+
+export type ChangeClientsReply = {
+  /** Its effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing. */
+  effects: Array<string>,
+  /** The new state; `None` without clients. */
+  clients: ClientsView | null, };
+
+export type ChangeClientsRequest = {
+  /** The decision. */
+  order: ClientsOrder,
+  /** Whether to apply it. Otherwise it is only checked. */
+  confirmed: boolean, };
 
 export type ChangeDisplayRequest = {
   /** New names. An empty one removes the name. Validators that are not listed keep theirs. */
@@ -672,6 +695,18 @@ export type ChecksReply = {
 
 export type ChecksRequest = Record<symbol, never>;
 
+export type ClientLayer = "execution" | "consensus";
+
+export type ClientLogReply = {
+  /** The lines, the oldest one first. */
+  lines: Array<string>, };
+
+export type ClientLogRequest = {
+  /** The client. */
+  layer: ClientLayer,
+  /** Number of lines. A reply has those of the last 256 KiB at most. */
+  lines: number, };
+
 export type ClientMessage = { "hello": Hello } | { "call": {
   /** Number that the program chooses. The reply has the same one. */
   id: number,
@@ -681,6 +716,114 @@ export type ClientMessage = { "hello": Hello } | { "call": {
   request: unknown, } } | { "subscribe": {
   /** Number that the program chooses. The events have the same one. */
   id: number, } };
+
+export type ClientView = {
+  /** Its name. */
+  name: string,
+  /** Its job. */
+  layer: ClientLayer,
+  /** Its version; `None` for a download of the owner. */
+  version: string | null,
+  /** Version that kept exiting on this computer. */
+  failed_version: string | null,
+  /** Whether its process runs. */
+  running: boolean,
+  /** Its peers; `None` if it does not answer. */
+  peers: number | null,
+  /** Clients that can replace it on this system. */
+  alternatives: Array<string>, };
+
+export type ClientsOffer = {
+  /** Name of the network. */
+  network: string,
+  /** All networks. */
+  networks: Array<string>,
+  /** The execution client and the consensus client. */
+  clients: Array<OfferedClient>,
+  /** Reason for this pair. */
+  reason: string,
+  /** Folder for programs and data. */
+  folder: string,
+  /** Space that they need, with room to grow. */
+  needed_gib: number,
+  /** Free space. */
+  free_gib: number,
+  /** Size of the programs that are downloaded. */
+  download_mib: number,
+  /** Estimated time until they follow the chain. */
+  hours: number,
+  /** Facts that the owner should know before. */
+  notes: Array<string>,
+  /** Reasons against it, which the owner can overrule. */
+  doubts: Array<string>,
+  /** Reasons that prevent it. */
+  obstacles: Array<string>, };
+
+export type ClientsOptions = {
+  /** Name of the network. Default: that of the cluster, or Hoodi. */
+  network: string | null,
+  /** Folder for programs and data. Hearth makes one of its own in a folder that has other files. */
+  folder: string | null,
+  /** Names of clients. */
+  clients: Array<string>,
+  /** Paths of programs that the owner has downloaded. The name of the file tells the client. */
+  programs: Array<string>,
+  /** Number of this operator. Default: that in the cluster or the lobby, or 1. */
+  seat: number | null, };
+
+export type ClientsOrder = { "kind": "install",
+  /** The choices. */
+  options: ClientsOptions,
+  /** Whether the owner overrules the doubts. */
+  anyway: boolean, } | { "kind": "start" } | { "kind": "stop" } | { "kind": "update",
+  /** Whether to install them at once, instead of in turn with the other operators. */
+  now: boolean, } | { "kind": "switch",
+  /** Name of the new client. Default: that of the program. */
+  client: string | null,
+  /** Paths of programs that the owner has downloaded. */
+  programs: Array<string>, } | { "kind": "resync",
+  /** The client. */
+  layer: ClientLayer, } | { "kind": "remove" };
+
+export type ClientsProblem = {
+  /** Its kind. */
+  topic: ClientsTopic,
+  /** Its severity. */
+  severity: Severity,
+  /** The problem in whole sentences. */
+  reason: string, };
+
+export type ClientsStage = "download" | "checkpoint" | "catching_up" | "ready" | "stopped" | "removing";
+
+export type ClientsTopic = "program" | "disk" | "checkpoint" | "version";
+
+export type ClientsView = {
+  /** Current step. */
+  stage: ClientsStage,
+  /** The state in a sentence or two. */
+  sentence: string,
+  /** Estimated progress of the step. */
+  percent: number | null,
+  /** Estimated time until its end. */
+  left_ms: number | null,
+  /** The execution client and the consensus client. */
+  clients: Array<ClientView>,
+  /** Name of their network. */
+  network: string,
+  /** Folder with their programs and data. */
+  folder: string,
+  /** Address of the beacon API. */
+  beacon_node: string,
+  /** Free space on that disk. */
+  free_gib: number | null,
+  /** Days until Hearth stops them for lack of space; `None` if that is unknown or more than a year away. */
+  full_in_days: number | null,
+  /** Whether the system keeps them from Hearth's folders. */
+  confined: boolean,
+  /** State of updates and of a switch, a sentence each. */
+  updates: Array<string>,
+  /** Problems, the most severe one first. */
+  problems: Array<ClientsProblem>, };
 
 export type ClockSource = "nobody" | "time_servers" | "operators";
 
@@ -734,6 +877,8 @@ export type ClusterReply = {
   cluster: string,
   /** Name from the cluster definition. */
   name: string,
+  /** Name of its network, if that is a public one. */
+  network: string | null,
   /** Creation time from the cluster definition. */
   created: string,
   /** Version of its lock file. */
@@ -1909,7 +2054,9 @@ export type NodeInfo = {
   /** Next good time to restart it; `None` while it has no duties. */
   restart: RestartTime | null,
   /** Updates of its programs. */
-  updates: UpdatesView, };
+  updates: UpdatesView,
+  /** Ethereum clients that Hearth runs; `None` if it runs none. */
+  clients: ClientsView | null, };
 
 export type NodeSettings = {
   /** Beacon nodes in order of preference, without secrets in their addresses. */
@@ -1987,6 +2134,22 @@ export type NotificationSettings = {
   digest: boolean,
   /** Codes of the muted kinds, in alphabetical order. */
   muted: Array<string>, };
+
+export type OfferedClient = {
+  /** Its name. */
+  name: string,
+  /** Its job. */
+  layer: ClientLayer,
+  /** Its version; `None` for a download of the owner. */
+  version: string | null,
+  /** Its license. */
+  license: string,
+  /** Address of terms of use that the installation accepts. */
+  terms: string | null,
+  /** Clients that can replace it on this system. */
+  alternatives: Array<string>,
+  /** Whether Hearth cannot download it, so that it needs a download of the owner. */
+  needs_program: boolean, };
 
 export type OfflineTogether = {
   /** Their numbers. */
@@ -2121,7 +2284,9 @@ export type OperatorStatus = {
   /** Time of its latest equivocation. */
   contradicted_ms: number | null,
   /** Programs and surroundings of its node, as far as they are known. */
-  dependencies: Array<KnownDependency>, };
+  dependencies: Array<KnownDependency>,
+  /** Clients that Hearth updates for another operator, as that operator reports them. */
+  managed_clients: Array<{ name: string, version: string, failed: string | null, ready: boolean }>, };
 
 export type OperatorTally = {
   /** Number of the operator. */

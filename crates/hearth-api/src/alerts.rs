@@ -436,6 +436,26 @@ pub enum AlertKind {
     },
     /// The node does not know yet whether SSV Network runs validators of the cluster.
     SsvUnread,
+    /// A client that Hearth runs cannot be installed or started.
+    ClientFails {
+        /// The problem in whole sentences.
+        reason: String,
+    },
+    /// The disk of these clients fills.
+    ClientsDisk {
+        /// The problem in whole sentences.
+        reason: String,
+    },
+    /// Other providers do not confirm the state from which the beacon node has started.
+    CheckpointUnconfirmed {
+        /// The problem in whole sentences.
+        reason: String,
+    },
+    /// One of these clients needs another version.
+    ClientVersion {
+        /// The problem in whole sentences.
+        reason: String,
+    },
     /// A new version failed, and the old one has returned.
     UpdateUndone {
         /// Version that failed.

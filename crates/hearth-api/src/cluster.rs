@@ -24,6 +24,9 @@ pub struct ClusterReply {
     pub cluster: LockHash,
     /// Name from the cluster definition.
     pub name: String,
+    /// Name of its network, if that is a public one.
+    #[serde(default)]
+    pub network: Option<String>,
     /// Creation time from the cluster definition.
     pub created: String,
     /// Version of its lock file.

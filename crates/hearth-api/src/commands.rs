@@ -19,6 +19,9 @@ use crate::channels::{
 use crate::charter::{ChangeCharterRequest, CharterReply, CharterRequest, ReportReply, ReportRequest};
 use crate::checks::{ChecksReply, ChecksRequest};
 use crate::client::Client;
+use crate::clients::{
+    ChangeClientsReply, ChangeClientsRequest, ClientLogReply, ClientLogRequest, ClientsOffer, ClientsOptions,
+};
 use crate::cluster::{ClusterReply, ClusterRequest};
 use crate::contact::{AllowContactReply, AllowContactRequest};
 use crate::deposit::{
@@ -184,6 +187,12 @@ commands! {
     ACTS change_settings: ChangeSettings(ChangeSettingsRequest) -> SettingsReply;
     /// Looks for a release of Hearth, installs it or skips it. The view has the progress.
     ACTS update: Update(UpdateRequest) -> UpdatesView;
+    /// Ethereum clients that Hearth would install. Requests the catalogue.
+    ACTS suggest_clients: SuggestClients(ClientsOptions) -> ClientsOffer;
+    /// Installs, stops, updates, replaces or removes them. The view has the progress.
+    ACTS change_clients: ChangeClients(ChangeClientsRequest) -> ChangeClientsReply;
+    /// Latest lines that one of them has printed.
+    READS client_log: ClientLog(ClientLogRequest) -> ClientLogReply;
     /// Names of validators, and links to an explorer.
     READS display: Display(DisplayRequest) -> DisplaySettings;
     /// Changes names of validators, or the explorer.

@@ -75,6 +75,7 @@ pub mod channels;
 pub mod charter;
 pub mod checks;
 pub mod client;
+pub mod clients;
 pub mod cluster;
 pub mod commands;
 pub mod contact;

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 9;
+pub(crate) const LEVEL: u32 = 10;
 
 /// States that were added after level 0, with the closest older one.
 const STATES: [(&str, &str); 4] =
@@ -12,10 +12,14 @@ const STATES: [(&str, &str); 4] =
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 22] = [
+const ALERTS: [&str; 26] = [
     "alerts_not_sent",
     "budget",
     "change_requested",
+    "checkpoint_unconfirmed",
+    "client_fails",
+    "client_version",
+    "clients_disk",
     "connection_flood",
     "local_socket_failed",
     "no_builders",

@@ -7,7 +7,7 @@
 //! The crate `hearth-status` computes the checks, the alerts and the [`Health`] from the rest.
 
 use hearth_text::{capitalized, text};
-use hearth_types::{DutyKind, LockHash, Slot};
+use hearth_types::{DutyKind, LockHash, ManagedClient, Slot};
 use serde::{Deserialize, Serialize};
 
 use crate::absence::AbsencesView;
@@ -16,6 +16,7 @@ use crate::beacons::BeaconView;
 use crate::channels::{ChannelView, NotificationSettings};
 use crate::charter::BudgetStatus;
 use crate::checks::{Check, KeepAwake, RouterState};
+use crate::clients::ClientsView;
 use crate::deposit::{BackupCheck, ChainCheck, DepositView, LockCheck};
 use crate::disclosure::NodeCondition;
 use crate::diversity::{DiversityView, KnownDependency};
@@ -95,6 +96,9 @@ pub struct NodeInfo {
     /// Updates of its programs.
     #[serde(default)]
     pub updates: UpdatesView,
+    /// Ethereum clients that Hearth runs; `None` if it runs none.
+    #[serde(default)]
+    pub clients: Option<ClientsView>,
 }
 
 /// Program or session that keeps a node running.
@@ -420,6 +424,13 @@ pub struct OperatorStatus {
     /// Programs and surroundings of its node, as far as they are known.
     #[serde(default)]
     pub dependencies: Vec<KnownDependency>,
+    /// Clients that Hearth updates for another operator, as that operator reports them.
+    #[serde(default)]
+    #[cfg_attr(
+        test,
+        ts(type = "Array<{ name: string, version: string, failed: string | null, ready: boolean }>")
+    )]
+    pub managed_clients: Vec<ManagedClient>,
 }
 
 impl OperatorStatus {

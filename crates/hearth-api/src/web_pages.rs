@@ -72,6 +72,9 @@ pub const GUIDES: [(&str, &str); 4] = [
     ("own_computer", "https://docs.dappnode.io"),
 ];
 
+/// Terms of use that Hearth accepts for the owner when it runs Prysm.
+const PRYSM_TERMS: &str = "https://github.com/OffchainLabs/prysm/blob/develop/TERMS_OF_SERVICE.md";
+
 /// Web pages of SSV Network for an Ethereum network.
 #[derive(Clone, Copy, Debug)]
 pub struct SsvPages {
@@ -99,6 +102,7 @@ pub fn is_linked_page(url: &str) -> bool {
     let is_of_ssv = |pages: &SsvPages| pages.app == url || pages.explorer == url;
     LAUNCHPADS.iter().any(is_launchpad)
         || GUIDES.iter().any(|(_, guide)| *guide == url)
+        || url == PRYSM_TERMS
         || SSV_PAGES.iter().any(is_of_ssv)
         || known_slashings().iter().any(|slashing| slashing.source == url)
 }

@@ -7,7 +7,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ("First day", &["demo", "run", "invite", "join", "status"]),
     ("Stake", &["validators", "deposit", "fee-recipient", "exit", "exit-by-file"]),
     ("Keys and backups", &["backup", "keys", "edit", "slashing", "combine", "cluster", "enr"]),
-    ("Every day", &["duties", "performance", "away", "update", "restart", "stop"]),
+    ("Every day", &["duties", "performance", "clients", "away", "update", "restart", "stop"]),
     ("Problems", &["alerts", "checks", "beacons", "reach", "logs", "diagnostics", "resume"]),
     ("Notifications", &["channels", "metrics", "report-exit"]),
     ("Improve a cluster", &["diversity", "drill", "watch", "charter", "report", "tell"]),

@@ -127,6 +127,10 @@ enum Command {
     /// This changes no settings. To use a beacon node, add it to settings.toml or run: hearth run --beacon-node
     /// URL
     Beacons(node_commands::BeaconsArguments),
+    /// Let Hearth choose, install and update an execution client and a beacon node, or show their state.
+    ///
+    /// Start the node first: hearth run --wait-for-cluster. If you have clients already, you need none of this.
+    Clients(node_commands::ClientsArguments),
     /// Show, export or import the signing history, which protects the validators from slashing.
     #[command(subcommand)]
     Slashing(node_commands::SlashingCommand),
@@ -306,6 +310,7 @@ fn main() -> ExitCode {
         Command::Checks(arguments) => node_commands::checks(&arguments),
         Command::Reach(arguments) => node_commands::reach(&arguments),
         Command::Beacons(arguments) => node_commands::beacons(&arguments),
+        Command::Clients(arguments) => node_commands::clients(&arguments),
         Command::Slashing(command) => node_commands::slashing(&command),
         Command::Deposit(arguments) => node_commands::deposit(&arguments),
         Command::Exit(arguments) => node_commands::exit(&arguments),

@@ -8,7 +8,7 @@ use hearth_duties::{Cluster, ClusterValidator};
 use hearth_home::folder::DataFolder;
 use hearth_home::key_shares::{KeySharesError, open_key_shares};
 use hearth_home::{DamagedFile, Installation, find_damaged};
-use hearth_obol::cluster::{Operator, UsableLock, cluster_words, matching_words};
+use hearth_obol::cluster::{Networks, Operator, UsableLock, cluster_words, matching_words};
 use hearth_signer::Keyring;
 use hearth_signer::folder::{LoadError, LockedValidator};
 use hearth_text::text;
@@ -157,6 +157,7 @@ fn facts(lock: &UsableLock) -> ClusterReply {
     // The name is optional.
     let unnamed = || text!("cluster.unnamed", hash = lock.lock_hash().abbreviated());
     ClusterReply {
+        network: Networks::known().by_fork_version(lock.fork_version()).map(|it| it.name.clone()),
         cluster: lock.lock_hash(),
         name: Some(lock.name()).filter(|name| !name.trim().is_empty()).map_or_else(unnamed, str::to_owned),
         created: plan.timestamp.clone(),

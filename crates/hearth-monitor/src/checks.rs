@@ -7,7 +7,6 @@
 mod clock;
 mod machine;
 mod sleep;
-mod trend;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,14 +14,13 @@ use std::time::Duration;
 use hearth_api::checks::PowerSource;
 use hearth_home::clock::now;
 use hearth_runtime::Mailbox;
-use hearth_status::Machine;
+use hearth_status::{FillTrend, Machine};
 use hearth_types::ClockAccuracy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::status::{StatusEvent, StatusSender};
 pub(crate) use clock::offset as clock_offset;
-use trend::FillTrend;
 
 /// Time between two checks for a sleep of the computer.
 const TICK: Duration = Duration::from_secs(10);

@@ -258,6 +258,7 @@ impl StatusTask {
             StatusEvent::Machine(machine) => self.machine = machine,
             StatusEvent::Awake(awake) => self.view.node.awake = awake,
             StatusEvent::Updates(updates) => self.view.node.updates = *updates,
+            StatusEvent::Clients(clients) => self.view.node.clients = clients.map(|clients| *clients),
             StatusEvent::Socket(failed) => self.socket_failed = failed,
             StatusEvent::PastAlerts(past) => self.alerts.add_past(past),
             StatusEvent::Ssv(status) => self.alerts.follow_ssv(status),

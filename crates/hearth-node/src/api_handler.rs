@@ -3,6 +3,7 @@
 mod new_keys;
 
 use std::ops::Range;
+use std::path::PathBuf;
 
 use hearth_api::absence::{AwayReply, AwayRequest, RestartReply, RestartRequest};
 use hearth_api::alerts::{SetCauseRequest, SnoozeRequest};
@@ -13,6 +14,9 @@ use hearth_api::channels::{
 };
 use hearth_api::charter::{ChangeCharterRequest, CharterReply, CharterRequest, ReportReply, ReportRequest};
 use hearth_api::checks::{ChecksReply, ChecksRequest};
+use hearth_api::clients::{
+    ChangeClientsReply, ChangeClientsRequest, ClientLogReply, ClientLogRequest, ClientsOffer, ClientsOptions,
+};
 use hearth_api::cluster::{ClusterReply, ClusterRequest};
 use hearth_api::commands::{
     AlertsReply, AlertsRequest, DutiesReply, DutiesRequest, DutyUnderWay, Handler, ResumeReply, ResumeRequest,
@@ -60,6 +64,7 @@ use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
 use hearth_api::trends::{TrendsReply, TrendsRequest};
 use hearth_api::updates::{UpdateRequest, UpdatesView};
 use hearth_api::view::NodeView;
+use hearth_clients::{ClientsHandle, client_log};
 use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_monitor::channels::ChannelsHandle;
@@ -101,6 +106,9 @@ pub(crate) struct ApiHandler {
     pub(crate) updates: Option<UpdatesHandle>,
     pub(crate) contacts: Contacts,
     pub(crate) restart: Option<RestartHandle>,
+    pub(crate) clients: ClientsHandle,
+    /// Data folder.
+    pub(crate) folder: PathBuf,
     pub(crate) stop_node: CancellationToken,
 }
 
@@ -280,6 +288,23 @@ impl Handler for ApiHandler {
             Some(updates) => updates.choose(request.choice).await,
             None => Ok(UpdatesView::default()),
         }
+    }
+
+    async fn suggest_clients(&self, options: ClientsOptions) -> Result<ClientsOffer, UiError> {
+        self.clients.offer(options).await
+    }
+
+    async fn change_clients(&self, request: ChangeClientsRequest) -> Result<ChangeClientsReply, UiError> {
+        self.clients.change(request).await
+    }
+
+    async fn client_log(
+        &self,
+        ClientLogRequest { layer, lines }: ClientLogRequest,
+    ) -> Result<ClientLogReply, UiError> {
+        let folder = self.folder.clone();
+        let lines = run_blocking(move || Ok::<_, UiError>(client_log(&folder, layer, lines.into()))).await?;
+        Ok(ClientLogReply { lines: lines.unwrap_or_default() })
     }
 
     async fn display(&self, _: DisplayRequest) -> Result<DisplaySettings, UiError> {

@@ -8,6 +8,7 @@ mod api_handler;
 mod awake;
 mod battery;
 mod beacon_search;
+mod clients;
 mod cluster_handles;
 mod control;
 mod fork_restart;

@@ -8,11 +8,13 @@ mod tests;
 mod waiting;
 
 use std::panic::AssertUnwindSafe;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use hearth_api::view::Mode;
+use hearth_clients::{ClientsHandle, Places};
 use hearth_cluster::settings::Settings;
 use hearth_files::data_format;
 use hearth_files::state::check_needed;
@@ -127,13 +129,16 @@ async fn run_with(
     let (forming, lobby) = FormingHandle::open(resources, lobby_stop.clone());
     let (updating, orders) = UpdatesHandle::new();
     let (restarting, restart_orders) = RestartHandle::new();
+    let (clients, manager) = ClientsHandle::open();
+    let restarting = updates.is_some().then_some(restarting);
     let handles = SetupHandles {
         settings: settings_handle.clone(),
         keys,
         importer: importer.clone(),
         forming: forming.clone(),
         updates: updates.is_some().then_some(updating),
-        restart: updates.is_some().then_some(restarting),
+        restart: restarting.clone(),
+        clients,
         program: signer.clone(),
     };
     let status = StatusService::open(
@@ -145,6 +150,8 @@ async fn run_with(
         task_monitor.clone(),
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
+    let places = clients_places(&folder, &installation, settings_handle.in_effect().mode, signer.clone());
+    tasks.spawn(manager(status.clients_host(forming.clone(), restarting), places).run());
     let requests = forming.requests();
     let restart = updates.as_ref().map(|updates| updates.restart.clone()).unwrap_or_default();
     if let Some(updates) = updates {
@@ -220,6 +227,24 @@ async fn run_with(
     // Last, because no other process may use the folder while a part of this node runs.
     drop(folder);
     outcome
+}
+
+/// `program`: this one.
+fn clients_places(
+    folder: &DataFolder,
+    installation: &Installation,
+    mode: Mode,
+    program: Option<PathBuf>,
+) -> Places {
+    let absolute = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    // Clients would inherit the limits of the node's service, and end with it.
+    let has_service = cfg!(target_os = "linux") && mode == Mode::AlwaysOn;
+    Places {
+        data_folder: absolute(folder.path()),
+        state_folder: absolute(installation.folder()),
+        hearth: program.filter(|_| !has_service),
+        publisher: hearth_clients::publisher(),
+    }
 }
 
 /// Starts the tasks that run next to the clusters.

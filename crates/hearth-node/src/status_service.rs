@@ -3,10 +3,11 @@
 mod socket;
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
+use hearth_clients::ClientsHandle;
 use hearth_history::{ClusterReplacement, DutyHistory};
 use hearth_monitor::Services;
 use hearth_monitor::channels::{AlertDispatcher, ChannelsHandle};
@@ -21,12 +22,14 @@ use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
 use hearth_ssv_owner::SsvTasks;
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, LockHash};
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::api_handler::ApiHandler;
 use crate::awake;
 use crate::battery::BatteryWatch;
+use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
 use crate::restart::RestartHandle;
 use crate::runner::Runner;
@@ -44,6 +47,7 @@ pub(crate) struct SetupHandles {
     pub(crate) restart: Option<RestartHandle>,
     /// Program that splits whole keys. `None`: this process does.
     pub(crate) program: Option<PathBuf>,
+    pub(crate) clients: ClientsHandle,
 }
 
 /// Status view, alerts and local socket of a running node.
@@ -61,6 +65,8 @@ pub(crate) struct StatusService {
     pub(crate) watch_list: WatchList,
     pub(crate) clusters: ClusterHandles,
     pub(crate) contacts: Contacts,
+    /// Port of a beacon node whose checkpoint is not confirmed.
+    pub(crate) held: watch::Sender<Option<u16>>,
     /// Task that sends alerts through the notification channels.
     delivering: JoinHandle<()>,
     /// Task that serves the local socket.
@@ -75,7 +81,7 @@ impl StatusService {
     /// If the socket cannot be opened, this raises an alert. Duties do not depend on it.
     pub(crate) fn open(
         folder: &Path,
-        SetupHandles { settings, keys, importer, forming, updates, restart, program }: SetupHandles,
+        SetupHandles { settings, keys, importer, forming, updates, restart, program, clients }: SetupHandles,
         dispatcher: AlertDispatcher,
         channels: ChannelsHandle,
         stop_node: CancellationToken,
@@ -120,6 +126,8 @@ impl StatusService {
             updates,
             contacts: contacts.clone(),
             restart,
+            clients,
+            folder: folder.to_owned(),
             stop_node,
         };
         let close = CancellationToken::new();
@@ -136,6 +144,7 @@ impl StatusService {
             watch_list,
             clusters,
             contacts,
+            held: watch::Sender::new(None),
             delivering,
             serving,
             close,
@@ -216,6 +225,12 @@ impl StatusService {
             forming,
             absences: self.clusters.absences.clone(),
         }
+    }
+
+    /// The node as the host of its Ethereum clients.
+    pub(crate) fn clients_host(&self, forming: FormingHandle, restart: Option<RestartHandle>) -> ClientsHost {
+        let (node, publisher, held) = (self.update_handles(forming), self.publisher(), self.held.clone());
+        ClientsHost { node, publisher, held, restart, mapped: Mutex::default() }
     }
 
     /// Stops all tasks. Observers learn that the view has ended.

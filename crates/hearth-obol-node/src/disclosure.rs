@@ -179,7 +179,9 @@ impl DisclosureHandle {
 
 /// Whether the node has found out the facts about itself. Earlier notes would miss some of them.
 fn is_settled(view: &NodeView) -> bool {
-    view.node.state == NodeState::Running && view.at_ms.saturating_sub(view.node.started_ms) >= SETTLING_MS
+    // The others must learn of an update after which the beacon node does not answer.
+    let knows_enough = view.node.state == NodeState::Running || view.node.clients.is_some();
+    knows_enough && view.at_ms.saturating_sub(view.node.started_ms) >= SETTLING_MS
 }
 
 /// Last note of a kind.

@@ -5,7 +5,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::address;
-use crate::port_mapping::{GatewaySearch, Pace, PortMappingState, Ports, keep_open};
+use crate::port_mapping::{GatewaySearch, Inside, Pace, PortMappingState, Ports, keep_open};
 
 /// Port mapping at the home router. Dropping it closes the ports in the background.
 #[derive(Debug)]
@@ -20,14 +20,21 @@ impl PortMapping {
     /// computer can connect to them. Must run inside a tokio runtime.
     pub fn open(listen: &[String]) -> Option<Self> {
         let ports = ports(listen);
-        if ports == Ports::default() {
-            return None;
-        }
+        (ports != Ports::default()).then(|| Self::of(ports))
+    }
+
+    /// Asks the home router to map these ports of IPv4, for TCP and UDP. Must run inside a tokio runtime.
+    pub fn of_other_program(ports: &[u16]) -> Self {
+        let ipv4 = ports.iter().flat_map(|&port| [false, true].map(|udp| Inside { port, udp })).collect();
+        Self::of(Ports { ipv4, ipv6: Vec::new() })
+    }
+
+    fn of(ports: Ports) -> Self {
         let (sender, state) = watch::channel(PortMappingState::Searching);
         let stop = CancellationToken::new();
         let search = (GatewaySearch::default(), Pace::default());
         let task = tokio::spawn(keep_open(ports, search, sender, stop.clone()));
-        Some(Self { state, stop: stop.drop_guard(), task })
+        Self { state, stop: stop.drop_guard(), task }
     }
 
     /// Returns the current state.
@@ -59,7 +66,6 @@ fn ports(listen: &[String]) -> Ports {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::port_mapping::Inside;
 
     #[test]
     fn only_ports_for_other_computers_are_mapped() {

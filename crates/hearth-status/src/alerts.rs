@@ -6,6 +6,7 @@
 
 mod away;
 mod budget;
+mod clients;
 mod computer;
 mod duties;
 mod engine;

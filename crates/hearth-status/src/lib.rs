@@ -12,6 +12,7 @@
 //! explain.rs   finds the cause of a missed duty in the accounts of all operators
 //! earnings.rs  computes earnings from balances; earnings/ has their texts
 //! diversity.rs judges the failure of clients, providers and connections that several operators share
+//! fill_trend.rs forecasts a full disk
 //! outages.rs   finds operators that go offline together
 //! replay.rs    replays past duties without some operators
 //! charter.rs   words the charter of a cluster and its monthly report
@@ -33,6 +34,7 @@ mod diversity;
 mod duty;
 mod earnings;
 mod explain;
+mod fill_trend;
 mod health;
 mod outages;
 mod performance;
@@ -48,6 +50,7 @@ pub use diversity::{diversity, offline_without, typed_parts, with_other_part};
 pub use duty::Miss;
 pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;
+pub use fill_trend::FillTrend;
 pub use health::{HealthInputs, JudgedView, health_state, judge, sentence, without_this_node};
 pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};

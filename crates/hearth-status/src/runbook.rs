@@ -3,6 +3,7 @@
 //! A step knows whether it is done, as far as the node can see it. The harmless steps come first. The last one is
 //! the end of the alert.
 
+mod clients;
 mod commands;
 mod examples;
 mod handbook;
@@ -11,6 +12,7 @@ mod offline;
 use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::BeaconState;
 use hearth_api::checks::{Grade, Measured};
+use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::DutyStage;
 use hearth_api::runbook::{RunbookStep, StepAction, StepPlace};
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
@@ -52,6 +54,10 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         AlertKind::NoBeaconNode { outdated, state, .. } => now.no_beacon_node(*outdated > 0, *state),
         AlertKind::ClockOff { .. } => now.clock_off(),
         AlertKind::DiskLow { .. } => now.disk_low(),
+        AlertKind::ClientFails { .. } => clients::steps(ClientsTopic::Program),
+        AlertKind::ClientsDisk { .. } => clients::steps(ClientsTopic::Disk),
+        AlertKind::CheckpointUnconfirmed { .. } => clients::steps(ClientsTopic::Checkpoint),
+        AlertKind::ClientVersion { .. } => clients::steps(ClientsTopic::Version),
         AlertKind::OtherChain => now.other_chain(),
         AlertKind::Slashed { .. } | AlertKind::SignedElsewhere { .. } => now.signed_twice(),
         AlertKind::OperatorEquivocated { name, .. } => now.equivocated(name),
@@ -118,6 +124,10 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::BeaconNodeDown { .. }
         | AlertKind::BeaconNodeSlow { .. }
         | AlertKind::DiskLow { .. }
+        | AlertKind::ClientFails { .. }
+        | AlertKind::ClientsDisk { .. }
+        | AlertKind::CheckpointUnconfirmed { .. }
+        | AlertKind::ClientVersion { .. }
         | AlertKind::OnBattery { .. }
         | AlertKind::NewRules { .. }
         | AlertKind::OperatorsNotReady { .. }

@@ -9,6 +9,8 @@ use crate::typed::bare;
 
 /// Maximum number of beacon nodes that an operator reports.
 pub const MOST_REPORTED_BEACON_NODES: usize = 8;
+/// An execution client and a consensus client.
+pub const MOST_MANAGED_CLIENTS: usize = 2;
 /// Maximum length of a name, in characters.
 const MOST_NAME_CHARS: usize = 32;
 
@@ -35,6 +37,21 @@ pub struct OperatorClients {
     pub provider: Option<String>,
     /// Country of the node.
     pub country: Option<String>,
+    /// Clients that Hearth updates for the operator, at most [`MOST_MANAGED_CLIENTS`].
+    pub managed: Vec<ManagedClient>,
+}
+
+/// Client that Hearth updates in turn with the other operators.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+pub struct ManagedClient {
+    /// Its name.
+    pub name: String,
+    /// Its version.
+    pub version: String,
+    /// Version that kept exiting.
+    pub failed: Option<String>,
+    /// Whether the pair follows the chain.
+    pub ready: bool,
 }
 
 /// Clients of one beacon node.

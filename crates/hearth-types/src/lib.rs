@@ -48,8 +48,8 @@ pub use bytes::{
     SigningRoot, ValidatorPubkey,
 };
 pub use clients::{
-    BeaconClients, CONSENSUS_CLIENTS, EXECUTION_CLIENTS, MOST_REPORTED_BEACON_NODES, OperatorClients,
-    client_name,
+    BeaconClients, CONSENSUS_CLIENTS, EXECUTION_CLIENTS, MOST_MANAGED_CLIENTS, MOST_REPORTED_BEACON_NODES,
+    ManagedClient, OperatorClients, client_name,
 };
 pub use clock::ClockAccuracy;
 pub use cluster::{

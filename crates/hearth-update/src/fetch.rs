@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_text::text;
-use reqwest::{Client, redirect};
+use reqwest::{Client, ClientBuilder, redirect};
 use rustls::ClientConfig;
 use rustls_platform_verifier::BuilderVerifierExt;
 use semver::Version;
@@ -71,26 +71,30 @@ pub(crate) struct Fetcher(Client);
 /// Receives the percentage of a download.
 type Progress<'a> = &'a (dyn Fn(u8) + Send + Sync);
 
+/// Begins a client that trusts the certificates of the system, and gives up on a silent server.
+///
+/// Errors: the certificates cannot be read.
+pub fn http_client() -> Result<ClientBuilder, String> {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let tls = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .and_then(|versions| versions.with_platform_verifier())
+        .map_err(|error| error.to_string())?
+        .with_no_client_auth();
+    Ok(Client::builder()
+        .tls_backend_preconfigured(tls)
+        .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
+        .redirect(redirect::Policy::limited(MOST_REDIRECTS))
+        .referer(false)
+        .connect_timeout(TIMEOUT)
+        .read_timeout(TIMEOUT))
+}
+
 impl Fetcher {
     /// Errors: the system's certificates cannot be read.
     pub(crate) fn new() -> Result<Self, FetchError> {
-        let failed = |error: &dyn std::fmt::Display| FetchError::Unreachable(error.to_string());
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let tls = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .and_then(|versions| versions.with_platform_verifier())
-            .map_err(|error| failed(&error))?
-            .with_no_client_auth();
-        let client = Client::builder()
-            .tls_backend_preconfigured(tls)
-            .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
-            .redirect(redirect::Policy::limited(MOST_REDIRECTS))
-            .referer(false)
-            .connect_timeout(TIMEOUT)
-            .read_timeout(TIMEOUT)
-            .build()
-            .map_err(|error| failed(&error))?;
-        Ok(Self(client))
+        let client = http_client().map_err(FetchError::Unreachable)?.build();
+        client.map(Self).map_err(|error| unreachable(&error))
     }
 
     /// Fetches a signed manifest.

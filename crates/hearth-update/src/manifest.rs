@@ -12,7 +12,7 @@ use thiserror::Error;
 use crate::certificates::Untrusted;
 use crate::disk::hash_of;
 use crate::publisher::Publisher;
-use crate::signed::SignedText;
+use crate::signed::{SignedText, TextKind};
 
 /// Most bytes of a signed manifest.
 pub(crate) const MOST_BYTES: usize = 256 << 10;
@@ -75,12 +75,12 @@ pub struct Download {
 
 impl Download {
     /// Whether the file at `path` is this one. Blocks.
-    pub(crate) fn is_at(&self, path: &Path) -> bool {
+    pub fn is_at(&self, path: &Path) -> bool {
         hash_of(path).is_ok_and(|hash| hash.eq_ignore_ascii_case(&self.sha256))
     }
 
     /// Whether the values are within their limits. A name and an address are also safe in a shell command.
-    fn is_valid(&self) -> bool {
+    pub fn is_valid(&self) -> bool {
         let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-' | '+' | '~');
         let is_url = |c: char| c.is_ascii_graphic() && !matches!(c, '\'' | '"' | '\\' | '`');
         !self.name.starts_with(['.', '-'])
@@ -148,7 +148,8 @@ impl Manifest {
         expected: Expected<'_>,
     ) -> Result<(Self, Vec<VerifyingKey>), Rejection> {
         let signed: SignedText = serde_json::from_slice(signed).map_err(|_| Rejection::Unreadable)?;
-        let signers = signed.check(publisher.roots(), expected.certificate, expected.now_ms)?;
+        let signers =
+            signed.check_as(TextKind::Release, publisher.roots(), expected.certificate, expected.now_ms)?;
         let mut manifest: Self = serde_json::from_str(&signed.manifest).map_err(|_| Rejection::Unreadable)?;
         if expected.now_ms >= manifest.expires_ms {
             return Err(Rejection::Expired);

@@ -11,8 +11,23 @@ use tough::schema::{Hashes, RoleType, Root, Signature, Signed, Target, Targets};
 
 use crate::certificates::{Certificates, SPECIFICATION, Untrusted, add_signature, ed25519};
 
-/// Kind of the text. The signatures cover it, so they are not valid for another kind.
-const KIND: &str = "hearth-release-manifest";
+/// Kind of a text. The signatures cover it, so they are not valid for another kind.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum TextKind {
+    /// Manifest of a release.
+    Release,
+    /// Catalogue of Ethereum clients.
+    Catalogue,
+}
+
+impl TextKind {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Release => "hearth-release-manifest",
+            Self::Catalogue => "hearth-client-catalogue",
+        }
+    }
+}
 
 /// Text with its signatures, as it is published.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -33,16 +48,17 @@ impl SignedText {
     }
 
     /// Adds the signature of a signing key. `None`: there is no certificate.
-    pub fn sign(&mut self, key: &SigningKey) -> Option<()> {
-        let statement = self.statement(self.certificates.last()?)?;
+    pub fn sign_as(&mut self, kind: TextKind, key: &SigningKey) -> Option<()> {
+        let statement = self.statement(kind, self.certificates.last()?)?;
         add_signature(&mut self.signatures, &statement, key)
     }
 
     /// Checks the certificates as [`Certificates::check`] does, and the signatures. Returns the keys that have signed.
     ///
     /// Errors: [`Untrusted`] with the reason.
-    pub fn check(
+    pub fn check_as(
         &self,
+        kind: TextKind,
         roots: &[VerifyingKey],
         seen: Option<&str>,
         now_ms: u64,
@@ -50,7 +66,7 @@ impl SignedText {
         self.certificates.check(roots, seen, now_ms)?;
         let root = self.certificates.last().ok_or(Untrusted::Forged)?;
         let needed = root.roles.get(&RoleType::Targets).ok_or(Untrusted::Forged)?.threshold.get();
-        let signed = self.statement(root).ok_or(Untrusted::Forged)?;
+        let signed = self.statement(kind, root).ok_or(Untrusted::Forged)?;
         let signed = Signed { signed, signatures: self.signatures.clone() };
         let keys = valid_keys(root, &signed);
         match root.verify_role(&signed) {
@@ -64,12 +80,12 @@ impl SignedText {
 
     /// File of The Update Framework that the keys sign: the hash of the text, and the number of the certificate.
     /// So no text of an earlier certificate comes back with a later one.
-    fn statement(&self, certificate: &Root) -> Option<Targets> {
+    fn statement(&self, kind: TextKind, certificate: &Root) -> Option<Targets> {
         let mut statement = Targets::new(SPECIFICATION.to_owned(), certificate.version, certificate.expires);
         let hashes = Hashes { sha256: Sha256::digest(&self.manifest).to_vec().into(), _extra: HashMap::new() };
         let length = u64::try_from(self.manifest.len()).ok()?;
         let text = Target { length, hashes, custom: HashMap::new(), _extra: HashMap::new() };
-        statement.add_target(TargetName::new(KIND).ok()?, text);
+        statement.add_target(TargetName::new(kind.name()).ok()?, text);
         Some(statement)
     }
 }

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use data_encoding::HEXLOWER;
 use hearth_update::{
-    Certificates, Expected, Manifest, Permission, Publisher, SignedText, SigningKey, Timestamp,
+    Certificates, Expected, Manifest, Permission, Publisher, SignedText, SigningKey, TextKind, Timestamp,
 };
 
 use crate::assert_is_a_line;
@@ -43,7 +43,7 @@ static PUBLISHER: LazyLock<TestPublisher> = LazyLock::new(|| {
 fn signed(text: String) -> Vec<u8> {
     let mut signed = SignedText::new(text, PUBLISHER.certificates.clone());
     for key in &PUBLISHER.keys {
-        signed.sign(key);
+        signed.sign_as(TextKind::Release, key);
     }
     serde_json::to_vec(&signed).expect("a text has a form in JSON")
 }

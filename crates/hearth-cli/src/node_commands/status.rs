@@ -117,6 +117,7 @@ fn text(view: &NodeView, now_ms: u64) -> String {
     if let Some(warning) = REAL_MONEY_WARNING.filter(|_| view.network.as_ref().is_some_and(|it| !it.test)) {
         lines.push(format!("Warning: this network has real money. {warning}"));
     }
+    lines.extend(view.node.clients.as_ref().map(super::clients::progress));
     let has_several = view.clusters.len() > 1;
     for cluster in &view.clusters {
         lines.push(String::new());

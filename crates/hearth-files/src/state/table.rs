@@ -98,6 +98,12 @@ table! {
     CONTACTS: "contacts.json", Plain;
     /// Counter of the newest release manifest, and an unfinished update.
     UPDATES: "updates.json", Plain;
+    /// Ethereum clients that Hearth runs, and the orders for their supervisor.
+    CLIENTS: "clients.json", Plain;
+    /// Their processes, as the supervisor reports them.
+    CLIENTS_STATE: "clients-state.json", Plain;
+    /// Counter of the newest catalogue of clients.
+    CLIENTS_CATALOGUE: "clients-catalogue.json", Plain;
     // In the folder of the installation.
     /// Name of the entry in the keychain of the system.
     KEYCHAIN: "keychain.json", Needed;

@@ -8,11 +8,13 @@ use std::net::{IpAddr, SocketAddr};
 
 use hearth_api::beacons::BeaconView;
 use hearth_api::checks::RouterState;
+use hearth_api::disclosure::MOST_FACT_BYTES;
 use hearth_api::diversity::{Dependency, DependencySource, KnownDependency};
+use hearth_api::text::plain;
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_text::text;
 use hearth_types::system::System;
-use hearth_types::{BeaconClients, OperatorClients, client_name, is_public_address};
+use hearth_types::{BeaconClients, ManagedClient, OperatorClients, client_name, is_public_address};
 use serde::{Deserialize, Serialize};
 
 /// Names of parts that the owner has typed in, by operator. They are stored in this form.
@@ -85,6 +87,15 @@ impl DependencyFacts {
                 _ => self.named(seat, on, &own).or_else(|| self.same_network(seat.number, on, &addresses)),
             };
             seat.dependencies = Dependency::ALL.into_iter().filter_map(known).collect();
+            let managed = self.reported.get(&seat.number).into_iter().flat_map(|clients| &clients.managed);
+            let shown = |text: &str| plain(text, MOST_FACT_BYTES);
+            let managed = managed.map(|ManagedClient { name, version, failed, ready }| ManagedClient {
+                ready: *ready,
+                name: shown(name),
+                version: shown(version),
+                failed: failed.as_deref().map(shown),
+            });
+            seat.managed_clients = managed.collect();
         }
     }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use hearth_api::alerts::Alert;
 use hearth_api::checks::KeepAwake;
+use hearth_api::clients::ClientsView;
 use hearth_api::updates::UpdatesView;
 use hearth_api::view::{FailedCluster, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
@@ -55,6 +56,8 @@ pub enum StatusEvent {
     Awake(KeepAwake),
     /// Updates of the programs.
     Updates(Box<UpdatesView>),
+    /// Ethereum clients that Hearth runs.
+    Clients(Option<Box<ClientsView>>),
     /// Error of the local socket. `None`: it is open.
     Socket(Option<String>),
     /// Alerts that ended before this start, newest first.

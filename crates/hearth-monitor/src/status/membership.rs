@@ -98,6 +98,7 @@ pub(super) mod tests {
         ClusterReply {
             cluster: LockHash::new([1; 32]),
             name: "four".into(),
+            network: None,
             created: String::new(),
             lock_version: String::new(),
             needed: 3,

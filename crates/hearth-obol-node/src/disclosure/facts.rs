@@ -2,6 +2,7 @@
 
 use hearth_api::alerts::Severity;
 use hearth_api::checks::{Grade, Measured};
+use hearth_api::clients::ClientsStage;
 use hearth_api::disclosure::{DisclosureLine, NodeFact};
 use hearth_api::diversity::{Dependency, DependencySource};
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
@@ -12,7 +13,9 @@ use hearth_obol::wire::about_note::{AboutNote, WakeAddress};
 use hearth_obol::wire::notes::Note;
 use hearth_obol::wire::state_note::StateNote;
 use hearth_text::text;
-use hearth_types::{BeaconClients, LockHash, OperatorClients, OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{
+    BeaconClients, LockHash, ManagedClient, OperatorClients, OperatorIndex, ShareIndex, UnixMillis,
+};
 
 use crate::reported::{condition, title};
 
@@ -41,7 +44,7 @@ impl OwnFacts {
             utc_offset_minutes: clock::utc_offset_minutes(now),
         });
         let about = AboutNote {
-            clients: own.map(clients).unwrap_or_default(),
+            clients: OperatorClients { managed: managed(view), ..own.map(clients).unwrap_or_default() },
             connection: settings.value(NodeFact::Connection).map(str::to_owned),
             wake,
             destroyed,
@@ -66,6 +69,8 @@ impl OwnFacts {
                 system: clients.system.filter(|_| tells(NodeFact::System)),
                 provider: clients.provider.filter(|_| tells(NodeFact::Provider)),
                 country: clients.country.filter(|_| tells(NodeFact::Country)),
+                // Turns for updates belong to the agreements about absences.
+                managed: if settings.abstains { Vec::new() } else { clients.managed },
             },
             connection: connection.filter(|_| tells(NodeFact::Connection)),
             wake: wake.filter(|_| tells(NodeFact::Wake)),
@@ -148,7 +153,19 @@ fn clients(own: &OperatorStatus) -> OperatorClients {
         system: one(Dependency::System),
         provider: one(Dependency::Provider).filter(|_| is_typed(Dependency::Provider)),
         country: one(Dependency::Country),
+        managed: Vec::new(),
     }
+}
+
+/// Clients that Hearth updates on this computer.
+fn managed(view: &NodeView) -> Vec<ManagedClient> {
+    let ready = view.node.clients.as_ref().is_some_and(|clients| clients.stage == ClientsStage::Ready);
+    let clients = view.node.clients.iter().flat_map(|clients| clients.clients.iter().cloned());
+    clients
+        .filter_map(|it| {
+            Some(ManagedClient { name: it.name, version: it.version?, failed: it.failed_version, ready })
+        })
+        .collect()
 }
 
 /// Condition of this node for a cluster.

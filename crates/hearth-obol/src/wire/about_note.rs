@@ -1,6 +1,9 @@
 //! Notes ([`Note`]) about an operator's node and its surroundings. Each operator decides which facts to report.
 
-use hearth_types::{BeaconClients, LockHash, MOST_REPORTED_BEACON_NODES, OperatorClients, UnixMillis};
+use hearth_types::{
+    BeaconClients, LockHash, MOST_MANAGED_CLIENTS, MOST_REPORTED_BEACON_NODES, ManagedClient, OperatorClients,
+    UnixMillis,
+};
 use prost::Message as _;
 
 use super::notes::Note;
@@ -12,6 +15,8 @@ pub const ABOUT_NOTE: &str = "about";
 pub const MOST_ABOUT_TEXT_BYTES: usize = 64;
 /// Maximum length of an address for messages, in bytes.
 pub const MOST_WAKE_BYTES: usize = 200;
+/// Maximum length of the name and the versions of a client that Hearth updates. With more, the note would be too long.
+const MOST_VERSION_BYTES: usize = 20;
 /// Maximum number of reported key generations.
 const MOST_GENERATIONS: usize = 8;
 
@@ -71,17 +76,38 @@ struct Body {
     wake: Option<Wake>,
     #[prost(bytes = "vec", repeated, tag = "8")]
     destroyed: Vec<Vec<u8>>,
+    #[prost(message, repeated, tag = "9")]
+    managed: Vec<Managed>,
+}
+
+#[derive(Clone, Eq, PartialEq, prost::Message)]
+struct Managed {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(string, tag = "2")]
+    version: String,
+    #[prost(string, tag = "3")]
+    failed: String,
+    #[prost(bool, tag = "4")]
+    ready: bool,
 }
 
 impl AboutNote {
     /// Creates the note with the current time. It counts until the next one.
     pub fn note(&self, now: UnixMillis) -> Note {
         let Self { clients, connection, wake, destroyed } = self;
-        let OperatorClients { beacon_nodes, signer, system, provider, country } = clients;
+        let OperatorClients { beacon_nodes, signer, system, provider, country, managed } = clients;
         let text = |text: &Option<String>| shortened(text.as_deref().unwrap_or_default());
         let of_beacon =
             |of: &BeaconClients| Clients { consensus: text(&of.consensus), execution: text(&of.execution) };
+        let of_managed = |of: &ManagedClient| Managed {
+            name: short_name(&of.name),
+            version: short_name(&of.version),
+            ready: of.ready,
+            failed: short_name(of.failed.as_deref().unwrap_or_default()),
+        };
         let body = Body {
+            managed: managed.iter().take(MOST_MANAGED_CLIENTS).map(of_managed).collect(),
             beacon_nodes: beacon_nodes.iter().take(MOST_REPORTED_BEACON_NODES).map(of_beacon).collect(),
             signer: text(signer),
             system: text(system),
@@ -114,8 +140,15 @@ impl AboutNote {
         let wake = body.wake.filter(|wake| !wake.address.is_empty() && wake.address.len() <= MOST_WAKE_BYTES);
         let locks = body.destroyed.into_iter().take(MOST_GENERATIONS);
         let locks = locks.filter_map(|lock| <[u8; 32]>::try_from(lock).ok());
+        let of_managed = |of: Managed| ManagedClient {
+            name: short_name(&of.name),
+            version: short_name(&of.version),
+            ready: of.ready,
+            failed: text(of.failed),
+        };
         Some(Self {
             clients: OperatorClients {
+                managed: body.managed.into_iter().take(MOST_MANAGED_CLIENTS).map(of_managed).collect(),
                 beacon_nodes,
                 signer: text(body.signer),
                 system: text(body.system),
@@ -130,6 +163,10 @@ impl AboutNote {
     }
 }
 
+fn short_name(text: &str) -> String {
+    text.get(..text.floor_char_boundary(MOST_VERSION_BYTES)).unwrap_or_default().to_owned()
+}
+
 fn shortened(text: &str) -> String {
     text.get(..text.floor_char_boundary(MOST_ABOUT_TEXT_BYTES)).unwrap_or_default().to_owned()
 }
@@ -141,6 +178,8 @@ mod tests {
     const NOW: UnixMillis = UnixMillis::new(5);
 
     fn about(text: &str) -> AboutNote {
+        let managed =
+            ManagedClient { name: text.into(), version: text.into(), failed: Some(text.into()), ready: true };
         let text = Some(text.to_owned());
         let of_beacon = BeaconClients { consensus: text.clone(), execution: text.clone() };
         AboutNote {
@@ -150,6 +189,7 @@ mod tests {
                 system: text.clone(),
                 provider: text.clone(),
                 country: text.clone(),
+                managed: vec![managed; MOST_MANAGED_CLIENTS],
             },
             connection: text,
             wake: Some(WakeAddress { address: "m".repeat(MOST_WAKE_BYTES), utc_offset_minutes: -210 }),

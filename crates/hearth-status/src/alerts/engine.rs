@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hearth_api::alerts::{Alert, AlertKind, MOST_CAUSE_BYTES, SetCauseRequest, Severity};
 use hearth_api::beacons::{BeaconState, BeaconView};
+use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::text::plain;
 use hearth_api::view::{
@@ -16,8 +17,6 @@ use hearth_api::view::{
 use hearth_types::{LockHash, ValidatorIndex};
 
 use super::away::{self, Absence};
-use super::budget;
-use super::computer;
 use super::duties::{DutyWatch, MissedStages};
 use super::findings::{
     change_findings, channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding,
@@ -30,6 +29,7 @@ use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
+use super::{budget, clients, computer};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 
 pub(super) const SECOND: u64 = 1_000;
@@ -113,6 +113,7 @@ pub(super) enum Cause {
     NoBuilders(LockHash),
     ClockOff,
     DiskLow,
+    Clients(ClientsTopic),
     OnBattery,
     ConnectionFlood,
     Node(NodeCause),
@@ -316,7 +317,7 @@ impl AlertEngine {
         let mut findings = Vec::new();
         let blind = self.beacons(&view.beacons, &mut findings);
         findings.extend(view.checks.iter().filter_map(computer::finding));
-        findings.extend(node::findings(now_ms, view));
+        findings.extend(node::findings(now_ms, view).chain(clients::findings(view)));
         findings.push(node::start_finding(view, self.start_step, blind));
         findings.push(self.flood_finding());
         findings.extend(view.channels.iter().map(channel_finding));

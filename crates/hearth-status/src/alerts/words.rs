@@ -247,6 +247,20 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.signerInNode.text", reason),
             Some(text!("alert.signerInNode.action")),
         ),
+        AlertKind::ClientFails { reason } => {
+            (text!("alert.clientFails.title"), reason.clone(), Some(text!("alert.clientFails.action")))
+        }
+        AlertKind::ClientsDisk { reason } => {
+            (text!("alert.clientsDisk.title"), reason.clone(), Some(text!("alert.clientsDisk.action")))
+        }
+        AlertKind::CheckpointUnconfirmed { reason } => (
+            text!("alert.checkpointUnconfirmed.title"),
+            reason.clone(),
+            Some(text!("alert.checkpointUnconfirmed.action")),
+        ),
+        AlertKind::ClientVersion { reason } => {
+            (text!("alert.clientVersion.title"), reason.clone(), Some(text!("alert.clientVersion.action")))
+        }
         AlertKind::SlowStart { waiting_for } => (
             text!("alert.slowStart.title"),
             text!("alert.slowStart.text", waiting_for),

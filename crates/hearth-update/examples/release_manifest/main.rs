@@ -1,4 +1,4 @@
-//! Creates the publisher's keys, and signs releases. See `docs/internals/release-manifest.md`.
+//! Creates the publisher's keys, and signs releases and catalogues. See `docs/internals/release-manifest.md`.
 
 #![allow(clippy::print_stdout, reason = "a tool for the publisher")]
 
@@ -6,6 +6,8 @@ mod certify;
 mod files;
 mod one_signature;
 mod sign;
+mod sign_catalogue;
+mod signer;
 #[cfg(test)]
 mod tests;
 
@@ -16,7 +18,7 @@ use clap::{Parser, Subcommand};
 use hearth_files::write::create;
 use hearth_update::{SigningKey, Timestamp, minisign_key};
 
-/// Create the keys of a publisher, or sign a release.
+/// Create the keys of a publisher, or sign a release or a catalogue.
 #[derive(Parser)]
 struct Arguments {
     #[command(subcommand)]
@@ -38,6 +40,10 @@ enum Task {
     ///
     /// The signers run the same command in turn, each on files that they have checked. The last one gets updates.json.
     Sign(sign::Arguments),
+    /// Sign a catalogue of Ethereum clients that `cargo xtask catalogue` has prepared.
+    ///
+    /// The signers run the same command in turn, each on a draft that they have made. The last one gets clients.json.
+    SignCatalogue(sign_catalogue::Arguments),
 }
 
 fn main() -> Result<()> {
@@ -57,6 +63,7 @@ fn run(Arguments { task }: Arguments, now: Timestamp) -> Result<String> {
         }
         Task::Certify(arguments) => certify::run(&arguments, now),
         Task::Sign(arguments) => sign::run(&arguments, now),
+        Task::SignCatalogue(arguments) => sign_catalogue::run(&arguments, now),
     }
 }
 

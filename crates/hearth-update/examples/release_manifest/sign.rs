@@ -7,15 +7,15 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail, ensure};
 use hearth_files::data_format;
 use hearth_update::{
-    Download, Expected, Manifest, Publisher, SignedText, SystemRelease, Timestamp, Untrusted, Version,
+    Certificates, Download, Expected, Manifest, SignedText, SystemRelease, TextKind, Timestamp, Version,
     minisign_signature,
 };
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::certify::CertificateFile;
-use crate::files::{read, read_json, secret_key, write};
+use crate::files::{read, read_json, write};
 use crate::one_signature::OneSignature;
+use crate::signer::{Keys, Signer};
 use crate::{after, millis};
 
 /// Names of the programs. All other files are packages.
@@ -27,15 +27,8 @@ const CHECKSUMS: &str = "SHA256SUMS";
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// File of your signing key.
-    #[arg(long)]
-    key: PathBuf,
-    /// File with the certificates of the publisher.
-    #[arg(long)]
-    certificate: PathBuf,
-    /// Public parts of the root keys, as in the build of the programs.
-    #[arg(long, env = "HEARTH_UPDATE_KEYS")]
-    roots: String,
+    #[command(flatten)]
+    keys: Keys,
     /// Version, notes and compatibility (TOML).
     #[arg(long, default_value = "installers/release.toml")]
     release: PathBuf,
@@ -74,16 +67,8 @@ struct Published<'a> {
 }
 
 pub(crate) fn run(release: &Arguments, now: Timestamp) -> Result<String> {
-    let (file, key) = (read_json(&release.certificate)?, secret_key(&release.key)?);
-    let CertificateFile { certificates, keys } = file.unwrap_or_default();
-    let (publisher, now_ms) = (Publisher::new("", &release.roots), millis(now));
-    ensure!(
-        certificates.check(publisher.roots(), None, now_ms).is_ok(),
-        "{} has no valid certificate by a majority of the root keys. The command certify makes one.",
-        release.certificate.display()
-    );
-    let own = keys.iter().enumerate().find(|(_, known)| known.is(&key.verifying_key()));
-    let (position, own) = own.context("The newest certificate does not name this signing key.")?;
+    let (signer, now_ms) = (Signer::new(&release.keys, now)?, millis(now));
+    let Signer { key, certified: own, position, publisher, .. } = &signer;
 
     let (mut manifest, draft) = (manifest(release, now)?, release.files.join(DRAFT));
     let mut signed = match read_json::<SignedText>(&draft)? {
@@ -92,30 +77,29 @@ pub(crate) fn run(release: &Arguments, now: Timestamp) -> Result<String> {
                 .with_context(|| format!("Nothing was signed. To begin again, remove {}", draft.display()))?;
             begun
         }
-        None => SignedText::new(serde_json::to_string(&manifest)?, certificates.clone()),
+        None => SignedText::new(serde_json::to_string(&manifest)?, Certificates::default()),
     };
-    signed.certificates = certificates;
-    signed.sign(&key).context("cannot sign the release")?;
+    let missing = signer.sign(TextKind::Release, &mut signed)?;
 
     let of_checksums = read(&release.files.join(CHECKSUMS))?;
-    let of_checksums = minisign_signature(&key, &of_checksums, &format!("hearth {}", manifest.version));
-    let number = if position == 0 { String::new() } else { format!("-{}", position + 1) };
+    let of_checksums = minisign_signature(key, &of_checksums, &format!("hearth {}", manifest.version));
+    let number = if *position == 0 { String::new() } else { format!("-{}", position + 1) };
     write(&release.files.join(format!("{CHECKSUMS}{number}.minisig")), of_checksums)?;
     write(&release.files.join(format!("signing-key{number}.pub")), &own.public)?;
     write(&release.files.join(format!("signing-key{number}.pub.minisig")), &own.signature)?;
 
-    if let Err(Untrusted::FewSignatures { valid, needed }) = signed.check(publisher.roots(), None, now_ms) {
+    if let Some(missing) = missing {
         write(&draft, serde_json::to_vec_pretty(&signed)?)?;
-        return Ok(format!("{valid} of {needed} signatures. Give the folder to the next signer."));
+        return Ok(format!("{missing} Give the folder to the next signer."));
     }
     let published =
-        serde_json::to_vec_pretty(&Published { signed: &signed, one: own.sign(&key, &signed.manifest) })?;
+        serde_json::to_vec_pretty(&Published { signed: &signed, one: own.sign(key, &signed.manifest) })?;
     // As the programs read it. A mistake would otherwise end all updates unnoticed.
     let mut report = Vec::new();
     for (system, files) in &manifest.systems {
         let expected =
             Expected { now_ms, certificate: None, counter: 0, previews: true, system, reads: u32::MAX };
-        Manifest::read(&published, &publisher, expected).with_context(|| format!("programs for {system}"))?;
+        Manifest::read(&published, publisher, expected).with_context(|| format!("programs for {system}"))?;
         report.push(format!("{system}: {} programs, {} packages", files.programs.len(), files.packages.len()));
     }
     write(&release.files.join(MANIFEST), published)?;

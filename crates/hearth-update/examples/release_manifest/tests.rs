@@ -3,7 +3,7 @@
 use std::fs;
 
 use ed25519_dalek::Signature;
-use hearth_update::{Expected, Manifest, Publisher, public_key};
+use hearth_update::{Expected, Manifest, Publisher, SignedText, TextKind, Untrusted, public_key};
 use serde_json::Value;
 
 use super::*;
@@ -73,6 +73,25 @@ impl Desk {
         Self::run(&[&["sign", "--key", &key, "--certificate", &file], release.as_slice()].concat(), now)
     }
 
+    /// Writes the draft of a catalogue as `cargo xtask catalogue` does, and returns it.
+    fn draft_catalogue(&self, made: Timestamp, days: u16, hash: &str) -> String {
+        let (counter, expires_ms) = (made.as_second(), millis(after(made, days).unwrap()));
+        let text = format!(
+            "{{\n  \"counter\": {counter},\n  \"expires_ms\": {expires_ms},\n  \"sha256\": \"{hash}\"\n}}"
+        );
+        self.write("clients.draft.json", &text);
+        text
+    }
+
+    fn sign_catalogue(&self, key: u8, now: Timestamp) -> Result<String, String> {
+        let [key, file, folder] = [&format!("{key}.key"), "signing.cert", "."].map(|name| self.path(name));
+        Self::run(&["sign-catalogue", "--key", &key, "--certificate", &file, &folder], now)
+    }
+
+    fn catalogue(&self) -> Option<SignedText> {
+        files::read_json(self.path("clients.json").as_ref()).unwrap()
+    }
+
     fn published(&self) -> Option<Vec<u8>> {
         fs::read(self.path("files/updates.json")).ok()
     }
@@ -115,6 +134,43 @@ fn second_signer_signs_only_what_it_has_itself() {
         desk.write(file, own);
         let refused = desk.sign(5, NOW).unwrap_err();
         assert!(refused.contains(reason) && desk.published().is_none(), "{refused}");
+    }
+}
+
+#[test]
+fn catalogue_is_published_only_with_two_signatures_and_is_no_release() {
+    let (desk, tomorrow) = (Desk::certified(), after(NOW, 1).unwrap());
+    assert!(desk.sign_catalogue(4, NOW).unwrap_err().contains("no draft"));
+    let text = desk.draft_catalogue(NOW, 21, "aa");
+    assert!(desk.sign_catalogue(1, NOW).unwrap_err().contains("does not name"));
+    for _same_signer in 0..2 {
+        assert!(desk.sign_catalogue(4, NOW).unwrap().contains("1 of 2 signatures"));
+        assert!(desk.catalogue().is_none());
+    }
+    desk.draft_catalogue(tomorrow, 21, "aa");
+    desk.sign_catalogue(5, tomorrow).unwrap();
+    let (signed, publisher) = (desk.catalogue().unwrap(), Publisher::new("", &roots()));
+    let signers = |kind| signed.check_as(kind, publisher.roots(), None, millis(NOW)).map(|keys| keys.len());
+    assert_eq!([TextKind::Catalogue, TextKind::Release].map(signers), [Ok(2), Err(Untrusted::Forged)]);
+    assert_eq!(signed.manifest, text);
+}
+
+#[test]
+fn second_signer_signs_only_a_current_catalogue_that_matches_its_own_draft() {
+    let day = |number| after(NOW, number).unwrap();
+    for (first_made, (made, days, hash), signed_on, reason) in [
+        (0, (0, 21, "bb"), 0, "another line 4"),
+        (0, (0, 7, "aa"), 0, "other --days"),
+        (0, (7, 21, "aa"), 7, "three days older"),
+        (0, (0, 21, "aa"), 21, "expired"),
+        (1, (0, 21, "aa"), 0, "future"),
+    ] {
+        let desk = Desk::certified();
+        desk.draft_catalogue(day(first_made), 21, "aa");
+        desk.sign_catalogue(4, day(first_made)).unwrap();
+        desk.draft_catalogue(day(made), days, hash);
+        let refused = desk.sign_catalogue(5, day(signed_on)).unwrap_err();
+        assert!(refused.contains(reason) && desk.catalogue().is_none(), "{refused}");
     }
 }
 

@@ -1,6 +1,8 @@
 //! Keys of the test's publisher. 1 to 3 are its root keys.
 
-use hearth_update::{Certificates, Manifest, Permission, Publisher, SignedText, SigningKey, Timestamp};
+use hearth_update::{
+    Certificates, Manifest, Permission, Publisher, SignedText, SigningKey, TextKind, Timestamp,
+};
 
 use crate::NOW;
 
@@ -41,7 +43,7 @@ pub(crate) fn first_certificate() -> Certificates {
 pub(crate) fn signed_by(manifest: &Manifest, certificates: &Certificates, signers: &[u8]) -> Vec<u8> {
     let mut signed = SignedText::new(serde_json::to_string(manifest).unwrap(), certificates.clone());
     for number in signers {
-        signed.sign(&key(*number)).unwrap();
+        signed.sign_as(TextKind::Release, &key(*number)).unwrap();
     }
     serde_json::to_vec(&signed).unwrap()
 }

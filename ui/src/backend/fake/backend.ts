@@ -159,7 +159,7 @@ export class FakeBackend implements Backend {
     checks: () => ({ checks: this.world.view(this.clock.now()).checks }),
     find_beacons: ({ urls }) => find(urls, this.world.beaconHere),
     search_home: ({ checked }) => searchHome(checked, this.world.beaconAtHome),
-    suggest_clients: (wish) => suggest(this.world, wish),
+    suggest_clients: (options) => suggest(this.world, options),
     change_clients: (request) => {
       const reply = changeClients(this.world, request);
       this.#publish();

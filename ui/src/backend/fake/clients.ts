@@ -1,4 +1,4 @@
-import type { ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOrder, ClientsStage, ClientsView, ClientsWish } from "$api";
+import type { ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOrder, ClientsStage, ClientsView, ClientsOptions } from "$api";
 
 import { names } from "../../lib/format";
 import { CLIENTS_STEPS } from "../../model/clients";
@@ -22,26 +22,26 @@ function described(layer: ClientLayer, wanted: readonly string[]): { name: strin
 }
 
 /** Offer with the node's texts; see offer.rs of hearth-clients. A folder with "usb" in its path is too small. */
-export function suggest({ clientsOffer }: World, wish: ClientsWish): ClientsOffer {
-  const wrong = wish.programs.find((path) => !path.startsWith("/"));
+export function suggest({ clientsOffer }: World, options: ClientsOptions): ClientsOffer {
+  const wrong = options.programs.find((path) => !path.startsWith("/"));
   if (wrong !== undefined) throw refused(`${wrong} is no program file. Give its whole path.`);
   const downloads = clientsOffer !== "programs";
-  const clients = LAYERS.map((layer) => described(layer, wish.clients)).map((client) => ({
+  const clients = LAYERS.map((layer) => described(layer, options.clients)).map((client) => ({
     ...client,
     version: downloads ? client.version : null,
     license: "GPL-3.0",
     terms: client.name === "Prysm" ? "https://github.com/OffchainLabs/prysm/blob/develop/TERMS_OF_SERVICE.md" : null,
-    needs_program: !downloads && !wish.programs.some((path) => path.includes(client.name.toLowerCase())),
+    needs_program: !downloads && !options.programs.some((path) => path.includes(client.name.toLowerCase())),
   }));
   const missing = clients.filter((client) => client.needs_program);
-  const network = wish.network ?? "hoodi";
-  const [needed, free] = [network === "mainnet" ? 1_190 : 240, wish.folder?.includes("usb") === true ? 58 : 1_730];
+  const network = options.network ?? "hoodi";
+  const [needed, free] = [network === "mainnet" ? 1_190 : 240, options.folder?.includes("usb") === true ? 58 : 1_730];
   return {
     network,
     networks: ["hoodi", "mainnet"],
     clients,
-    reason: wish.clients.length === 2 ? "You have chosen them." : "They fit this computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
-    folder: wish.folder ?? FOLDER,
+    reason: options.clients.length === 2 ? "You have chosen them." : "They fit this computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
+    folder: options.folder ?? FOLDER,
     needed_gib: needed,
     free_gib: free,
     download_mib: downloads ? 212 : 0,
@@ -106,10 +106,10 @@ export function advanceClients(world: World): void {
 export function changeClients(world: World, { order, confirmed }: ChangeClientsRequest): ChangeClientsReply {
   if (order.kind === "install") {
     if (world.clients !== null) throw refused("Hearth runs clients for this node already.");
-    const { obstacles, doubts, network, folder } = suggest(world, order.wish);
+    const { obstacles, doubts, network, folder } = suggest(world, order.options);
     const against = [...obstacles, ...(order.anyway ? [] : doubts)];
     if (against.length > 0) throw refused(against.join(" "));
-    if (confirmed) Object.assign(runClients(world, "download", order.wish.clients), { network, folder });
+    if (confirmed) Object.assign(runClients(world, "download", order.options.clients), { network, folder });
     return { effects: [], clients: world.clients };
   }
   if (world.clients === null) throw refused("Hearth runs no Ethereum clients for this node.");

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { ClientLayer, ClientsWish } from "$api";
+  import type { ClientLayer, ClientsOptions } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -42,10 +42,10 @@
   const busy = $derived(suggestion.busy || installation.busy || installation.answer.kind === "done");
 
   /** The latest request. */
-  let wish: ClientsWish;
+  let asked: ClientsOptions;
   function ask(): void {
-    wish = { network, folder: givenPaths([folder])[0] ?? null, clients: Object.values(chosen), programs: givenPaths(Object.values(paths)), seat: null };
-    void suggestion.ask(wish);
+    asked = { network, folder: givenPaths([folder])[0] ?? null, clients: Object.values(chosen), programs: givenPaths(Object.values(paths)), seat: null };
+    void suggestion.ask(asked);
   }
   ask();
 
@@ -63,8 +63,8 @@
 
   async function install(): Promise<void> {
     if (offer === null) return;
-    const shown = { ...wish, network: offer.network, clients: offer.clients.map(({ name }) => name) };
-    await installation.ask({ order: { kind: "install", wish: shown, anyway: doubts !== "" }, confirmed: true });
+    const shown = { ...asked, network: offer.network, clients: offer.clients.map(({ name }) => name) };
+    await installation.ask({ order: { kind: "install", options: shown, anyway: doubts !== "" }, confirmed: true });
     if (installation.error === null) document.querySelector("h1")?.focus();
     else ask();
   }

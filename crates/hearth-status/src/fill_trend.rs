@@ -15,11 +15,11 @@ const FURTHEST_DAYS: u64 = 365;
 
 /// Free space over time.
 #[derive(Debug, Default)]
-pub(super) struct FillTrend(VecDeque<(u64, u64)>);
+pub struct FillTrend(VecDeque<(u64, u64)>);
 
 impl FillTrend {
     /// Adds a measurement. Returns the days until the disk is full, if the free space shrinks.
-    pub(super) fn take(&mut self, now_ms: u64, free_mib: u64) -> Option<u32> {
+    pub fn take(&mut self, now_ms: u64, free_mib: u64) -> Option<u32> {
         if self.0.back().is_none_or(|(at, _)| now_ms.saturating_sub(*at) >= STEP_MS) {
             self.0.push_back((now_ms, free_mib));
             if self.0.len() > MOST {

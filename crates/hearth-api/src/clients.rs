@@ -1,0 +1,266 @@
+//! Ethereum clients that Hearth runs: an execution client and a consensus client.
+//!
+//! The crate `hearth-clients` runs them, and words their state.
+
+use serde::{Deserialize, Serialize};
+
+use crate::severity::Severity;
+
+/// Job of a client.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ClientLayer {
+    /// It executes transactions.
+    Execution,
+    /// It is the beacon node.
+    Consensus,
+}
+
+impl ClientLayer {
+    /// Both, in the order of their start.
+    pub const ALL: [Self; 2] = [Self::Execution, Self::Consensus];
+}
+
+/// State of the clients.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ClientsView {
+    /// Current step.
+    pub stage: ClientsStage,
+    /// The state in a sentence or two.
+    pub sentence: String,
+    /// Estimated progress of the step.
+    pub percent: Option<u8>,
+    /// Estimated time until its end.
+    pub left_ms: Option<u64>,
+    /// The execution client and the consensus client.
+    pub clients: Vec<ClientView>,
+    /// Name of their network.
+    pub network: String,
+    /// Folder with their programs and data.
+    pub folder: String,
+    /// Address of the beacon API.
+    pub beacon_node: String,
+    /// Free space on that disk.
+    pub free_gib: Option<u64>,
+    /// Days until Hearth stops them for lack of space; `None` if that is unknown or more than a year away.
+    pub full_in_days: Option<u32>,
+    /// Whether the system keeps them from Hearth's folders.
+    pub confined: bool,
+    /// State of updates and of a switch, a sentence each.
+    pub updates: Vec<String>,
+    /// Problems, the most severe one first.
+    pub problems: Vec<ClientsProblem>,
+}
+
+/// Step of the clients. The first four follow each other.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ClientsStage {
+    /// Their programs are downloaded.
+    Download,
+    /// The consensus client loads a recent state, and other providers confirm it.
+    Checkpoint,
+    /// They do not follow the head of the chain.
+    CatchingUp,
+    /// They follow it.
+    Ready,
+    /// The owner or a full disk has stopped them.
+    #[default]
+    Stopped,
+    /// Their files are deleted.
+    Removing,
+}
+
+/// One client.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ClientView {
+    /// Its name.
+    pub name: String,
+    /// Its job.
+    pub layer: ClientLayer,
+    /// Its version; `None` for a download of the owner.
+    pub version: Option<String>,
+    /// Version that kept exiting on this computer.
+    pub failed_version: Option<String>,
+    /// Whether its process runs.
+    pub running: bool,
+    /// Its peers; `None` if it does not answer.
+    pub peers: Option<u32>,
+    /// Clients that can replace it on this system.
+    pub alternatives: Vec<String>,
+}
+
+/// Problem of the clients.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ClientsProblem {
+    /// Its kind.
+    pub topic: ClientsTopic,
+    /// Its severity.
+    pub severity: Severity,
+    /// The problem in whole sentences.
+    pub reason: String,
+}
+
+/// Kind of a problem. Each has its own alert.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ClientsTopic {
+    /// A client cannot be installed or started.
+    Program,
+    /// Their disk fills.
+    Disk,
+    /// The checkpoint is not confirmed.
+    Checkpoint,
+    /// A client needs another version.
+    Version,
+}
+
+/// Choices of the owner. Hearth decides all others.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct ClientsOptions {
+    /// Name of the network. Default: that of the cluster, or Hoodi.
+    pub network: Option<String>,
+    /// Folder for programs and data. Hearth makes one of its own in a folder that has other files.
+    pub folder: Option<String>,
+    /// Names of clients.
+    pub clients: Vec<String>,
+    /// Paths of programs that the owner has downloaded. The name of the file tells the client.
+    pub programs: Vec<String>,
+    /// Number of this operator. Default: that in the cluster or the lobby, or 1.
+    pub seat: Option<u8>,
+}
+
+/// Clients that Hearth would install.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ClientsOffer {
+    /// Name of the network.
+    pub network: String,
+    /// All networks.
+    pub networks: Vec<String>,
+    /// The execution client and the consensus client.
+    pub clients: Vec<OfferedClient>,
+    /// Reason for this pair.
+    pub reason: String,
+    /// Folder for programs and data.
+    pub folder: String,
+    /// Space that they need, with room to grow.
+    pub needed_gib: u64,
+    /// Free space.
+    pub free_gib: u64,
+    /// Size of the programs that are downloaded.
+    pub download_mib: u64,
+    /// Estimated time until they follow the chain.
+    pub hours: u32,
+    /// Facts that the owner should know before.
+    pub notes: Vec<String>,
+    /// Reasons against it, which the owner can overrule.
+    pub doubts: Vec<String>,
+    /// Reasons that prevent it.
+    pub obstacles: Vec<String>,
+}
+
+/// Client of an offer.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OfferedClient {
+    /// Its name.
+    pub name: String,
+    /// Its job.
+    pub layer: ClientLayer,
+    /// Its version; `None` for a download of the owner.
+    pub version: Option<String>,
+    /// Its license.
+    pub license: String,
+    /// Address of terms of use that the installation accepts.
+    pub terms: Option<String>,
+    /// Clients that can replace it on this system.
+    pub alternatives: Vec<String>,
+    /// Whether Hearth cannot download it, so that it needs a download of the owner.
+    pub needs_program: bool,
+}
+
+/// Decision of the owner.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
+pub enum ClientsOrder {
+    /// Install and start the clients of the offer for these options.
+    Install {
+        /// The choices.
+        options: ClientsOptions,
+        /// Whether the owner overrules the doubts.
+        anyway: bool,
+    },
+    /// Start them again, and repeat a failed download.
+    Start,
+    /// Stop them until the next start.
+    Stop,
+    /// Look for new versions.
+    Update {
+        /// Whether to install them at once, instead of in turn with the other operators.
+        now: bool,
+    },
+    /// Replace a client, or only its program.
+    Switch {
+        /// Name of the new client. Default: that of the program.
+        client: Option<String>,
+        /// Paths of programs that the owner has downloaded.
+        programs: Vec<String>,
+    },
+    /// Delete the data of a client, and load it again.
+    Resync {
+        /// The client.
+        layer: ClientLayer,
+    },
+    /// Stop them, and delete everything that Hearth has created for them.
+    Remove,
+}
+
+/// Applies a decision.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct ChangeClientsRequest {
+    /// The decision.
+    pub order: ClientsOrder,
+    /// Whether to apply it. Otherwise it is only checked.
+    pub confirmed: bool,
+}
+
+/// Result of a decision.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ChangeClientsReply {
+    /// Its effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing.
+    pub effects: Vec<String>,
+    /// The new state; `None` without clients.
+    pub clients: Option<ClientsView>,
+}
+
+/// Requests the latest lines that a client has printed.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct ClientLogRequest {
+    /// The client.
+    pub layer: ClientLayer,
+    /// Number of lines. A reply has those of the last 256 KiB at most.
+    pub lines: u16,
+}
+
+/// Latest lines of a client.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ClientLogReply {
+    /// The lines, the oldest one first.
+    pub lines: Vec<String>,
+}

@@ -1,0 +1,375 @@
+//! `hearth clients`.
+
+mod text;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::{Args, Subcommand, ValueEnum};
+use hearth_api::client::Client;
+use hearth_api::clients::{
+    ChangeClientsRequest, ClientLayer, ClientsOptions, ClientsOrder, ClientsStage, ClientsView,
+};
+use hearth_api::commands::StatusRequest;
+use hearth_api::error::ErrorCode;
+use hearth_clients::{Lifetime, client_log, keep, stop_without_node, supervise};
+use hearth_home::folder::DataFolder;
+
+use super::{NodeArguments, agreed, asking, print_json};
+use crate::given::path;
+use crate::output;
+use crate::signer::signer_program;
+pub(super) use text::progress;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const NONE: &str =
+    "Hearth runs no Ethereum clients for this node. To see which it would install: hearth clients suggest";
+
+/// Options of `hearth clients`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
+    #[command(flatten)]
+    node: NodeArguments,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Show the pair of clients that suits this computer and your cluster, and what it needs.
+    Suggest(Options),
+    /// Download and start that pair. The node then uses it as its beacon node.
+    ///
+    /// The command shows the progress until the clients follow the chain, which takes hours. The node does the work,
+    /// so you can interrupt the command.
+    Install {
+        #[command(flatten)]
+        options: Options,
+        /// Install in spite of little memory, a spinning disk, or a cluster of another network.
+        #[arg(long)]
+        anyway: bool,
+        /// End the command as soon as the node has begun.
+        #[arg(long)]
+        no_wait: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Start the clients after a stop, or repeat a failed download.
+    Start,
+    /// Stop the clients until you start them again. This also works without a running node.
+    ///
+    /// The command ends when they have saved their data, which can take five minutes.
+    Stop(Consent),
+    /// Show the latest lines that the clients have printed.
+    Logs {
+        /// Only this client.
+        layer: Option<Layer>,
+        /// Number of lines of each client.
+        #[arg(long, short = 'n', default_value_t = 40, value_name = "NUMBER")]
+        lines: u16,
+    },
+    /// Look for new versions. The node also does that every hour, and installs them in turn with the other operators.
+    Update {
+        /// Install them at once, also one that has failed before.
+        #[arg(long)]
+        now: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Replace a client by another one, or by a newer download of yours.
+    ///
+    /// Another execution client syncs from the start, which takes hours.
+    Switch {
+        /// Name of the new client, such as nimbus.
+        #[arg(required_unless_present = "programs")]
+        client: Option<String>,
+        /// Your own download of it. For Besu and Teku, also name that of Java.
+        #[arg(long = "program", value_name = "PATH", value_parser = path())]
+        programs: Vec<PathBuf>,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Delete the data of a client, and sync again. This mends a damaged database.
+    Resync {
+        /// The client.
+        layer: Layer,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Stop the clients, and delete their programs and data. Your key shares stay.
+    Remove(Consent),
+    /// Keep the clients running until SIGTERM stops them. For service managers.
+    ///
+    /// The node starts this by itself. If the node is a service, run this as a second one, so that the clients survive
+    /// its restarts.
+    Run {
+        /// End when no client should run. For hearth run.
+        #[arg(long, hide = true)]
+        while_needed: bool,
+    },
+    /// Run one client. For hearth clients run.
+    #[command(hide = true)]
+    Keep,
+}
+
+#[derive(Args)]
+struct Options {
+    /// Network, such as hoodi or mainnet. Default: that of your cluster, or hoodi
+    #[arg(long, value_name = "NAME")]
+    network: Option<String>,
+    /// Folder for programs and data, on a fast SSD. Default: the data folder's name with -clients
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    folder: Option<PathBuf>,
+    /// Clients that you want, such as geth,nimbus. Hearth chooses the rest.
+    #[arg(long = "client", value_name = "NAME", value_delimiter = ',')]
+    clients: Vec<String>,
+    /// Your own download of a client, or of Java, unpacked and with its usual name. Hearth does not update it.
+    #[arg(long = "program", value_name = "PATH", value_parser = path())]
+    programs: Vec<PathBuf>,
+    /// Your number in a planned cluster. Each number gets other clients. Default: that of your seat, or 1
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..))]
+    seat: Option<u8>,
+}
+
+#[derive(Args)]
+struct Consent {
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    yes: bool,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Layer {
+    /// The execution client, such as Geth.
+    Execution,
+    /// The consensus client, such as Prysm.
+    Consensus,
+}
+
+impl From<Layer> for ClientLayer {
+    fn from(layer: Layer) -> Self {
+        match layer {
+            Layer::Execution => Self::Execution,
+            Layer::Consensus => Self::Consensus,
+        }
+    }
+}
+
+/// Path as the node needs it, which has another working folder.
+fn absolute(path: &Path) -> anyhow::Result<String> {
+    let whole = std::path::absolute(path).with_context(|| path.display().to_string())?;
+    whole
+        .to_str()
+        .map(str::to_owned)
+        .with_context(|| format!("the name of {} is no Unicode text", path.display()))
+}
+
+fn all_absolute(paths: &[PathBuf]) -> anyhow::Result<Vec<String>> {
+    paths.iter().map(|path| absolute(path)).collect()
+}
+
+impl Options {
+    fn for_node(&self) -> anyhow::Result<ClientsOptions> {
+        Ok(ClientsOptions {
+            network: self.network.clone(),
+            folder: self.folder.as_deref().map(absolute).transpose()?,
+            clients: self.clients.clone(),
+            programs: all_absolute(&self.programs)?,
+            seat: self.seat,
+        })
+    }
+}
+
+impl Consent {
+    /// Shows the effects, and asks if there are any.
+    fn is_given(&self, effects: &[String]) -> bool {
+        effects.iter().for_each(output::stderr_line);
+        let is_given = self.yes || effects.is_empty() || agreed("Type yes to continue:", "yes");
+        if !is_given {
+            output::stderr_line("Nothing was changed.");
+        }
+        is_given
+    }
+}
+
+pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<ExitCode> {
+    let (order, consent) = match command {
+        None => return asking(async { Ok(show(view(&mut node.connect().await?).await?.as_ref(), node)) }),
+        Some(Command::Keep) => return Ok(keep().map(|()| ExitCode::SUCCESS)?),
+        Some(Command::Run { while_needed }) => {
+            let (folder, lifetime) =
+                (node.folder(), if *while_needed { Lifetime::WhileNeeded } else { Lifetime::Service });
+            supervise(&folder, &signer_program(), lifetime)
+                .with_context(|| format!("cannot use {}", folder.display()))?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        Some(Command::Logs { layer, lines }) => return logs(*layer, *lines, node),
+        Some(Command::Suggest(options)) => return asking(suggest(options.for_node()?, node)),
+        Some(Command::Install { options, anyway, no_wait, consent }) => {
+            return asking(install(options.for_node()?, *anyway, !no_wait, consent, node));
+        }
+        Some(Command::Start) => (ClientsOrder::Start, &Consent { yes: true }),
+        Some(Command::Stop(consent)) => (ClientsOrder::Stop, consent),
+        Some(Command::Update { now, consent }) => (ClientsOrder::Update { now: *now }, consent),
+        Some(Command::Switch { client, programs, consent }) => {
+            (ClientsOrder::Switch { client: client.clone(), programs: all_absolute(programs)? }, consent)
+        }
+        Some(Command::Resync { layer, consent }) => (ClientsOrder::Resync { layer: (*layer).into() }, consent),
+        Some(Command::Remove(consent)) => (ClientsOrder::Remove, consent),
+    };
+    asking(change(order, consent, node))
+}
+
+async fn view(client: &mut Client) -> anyhow::Result<Option<ClientsView>> {
+    Ok(client.status(StatusRequest {}).await?.node.clients)
+}
+
+fn show(view: Option<&ClientsView>, node: &NodeArguments) -> ExitCode {
+    if node.json {
+        print_json(&view);
+    } else {
+        output::line(view.map_or_else(|| NONE.to_owned(), text::state));
+    }
+    ExitCode::SUCCESS
+}
+
+fn logs(layer: Option<Layer>, lines: u16, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let layers = layer.map_or_else(|| ClientLayer::ALL.to_vec(), |layer| vec![layer.into()]);
+    let read = |layer: &ClientLayer| Some((*layer, client_log(&node.folder(), *layer, lines.into())?));
+    let logs: std::collections::BTreeMap<_, _> =
+        layers.iter().map(read).collect::<Option<_>>().context(NONE)?;
+    if node.json {
+        print_json(&logs);
+        return Ok(ExitCode::SUCCESS);
+    }
+    for (layer, lines) in logs {
+        if layers.len() > 1 {
+            output::line(format!("== {} ==", text::job(layer)));
+        }
+        lines.iter().for_each(output::line);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn suggest(options: ClientsOptions, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let offer = node.connect().await?.suggest_clients(options).await?;
+    if node.json {
+        print_json(&offer);
+    } else {
+        output::line(text::offer(&offer));
+        text::against(&offer).iter().for_each(output::line);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn install(
+    options: ClientsOptions,
+    anyway: bool,
+    waits: bool,
+    consent: &Consent,
+    node: &NodeArguments,
+) -> anyhow::Result<ExitCode> {
+    let mut client = node.connect().await?;
+    if view(&mut client).await?.is_none() {
+        let offer = client.suggest_clients(options.clone()).await?;
+        if !offer.obstacles.is_empty() || !(anyway || offer.doubts.is_empty()) {
+            std::iter::once(text::offer(&offer)).chain(text::against(&offer)).for_each(output::stderr_line);
+            return Ok(ExitCode::FAILURE);
+        }
+        if !consent.is_given(&[text::offer(&offer)]) {
+            return Ok(ExitCode::FAILURE);
+        }
+        // The pair that was shown, whatever has changed since.
+        let clients = offer.clients.into_iter().map(|client| client.name).collect();
+        let order = ClientsOrder::Install {
+            options: ClientsOptions { clients, network: Some(offer.network), ..options },
+            anyway,
+        };
+        let begun = client.change_clients(ChangeClientsRequest { order, confirmed: true }).await?.clients;
+        if !waits {
+            return Ok(show(begun.as_ref(), node));
+        }
+        output::stderr_line(format!(
+            "\nThe node continues if you end this command. To look again: {}",
+            node.command("hearth clients")
+        ));
+        let mut printed = String::new();
+        let is_over = |view: &ClientsView| {
+            let line = text::progress(view);
+            if line != printed {
+                output::stderr_line(&line);
+                printed = line;
+            }
+            view.stage == ClientsStage::Ready || !view.problems.is_empty()
+        };
+        let last = wait(&mut client, is_over).await?;
+        show(last.as_ref(), node);
+        return Ok(if last.is_some_and(|view| view.stage == ClientsStage::Ready) {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
+        });
+    }
+    let order = ClientsOrder::Install { options, anyway };
+    Ok(show(
+        client.change_clients(ChangeClientsRequest { order, confirmed: false }).await?.clients.as_ref(),
+        node,
+    ))
+}
+
+/// Waits for a state. `None`: the clients are removed.
+async fn wait(
+    client: &mut Client,
+    mut is_over: impl FnMut(&ClientsView) -> bool,
+) -> anyhow::Result<Option<ClientsView>> {
+    loop {
+        // The view follows a decision a moment later.
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let view = view(client).await?;
+        if view.as_ref().is_none_or(&mut is_over) {
+            return Ok(view);
+        }
+    }
+}
+
+async fn change(order: ClientsOrder, consent: &Consent, node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let mut client = match node.connect().await {
+        Err(error) if error.code == ErrorCode::NotRunning && order == ClientsOrder::Stop => {
+            return stop_alone(node).await;
+        }
+        connected => connected?,
+    };
+    let request = |confirmed| ChangeClientsRequest { order: order.clone(), confirmed };
+    if !consent.is_given(&client.change_clients(request(false)).await?.effects) {
+        return Ok(ExitCode::FAILURE);
+    }
+    let view = client.change_clients(request(true)).await?.clients;
+    let view = match order {
+        ClientsOrder::Stop => {
+            wait(&mut client, |view| view.clients.iter().all(|client| !client.running)).await?
+        }
+        ClientsOrder::Remove => wait(&mut client, |view| !view.problems.is_empty()).await?,
+        _ => view,
+    };
+    match (&order, &view) {
+        (ClientsOrder::Remove, None) if !node.json => output::line("The clients are removed."),
+        (ClientsOrder::Update { .. }, Some(view)) if !node.json && view.updates.is_empty() => {
+            output::line("The catalogue has no new version for these clients.");
+        }
+        _ => drop(show(view.as_ref(), node)),
+    }
+    Ok(if order == ClientsOrder::Remove && view.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+}
+
+async fn stop_alone(node: &NodeArguments) -> anyhow::Result<ExitCode> {
+    let (folder, locked) = (node.folder(), DataFolder::open(&node.folder())?);
+    let have_ended = stop_without_node(&folder)?.context(NONE)?;
+    drop(locked);
+    while !have_ended() {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    output::stderr_line("The clients are stopped. To start them, run the node and then: hearth clients start");
+    Ok(ExitCode::SUCCESS)
+}

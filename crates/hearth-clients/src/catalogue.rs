@@ -1,0 +1,178 @@
+//! Recipes and networks. The publisher of Hearth signs a catalogue with the keys of its releases.
+
+use hearth_update::{Download, Publisher, Rejection, SignedText, TextKind};
+use serde::{Deserialize, Serialize};
+
+use crate::recipe::Recipe;
+
+/// Most bytes of a signed catalogue.
+pub(crate) const MOST_BYTES: usize = 1 << 20;
+
+/// Programs that Hearth can run.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub struct Catalogue {
+    /// Increases with each catalogue, so that an old one is not used again.
+    pub counter: u64,
+    /// Time from which on nothing is installed from it.
+    pub expires_ms: u64,
+    /// Newest version of each client and runtime.
+    pub clients: Vec<Recipe>,
+    /// Networks, the default one first.
+    pub networks: Vec<Network>,
+}
+
+/// Chain that the clients can follow.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Network {
+    /// Its name, which is also a condition of arguments.
+    pub name: String,
+    /// Size of its data, compared with the mainnet.
+    pub size_percent: u32,
+    /// Addresses of checkpoint providers of different organizations.
+    pub providers: Vec<String>,
+    /// Scheduled forks.
+    #[serde(default)]
+    pub forks: Vec<Fork>,
+    /// Files that describe a private chain. `{network}` stands for their folder.
+    #[serde(default)]
+    pub files: Vec<Download>,
+}
+
+/// Scheduled change of the rules.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Fork {
+    /// Its name, as in [`Recipe::forks`].
+    pub name: String,
+    /// Its start.
+    pub from_ms: u64,
+}
+
+/// Newest catalogue so far. It can only make the check stricter.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub(crate) struct Seen {
+    /// Hash of its certificate.
+    certificate: Option<String>,
+    counter: u64,
+}
+
+/// Publisher of catalogues: the one that the environment names, or else that of this build.
+pub fn publisher() -> Option<Publisher> {
+    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+    match variable("HEARTH_CATALOGUE_URL") {
+        Some(url) => Some(Publisher::new(&url, &variable("HEARTH_CATALOGUE_KEYS").unwrap_or_default())),
+        None => Publisher::of_this_build().map(|publisher| publisher.with_file("clients.json")),
+    }
+}
+
+impl Catalogue {
+    /// Recipes of this version of Hearth. They have no hashes, so they only run the owner's own downloads.
+    pub fn built_in() -> Self {
+        // A test reads the same text.
+        toml::from_str(include_str!("../recipes.toml")).unwrap_or_default()
+    }
+
+    /// Reads a signed catalogue. Leaves out the entries that this version of Hearth cannot apply.
+    pub(crate) fn read(
+        signed: &[u8],
+        publisher: &Publisher,
+        seen: &Seen,
+        now_ms: u64,
+    ) -> Result<(Self, Seen), Rejection> {
+        let signed: SignedText = serde_json::from_slice(signed).map_err(|_| Rejection::Unreadable)?;
+        let (roots, known) = (publisher.roots(), seen.certificate.as_deref());
+        signed.check_as(TextKind::Catalogue, roots, known, now_ms)?;
+        let certificate = Some(signed.certificates.check(roots, known, now_ms)?);
+        let mut catalogue: Self = serde_json::from_str(&signed.manifest).map_err(|_| Rejection::Unreadable)?;
+        if now_ms >= catalogue.expires_ms {
+            return Err(Rejection::Expired);
+        }
+        // A new certificate starts the counter again.
+        if certificate == seen.certificate && catalogue.counter < seen.counter {
+            return Err(Rejection::Older);
+        }
+        catalogue.clients.retain(Recipe::is_valid);
+        catalogue.networks.retain(|network| network.files.iter().all(Download::is_valid));
+        let seen = Seen { certificate, counter: catalogue.counter };
+        Ok((catalogue, seen))
+    }
+
+    /// Recipe with this name, in any letter case.
+    pub fn named(&self, name: &str) -> Option<&Recipe> {
+        self.clients.iter().find(|recipe| recipe.name.eq_ignore_ascii_case(name.trim()))
+    }
+
+    /// Network with this name, in any letter case.
+    pub(crate) fn network(&self, name: &str) -> Option<&Network> {
+        self.networks.iter().find(|network| network.name.eq_ignore_ascii_case(name.trim()))
+    }
+}
+
+impl Network {
+    /// Figure of the mainnet for this network.
+    pub(crate) fn scaled(&self, of_mainnet: u32) -> u64 {
+        (u64::from(of_mainnet) * u64::from(self.size_percent)).div_ceil(100)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_update::{Certificates, Permission, SigningKey, Timestamp, Untrusted};
+
+    use super::*;
+    use crate::recipe::Layer;
+
+    const NOW: u64 = 1_800_000_000_000;
+
+    fn read(kind: TextKind, signers: usize, catalogue: &Catalogue, seen: &Seen) -> Result<Seen, Rejection> {
+        let keys = [1, 2].map(|number| SigningKey::from_bytes(&[number; 32]));
+        let public = keys.each_ref().map(SigningKey::verifying_key).to_vec();
+        let roots = public.iter().map(|key| hex::encode(key.as_bytes())).collect::<Vec<_>>().join(",");
+        let mut certificates = Certificates::default();
+        let until = Timestamp::from_second(4_000_000_000).unwrap();
+        certificates.add(&Permission { roots: public.clone(), keys: public, threshold: 2, until }).unwrap();
+        keys.iter().for_each(|key| certificates.sign(key).unwrap());
+        let mut signed = SignedText::new(serde_json::to_string(catalogue).unwrap(), certificates);
+        keys[..signers].iter().for_each(|key| signed.sign_as(kind, key).unwrap());
+        let read =
+            Catalogue::read(&serde_json::to_vec(&signed).unwrap(), &Publisher::new("", &roots), seen, NOW);
+        read.map(|(_, seen)| seen)
+    }
+
+    #[test]
+    fn only_a_current_catalogue_with_all_signatures_is_read() {
+        let with = |counter, expires_ms| Catalogue { counter, expires_ms, ..Catalogue::built_in() };
+        let seen = read(TextKind::Catalogue, 2, &with(7, NOW + 1), &Seen::default()).unwrap();
+        let few = Untrusted::FewSignatures { valid: 1, needed: 2 };
+        for (kind, signers, catalogue, expected) in [
+            (TextKind::Catalogue, 2, with(7, NOW + 1), None),
+            (TextKind::Catalogue, 2, with(6, NOW + 1), Some(Rejection::Older)),
+            (TextKind::Catalogue, 2, with(8, NOW), Some(Rejection::Expired)),
+            (TextKind::Catalogue, 1, with(8, NOW + 1), Some(few.into())),
+            (TextKind::Release, 2, with(8, NOW + 1), Some(Untrusted::Forged.into())),
+        ] {
+            assert_eq!(read(kind, signers, &catalogue, &seen).err(), expected);
+        }
+    }
+
+    #[test]
+    fn eleven_clients_know_both_networks_and_bind_their_apis_to_this_computer() {
+        let catalogue: Catalogue = toml::from_str(include_str!("../recipes.toml")).unwrap();
+        let clients = Vec::from_iter(catalogue.clients.iter().filter(|recipe| recipe.layer != Layer::Runtime));
+        assert_eq!(clients.len(), 11);
+        for recipe in clients {
+            let line = Vec::from_iter(recipe.arguments.under(&[]).cloned()).join(" ");
+            let needed = ["127.0.0.1", "{data}", "{jwt}", "{engine_port}", "{api_port}", "{peer_port}"];
+            assert_eq!(needed.into_iter().find(|part| !line.contains(part)), None, "{}", recipe.name);
+            assert!(recipe.is_valid() && recipe.knows("mainnet") && recipe.knows("hoodi"), "{}", recipe.name);
+            assert!(
+                recipe.terms.as_deref().is_none_or(hearth_api::web_pages::is_linked_page),
+                "{}",
+                recipe.name
+            );
+            assert!(recipe.runtime.iter().all(|name| catalogue.named(name).is_some()), "{}", recipe.name);
+        }
+        assert!(catalogue.networks.iter().all(|network| network.providers.len() >= 4));
+    }
+}

@@ -1,0 +1,180 @@
+//! Verdict on the state from which a beacon node starts. Pure.
+//!
+//! A beacon node cannot tell a forged chain from the real one if it starts from a forged state, or from a very old one.
+//! So other providers must confirm a recent block that it regards as final.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::DAY_MS;
+use crate::catalogue::Network;
+
+/// Providers that must confirm, apart from the one that has sent the state.
+const CONFIRMATIONS: usize = 2;
+/// Longest time without the chain after which a state is still trusted. Gloas shortens the safe time to about seven
+/// days (EIP-8061).
+const TRUSTED_MS: u64 = 5 * DAY_MS;
+/// The same in slots of 12 s.
+const TRUSTED_SLOTS: u64 = TRUSTED_MS / 12_000;
+
+/// Trust in the data of the consensus client.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Checkpoint {
+    pub(crate) stage: CheckpointStage,
+    /// Selects the provider of the state.
+    attempt: u16,
+    /// Providers without which the owner has started again.
+    distrusted: BTreeSet<String>,
+    /// Latest time at which the chain of the client was known to be right.
+    pub(crate) trusted_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum CheckpointStage {
+    /// The client has not answered with this data.
+    Loading,
+    Checking,
+    Confirmed,
+}
+
+/// Latest block that a beacon node regards as final.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct FinalBlock {
+    pub(crate) slot: u64,
+    pub(crate) root: [u8; 32],
+}
+
+/// Root that a provider has for that slot. `None`: it has sent none.
+pub(crate) type Answer = (String, Option<[u8; 32]>);
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Verdict {
+    Confirmed,
+    /// Number of confirmations so far.
+    Open(usize),
+    /// The providers disagree. These are the smaller side.
+    Contradicted(Vec<String>),
+}
+
+impl Checkpoint {
+    pub(crate) const fn new(attempt: u16) -> Self {
+        Self { stage: CheckpointStage::Loading, attempt, distrusted: BTreeSet::new(), trusted_ms: 0 }
+    }
+
+    /// Loads the state from the next provider.
+    pub(crate) const fn begin_again(&mut self) {
+        (self.stage, self.attempt) = (CheckpointStage::Loading, self.attempt.wrapping_add(1));
+    }
+
+    /// Leaves out providers, as long as enough remain for a state and its confirmations.
+    pub(crate) fn distrust(&mut self, providers: &[String], network: &Network) {
+        self.distrusted.extend(providers.iter().cloned());
+        if self.providers(network).count() <= CONFIRMATIONS {
+            self.distrusted.clear();
+        }
+    }
+
+    /// Asks for new confirmations after a long time without the chain.
+    pub(crate) fn expire(&mut self, now_ms: u64) {
+        if self.stage == CheckpointStage::Confirmed && now_ms.saturating_sub(self.trusted_ms) > TRUSTED_MS {
+            self.stage = CheckpointStage::Checking;
+        }
+    }
+
+    fn providers<'a>(&self, network: &'a Network) -> impl Iterator<Item = &'a str> + Clone {
+        let distinct: BTreeSet<&str> = network.providers.iter().map(|url| url.trim_end_matches('/')).collect();
+        Vec::from_iter(distinct.into_iter().filter(|url| !self.distrusted.contains(*url))).into_iter()
+    }
+
+    /// Provider of the state.
+    pub(crate) fn source<'a>(&self, network: &'a Network) -> Option<&'a str> {
+        self.providers(network).cycle().nth(self.attempt.into())
+    }
+
+    /// Providers that are asked for confirmations.
+    pub(crate) fn witnesses<'a>(&self, network: &'a Network) -> Vec<&'a str> {
+        let source = self.source(network);
+        self.providers(network).filter(|url| Some(*url) != source).collect()
+    }
+}
+
+/// Compares the client's final block with the answers of the providers other than `source`.
+pub(crate) fn judge(block: &FinalBlock, current_slot: u64, source: &str, answers: &[Answer]) -> Verdict {
+    let known = answers.iter().filter_map(|(provider, root)| Some((provider.clone(), (*root)? == block.root)));
+    let (same, others): (Vec<_>, Vec<_>) = known.partition(|(_, is_same)| *is_same);
+    let names = |side: Vec<(String, bool)>| side.into_iter().map(|(provider, _)| provider);
+    if others.len() > same.len() + 1 {
+        Verdict::Contradicted(names(same).chain([source.to_owned()]).collect())
+    } else if !others.is_empty() {
+        Verdict::Contradicted(names(others).collect())
+    } else if current_slot.saturating_sub(block.slot) > TRUSTED_SLOTS {
+        // A forged chain can begin after any old block of the real one.
+        Verdict::Open(0)
+    } else if same.len() >= CONFIRMATIONS {
+        Verdict::Confirmed
+    } else {
+        Verdict::Open(same.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Catalogue;
+
+    const REAL: [u8; 32] = [1; 32];
+    const FORGED: [u8; 32] = [2; 32];
+
+    fn verdict(root: [u8; 32], age: u64, answers: &[Option<[u8; 32]>]) -> Verdict {
+        let answers: Vec<Answer> = ('a'..).map(String::from).zip(answers.iter().copied()).collect();
+        judge(&FinalBlock { slot: 64, root }, 64 + age, "source", &answers)
+    }
+
+    #[test]
+    fn forged_state_is_never_confirmed_while_one_honest_provider_answers_or_only_one_other_lies() {
+        let choices = [None, Some(REAL), Some(FORGED)];
+        for number in 0..81 {
+            let answers = [1, 3, 9, 27].map(|digit| choices[number / digit % 3]);
+            let liars = answers.iter().filter(|answer| **answer == Some(FORGED)).count();
+            let is_confirmed = verdict(FORGED, 0, &answers) == Verdict::Confirmed;
+            assert_eq!(is_confirmed, liars >= 2 && !answers.contains(&Some(REAL)), "{answers:?}");
+        }
+    }
+
+    #[test]
+    fn smaller_side_is_named() {
+        let named = |name: &str| Verdict::Contradicted(vec![name.into()]);
+        assert_eq!(verdict(FORGED, 0, &[Some(REAL), Some(REAL), None]), named("source"));
+        assert_eq!(verdict(REAL, 0, &[Some(REAL), Some(FORGED), Some(REAL)]), named("b"));
+    }
+
+    #[test]
+    fn old_block_of_the_real_chain_proves_nothing() {
+        assert_eq!(verdict(REAL, TRUSTED_SLOTS, &[Some(REAL); 2]), Verdict::Confirmed);
+        assert_eq!(verdict(REAL, TRUSTED_SLOTS + 1, &[Some(REAL); 2]), Verdict::Open(0));
+    }
+
+    #[test]
+    fn five_days_without_the_chain_need_new_confirmations() {
+        let mut checkpoint = Checkpoint { stage: CheckpointStage::Confirmed, ..Checkpoint::new(0) };
+        checkpoint.expire(TRUSTED_MS);
+        assert_eq!(checkpoint.stage, CheckpointStage::Confirmed);
+        checkpoint.expire(TRUSTED_MS + 1);
+        assert_eq!(checkpoint.stage, CheckpointStage::Checking);
+    }
+
+    #[test]
+    fn source_never_confirms_itself_and_a_distrusted_provider_is_not_asked() {
+        let network = Catalogue::built_in().networks.remove(0);
+        let mut checkpoint = Checkpoint::new(0);
+        let liar = checkpoint.source(&network).unwrap().to_owned();
+        checkpoint.distrust(std::slice::from_ref(&liar), &network);
+        for _ in 0..10 {
+            checkpoint.begin_again();
+            let (source, witnesses) = (checkpoint.source(&network).unwrap(), checkpoint.witnesses(&network));
+            assert!(source != liar && !witnesses.contains(&source) && !witnesses.contains(&liar.as_str()));
+        }
+    }
+}

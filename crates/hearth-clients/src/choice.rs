@@ -1,0 +1,145 @@
+//! Chooses a pair of clients for a computer and a cluster. Pure.
+//!
+//! The failure of a client is worse the more operators run it. So the best pair has the fewest other operators, and
+//! then the smallest share of the network.
+
+use crate::RESERVE_GIB;
+use crate::catalogue::Network;
+use crate::recipe::{Layer, Recipe};
+
+/// Size of a disk from which on the clients keep their history. One that is sold with 2 TB has 1,863 GiB.
+const FULL_HISTORY_GIB: u64 = 1_800;
+
+/// Resources of a computer.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Computer {
+    pub(crate) memory_gib: u64,
+    pub(crate) disk_gib: u64,
+    pub(crate) free_gib: u64,
+}
+
+/// An execution client and a consensus client.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Pair<'a>(pub(crate) [&'a Recipe; 2]);
+
+/// Everything that the choice depends on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Situation<'a> {
+    /// Clients for this system and this network.
+    pub(crate) recipes: &'a [&'a Recipe],
+    pub(crate) network: &'a Network,
+    pub(crate) computer: Computer,
+}
+
+impl Computer {
+    pub(crate) const fn has_short_history(self) -> bool {
+        self.disk_gib < FULL_HISTORY_GIB
+    }
+}
+
+impl Pair<'_> {
+    pub(crate) fn memory_gib(self) -> u64 {
+        self.0.iter().map(|recipe| u64::from(recipe.memory_gib)).sum()
+    }
+}
+
+/// Space for the data of a client: a quarter more than today, and room to prune.
+pub(crate) fn space_gib(recipe: &Recipe, network: &Network, short_history: bool) -> u64 {
+    (network.scaled(recipe.data_gib(short_history)) * 5).div_ceil(4) + network.scaled(recipe.prune_gib)
+}
+
+impl<'a> Situation<'a> {
+    pub(crate) fn needed_gib(&self, pair: Pair<'_>) -> u64 {
+        let space = |recipe| space_gib(recipe, self.network, self.computer.has_short_history());
+        RESERVE_GIB + pair.0.into_iter().map(space).sum::<u64>()
+    }
+
+    /// Best pair with the `wanted` clients. `others`: the clients of the other operators, one name for each use.
+    /// `unknown`: operators with a lower number whose clients are not known. They are expected to choose in the same
+    /// way, so that operators who choose at the same time get different clients.
+    ///
+    /// If no pair fits the computer, this is the one that lacks the least. `None`: there is none for this system.
+    pub(crate) fn choose(&self, wanted: &[&'a Recipe], others: &[String], unknown: usize) -> Option<Pair<'a>> {
+        let mut taken: Vec<&str> = others.iter().map(String::as_str).collect();
+        for _ in 0..unknown {
+            taken.extend(self.best(&[], &taken).into_iter().flat_map(|pair| pair.0).map(|it| it.name.as_str()));
+        }
+        self.best(wanted, &taken)
+    }
+
+    fn best(&self, wanted: &[&'a Recipe], taken: &[&str]) -> Option<Pair<'a>> {
+        let of = |layer: Layer| {
+            let is_wanted = wanted.iter().any(|recipe| recipe.layer == layer);
+            if is_wanted { wanted } else { self.recipes }.iter().copied().filter(move |it| it.layer == layer)
+        };
+        let pairs =
+            of(Layer::Execution).flat_map(|one| of(Layer::Consensus).map(move |other| Pair([one, other])));
+        pairs.min_by_key(|pair| {
+            let [execution, consensus] = pair.0.map(|it| taken.iter().filter(|name| **name == it.name).count());
+            (
+                self.needed_gib(*pair).saturating_sub(self.computer.free_gib),
+                pair.memory_gib().saturating_sub(self.computer.memory_gib),
+                execution.max(consensus),
+                execution + consensus,
+                pair.0.iter().map(|recipe| u32::from(recipe.share)).sum::<u32>(),
+            )
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::Catalogue;
+
+    const LARGE: Computer = Computer { memory_gib: 32, disk_gib: 3_700, free_gib: 3_500 };
+
+    /// Names of the pair on the mainnet, and whether it fits.
+    fn chosen(system: &str, computer: Computer, others: &[String], unknown: usize) -> ([String; 2], bool) {
+        let catalogue = Catalogue::built_in();
+        let recipes = Vec::from_iter(catalogue.clients.iter().filter(|it| it.sources.contains_key(system)));
+        let situation =
+            Situation { recipes: &recipes, network: catalogue.network("mainnet").unwrap(), computer };
+        let pair = situation.choose(&[], others, unknown).unwrap();
+        let fits = situation.needed_gib(pair) <= computer.free_gib && pair.memory_gib() <= computer.memory_gib;
+        (pair.0.map(|recipe| recipe.name.clone()), fits)
+    }
+
+    #[test]
+    fn four_seats_on_linux_share_no_client() {
+        let all: BTreeSet<_> = (0..4).flat_map(|seat| chosen("linux-x86_64", LARGE, &[], seat).0).collect();
+        assert_eq!(all.len(), 8, "{all:?}");
+    }
+
+    #[test]
+    fn four_seats_on_windows_get_two_execution_clients_twice() {
+        let mut all = [0, 1, 2, 3].map(|seat| chosen("windows-x86_64", LARGE, &[], seat).0[0].clone());
+        all.sort();
+        assert_eq!(all, ["Geth", "Geth", "Nethermind", "Nethermind"]);
+    }
+
+    #[test]
+    fn small_computer_gets_a_pair_that_fits_and_a_smaller_one_gets_none() {
+        let small = Computer { memory_gib: 16, disk_gib: 931, free_gib: 800 };
+        let ([execution, _], fits) = chosen("linux-x86_64", small, &[], 0);
+        assert_eq!((execution.as_str(), fits), ("Nethermind", true));
+        assert!(!chosen("linux-x86_64", Computer { free_gib: 300, ..small }, &[], 0).1);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(32))]
+
+        #[test]
+        fn no_client_of_three_other_operators_is_chosen(others in [(0..5_usize, 5..11_usize), (0..5, 5..11), (0..5, 5..11)]) {
+            let clients = Catalogue::built_in().clients;
+            let others = others.iter().flat_map(|(one, other)| [clients[*one].name.clone(), clients[*other].name.clone()]);
+            let others: Vec<_> = others.collect();
+            let (pair, fits) = chosen("linux-x86_64", LARGE, &others, 0);
+            prop_assert!(fits && pair.iter().all(|name| !others.contains(name)), "{pair:?}");
+        }
+    }
+}

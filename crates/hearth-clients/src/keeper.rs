@@ -1,0 +1,123 @@
+//! The process between the supervisor and one client.
+//!
+//! It gives up the rights that the client must not have, and starts it. When its standard input ends, it stops the
+//! client as Ctrl-C does. So a client also ends cleanly if the supervisor is killed.
+
+#[cfg(target_os = "linux")]
+mod confine;
+
+use std::io::{self, BufRead};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use hearth_files::write::{create, create_folder};
+use signal_hook::consts::{SIGINT, SIGTERM};
+
+use crate::orders::Launch;
+
+/// Folders in the home of a client: for its database, and for temporary files.
+pub(crate) const CHAIN: &str = "chain";
+pub(crate) const TMP: &str = "tmp";
+/// File that shows that the first command has succeeded.
+const PREPARED: &str = "prepared";
+/// Time in which a client must end. An execution client writes its caches to the disk.
+pub(crate) const STOP_TIME: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Variables that a client inherits on Unix. Others may have secrets.
+const INHERITED: [&str; 6] = ["PATH", "LANG", "TZ", "HTTPS_PROXY", "https_proxy", "NO_PROXY"];
+
+/// Flag that Ctrl-C and SIGTERM set, instead of ending this process.
+pub(crate) fn stop_flag() -> io::Result<Arc<AtomicBool>> {
+    let flag = Arc::<AtomicBool>::default();
+    for signal in [SIGINT, SIGTERM] {
+        signal_hook::flag::register(signal, Arc::clone(&flag))?;
+    }
+    Ok(flag)
+}
+
+/// Whether this system can keep a client from Hearth's folders.
+pub(crate) fn can_confine() -> bool {
+    #[cfg(target_os = "linux")]
+    return confine::is_possible();
+    #[cfg(not(target_os = "linux"))]
+    false
+}
+
+/// Runs the client that the first line of the standard input describes. Blocks.
+///
+/// Errors: it does not start, or it ends by itself.
+pub fn keep() -> io::Result<()> {
+    let (stop, mut line) = (stop_flag()?, String::new());
+    io::stdin().lock().read_line(&mut line)?;
+    let launch: Launch = serde_json::from_str(&line)?;
+    // A killed client leaves temporary files.
+    crate::volume::remove(&launch.home.join(TMP))?;
+    for folder in [launch.home.clone(), launch.home.join(CHAIN), launch.home.join(TMP)] {
+        if !folder.is_dir() {
+            create_folder(&folder)?;
+        }
+    }
+    #[cfg(target_os = "linux")]
+    confine::confine(&launch)?;
+    let ended = Arc::clone(&stop);
+    let main = std::thread::current();
+    std::thread::spawn(move || {
+        let _ended = io::copy(&mut io::stdin().lock(), &mut io::sink());
+        ended.store(true, Ordering::Relaxed);
+        main.unpark();
+    });
+    let failed = |status| Err(io::Error::other(format!("{} has ended: {status}", launch.program.display())));
+    let prepared = launch.home.join(PREPARED);
+    if !launch.prepare.is_empty() && !prepared.exists() {
+        match run(&launch, &launch.prepare, &stop)? {
+            Some(status) if status.success() => create(&prepared, b"", 0o600)?,
+            Some(status) => return failed(status),
+            None => return Ok(()),
+        }
+    }
+    run(&launch, &launch.arguments, &stop)?.map_or(Ok(()), failed)
+}
+
+/// Runs the program until it ends. `None`: it was stopped.
+fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<Option<ExitStatus>> {
+    let mut command = Command::new(&launch.program);
+    if cfg!(unix) {
+        command.env_clear().envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
+    }
+    command.env("HOME", &launch.home).env("TMPDIR", launch.home.join(TMP)).envs(&launch.environment);
+    let client = command.args(arguments).current_dir(&launch.home).stdin(Stdio::null()).spawn();
+    let named =
+        |error: io::Error| io::Error::other(format!("{} does not start: {error}", launch.program.display()));
+    let (mut client, mut stopping_since) = (client.map_err(named)?, None::<Instant>);
+    loop {
+        if let Some(status) = client.try_wait()? {
+            return Ok((!stop.load(Ordering::Relaxed)).then_some(status));
+        }
+        match stopping_since {
+            None if stop.load(Ordering::Relaxed) => {
+                interrupt(&client);
+                stopping_since = Some(Instant::now());
+            }
+            Some(since) if since.elapsed() > STOP_TIME => client.kill()?,
+            _ => {}
+        }
+        std::thread::park_timeout(POLL_INTERVAL);
+    }
+}
+
+#[cfg(unix)]
+fn interrupt(client: &Child) {
+    use rustix::process::{Pid, Signal, kill_process};
+    let _has_ended = kill_process(Pid::from_child(client), Signal::INT);
+}
+
+/// Sends Ctrl-C to the console of this process, which only the client shares.
+#[cfg(windows)]
+#[allow(unsafe_code, reason = "the system has no other way to ask")]
+fn interrupt(_: &Child) {
+    use windows_sys::Win32::System::Console::{CTRL_C_EVENT, GenerateConsoleCtrlEvent};
+    // SAFETY: the call takes two numbers.
+    unsafe { GenerateConsoleCtrlEvent(CTRL_C_EVENT, 0) };
+}

@@ -1,0 +1,127 @@
+//! Keeps a client from Hearth's files, socket and processes: Landlock for files and signals, seccomp for system calls.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use landlock::{
+    ABI, Access, AccessFs, BitFlags, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreatedAttr,
+    RulesetError, Scope, path_beneath_rules,
+};
+use seccompiler::{
+    BackendError, BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
+    SeccompRule,
+};
+
+use crate::orders::Launch;
+
+/// Features of Landlock that this code knows. Kernels without the latest ones enforce the others.
+const LANDLOCK: ABI = ABI::V6;
+/// Libraries, certificates, name servers, and facts about the computer.
+const SYSTEM: [&str; 11] = [
+    "/usr",
+    "/lib",
+    "/lib64",
+    "/bin",
+    "/sbin",
+    "/etc",
+    "/etc/resolv.conf",
+    "/nix",
+    "/proc",
+    "/sys",
+    "/run/systemd/resolve",
+];
+const DEVICES: [&str; 4] = ["/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"];
+/// System calls that lead to other processes, to their keys, or around the rule for sockets.
+const FORBIDDEN: [libc::c_long; 8] = [
+    libc::SYS_io_uring_setup,
+    libc::SYS_pidfd_getfd,
+    libc::SYS_ptrace,
+    libc::SYS_process_vm_readv,
+    libc::SYS_process_vm_writev,
+    libc::SYS_keyctl,
+    libc::SYS_add_key,
+    libc::SYS_request_key,
+];
+/// Mark of the same system calls with 32-bit pointers. Source: Linux, `__X32_SYSCALL_BIT`.
+const SHORT_POINTERS: libc::c_long = 0x4000_0000;
+
+/// Whether the kernel has Landlock.
+pub(super) fn is_possible() -> bool {
+    controls(AccessFs::from_all(ABI::V1))
+}
+
+fn controls(access: BitFlags<AccessFs>) -> bool {
+    let required = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
+    required.handle_access(access).and_then(Ruleset::create).is_ok()
+}
+
+/// Confines this thread, and the threads and processes that it starts.
+pub(super) fn confine(launch: &Launch) -> io::Result<()> {
+    confine_files(launch).map_err(io::Error::other)?;
+    seccompiler::apply_filter(&filter().map_err(io::Error::other)?).map_err(io::Error::other)
+}
+
+fn confine_files(launch: &Launch) -> Result<(), RulesetError> {
+    let hidden = Vec::from_iter(launch.hidden.iter().filter_map(|folder| folder.canonicalize().ok()));
+    let system = SYSTEM.into_iter().map(Path::new).flat_map(|path| without(path, &hidden));
+    // The folder of the clients may be inside of a hidden one.
+    let own = launch.readable.iter().flat_map(|path| without(path, &hidden));
+    let all = AccessFs::from_all(LANDLOCK);
+    Ruleset::default()
+        .handle_access(all)?
+        .scope(Scope::from_all(LANDLOCK))?
+        .create()?
+        .add_rules(path_beneath_rules(system.chain(own), AccessFs::from_read(LANDLOCK)))?
+        .add_rules(path_beneath_rules(DEVICES, AccessFs::ReadFile | AccessFs::WriteFile | AccessFs::Truncate))?
+        .add_rules(path_beneath_rules([&launch.home], all & !(AccessFs::MakeChar | AccessFs::MakeBlock)))?
+        .restrict_self()
+        .map(drop)
+}
+
+/// Everything at and below a path, except for the hidden folders. Landlock has no rule that denies.
+fn without(path: &Path, hidden: &[PathBuf]) -> Vec<PathBuf> {
+    let Ok(path) = path.canonicalize() else { return Vec::new() };
+    if !hidden.iter().any(|folder| folder.starts_with(&path)) {
+        return vec![path];
+    }
+    let entries = path.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
+    let entries = entries.filter(|entry| !entry.is_symlink() && !hidden.contains(&path));
+    entries.flat_map(|entry| without(&entry, hidden)).collect()
+}
+
+/// Also refuses Unix sockets, which lead to the node, the keychain and the service manager.
+fn filter() -> Result<BpfProgram, BackendError> {
+    let unix = SeccompCondition::new(
+        0,
+        SeccompCmpArgLen::Dword,
+        SeccompCmpOp::Eq,
+        libc::AF_UNIX.unsigned_abs().into(),
+    )?;
+    let socket = (libc::SYS_socket, vec![SeccompRule::new(vec![unix])?]);
+    // Before Linux 6.2, Landlock lets a process empty any file of its user by its path.
+    let truncate = (!controls(AccessFs::Truncate.into())).then_some(libc::SYS_truncate);
+    let calls = FORBIDDEN.into_iter().chain(truncate).map(|call| (call, Vec::new())).chain([socket]);
+    let rules: BTreeMap<_, _> =
+        calls.flat_map(|(call, rules)| [(call | SHORT_POINTERS, rules.clone()), (call, rules)]).collect();
+    let refuse = SeccompAction::Errno(libc::EPERM.unsigned_abs());
+    SeccompFilter::new(rules, SeccompAction::Allow, refuse, std::env::consts::ARCH.try_into()?)?.try_into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hidden_folder_stays_hidden_inside_of_a_readable_one_and_behind_a_link() {
+        let folder = tempfile::tempdir().unwrap();
+        let top = folder.path().canonicalize().unwrap();
+        for name in ["lib", "share/hearth/validator_keys", "share/fonts"] {
+            std::fs::create_dir_all(top.join(name)).unwrap();
+        }
+        std::os::unix::fs::symlink(top.join("share/hearth/validator_keys"), top.join("link")).unwrap();
+        let mut readable = without(&top, &[top.join("share/hearth")]);
+        readable.sort();
+        assert_eq!(readable, [top.join("lib"), top.join("share/fonts")]);
+    }
+}

@@ -1,0 +1,70 @@
+//! Ethereum clients that Hearth chooses, downloads, runs and updates (ADR 40).
+//!
+//! ```text
+//!  node                              supervisor                 one keeper for each client
+//!  Manager ──► clients.json ───────► starts, restarts, stops ──► gives up rights, starts the client
+//!          ◄── clients-state.json ◄─
+//!
+//! recipe      how to run a client, as data
+//! catalogue   recipes with versions and hashes, signed by the publisher
+//! choice      pair for a computer and a cluster. Pure
+//! volume      the disk and the folder for the data
+//! offer       everything that the owner sees before an installation
+//! package     files and command line of a client
+//! setup       installed clients, and each change of them. Pure
+//! checkpoint  verdict on the state from which the beacon node starts. Pure
+//! turn        the operator that tries a new version. Pure
+//! download    resumed and checked downloads; unpack: their archives
+//! probe       questions to clients and providers
+//! manager     task of the node, which does all of this
+//! orders      the two files between node and supervisor
+//! supervisor  process that outlives the node; keeper, restarts and log are its parts
+//! ```
+//!
+//! Invariants:
+//!
+//! - **One file decides what runs.** It is replaced atomically, and names only programs that are complete on disk.
+//! - **Only paths in the list of created ones are deleted.**
+//! - **The node uses no beacon node whose checkpoint is not confirmed.**
+//! - **No shell sees an argument.**
+
+mod catalogue;
+mod checkpoint;
+mod choice;
+mod download;
+mod keeper;
+mod log;
+mod manager;
+mod offer;
+mod orders;
+mod package;
+mod ports;
+mod probe;
+mod recipe;
+mod restarts;
+mod setup;
+mod supervisor;
+mod turn;
+mod unpack;
+mod volume;
+
+pub use catalogue::{Catalogue, Fork, Network, publisher};
+pub use keeper::keep;
+pub use log::client_log;
+pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, stop_without_node};
+pub use recipe::{Layer, Proof, Recipe};
+pub use supervisor::{Lifetime, supervise};
+pub use unpack::unpack;
+
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
+const DAY_MS: u64 = 24 * HOUR_MS;
+const GIB: u64 = 1 << 30;
+/// Free space below which the clients stop. The signing history may be on the same disk.
+const RESERVE_GIB: u64 = 10;
+
+/// Milliseconds since 1970.
+fn now_ms() -> u64 {
+    let since = std::time::SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}

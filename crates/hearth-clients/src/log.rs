@@ -1,0 +1,99 @@
+//! Files with the output of the clients. Blocks.
+//!
+//! A client writes to its file itself, so that it waits for no other process.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Seek, SeekFrom};
+use std::path::{Path, PathBuf};
+
+use hearth_api::clients::ClientLayer;
+use hearth_api::text::plain;
+use hearth_files::state::{CLIENTS, StateFile};
+
+use crate::orders::Orders;
+use crate::setup::LOGS;
+
+/// Size from which on the lines move to the older file.
+const MOST_BYTES: u64 = 10 << 20;
+/// Most bytes that are shown, and most characters of a line.
+const SHOWN_BYTES: u64 = 256 << 10;
+const LINE_CHARS: usize = 400;
+
+/// Log of one client.
+pub(crate) struct Log(PathBuf);
+
+/// Latest lines of a client of the node with this data folder.
+pub fn client_log(data_folder: &Path, layer: ClientLayer, lines: usize) -> Option<Vec<String>> {
+    let orders: Orders = StateFile::new(data_folder, CLIENTS).read().ok()??;
+    Some(Log::of(&orders.folder, layer).last(lines))
+}
+
+impl Log {
+    /// `folder`: that of the clients.
+    pub(crate) fn of(folder: &Path, layer: ClientLayer) -> Self {
+        let name = match layer {
+            ClientLayer::Execution => "execution.log",
+            ClientLayer::Consensus => "consensus.log",
+        };
+        Self(folder.join(LOGS).join(name))
+    }
+
+    pub(crate) fn open(&self) -> io::Result<File> {
+        File::options().create(true).append(true).open(&self.0)
+    }
+
+    fn older(&self) -> PathBuf {
+        self.0.with_extension("1.log")
+    }
+
+    /// Empties a large file, and keeps its end. Lines that arrive at this moment are lost.
+    pub(crate) fn bound(&self) -> io::Result<()> {
+        if self.0.metadata()?.len() < MOST_BYTES {
+            return Ok(());
+        }
+        let kept = end_of(&self.0, MOST_BYTES)
+            .and_then(|mut end| io::copy(&mut end, &mut File::create(self.older())?));
+        fs::OpenOptions::new().write(true).open(&self.0)?.set_len(0)?;
+        kept.map(drop)
+    }
+
+    pub(crate) fn last(&self, lines: usize) -> Vec<String> {
+        let mut bytes = Vec::new();
+        let older = SHOWN_BYTES.saturating_sub(self.0.metadata().map_or(0, |found| found.len()));
+        for (path, most) in [(self.older(), older), (self.0.clone(), SHOWN_BYTES)] {
+            let _missing = end_of(&path, most).and_then(|mut end| end.read_to_end(&mut bytes));
+        }
+        let text = String::from_utf8_lossy(&bytes);
+        let last = text.lines().rev().filter(|line| !line.trim().is_empty()).take(lines);
+        let mut last = Vec::from_iter(last.map(|line| plain(line, LINE_CHARS)));
+        last.reverse();
+        last
+    }
+}
+
+fn end_of(path: &Path, most: u64) -> io::Result<impl Read + use<>> {
+    let mut file = File::open(path)?;
+    file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(most)))?;
+    Ok(file.take(most))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use super::*;
+
+    #[test]
+    fn log_of_a_running_client_stays_small_and_keeps_its_last_lines() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::create_dir(folder.path().join(LOGS)).unwrap();
+        let log = Log::of(folder.path(), ClientLayer::Execution);
+        let mut client = log.open().unwrap();
+        write!(client, "{}\nbefore\n", "x".repeat(12 << 20)).unwrap();
+        log.bound().unwrap();
+        writeln!(client, "after \x1b[2J").unwrap();
+        assert_eq!([log.0.metadata().unwrap().len(), log.older().metadata().unwrap().len()], [11, MOST_BYTES]);
+        let last = log.last(2);
+        assert!(last[0] == "before" && last[1].starts_with("after") && !last[1].contains('\x1b'), "{last:?}");
+    }
+}

@@ -1,0 +1,255 @@
+//! Task of the node that installs, follows and updates the clients. No duty waits for it.
+//!
+//! Each step compares the stored setup with the disk, the supervisor and the clients, and does what is missing. So
+//! the next start continues any interrupted change.
+
+mod commands;
+mod files;
+mod follow;
+mod record;
+mod shelf;
+mod show;
+mod updates;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+use std::process::{Child, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_api::clients::{ClientLayer, ClientsView};
+use hearth_api::view::NodeView;
+use hearth_text::text;
+use hearth_update::Publisher;
+use tokio::sync::mpsc;
+
+use crate::checkpoint::CheckpointStage;
+use crate::log::Log;
+use crate::now_ms;
+use crate::orders::Report;
+use crate::probe::Web;
+use crate::setup::{Setup, Wanted};
+use crate::supervisor::apart;
+pub use commands::ClientsHandle;
+use commands::Command;
+use files::Files;
+use follow::Following;
+use record::Record;
+pub use record::stop_without_node;
+use shelf::Shelf;
+use updates::Updating;
+
+/// Time between two steps while the owner may be watching, and while the clients only run.
+const BUSY_INTERVAL: Duration = Duration::from_secs(1);
+const CALM_INTERVAL: Duration = Duration::from_secs(5);
+const COMMANDS_WAITING: usize = 4;
+/// Lines of a client in an alert.
+const ALERT_LINES: usize = 3;
+
+/// The node, as far as the clients concern it.
+pub trait Host: Send + Sync + 'static {
+    /// Its current view.
+    fn view(&self) -> Arc<NodeView>;
+    /// Shows the state of the clients.
+    fn show(&self, clients: Option<ClientsView>);
+    /// Names the port of a beacon node whose answers must not be used, in place of the last one.
+    fn hold(&self, port: Option<u16>);
+    /// Maps these ports at the router, in place of the last ones.
+    fn open_ports(&self, ports: &[u16]);
+    /// Its first cluster, or its lobby.
+    fn place(&self) -> impl Future<Output = ClusterPlace> + Send;
+    /// Adds the address of a client to its settings, or removes it. Returns whether that is stored.
+    fn set_address(&self, layer: ClientLayer, url: &str, is_used: bool) -> impl Future<Output = bool> + Send;
+    /// Requests an absence. Returns whether the clients may restart now.
+    fn may_restart(&self) -> impl Future<Output = bool> + Send;
+    /// Ends that request or absence.
+    fn is_back(&self) -> impl Future<Output = ()> + Send;
+}
+
+/// Place of a node among other operators. Each part is `None` if it is not known.
+#[derive(Clone, Debug, Default)]
+pub struct ClusterPlace {
+    /// Name of the network.
+    pub network: Option<String>,
+    /// Number of this operator.
+    pub seat: Option<u8>,
+    /// Fee recipient of the first validator.
+    pub fee_recipient: Option<String>,
+}
+
+/// Folders and programs of a node.
+#[derive(Clone, Debug)]
+pub struct Places {
+    /// Its data folder.
+    pub data_folder: PathBuf,
+    /// Folder of its installation, which has the key of its sealed files.
+    pub state_folder: PathBuf,
+    /// Program with which it starts a supervisor. `None`: only a service does that.
+    pub hearth: Option<PathBuf>,
+    /// Publisher of the catalogue.
+    pub publisher: Option<Publisher>,
+}
+
+/// Task that manages the clients.
+pub struct Manager<H> {
+    host: H,
+    places: Places,
+    commands: mpsc::Receiver<Command>,
+    shelf: Shelf,
+    /// Errors: the file cannot be read, as a sentence.
+    record: Result<Option<Record>, String>,
+    run: Run,
+    shown: Option<ClientsView>,
+}
+
+/// Facts about the installed clients that are not stored.
+#[derive(Default)]
+struct Run {
+    /// `None`: no supervisor runs.
+    report: Option<Report>,
+    /// Last lines of the clients that keep exiting.
+    exiting: BTreeMap<ClientLayer, Vec<String>>,
+    /// Supervisor that this node has started.
+    supervisor: Option<Child>,
+    /// Start of the time in which one is needed and missing.
+    unsupervised_ms: Option<u64>,
+    files: Files,
+    following: Following,
+    updating: Updating,
+    /// Error of the last step, as a sentence.
+    error: Option<String>,
+}
+
+/// Runs work that waits for the disk.
+async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+    tokio::task::spawn_blocking(work).await.map_err(io::Error::other)
+}
+
+impl ClientsHandle {
+    /// Handle, and a function that creates its task. That function blocks, and holds back the beacon node if needed.
+    pub fn open<H: Host>() -> (Self, impl FnOnce(H, Places) -> Manager<H>) {
+        let (sender, commands) = mpsc::channel(COMMANDS_WAITING);
+        let create = |host, places: Places| {
+            let mut record = Record::load(&places.data_folder);
+            if let Ok(Some(record)) = &mut record {
+                record.setup.checkpoint.expire(now_ms());
+            }
+            let shelf = Shelf::new(&places);
+            let manager = Manager { host, places, commands, shelf, record, run: Run::default(), shown: None };
+            manager.hold(manager.setup());
+            manager
+        };
+        (Self(sender), create)
+    }
+}
+
+impl<H: Host> Manager<H> {
+    /// Runs until it is dropped. Without clients it only waits for commands.
+    pub async fn run(mut self) {
+        loop {
+            self.step().await;
+            let is_calm =
+                self.run.following.is_ready && self.run.files.is_idle() && self.run.updating.is_idle();
+            let is_stopped =
+                self.setup().is_some_and(|it| it.wanted == Wanted::Stopped) && self.run.report.is_none();
+            let pause = tokio::time::sleep(if is_calm || is_stopped { CALM_INTERVAL } else { BUSY_INTERVAL });
+            let is_installed = self.setup().is_some();
+            tokio::select! {
+                command = self.commands.recv() => match command {
+                    Some(command) => self.answer(command).await,
+                    None => return,
+                },
+                () = pause, if is_installed => {}
+            }
+        }
+    }
+
+    fn setup(&self) -> Option<&Setup> {
+        self.record.as_ref().ok()?.as_ref().map(|record| &record.setup)
+    }
+
+    fn hold(&self, setup: Option<&Setup>) {
+        let held = setup.filter(|setup| setup.checkpoint.stage != CheckpointStage::Confirmed);
+        self.host.hold(held.map(|setup| setup.ports.of(ClientLayer::Consensus).api));
+    }
+
+    async fn step(&mut self) {
+        if let Ok(Some(record)) = self.record.clone() {
+            let error = self.advance(record).await.err();
+            self.run.error = error.map(|error| text!("clients.stepFailed", error));
+        }
+        let setup = self.setup();
+        self.hold(setup);
+        let running = setup.filter(|setup| setup.wanted == Wanted::Running);
+        self.host.open_ports(&running.map(|setup| setup.ports.public()).unwrap_or_default());
+        let view = match &self.record {
+            Ok(record) => record.as_ref().map(|record| self.view_of(record, now_ms())),
+            Err(reason) => Some(show::unknown(reason)),
+        };
+        if view != self.shown {
+            self.host.show(view.clone());
+            self.shown = view;
+        }
+    }
+
+    async fn advance(&mut self, Record { orders, mut setup }: Record) -> io::Result<()> {
+        let (folder, of_clients) = (self.places.data_folder.clone(), setup.folder.clone());
+        (self.run.report, self.run.exiting) = blocking(move || {
+            let report = Report::read(&folder);
+            let processes = report.iter().flat_map(|report| &report.clients);
+            let exiting = processes.filter(|(_, process)| process.keeps_exiting(now_ms()) && process.exits > 0);
+            let lines =
+                exiting.map(|(layer, _)| (*layer, Log::of(&of_clients, *layer).last(ALERT_LINES))).collect();
+            (report, lines)
+        })
+        .await?;
+        let (web, now_ms) = (self.shelf.web().await.map_err(io::Error::other)?, now_ms());
+        setup.expire(now_ms);
+        setup.checkpoint.expire(now_ms);
+        self.hold(Some(&setup));
+        let is_there = self.run.files.look(&setup).await?;
+        if setup.wanted == Wanted::Running && is_there {
+            self.follow(&mut setup, &orders, &web, now_ms).await;
+            self.update(&mut setup, &orders, now_ms).await;
+        } else {
+            self.run.following = Following::default();
+            self.end_absence().await;
+        }
+        let orders = self.store(setup.clone()).await?;
+        self.keep_supervisor(!orders.launches.is_empty(), now_ms);
+        let is_settled = self.run.report.as_ref().is_none_or(|report| report.has_only(&orders));
+        self.tidy(is_settled, &web, now_ms).await
+    }
+
+    /// Starts a supervisor if one is needed and none runs.
+    fn keep_supervisor(&mut self, is_needed: bool, now_ms: u64) {
+        let run = &mut self.run;
+        run.supervisor.take_if(|supervisor| !matches!(supervisor.try_wait(), Ok(None)));
+        if !is_needed || run.report.is_some() {
+            run.unsupervised_ms = None;
+            return;
+        }
+        run.unsupervised_ms.get_or_insert(now_ms);
+        if let Some(hearth) = self.places.hearth.as_ref().filter(|_| run.supervisor.is_none()) {
+            let mut command = apart(hearth, "run");
+            command.args(["--while-needed", "--data-dir"]).arg(&self.places.data_folder);
+            run.supervisor =
+                command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok();
+        }
+    }
+
+    /// Deletes unused files and downloads missing ones. `is_settled`: no client runs with an unused path.
+    async fn tidy(&mut self, is_settled: bool, web: &Web, now_ms: u64) -> io::Result<()> {
+        let Some(mut setup) = self.setup().cloned() else { return Ok(()) };
+        self.run.files.download(&setup, web, now_ms).await;
+        if !is_settled || !self.run.files.is_idle() {
+            return Ok(());
+        }
+        self.run.files.delete_unused(&mut setup).await?;
+        if setup.wanted == Wanted::Removed {
+            return self.finish_removal(&setup).await;
+        }
+        self.store(setup).await.map(drop)
+    }
+}

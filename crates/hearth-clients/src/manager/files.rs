@@ -1,0 +1,145 @@
+//! The folder of the clients: its downloads, its unused files and its disk.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use hearth_files::write::{create, create_folder, parent, sync_folder};
+use hearth_text::text;
+
+use super::blocking;
+use crate::download::Downloading;
+use crate::package::PROGRAMS;
+use crate::probe::Web;
+use crate::setup::{DATA, DOWNLOADS, JWT, LOGS, NETWORK, Piece, Setup, Wanted};
+use crate::volume::{free_gib, remove};
+
+/// Folders that Hearth makes at the start.
+const FOLDERS: [&str; 5] = [PROGRAMS, DOWNLOADS, DATA, NETWORK, LOGS];
+/// Free space for a download. It is less than the reserve, so that a smaller client can replace one that fills the disk.
+const LEAST_GIB: u64 = 3;
+/// Pause after the first failed download. It doubles with each one, up to this number of times.
+const FIRST_PAUSE_MS: u64 = 2_000;
+const MOST_DOUBLINGS: u32 = 11;
+
+/// State of the folder.
+#[derive(Default)]
+pub(super) struct Files {
+    /// Whether the folder is missing, as on a disk that is unplugged.
+    pub(super) is_missing: bool,
+    pub(super) free_gib: Option<u64>,
+    /// Targets of the complete pieces.
+    present: BTreeSet<PathBuf>,
+    downloading: Option<Downloading>,
+    pub(super) failure: Option<Failure>,
+}
+
+/// Downloads that have failed in a row.
+pub(super) struct Failure {
+    pub(super) times: u32,
+    pub(super) sentence: String,
+    again_ms: u64,
+}
+
+/// Makes the folder with the secret of the Engine API. Blocks.
+pub(super) fn create_all(folder: &Path) -> io::Result<()> {
+    if !folder.is_dir() {
+        fs::create_dir_all(parent(folder))?;
+        create_folder(folder)?;
+    }
+    FOLDERS.into_iter().try_for_each(|name| create_folder(&folder.join(name)))?;
+    create(&folder.join(JWT), hex::encode(rand::random::<[u8; 32]>()).as_bytes(), 0o600)?;
+    [folder, parent(folder)].into_iter().try_for_each(sync_folder)
+}
+
+/// Removes the folder, unless it has files that Hearth did not create. Blocks.
+pub(super) fn remove_empty(folder: &Path) {
+    for path in FOLDERS.map(|name| folder.join(name)).iter().map(PathBuf::as_path).chain([folder]) {
+        let _has_files = fs::remove_dir(path);
+    }
+}
+
+/// Undoes [`create_all`]. Blocks.
+pub(super) fn remove_new(folder: &Path) {
+    let _stays = remove(&folder.join(JWT));
+    remove_empty(folder);
+}
+
+impl Files {
+    /// Looks at the disk. Returns whether the folder is there.
+    pub(super) async fn look(&mut self, setup: &Setup) -> io::Result<bool> {
+        let (folder, targets) = (setup.folder.clone(), setup.used());
+        (self.is_missing, self.free_gib, self.present) = blocking(move || {
+            let present = targets.into_iter().filter(|target| folder.join(target).exists()).collect();
+            (!folder.join(DATA).is_dir(), free_gib(&folder), present)
+        })
+        .await?;
+        Ok(!self.is_missing)
+    }
+
+    pub(super) fn has(&self, pieces: &[Piece]) -> bool {
+        pieces.iter().all(|piece| self.present.contains(&piece.target))
+    }
+
+    pub(super) const fn is_idle(&self) -> bool {
+        self.downloading.is_none()
+    }
+
+    /// Percentage of these pieces that has arrived.
+    pub(super) fn percent(&self, pieces: &[Piece]) -> u8 {
+        let arrived = |piece: &Piece| match &self.downloading {
+            _ if self.present.contains(&piece.target) => piece.download.bytes,
+            Some(downloading) if downloading.piece == *piece => downloading.arrived(),
+            _ => 0,
+        };
+        let all: u64 = pieces.iter().map(|piece| piece.download.bytes).sum();
+        let percent = (100 * pieces.iter().map(arrived).sum::<u64>()).checked_div(all);
+        percent.and_then(|percent| percent.try_into().ok()).unwrap_or(100).min(100)
+    }
+
+    /// Ends a download that is finished or not needed, and begins the next one.
+    pub(super) async fn download(&mut self, setup: &Setup, web: &Web, now_ms: u64) {
+        let may = setup.wanted == Wanted::Running
+            && !self.is_missing
+            && self.free_gib.is_none_or(|free| free >= LEAST_GIB);
+        let mut missing = Vec::from_iter(setup.pieces().into_iter().filter(|_| may));
+        missing.retain(|piece| !self.present.contains(&piece.target));
+        if let Some(downloading) = self.downloading.take_if(|downloading| downloading.is_finished()) {
+            let piece = downloading.piece.clone();
+            let times = self.failure.take().map_or(0, |failure| failure.times);
+            match downloading.outcome().await {
+                Ok(()) => {
+                    missing.retain(|other| other.target != piece.target);
+                    self.present.insert(piece.target);
+                }
+                Err(error) => {
+                    let sentence = text!("clients.download.failed", name = piece.download.name, error);
+                    let again_ms = now_ms.saturating_add(FIRST_PAUSE_MS << times.min(MOST_DOUBLINGS));
+                    self.failure = Some(Failure { times: times.saturating_add(1), sentence, again_ms });
+                }
+            }
+        }
+        match (&self.downloading, missing.first()) {
+            (Some(downloading), _) if !missing.contains(&downloading.piece) => downloading.cancel(),
+            (None, Some(piece)) if self.failure.as_ref().is_none_or(|failure| now_ms >= failure.again_ms) => {
+                self.downloading =
+                    Some(Downloading::start(web.remote.clone(), setup.folder.clone(), piece.clone()));
+            }
+            (None, None) => self.failure = None,
+            _ => {}
+        }
+    }
+
+    /// Deletes the unused paths, and takes them off the list. Those on a missing disk stay on it until a removal.
+    pub(super) async fn delete_unused(&self, setup: &mut Setup) -> io::Result<()> {
+        if self.is_missing {
+            return Ok(());
+        }
+        for path in setup.unused() {
+            let whole = setup.folder.join(&path);
+            blocking(move || remove(&whole)).await??;
+            setup.created.remove(&path);
+        }
+        Ok(())
+    }
+}

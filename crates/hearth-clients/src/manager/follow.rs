@@ -1,0 +1,163 @@
+//! Follows running clients: from the checkpoint to the head of the chain.
+
+use hearth_api::clients::ClientLayer;
+use hearth_status::FillTrend;
+
+use super::{Host, Manager, blocking};
+use crate::checkpoint::{CheckpointStage, Verdict, judge};
+use crate::orders::Orders;
+use crate::probe::{Seen, Web};
+use crate::setup::Setup;
+use crate::volume::used_bytes;
+use crate::{GIB, HOUR_MS, MINUTE_MS, RESERVE_GIB};
+
+/// Time in which a beacon node must load its state and answer. Some clients download the state for minutes.
+const LOADING_MS: u64 = 30 * MINUTE_MS;
+/// Time between two rounds of questions to the providers, and between two looks at the size of the data.
+const ASKING_MS: u64 = 10_000;
+const MEASURING_MS: u64 = MINUTE_MS;
+
+/// State of running clients.
+#[derive(Default)]
+pub(super) struct Following {
+    pub(super) seen: Seen,
+    /// Whether the node can use them for duties.
+    pub(super) is_ready: bool,
+    /// Latest verdict of the providers, and the time of the first one.
+    pub(super) verdict: Option<(Verdict, u64)>,
+    pub(super) full_in_days: Option<u32>,
+    trend: FillTrend,
+    /// Start of the consensus client with its current data.
+    loading_ms: Option<u64>,
+    asked_ms: u64,
+    placed_ms: u64,
+    /// Times and sizes of the execution client's data while it catches up: the first and the latest.
+    growth: Option<[(u64, u64); 2]>,
+}
+
+impl Following {
+    /// Percentage of the expected data that is there, and the time for the rest. `None`: it has the expected size.
+    pub(super) fn estimate(&self, setup: &Setup) -> Option<(u8, Option<u64>)> {
+        let [(first_ms, first), (latest_ms, latest)] = self.growth?;
+        let recipe = &setup.client(ClientLayer::Execution).package.client.recipe;
+        let expected = setup.network.scaled(recipe.data_gib(setup.short_history)).saturating_mul(GIB);
+        let rest = expected.checked_sub(latest).filter(|rest| *rest > 0)?;
+        let left_ms = u128::from(rest) * u128::from(latest_ms.saturating_sub(first_ms));
+        let left_ms =
+            left_ms.checked_div(latest.saturating_sub(first).into()).and_then(|ms| ms.try_into().ok());
+        Some(((u128::from(latest) * 100 / u128::from(expected)).try_into().ok()?, left_ms))
+    }
+}
+
+impl<H: Host> Manager<H> {
+    pub(super) async fn follow(&mut self, setup: &mut Setup, orders: &Orders, web: &Web, now_ms: u64) {
+        let report = self.run.report.clone().unwrap_or_default();
+        let runs = |layer| report.of(layer, orders).is_some_and(|process| process.is_running);
+        let following = &mut self.run.following;
+        // An earlier process may still answer on the same port.
+        following.seen =
+            if runs(ClientLayer::Consensus) { web.look(setup.ports).await } else { Seen::default() };
+        if setup.checkpoint.stage == CheckpointStage::Loading {
+            let has_exited = report.of(ClientLayer::Consensus, orders).is_some_and(|process| process.exits > 0);
+            following.loading_ms = runs(ClientLayer::Consensus).then(|| following.loading_ms.unwrap_or(now_ms));
+            let is_late =
+                following.loading_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) > LOADING_MS);
+            following.verdict = None;
+            if following.seen.slot.is_some() {
+                setup.checkpoint.stage = CheckpointStage::Checking;
+            } else if has_exited || is_late {
+                tracing::info!(
+                    provider = setup.checkpoint.source(&setup.network),
+                    "trying next checkpoint provider"
+                );
+                setup.resync(ClientLayer::Consensus);
+            }
+        }
+        if setup.checkpoint.stage == CheckpointStage::Checking
+            && now_ms.abs_diff(following.asked_ms) >= ASKING_MS
+        {
+            following.asked_ms = now_ms;
+            following.check(setup, web, now_ms).await;
+        }
+        let is_confirmed = setup.checkpoint.stage == CheckpointStage::Confirmed;
+        following.is_ready = is_confirmed && following.seen.follow && runs(ClientLayer::Execution);
+        if following.is_ready && now_ms.abs_diff(setup.checkpoint.trusted_ms) >= HOUR_MS {
+            setup.checkpoint.trusted_ms = now_ms;
+        }
+        following.measure(setup, self.run.files.free_gib, now_ms).await;
+
+        // With a short history, the execution client lacks the events that the node would ask for.
+        let due = [following.is_ready && !setup.short_history, is_confirmed];
+        if now_ms.abs_diff(following.placed_ms) >= MEASURING_MS {
+            following.placed_ms = now_ms;
+            setup.fee_recipient = self.host.place().await.fee_recipient.or(setup.fee_recipient.take());
+        }
+        for (layer, is_due) in ClientLayer::ALL.into_iter().zip(due) {
+            if is_due && !setup.announced.contains(&layer) {
+                self.hold(Some(setup));
+                if self.host.set_address(layer, &setup.ports.url(layer), true).await {
+                    setup.announced.insert(layer);
+                }
+            }
+        }
+    }
+}
+
+impl Following {
+    /// Asks the other providers about the final block of the beacon node.
+    async fn check(&mut self, setup: &mut Setup, web: &Web, now_ms: u64) {
+        let (network, checkpoint) = (&setup.network, &mut setup.checkpoint);
+        let verdict = match self.seen.slot.zip(web.final_block(setup.ports).await) {
+            Some((slot, block)) => {
+                let answers = web.roots(&checkpoint.witnesses(network), block.slot).await;
+                judge(&block, slot, checkpoint.source(network).unwrap_or_default(), &answers)
+            }
+            None => Verdict::Open(0),
+        };
+        self.verdict = match (self.verdict.take(), verdict) {
+            // It does not end because the provider falls silent.
+            (Some((Verdict::Contradicted(named), since_ms)), Verdict::Open(_) | Verdict::Confirmed) => {
+                Some((Verdict::Contradicted(named), since_ms))
+            }
+            (_, Verdict::Confirmed) => {
+                tracing::info!("other providers confirm the checkpoint");
+                (checkpoint.stage, checkpoint.trusted_ms) = (CheckpointStage::Confirmed, now_ms);
+                None
+            }
+            (before, verdict) => Some((verdict, before.map_or(now_ms, |(_, since_ms)| since_ms))),
+        };
+    }
+
+    async fn measure(&mut self, setup: &Setup, free_gib: Option<u64>, now_ms: u64) {
+        if self.is_ready {
+            let room_mib = free_gib.map(|free| free.saturating_sub(RESERVE_GIB) << 10);
+            (self.growth, self.full_in_days) = (None, room_mib.and_then(|room| self.trend.take(now_ms, room)));
+        } else if self.growth.is_none_or(|[_, (at_ms, _)]| now_ms.abs_diff(at_ms) >= MEASURING_MS) {
+            let data = setup.folder.join(&setup.client(ClientLayer::Execution).data);
+            let latest = (now_ms, blocking(move || used_bytes(&data)).await.unwrap_or_default());
+            let first = self.growth.map(|[first, _]| first).filter(|first| first.1 <= latest.1);
+            // A sync says nothing about the usual growth.
+            if self.growth.is_some_and(|[(first_ms, _), _]| now_ms.saturating_sub(first_ms) > HOUR_MS) {
+                (self.trend, self.full_in_days) = (FillTrend::default(), None);
+            }
+            self.growth = Some([first.unwrap_or(latest), latest]);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::setup::tests::{package, setup};
+
+    #[test]
+    fn estimate_follows_from_the_growth_of_the_data() {
+        let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+        setup.network.size_percent = 100;
+        let after_an_hour =
+            |gib| Following { growth: Some([(0, 0), (HOUR_MS, gib * GIB)]), ..Following::default() };
+        assert_eq!(after_an_hour(166).estimate(&setup), Some((20, Some(4 * HOUR_MS))));
+        assert_eq!(after_an_hour(0).estimate(&setup), Some((0, None)));
+        assert_eq!(after_an_hour(830).estimate(&setup), None);
+    }
+}

@@ -1,0 +1,96 @@
+//! `clients.json`: the setup, and the orders for the supervisor that follow from it. One write changes both.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use hearth_api::clients::ClientLayer;
+use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
+use hearth_text::text;
+use serde::{Deserialize, Serialize};
+
+use super::{Host, Manager, Run, blocking, files};
+use crate::orders::{Orders, Report};
+use crate::setup::{DATA, Setup, Wanted};
+use crate::volume::remove;
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(super) struct Record {
+    #[serde(flatten)]
+    pub(super) orders: Orders,
+    pub(super) setup: Setup,
+}
+
+impl Record {
+    /// Blocks. Errors: a sentence that names the file.
+    pub(super) fn load(data_folder: &Path) -> Result<Option<Self>, String> {
+        let file = StateFile::new(data_folder, CLIENTS);
+        file.read().map_err(|error| text!("clients.unreadable", path = file.path().display(), error))
+    }
+}
+
+/// Stops the clients of a node that does not run, until the owner starts them. The caller has locked the data folder.
+/// Returns a test whether they have ended, or `None` without clients. Blocks.
+///
+/// Errors: the file cannot be read or written.
+pub fn stop_without_node(data_folder: &Path) -> io::Result<Option<impl Fn() -> bool>> {
+    let Some(mut record) = Record::load(data_folder).map_err(io::Error::other)? else { return Ok(None) };
+    if record.setup.wanted == Wanted::Running {
+        record.setup.wanted = Wanted::Stopped;
+    }
+    record.orders.launches.clear();
+    record.orders.revision += 1;
+    StateFile::new(data_folder, CLIENTS).write(&record)?;
+    Ok(Some(move || Report::read(data_folder).is_none_or(|report| report.has_only(&record.orders))))
+}
+
+impl<H: Host> Manager<H> {
+    /// Stores a setup, if it or its orders have changed. Nothing happens before that.
+    pub(super) async fn store(&mut self, mut setup: Setup) -> io::Result<Orders> {
+        setup.created.extend(setup.used());
+        let before = self.record.as_ref().ok().and_then(Option::as_ref);
+        let revision = before.map_or(0, |record| record.orders.revision);
+        let hidden = [self.places.data_folder.clone(), self.places.state_folder.clone()];
+        let runs = setup.wanted == Wanted::Running && self.run.files.has(&setup.needed());
+        // New data waits for the space of the old data. A running client does not.
+        let has_space = !setup.unused().iter().any(|path| path.starts_with(DATA));
+        let launches = ClientLayer::ALL.into_iter().map(|layer| (layer, setup.launch(layer, &hidden)));
+        let was_started = |layer: &ClientLayer, home: &Path| {
+            before
+                .and_then(|record| record.orders.launches.get(layer))
+                .is_some_and(|launch| launch.home == home)
+        };
+        let launches =
+            launches.filter(|(layer, launch)| runs && (has_space || was_started(layer, &launch.home)));
+        let orders = Orders { revision, folder: setup.folder.clone(), launches: BTreeMap::from_iter(launches) };
+        let mut record = Record { orders, setup };
+        if before != Some(&record) {
+            // The time keeps it apart from that of an earlier installation.
+            record.orders.revision = (revision + 1).max(crate::now_ms());
+            self.hold(Some(&record.setup));
+            let (file, stored) = (StateFile::new(&self.places.data_folder, CLIENTS), record.clone());
+            blocking(move || file.write(&stored)).await??;
+        }
+        let orders = record.orders.clone();
+        self.record = Ok(Some(record));
+        Ok(orders)
+    }
+
+    /// Ends a removal whose files are deleted.
+    pub(super) async fn finish_removal(&mut self, setup: &Setup) -> io::Result<()> {
+        for layer in &setup.announced {
+            if !self.host.set_address(*layer, &setup.ports.url(*layer), false).await {
+                return Err(io::Error::other(text!("clients.settingsStay")));
+            }
+        }
+        let (folder, data_folder) = (setup.folder.clone(), self.places.data_folder.clone());
+        blocking(move || {
+            files::remove_empty(&folder);
+            [CLIENTS_STATE, CLIENTS].into_iter().try_for_each(|file| remove(&data_folder.join(file)))
+        })
+        .await??;
+        tracing::info!("clients are removed");
+        (self.record, self.run) = (Ok(None), Run { supervisor: self.run.supervisor.take(), ..Run::default() });
+        Ok(())
+    }
+}

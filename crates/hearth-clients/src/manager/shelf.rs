@@ -1,0 +1,90 @@
+//! The newest catalogue. Nothing is requested before the owner asks for clients.
+
+use std::sync::Arc;
+
+use hearth_files::state::{CLIENTS_CATALOGUE, StateFile};
+use hearth_text::text;
+use hearth_update::Publisher;
+
+use super::{Places, blocking};
+use crate::catalogue::{Catalogue, MOST_BYTES, Seen};
+use crate::probe::Web;
+
+pub(super) struct Shelf {
+    publisher: Option<Publisher>,
+    seen: StateFile<Seen>,
+    web: Option<Web>,
+    signed: Option<Arc<Catalogue>>,
+    built_in: std::sync::OnceLock<Arc<Catalogue>>,
+    /// Time of the last request.
+    asked_ms: Option<u64>,
+    /// Its error, as a sentence.
+    pub(super) error: Option<String>,
+}
+
+impl Shelf {
+    pub(super) fn new(places: &Places) -> Self {
+        Self {
+            publisher: places.publisher.clone(),
+            seen: StateFile::new(&places.data_folder, CLIENTS_CATALOGUE),
+            web: None,
+            signed: None,
+            built_in: std::sync::OnceLock::new(),
+            asked_ms: None,
+            error: None,
+        }
+    }
+
+    pub(super) async fn web(&mut self) -> Result<Web, String> {
+        if let Some(web) = &self.web {
+            return Ok(web.clone());
+        }
+        let web = blocking(Web::new).await.map_err(|error| error.to_string())??;
+        Ok(self.web.insert(web).clone())
+    }
+
+    /// Requests the catalogue, unless that was done within this time.
+    pub(super) async fn refresh(&mut self, within_ms: u64, now_ms: u64) {
+        if self.publisher.is_none()
+            || self.asked_ms.is_some_and(|asked_ms| now_ms.abs_diff(asked_ms) < within_ms)
+        {
+            return;
+        }
+        self.asked_ms = Some(now_ms);
+        self.error = self.fetch(now_ms).await.err().map(|error| text!("clients.noCatalogue", error));
+    }
+
+    async fn fetch(&mut self, now_ms: u64) -> Result<(), String> {
+        let Some(publisher) = self.publisher.clone() else { return Ok(()) };
+        let (signed, file) =
+            (self.web().await?.file(&publisher.url(false), MOST_BYTES).await?, self.seen.clone());
+        let read = move || {
+            let before = file.read_or_default().map_err(|error| error.to_string())?;
+            let read = Catalogue::read(&signed, &publisher, &before, now_ms);
+            let (catalogue, seen) = read.map_err(|error| error.to_string().trim_end_matches('.').to_owned())?;
+            if seen != before {
+                file.write(&seen).map_err(|error| error.to_string())?;
+            }
+            Ok::<_, String>(catalogue)
+        };
+        self.signed = Some(Arc::new(blocking(read).await.map_err(|error| error.to_string())??));
+        Ok(())
+    }
+
+    /// The signed catalogue, unless it has expired.
+    pub(super) fn signed(&self, now_ms: u64) -> Option<Arc<Catalogue>> {
+        self.signed.clone().filter(|catalogue| now_ms < catalogue.expires_ms)
+    }
+
+    /// The signed catalogue, or else the built-in recipes.
+    pub(super) fn recipes(&self, now_ms: u64) -> Arc<Catalogue> {
+        self.signed(now_ms)
+            .unwrap_or_else(|| Arc::clone(self.built_in.get_or_init(|| Catalogue::built_in().into())))
+    }
+
+    /// Why nothing can be downloaded, as a sentence.
+    pub(super) fn lack(&self, now_ms: u64) -> Option<String> {
+        let reason = || self.error.clone().unwrap_or_else(|| text!("clients.noPublisher"));
+        self.signed(now_ms).is_none().then(reason)
+    }
+}

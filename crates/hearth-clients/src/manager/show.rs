@@ -1,0 +1,205 @@
+//! The state of the clients in words.
+
+use std::cmp::Reverse;
+
+use hearth_api::alerts::Severity;
+use hearth_api::clients::{ClientLayer, ClientView, ClientsProblem, ClientsStage, ClientsTopic, ClientsView};
+use hearth_text::{listed, text};
+
+use super::record::Record;
+use super::updates::{FORK_DUE_MS, is_withdrawn, unknown_fork};
+use super::{Host, Manager};
+use crate::checkpoint::{CheckpointStage, Verdict};
+use crate::keeper::can_confine;
+use crate::offer::alternatives;
+use crate::setup::{Installed, Setup, Wanted};
+use crate::turn::Turn;
+use crate::{DAY_MS, HOUR_MS, MINUTE_MS, RESERVE_GIB};
+
+/// Days before a full disk with a warning, and with a critical alert.
+const DISK_NOTICE_DAYS: u32 = 30;
+const DISK_CRITICAL_DAYS: u32 = 7;
+/// Time before an unknown fork with an alert.
+const FORK_NOTICE_MS: u64 = 14 * DAY_MS;
+/// Times after which a missing supervisor and missing confirmations are problems.
+const UNSUPERVISED_MS: u64 = MINUTE_MS;
+const UNCONFIRMED_MS: u64 = 20 * MINUTE_MS;
+
+/// State of clients whose record cannot be read.
+pub(super) fn unknown(reason: &str) -> ClientsView {
+    let problem = ClientsProblem {
+        topic: ClientsTopic::Program,
+        severity: Severity::Critical,
+        reason: reason.to_owned(),
+    };
+    ClientsView { sentence: text!("clients.stage.unknown"), problems: vec![problem], ..ClientsView::default() }
+}
+
+impl<H: Host> Manager<H> {
+    pub(super) fn view_of(&self, Record { orders, setup }: &Record, now_ms: u64) -> ClientsView {
+        let (run, catalogue) = (&self.run, self.shelf.recipes(now_ms));
+        let client = |layer| {
+            let Installed { package, failed, .. } = setup.client(layer);
+            let process = run.report.as_ref().and_then(|report| report.clients.get(&layer));
+            let is_current =
+                orders.launches.get(&layer).is_none_or(|it| process.is_some_and(|own| own.id == it.id));
+            ClientView {
+                name: package.name().to_owned(),
+                layer,
+                version: package.version().map(ToString::to_string),
+                failed_version: failed.as_ref().map(ToString::to_string),
+                running: is_current && process.is_some_and(|process| process.is_running),
+                peers: match layer {
+                    ClientLayer::Execution => run.following.seen.execution_peers,
+                    ClientLayer::Consensus => run.following.seen.consensus_peers,
+                },
+                alternatives: alternatives(&catalogue, &setup.network.name, &package.client.recipe),
+            }
+        };
+        let clients = Vec::from(ClientLayer::ALL.map(client));
+        let (stage, sentence) = self.stage(setup, &clients);
+        let (percent, left_ms) = match (stage, run.following.estimate(setup)) {
+            (ClientsStage::Download, _) => (Some(run.files.percent(&setup.needed())), None),
+            (ClientsStage::CatchingUp, Some((percent, left_ms))) => (Some(percent), left_ms),
+            _ => (None, None),
+        };
+        let mut problems = self.problems(setup, now_ms);
+        problems.sort_by_key(|problem| Reverse(problem.severity));
+        let updates = ClientLayer::ALL.into_iter().filter_map(|layer| self.update_of(setup, layer, now_ms));
+        ClientsView {
+            stage,
+            sentence,
+            percent,
+            left_ms,
+            clients,
+            network: setup.network.name.clone(),
+            folder: setup.folder.display().to_string(),
+            beacon_node: setup.ports.url(ClientLayer::Consensus),
+            free_gib: run.files.free_gib,
+            full_in_days: run.following.full_in_days,
+            confined: can_confine(),
+            updates: updates.chain(self.shelf.error.clone()).collect(),
+            problems,
+        }
+    }
+
+    fn is_disk_full(&self) -> bool {
+        self.run.report.as_ref().is_some_and(|report| report.disk_is_full)
+            || self.run.files.free_gib.is_some_and(|free| free < RESERVE_GIB)
+    }
+
+    fn stage(&self, setup: &Setup, clients: &[ClientView]) -> (ClientsStage, String) {
+        let names = listed(&Vec::from_iter(clients.iter().map(|client| &client.name)));
+        let name = setup.client(ClientLayer::Consensus).package.name();
+        let source = setup.checkpoint.source(&setup.network).unwrap_or_default();
+        let is_stopping = clients.iter().any(|client| client.running);
+        match (setup.wanted, setup.checkpoint.stage) {
+            (Wanted::Removed, _) => (ClientsStage::Removing, text!("clients.stage.removing", names)),
+            (Wanted::Stopped, _) if is_stopping => {
+                (ClientsStage::Stopped, text!("clients.stage.stopping", names))
+            }
+            (Wanted::Stopped, _) => (ClientsStage::Stopped, text!("clients.stage.stopped", names)),
+            _ if self.run.files.is_missing => (ClientsStage::Stopped, text!("clients.stage.missing", names)),
+            _ if self.is_disk_full() => (ClientsStage::Stopped, text!("clients.stage.full", names)),
+            _ if !self.run.files.has(&setup.needed()) => {
+                (ClientsStage::Download, text!("clients.stage.download", names))
+            }
+            (_, CheckpointStage::Loading) => {
+                (ClientsStage::Checkpoint, text!("clients.stage.loading", name, source))
+            }
+            (_, CheckpointStage::Checking) => (ClientsStage::Checkpoint, text!("clients.stage.checking", name)),
+            _ if self.run.following.is_ready => (ClientsStage::Ready, text!("clients.stage.ready", names)),
+            _ => (ClientsStage::CatchingUp, text!("clients.stage.catchingUp", names)),
+        }
+    }
+
+    fn update_of(&self, setup: &Setup, layer: ClientLayer, now_ms: u64) -> Option<String> {
+        let next = &setup.client(layer).next.as_ref()?.package;
+        let name = format!("{} {}", next.name(), next.version().map(ToString::to_string).unwrap_or_default());
+        let name = name.trim_end();
+        Some(match self.run.updating.turns.get(&layer).filter(|_| setup.wanted == Wanted::Running) {
+            None if setup.wanted != Wanted::Running => text!("clients.update.afterStart", name),
+            None => text!("clients.update.download", name),
+            Some(Turn::Own) => text!("clients.update.own", name),
+            Some(Turn::Later(operator, None)) => text!("clients.update.silent", name, operator),
+            Some(Turn::Later(operator, Some(until_ms))) => {
+                text!(
+                    "clients.update.later",
+                    name,
+                    operator,
+                    n = until_ms.saturating_sub(now_ms).div_ceil(HOUR_MS)
+                )
+            }
+            Some(Turn::Failed(operator)) => text!("clients.update.failed", name, operator),
+        })
+    }
+
+    fn problems(&self, setup: &Setup, now_ms: u64) -> Vec<ClientsProblem> {
+        let run = &self.run;
+        let mut problems = Vec::new();
+        let mut add = |topic, is_critical, reason: Option<String>| {
+            let severity = if is_critical { Severity::Critical } else { Severity::Warning };
+            problems.extend(reason.map(|reason| ClientsProblem { topic, severity, reason }));
+        };
+        add(ClientsTopic::Program, false, run.error.clone());
+        if setup.wanted != Wanted::Running {
+            return problems;
+        }
+        let (path, is_lost) = (setup.folder.display(), run.files.is_missing);
+        add(ClientsTopic::Program, false, is_lost.then(|| text!("clients.problem.missing", path)));
+        let is_unsupervised =
+            run.unsupervised_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= UNSUPERVISED_MS);
+        add(ClientsTopic::Program, false, is_unsupervised.then(|| text!("clients.problem.unsupervised")));
+        // One interruption is no problem.
+        let failure = run.files.failure.as_ref().filter(|failure| failure.times > 1);
+        add(ClientsTopic::Program, false, failure.map(|failure| failure.sentence.clone()));
+
+        let (free_gib, days) = (run.files.free_gib.unwrap_or_default(), run.following.full_in_days);
+        add(
+            ClientsTopic::Disk,
+            true,
+            self.is_disk_full().then(|| text!("clients.problem.full", free_gib, path)),
+        );
+        let soon = days.filter(|days| *days <= DISK_NOTICE_DAYS);
+        let filling = soon.map(|n| text!("clients.problem.filling", n, free_gib, path));
+        add(ClientsTopic::Disk, soon.is_some_and(|days| days <= DISK_CRITICAL_DAYS), filling);
+
+        let source = setup.checkpoint.source(&setup.network).unwrap_or_default();
+        let unconfirmed = run.following.verdict.as_ref().and_then(|(verdict, since_ms)| match verdict {
+            Verdict::Contradicted(named) => {
+                Some(text!("clients.problem.contradicted", providers = listed(named)))
+            }
+            Verdict::Open(_) if now_ms.abs_diff(*since_ms) >= UNCONFIRMED_MS => {
+                Some(text!("clients.problem.unconfirmed", source))
+            }
+            _ => None,
+        });
+        add(ClientsTopic::Checkpoint, false, unconfirmed);
+
+        for layer in ClientLayer::ALL {
+            let Installed { package, failed, .. } = setup.client(layer);
+            let name = package.name();
+            let exiting = run
+                .exiting
+                .get(&layer)
+                .map(|lines| text!("clients.problem.exiting", name, lines = lines.join(" | ")));
+            add(ClientsTopic::Program, false, exiting);
+            let fork = unknown_fork(setup, package, now_ms)
+                .map(|fork| (&fork.name, fork.from_ms.saturating_sub(now_ms)));
+            if let Some((fork, left_ms)) = fork.filter(|(_, left_ms)| *left_ms <= FORK_NOTICE_MS) {
+                let reason = text!("clients.problem.fork", name, fork, n = left_ms / DAY_MS);
+                add(ClientsTopic::Version, left_ms <= FORK_DUE_MS, Some(reason));
+            }
+            let is_withdrawn =
+                self.shelf.signed(now_ms).is_some_and(|catalogue| is_withdrawn(&catalogue, package));
+            add(ClientsTopic::Version, false, is_withdrawn.then(|| text!("clients.problem.withdrawn", name)));
+            let given_up = failed.as_ref().filter(|failed| package.version() != Some(failed));
+            add(
+                ClientsTopic::Version,
+                false,
+                given_up.map(|version| text!("clients.problem.givenUp", name, version)),
+            );
+        }
+        problems
+    }
+}

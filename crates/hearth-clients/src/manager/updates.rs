@@ -1,0 +1,240 @@
+//! Replaces clients: by a new version in turn with the other operators, or at the wish of the owner.
+
+use std::collections::BTreeMap;
+
+use hearth_api::clients::ClientLayer;
+use hearth_api::view::{ClusterStage, NodeView, OperatorState, OperatorStatus};
+use hearth_update::Version;
+
+use super::{Host, Manager};
+use crate::catalogue::{Catalogue, Fork};
+use crate::orders::Orders;
+use crate::package::{OwnPrograms, Package};
+use crate::setup::{Installed, Next, Setup, pieces_of};
+use crate::turn::{PeerClient, Turn, Update, Urgency};
+use crate::{DAY_MS, HOUR_MS, MINUTE_MS};
+
+/// Time between two requests for the catalogue.
+const REFRESH_MS: u64 = HOUR_MS;
+/// Exits of a new version after which it has failed.
+const TRIAL_EXITS: u32 = 3;
+/// Time before a fork from which on all operators update.
+pub(super) const FORK_DUE_MS: u64 = 3 * DAY_MS;
+/// Time before a fork from which on an update needs no agreement. A short outage costs less than a lost chain.
+const FORK_FORCED_MS: u64 = DAY_MS;
+/// Time in which the other operators get a changed report. A node sends one a minute.
+const REPORTING_MS: u64 = 80_000;
+/// Longest absence. After it, the alerts of the other operators apply again.
+const ABSENCE_MS: u64 = 30 * MINUTE_MS;
+
+/// State of the updates.
+#[derive(Default)]
+pub(super) struct Updating {
+    /// Turns of the versions that wait.
+    pub(super) turns: BTreeMap<ClientLayer, Turn>,
+    is_asking: bool,
+    /// Latest change of a version during an absence.
+    changed_ms: Option<u64>,
+}
+
+impl Updating {
+    pub(super) const fn is_idle(&self) -> bool {
+        self.changed_ms.is_none()
+    }
+}
+
+/// Next fork that the installed version does not know. A download of the owner may know any.
+pub(super) fn unknown_fork<'a>(setup: &'a Setup, package: &Package, now_ms: u64) -> Option<&'a Fork> {
+    package.version()?;
+    let unknown = setup.network.forks.iter().filter(|fork| !package.client.recipe.forks.contains(&fork.name));
+    // Recipes name only the latest forks.
+    unknown.filter(|fork| fork.from_ms.saturating_add(30 * DAY_MS) > now_ms).min_by_key(|fork| fork.from_ms)
+}
+
+/// Whether the publisher has withdrawn the installed version.
+pub(super) fn is_withdrawn(catalogue: &Catalogue, package: &Package) -> bool {
+    let recipe = catalogue.named(package.name());
+    recipe.zip(package.version()).is_some_and(|(recipe, version)| recipe.withdrawn.contains(version))
+}
+
+/// Newer version that the publisher has tried.
+pub(super) fn newer(catalogue: &Catalogue, network: &str, client: &Installed) -> Option<Package> {
+    let recipe =
+        catalogue.named(client.package.name()).filter(|recipe| recipe.tried && recipe.knows(network))?;
+    let is_newer = recipe.version > *client.package.version()? && !recipe.withdrawn.contains(&recipe.version);
+    OwnPrograms::default().package(recipe, catalogue).ok().filter(|_| is_newer)
+}
+
+/// Whether another operator signs. Its own report shows failed clients long before its missing signatures do.
+fn signs(seat: &OperatorStatus) -> bool {
+    matches!(seat.state, OperatorState::Here | OperatorState::Slow)
+        && seat.managed_clients.iter().all(|client| client.ready)
+}
+
+/// Whether the other operators can sign alone, or never could.
+fn others_suffice(view: &NodeView) -> bool {
+    view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active).all(|cluster| {
+        let signing = cluster.seats.iter().filter(|seat| !seat.me && signs(seat)).count();
+        signing >= usize::from(cluster.needed).min(cluster.seats.len().saturating_sub(1))
+    })
+}
+
+/// Whether the next version of a client knows a fork that the installed one lacks, and that is due within this time.
+fn is_for_fork(setup: &Setup, layer: ClientLayer, within_ms: u64, now_ms: u64) -> bool {
+    let Installed { package, next, .. } = setup.client(layer);
+    unknown_fork(setup, package, now_ms).zip(next.as_ref()).is_some_and(|(fork, next)| {
+        fork.from_ms <= now_ms.saturating_add(within_ms)
+            && next.package.client.recipe.forks.contains(&fork.name)
+    })
+}
+
+/// Reports of the other operators about a client.
+fn peers(view: &NodeView, name: &str) -> Vec<PeerClient> {
+    let mut peers = Vec::new();
+    for cluster in view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active) {
+        for seat in cluster.seats.iter().filter(|seat| !seat.me) {
+            peers.extend(seat.managed_clients.iter().filter(|client| client.name == name).map(|client| {
+                PeerClient {
+                    operator: seat.called_first(),
+                    version: Version::parse(&client.version).ok(),
+                    failed: client.failed.as_deref().and_then(|failed| Version::parse(failed).ok()),
+                    signs: signs(seat),
+                }
+            }));
+        }
+    }
+    peers
+}
+
+impl<H: Host> Manager<H> {
+    pub(super) async fn update(&mut self, setup: &mut Setup, orders: &Orders, now_ms: u64) {
+        self.shelf.refresh(REFRESH_MS, now_ms).await;
+        let (catalogue, view) = (self.shelf.signed(now_ms), self.host.view());
+        if let Some(network) = catalogue.as_ref().and_then(|catalogue| catalogue.network(&setup.network.name)) {
+            setup.network.forks.clone_from(&network.forks);
+            // The position of the source in this list must stay until it is confirmed.
+            if self.run.following.is_ready {
+                setup.network.providers.clone_from(&network.providers);
+            }
+        }
+        self.run.updating.turns.clear();
+        let mut due = Vec::new();
+        for layer in ClientLayer::ALL {
+            let process = self.run.report.as_ref().and_then(|report| report.of(layer, orders));
+            let before = setup.client(layer).failed.clone();
+            if process.is_some_and(|process| process.exits >= TRIAL_EXITS) {
+                setup.give_up(layer);
+            }
+            if setup.client(layer).failed != before {
+                tracing::info!(client = setup.client(layer).package.name(), "new version keeps exiting");
+                self.run.updating.changed_ms = self.run.updating.changed_ms.map(|_| now_ms);
+            }
+            let newest = catalogue.as_ref().and_then(|it| newer(it, &setup.network.name, setup.client(layer)));
+            let client = setup.client_mut(layer);
+            if client.next.as_ref().is_none_or(|next| next.in_turn) {
+                let newest = newest.filter(|package| package.version() != client.failed.as_ref());
+                // Without a catalogue, a downloaded version waits on the disk.
+                if catalogue.is_some() {
+                    client.next = newest.map(|package| Next { package, in_turn: true });
+                }
+            }
+            let Some(Next { package, in_turn }) = client.next.clone() else { continue };
+            if !self.run.files.has(&Vec::from_iter(pieces_of(&package))) {
+                continue;
+            }
+            if !in_turn {
+                setup.replace(layer, now_ms);
+            } else if let Some(catalogue) = &catalogue {
+                let turn = turn(setup, layer, catalogue, &view, now_ms);
+                due.extend((turn == Turn::Own).then_some(layer));
+                self.run.updating.turns.insert(layer, turn);
+            }
+        }
+        self.take_turn(setup, &due, now_ms).await;
+    }
+
+    /// Updates these clients during an agreed absence, which lasts until they are ready and the others know it.
+    async fn take_turn(&mut self, setup: &mut Setup, due: &[ClientLayer], now_ms: u64) {
+        if let Some(changed_ms) = self.run.updating.changed_ms {
+            let needed_ms = if self.run.following.is_ready { REPORTING_MS } else { ABSENCE_MS };
+            if now_ms.abs_diff(changed_ms) >= needed_ms {
+                self.end_absence().await;
+            }
+            return;
+        }
+        // Clients that keep exiting have no duty to miss.
+        let is_broken =
+            self.run.report.iter().flat_map(|it| it.clients.values()).any(|it| it.keeps_exiting(now_ms));
+        let must = is_broken || due.iter().any(|layer| is_for_fork(setup, *layer, FORK_FORCED_MS, now_ms));
+        if due.is_empty() || !(must || others_suffice(&self.host.view())) {
+            return self.end_absence().await;
+        }
+        self.run.updating.is_asking = true;
+        if must || self.host.may_restart().await {
+            for layer in due {
+                setup.replace(*layer, now_ms);
+                tracing::info!(client = setup.client(*layer).package.name(), "updating client");
+            }
+            (self.run.updating.changed_ms, self.run.following.is_ready) = (Some(now_ms), false);
+            self.run.updating.turns.retain(|layer, _| !due.contains(layer));
+        }
+    }
+
+    pub(super) async fn end_absence(&mut self) {
+        self.run.updating.changed_ms = None;
+        if std::mem::take(&mut self.run.updating.is_asking) {
+            self.host.is_back().await;
+        }
+    }
+}
+
+/// Turn of the next version of a client.
+fn turn(setup: &mut Setup, layer: ClientLayer, catalogue: &Catalogue, view: &NodeView, now_ms: u64) -> Turn {
+    let Installed { package, next: Some(next), .. } = setup.client(layer) else { return Turn::Own };
+    let recipe = next.package.client.recipe.clone();
+    let urgency = if is_for_fork(setup, layer, FORK_DUE_MS, now_ms) {
+        Urgency::Fork
+    } else if recipe.urgent || is_withdrawn(catalogue, package) {
+        Urgency::Urgent
+    } else {
+        Urgency::Usual
+    };
+    let epoch_ms = view.network.as_ref().map_or(HOUR_MS, |it| it.slot_ms.saturating_mul(it.slots_per_epoch));
+    let update = Update { version: &recipe.version, urgency, peers: &peers(view, &recipe.name), epoch_ms };
+    update.turn(&mut setup.client_mut(layer).tried, now_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::setup::tests::{package, setup};
+
+    #[test]
+    fn operator_whose_clients_do_not_follow_the_chain_is_no_reserve() {
+        let seat = |number, ready| OperatorStatus {
+            number,
+            me: number == 1,
+            state: OperatorState::Here,
+            managed_clients: vec![hearth_types::ManagedClient { ready, ..Default::default() }],
+            ..OperatorStatus::default()
+        };
+        for (operators, not_ready, suffice) in
+            [(4, 0, true), (4, 1, true), (4, 2, false), (5, 2, true), (3, 0, true), (3, 2, false)]
+        {
+            let seats = (1..=operators).map(|number| seat(number, number != not_ready)).collect();
+            let cluster = hearth_api::view::ClusterView { seats, ..hearth_testkit::cluster_view() };
+            let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
+            assert_eq!(others_suffice(&view), suffice, "{operators} operators, {not_ready} is not ready");
+        }
+    }
+
+    #[test]
+    fn only_a_fork_that_the_installed_version_lacks_is_reported() {
+        let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+        let now_ms = 400 * DAY_MS;
+        let forks = [("electra", 0), ("fulu", now_ms + 1), ("heze", now_ms + 9), ("gloas", now_ms + 5)];
+        setup.network.forks = forks.map(|(name, from_ms)| Fork { name: name.into(), from_ms }).into();
+        let found = unknown_fork(&setup, &setup.client(ClientLayer::Execution).package, now_ms);
+        assert_eq!(found.map(|fork| fork.name.as_str()), Some("gloas"));
+    }
+}

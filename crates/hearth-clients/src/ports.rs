@@ -1,0 +1,84 @@
+//! Ports of the clients.
+
+use std::net::{Ipv4Addr, TcpListener, UdpSocket};
+
+use hearth_api::clients::ClientLayer;
+use serde::{Deserialize, Serialize};
+
+/// The usual port of the Engine API.
+const ENGINE: u16 = 8_551;
+/// Distance between two sets of ports, and the number of sets.
+const STEP: u16 = 10;
+const SETS: u16 = 40;
+
+/// All ports of a pair: the usual ones, or all of them higher by the same number.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(transparent)]
+pub(crate) struct Ports(u16);
+
+/// Ports of one client.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClientPorts {
+    /// Public ones.
+    pub(crate) peer: u16,
+    pub(crate) second: u16,
+    /// Those for this computer.
+    pub(crate) api: u16,
+    pub(crate) inner: u16,
+}
+
+impl Ports {
+    /// First set that no program uses.
+    pub(crate) fn free() -> Option<Self> {
+        let is_free = |port: u16| {
+            let tcp = |address| TcpListener::bind((address, port)).is_ok();
+            // Some systems let a port of all addresses overlap with that of one.
+            tcp(Ipv4Addr::UNSPECIFIED)
+                && tcp(Ipv4Addr::LOCALHOST)
+                && UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).is_ok()
+        };
+        (0..SETS).map(|set| Self(set * STEP)).find(|ports| ports.all().all(is_free))
+    }
+
+    pub(crate) const fn engine(self) -> u16 {
+        ENGINE.saturating_add(self.0)
+    }
+
+    pub(crate) fn of(self, layer: ClientLayer) -> ClientPorts {
+        let usual: [u16; 4] = match layer {
+            ClientLayer::Execution => [30_303, 30_304, 8_545, 8_546],
+            ClientLayer::Consensus => [9_000, 9_001, 5_052, 5_053],
+        };
+        let [peer, second, api, inner] = usual.map(|port| port.saturating_add(self.0));
+        ClientPorts { peer, second, api, inner }
+    }
+
+    /// Address of a client's API.
+    pub(crate) fn url(self, layer: ClientLayer) -> String {
+        format!("http://127.0.0.1:{}", self.of(layer).api)
+    }
+
+    /// Ports to which peers connect.
+    pub(crate) fn public(self) -> Vec<u16> {
+        ClientLayer::ALL.into_iter().map(|layer| self.of(layer)).flat_map(|it| [it.peer, it.second]).collect()
+    }
+
+    fn all(self) -> impl Iterator<Item = u16> {
+        let inner =
+            ClientLayer::ALL.into_iter().map(move |layer| self.of(layer)).flat_map(|it| [it.api, it.inner]);
+        self.public().into_iter().chain(inner).chain([self.engine()])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn no_two_sets_share_a_port() {
+        let all: Vec<u16> = (0..SETS).flat_map(|set| Ports(set * STEP).all()).collect();
+        assert_eq!(BTreeSet::from_iter(&all).len(), all.len());
+    }
+}

@@ -1,0 +1,138 @@
+//! Questions to the clients, to checkpoint providers and to the publisher. Any answer may be a lie.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use hearth_api::clients::ClientLayer;
+use hearth_text::text;
+use hearth_update::http_client;
+use reqwest::{Client, RequestBuilder};
+use serde_json::{Value, json};
+
+use crate::checkpoint::{Answer, FinalBlock};
+use crate::ports::Ports;
+
+/// Time for a whole answer from this computer, and from another one.
+const LOCAL: Duration = Duration::from_secs(3);
+const REMOTE: Duration = Duration::from_secs(15);
+/// Longest answer of a client or a provider.
+const MOST_BYTES: usize = 64 << 10;
+/// Slots without a block after which a beacon node no longer counts as following. Prysm reports nothing else when its
+/// execution client is gone.
+const MOST_DISTANCE: u64 = 8;
+
+/// HTTP clients. Cheap to clone.
+#[derive(Clone, Debug)]
+pub(crate) struct Web {
+    pub(crate) remote: Client,
+    /// Uses no proxy.
+    local: Client,
+}
+
+/// Answers of the two clients.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub(crate) struct Seen {
+    pub(crate) execution_peers: Option<u32>,
+    pub(crate) consensus_peers: Option<u32>,
+    /// Current slot. `None`: the beacon node does not answer.
+    pub(crate) slot: Option<u64>,
+    /// Whether both follow the head of the chain.
+    pub(crate) follow: bool,
+}
+
+/// Innermost cause of an error. The outer ones only say that there was one.
+pub(crate) fn cause(error: &reqwest::Error) -> String {
+    let error: &dyn std::error::Error = error;
+    std::iter::successors(Some(error), |&cause| cause.source()).last().unwrap_or(error).to_string()
+}
+
+async fn body(request: RequestBuilder, most: usize) -> Result<Vec<u8>, String> {
+    let mut response = request.send().await.map_err(|error| cause(&error))?;
+    if !response.status().is_success() {
+        return Err(text!("clients.download.refused", status = response.status().as_u16()));
+    }
+    let mut body = Vec::new();
+    while let Some(part) = response.chunk().await.map_err(|error| cause(&error))? {
+        body.extend_from_slice(&part);
+        if body.len() > most {
+            return Err(text!("clients.download.tooLong"));
+        }
+    }
+    Ok(body)
+}
+
+async fn field(request: RequestBuilder, name: &str) -> Option<Value> {
+    let mut answer: Value = serde_json::from_slice(&body(request, MOST_BYTES).await.ok()?).ok()?;
+    answer.get_mut(name).map(Value::take)
+}
+
+fn number(data: &Value, pointer: &str) -> Option<u64> {
+    let value = data.pointer(pointer)?;
+    value.as_u64().or_else(|| value.as_str()?.parse().ok())
+}
+
+fn root(data: &Value) -> Option<[u8; 32]> {
+    // Providers that run checkpointz leave out the prefix.
+    hex::decode(data.get("root")?.as_str()?.trim_start_matches("0x")).ok()?.try_into().ok()
+}
+
+impl Web {
+    /// Blocks. Errors: the certificates of the system cannot be read.
+    pub(crate) fn new() -> Result<Self, String> {
+        let remote = http_client()?.build().map_err(|error| cause(&error))?;
+        let local = http_client()?.no_proxy().timeout(LOCAL).build().map_err(|error| cause(&error))?;
+        Ok(Self { remote, local })
+    }
+
+    /// Content of a small file. Errors: the cause as a sentence without its full stop.
+    pub(crate) async fn file(&self, url: &str, most: usize) -> Result<Vec<u8>, String> {
+        body(self.remote.get(url).timeout(REMOTE), most).await
+    }
+
+    async fn beacon(&self, ports: Ports, path: &str) -> Option<Value> {
+        field(self.local.get(ports.url(ClientLayer::Consensus) + path), "data").await
+    }
+
+    async fn execution(&self, ports: Ports, method: &str) -> Option<Value> {
+        let call = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": []});
+        field(self.local.post(ports.url(ClientLayer::Execution)).json(&call), "result").await
+    }
+
+    pub(crate) async fn look(&self, ports: Ports) -> Seen {
+        let (syncing, connected, importing, peers) = tokio::join!(
+            self.beacon(ports, "/eth/v1/node/syncing"),
+            self.beacon(ports, "/eth/v1/node/peer_count"),
+            self.execution(ports, "eth_blockNumber"),
+            self.execution(ports, "net_peerCount"),
+        );
+        let syncing = syncing.unwrap_or_default();
+        let (head, distance) = (number(&syncing, "/head_slot"), number(&syncing, "/sync_distance"));
+        let is_set = |flag: &&str| syncing.get(*flag).and_then(Value::as_bool) == Some(true);
+        let hex_number = |value: Value| u32::from_str_radix(value.as_str()?.strip_prefix("0x")?, 16).ok();
+        Seen {
+            execution_peers: peers.and_then(hex_number),
+            consensus_peers: connected.and_then(|data| number(&data, "/connected")?.try_into().ok()),
+            slot: head.zip(distance).map(|(head, distance)| head.saturating_add(distance)),
+            follow: importing.is_some()
+                && distance.is_some_and(|distance| distance <= MOST_DISTANCE)
+                && !["is_syncing", "is_optimistic", "el_offline"].iter().any(is_set),
+        }
+    }
+
+    pub(crate) async fn final_block(&self, ports: Ports) -> Option<FinalBlock> {
+        let data = self.beacon(ports, "/eth/v1/beacon/headers/finalized").await?;
+        Some(FinalBlock { slot: number(&data, "/header/message/slot")?, root: root(&data)? })
+    }
+
+    /// Asks all these providers for their block of a slot.
+    pub(crate) async fn roots(&self, providers: &[&str], slot: u64) -> Vec<Answer> {
+        let ask = |provider: &&str| {
+            let (request, provider) = (
+                self.remote.get(format!("{provider}/eth/v1/beacon/blocks/{slot}/root")),
+                (*provider).to_owned(),
+            );
+            async move { (provider, field(request.timeout(REMOTE), "data").await.and_then(|data| root(&data))) }
+        };
+        join_all(Vec::from_iter(providers.iter().map(ask))).await
+    }
+}

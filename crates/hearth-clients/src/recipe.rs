@@ -1,0 +1,259 @@
+//! How to run one version of a client, as data. `recipes.toml` has those that Hearth is built with.
+
+use std::collections::BTreeMap;
+
+use hearth_api::clients::ClientLayer;
+use hearth_update::{Download, Version};
+use serde::{Deserialize, Serialize};
+
+/// Names that a template can have in braces.
+const PLACEHOLDERS: [&str; 12] = [
+    "api_port",
+    "checkpoint",
+    "data",
+    "engine_port",
+    "fee_recipient",
+    "home",
+    "inner_port",
+    "jwt",
+    "network",
+    "peer_port",
+    "second_port",
+    "tmp",
+];
+/// Condition that always holds. Its arguments come first.
+const ALWAYS: &str = "always";
+
+/// Job of a program.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Layer {
+    /// Execution client.
+    Execution,
+    /// Consensus client.
+    Consensus,
+    /// It runs a client, as Java does.
+    Runtime,
+}
+
+impl From<ClientLayer> for Layer {
+    fn from(layer: ClientLayer) -> Self {
+        match layer {
+            ClientLayer::Execution => Self::Execution,
+            ClientLayer::Consensus => Self::Consensus,
+        }
+    }
+}
+
+/// One version of a program. Later versions of Hearth may add fields, which this one ignores.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Recipe {
+    /// Name, of letters only.
+    pub name: String,
+    /// Its job.
+    pub layer: Layer,
+    /// Its version.
+    pub version: Version,
+    /// Its license.
+    #[serde(default)]
+    pub license: String,
+    /// Address of terms of use that its arguments accept.
+    pub terms: Option<String>,
+    /// Path of the program in its archive, without the top folder and without `.exe`.
+    pub program: String,
+    /// Whether it needs the other files of its archive.
+    #[serde(default)]
+    pub needs_folder: bool,
+    /// Name of the program that is started in its place.
+    pub runtime: Option<String>,
+    /// Percentage of the mainnet's nodes that run it.
+    #[serde(default)]
+    pub share: u8,
+    /// Memory that it needs.
+    #[serde(default)]
+    pub memory_gib: u32,
+    /// Size of its data on the mainnet.
+    #[serde(default)]
+    pub disk_gib: DiskUse,
+    /// Further space that it needs to prune.
+    #[serde(default)]
+    pub prune_gib: u32,
+    /// Time of its first sync on the mainnet.
+    #[serde(default)]
+    pub hours: u32,
+    /// Names of the latest forks that it knows.
+    #[serde(default)]
+    pub forks: Vec<String>,
+    /// Oldest version that can read its database. `None`: no earlier one is known to.
+    pub oldest_reader: Option<Version>,
+    /// Whether the operators should update within hours.
+    #[serde(default)]
+    pub urgent: bool,
+    /// Versions that must not stay in use.
+    #[serde(default)]
+    pub withdrawn: Vec<Version>,
+    /// Whether the publisher has run this version on a public test network. Only then does Hearth choose it.
+    #[serde(default)]
+    pub tried: bool,
+    /// Whether the tests of Hearth have run these arguments with the real client.
+    #[serde(default)]
+    pub run: bool,
+    /// Parts of the maker's source or manual that the arguments were compared with.
+    #[serde(default)]
+    pub checked: String,
+    /// Addresses of the maker's files, by system.
+    pub sources: BTreeMap<String, String>,
+    /// Maker's proof for these files.
+    pub proof: Option<Proof>,
+    /// The same files with their hashes. Only a catalogue has them.
+    #[serde(default)]
+    pub files: BTreeMap<String, Download>,
+    /// Templates of environment variables.
+    #[serde(default)]
+    pub environment: BTreeMap<String, String>,
+    /// Its command line.
+    #[serde(default)]
+    pub arguments: Templates,
+    /// Command line that runs once for new data.
+    #[serde(default)]
+    pub prepare: Templates,
+}
+
+/// Size of a client's data.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct DiskUse {
+    /// With the history since the merge.
+    pub full: u32,
+    /// With the shortest history.
+    pub short: u32,
+}
+
+/// How a maker proves that a file is theirs. Only the publisher checks it.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(untagged)]
+pub enum Proof {
+    /// A detached signature.
+    Pgp {
+        /// Fingerprints of the maker's keys.
+        pgp: Vec<String>,
+        /// Its address is that of the file with this ending.
+        suffix: String,
+    },
+    /// A text with the hash of the file.
+    Sums {
+        /// Its address, in which `{url}` stands for that of the file.
+        sums: String,
+    },
+}
+
+/// Templates of arguments by their conditions. A key has conditions with spaces between them, which must all hold.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(transparent)]
+pub struct Templates(pub BTreeMap<String, Vec<String>>);
+
+impl Templates {
+    /// Templates whose conditions are among these.
+    pub(crate) fn under(&self, conditions: &[&str]) -> impl Iterator<Item = &String> {
+        let holds = |key: &str| key.split(' ').all(|condition| conditions.contains(&condition));
+        let others = self.0.iter().filter(move |(key, _)| holds(key)).flat_map(|(_, templates)| templates);
+        self.0.get(ALWAYS).into_iter().flatten().chain(others)
+    }
+}
+
+/// Replaces the placeholders of a template in one pass, so that no value is read as a template. `None`: one is unknown.
+pub(crate) fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let (mut filled, mut rest) = (String::new(), template);
+    while let Some((before, after)) = rest.split_once('{') {
+        let (name, after) = after.split_once('}')?;
+        filled.extend([before, &value(name)?]);
+        rest = after;
+    }
+    Some(filled + rest)
+}
+
+impl Recipe {
+    /// Whether this version of Hearth can apply it, and its names are safe as parts of a path.
+    pub fn is_valid(&self) -> bool {
+        let is_part = |part: &str| {
+            part.starts_with(|c: char| c.is_ascii_alphanumeric())
+                && part.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+        };
+        let known = |name: &str| PLACEHOLDERS.contains(&name).then(String::new);
+        let templates = self.arguments.0.values().chain(self.prepare.0.values()).flatten();
+        is_part(&self.name)
+            && self.program.split('/').all(is_part)
+            && self.files.values().all(Download::is_valid)
+            && templates.chain(self.environment.values()).all(|template| fill(template, known).is_some())
+    }
+
+    /// Whether it has arguments for a network.
+    pub(crate) fn knows(&self, network: &str) -> bool {
+        self.arguments.0.contains_key(network)
+    }
+
+    /// Size of its data on the mainnet.
+    pub(crate) const fn data_gib(&self, short_history: bool) -> u32 {
+        if short_history { self.disk_gib.short } else { self.disk_gib.full }
+    }
+
+    /// Whether a file has the name that the maker gives the program, such as `beacon-chain-v7.1.8-linux-amd64`.
+    pub(crate) fn is_called(&self, file: &str) -> bool {
+        let name = self.program.rsplit('/').next().unwrap_or_default().to_lowercase();
+        file.to_lowercase().strip_prefix(&name).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Catalogue;
+
+    #[test]
+    fn values_are_never_read_as_templates() {
+        let value = |name: &str| (name == "data").then(|| "/a {jwt}; $(b)".to_owned());
+        assert_eq!(fill("--datadir={data}/x", value).unwrap(), "--datadir=/a {jwt}; $(b)/x");
+        assert_eq!([fill("{jwt}", value), fill("{data", value)], [None, None]);
+    }
+
+    #[test]
+    fn recipe_with_an_unsafe_name_or_an_unknown_placeholder_is_invalid() {
+        let geth = Catalogue::built_in().named("geth").unwrap().clone();
+        let changes: [fn(&mut Recipe); 6] = [
+            |it| it.name = "../Geth".into(),
+            |it| it.program = "../geth".into(),
+            |it| it.program = "/bin/sh".into(),
+            |it| it.program = "geth.bat".into(),
+            |it| it.program = "C:geth".into(),
+            |it| drop(it.arguments.0.insert("later".into(), vec!["{unknown}".into()])),
+        ];
+        assert!(geth.is_valid());
+        for (number, change) in changes.into_iter().enumerate() {
+            let mut changed = geth.clone();
+            change(&mut changed);
+            assert!(!changed.is_valid(), "change {number}");
+        }
+    }
+
+    #[test]
+    fn subcommand_comes_first_and_every_condition_must_hold() {
+        let groups = [("always", "bn"), ("a", "--a"), ("a short", "--short"), ("b", "--b")];
+        let templates = Templates(groups.map(|(key, one)| (key.into(), vec![one.into()])).into());
+        assert_eq!(Vec::from_iter(templates.under(&["a", "full"])), ["bn", "--a"]);
+        assert_eq!(Vec::from_iter(templates.under(&["a", "short"])), ["bn", "--a", "--short"]);
+    }
+
+    #[test]
+    fn name_of_a_download_tells_its_client() {
+        let catalogue = Catalogue::built_in();
+        for (file, client) in [
+            ("beacon-chain-v7.1.8-windows-amd64.exe", Some("Prysm")),
+            ("Geth.exe", Some("Geth")),
+            ("nimbus_beacon_node", Some("Nimbus")),
+            ("java", Some("Java")),
+            ("rethink", None),
+        ] {
+            let found = catalogue.clients.iter().find(|recipe| recipe.is_called(file));
+            assert_eq!(found.map(|recipe| recipe.name.as_str()), client, "{file}");
+        }
+    }
+}

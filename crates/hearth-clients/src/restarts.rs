@@ -1,0 +1,53 @@
+//! Pauses between the starts of a client that keeps exiting. Pure.
+
+use crate::MINUTE_MS;
+use crate::orders::Process;
+
+/// Time for which an exit counts.
+const COUNTED_MS: u64 = 10 * MINUTE_MS;
+/// Exits in that time that raise an alert.
+const TOO_MANY: usize = 5;
+/// Pause after the first exit. It doubles with each one, up to this number of times. A longer one would
+/// end the alert.
+const FIRST_PAUSE_MS: u64 = 1_000;
+const MOST_DOUBLINGS: usize = 6;
+
+impl Process {
+    pub(crate) fn exited(&mut self, now_ms: u64) {
+        self.exits_ms = self.recent(now_ms).chain([now_ms]).collect();
+        self.exits = self.exits.saturating_add(1);
+    }
+
+    pub(crate) fn may_start(&self, now_ms: u64) -> bool {
+        let pause_ms = FIRST_PAUSE_MS << self.exits_ms.len().saturating_sub(1).min(MOST_DOUBLINGS);
+        // The clock may have been set back.
+        self.exits_ms.last().is_none_or(|last| now_ms.abs_diff(*last) >= pause_ms)
+    }
+
+    pub(crate) fn keeps_exiting(&self, now_ms: u64) -> bool {
+        self.recent(now_ms).count() >= TOO_MANY
+    }
+
+    fn recent(&self, now_ms: u64) -> impl Iterator<Item = u64> {
+        self.exits_ms.iter().copied().filter(move |at_ms| now_ms.abs_diff(*at_ms) < COUNTED_MS)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_grow_and_the_alert_lasts_as_long_as_the_exits() {
+        let (mut process, mut starts) = (Process::default(), Vec::new());
+        for second in 0..7_200 {
+            if process.may_start(second * 1_000) {
+                starts.push(second);
+                process.exited(second * 1_000);
+            }
+            assert_eq!(process.keeps_exiting(second * 1_000), second >= 15, "second {second}");
+        }
+        assert_eq!(starts[..9], [0, 1, 3, 7, 15, 31, 63, 127, 191]);
+        assert!(!process.keeps_exiting(7_200_000 + COUNTED_MS));
+    }
+}

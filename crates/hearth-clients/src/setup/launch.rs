@@ -1,0 +1,63 @@
+//! Command lines from recipes.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::clients::ClientLayer;
+
+use super::{Installed, JWT, NETWORK, Setup};
+use crate::checkpoint::CheckpointStage;
+use crate::keeper::{CHAIN, TMP};
+use crate::orders::Launch;
+use crate::recipe::{Templates, fill};
+
+impl Setup {
+    /// Start of a client. `hidden`: folders that it must not read.
+    pub(crate) fn launch(&self, layer: ClientLayer, hidden: &[PathBuf]) -> Launch {
+        let Installed { package, data, .. } = self.client(layer);
+        let (recipe, ports, home) = (&package.client.recipe, self.ports.of(layer), self.folder.join(data));
+        let source =
+            self.checkpoint.source(&self.network).filter(|_| self.checkpoint.stage == CheckpointStage::Loading);
+        let path = |path: &Path| self.folder.join(path).display().to_string();
+        let value = |name: &str| match name {
+            "data" => Some(path(&home.join(CHAIN))),
+            "tmp" => Some(path(&home.join(TMP))),
+            "home" => Some(path(&package.client.home())),
+            "jwt" => Some(path(Path::new(JWT))),
+            "network" => Some(path(Path::new(NETWORK))),
+            "engine_port" => Some(self.ports.engine().to_string()),
+            "api_port" => Some(ports.api.to_string()),
+            "inner_port" => Some(ports.inner.to_string()),
+            "peer_port" => Some(ports.peer.to_string()),
+            "second_port" => Some(ports.second.to_string()),
+            "checkpoint" => source.map(str::to_owned),
+            "fee_recipient" => self.fee_recipient.clone(),
+            _ => None,
+        };
+        let conditions = [
+            Some(self.network.name.as_str()),
+            Some(if self.short_history { "short" } else { "full" }),
+            source.map(|_| "checkpoint"),
+            self.fee_recipient.as_ref().map(|_| "fee_recipient"),
+        ];
+        let conditions: Vec<&str> = conditions.into_iter().flatten().collect();
+        // A command that lacks a value is left out as a whole.
+        let line = |templates: &Templates| {
+            let filled = templates.under(&conditions).map(|template| fill(template, value));
+            filled.collect::<Option<Vec<_>>>().unwrap_or_default()
+        };
+        let variables = recipe.environment.iter();
+        let programs = Vec::from_iter(package.programs().map(|program| program.file()));
+        let readable =
+            package.programs().map(|program| program.readable()).chain([JWT, NETWORK].map(PathBuf::from));
+        Launch {
+            id: format!("{data:?} {programs:?}"),
+            program: self.folder.join(package.started().file()),
+            prepare: line(&recipe.prepare),
+            arguments: line(&recipe.arguments),
+            environment: variables.filter_map(|(name, it)| Some((name.clone(), fill(it, value)?))).collect(),
+            readable: readable.map(|path| self.folder.join(path)).collect(),
+            hidden: hidden.to_vec(),
+            home,
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! The process that keeps the clients running, whether or not the node does. It has no network and no async runtime.
+
+use std::collections::BTreeMap;
+use std::fs::TryLockError;
+use std::io::{self, Write};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant, SystemTime};
+
+use hearth_api::clients::ClientLayer;
+use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
+
+use crate::keeper::{STOP_TIME, stop_flag};
+use crate::log::Log;
+use crate::orders::{Launch, Orders, Report, lock_file};
+use crate::volume::free_gib;
+use crate::{RESERVE_GIB, now_ms};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Space above the reserve from which on the clients start again.
+const RESUME_GIB: u64 = 5;
+/// Time in which a keeper ends after it has killed its client.
+const KEEPER_TIME: Duration = Duration::from_secs(30);
+
+/// Time for which a supervisor runs.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Lifetime {
+    /// Until a signal. If another supervisor runs, this one waits for its end.
+    Service,
+    /// While a client should run, and only if no other supervisor does.
+    WhileNeeded,
+}
+
+/// Runs the clients of a data folder. `hearth`: this program. Blocks.
+///
+/// Errors: the folder cannot be locked.
+pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::Result<()> {
+    let (stop, lock) = (stop_flag()?, lock_file(data_folder)?);
+    loop {
+        match lock.try_lock() {
+            Ok(()) => break,
+            Err(TryLockError::Error(error)) => return Err(error),
+            Err(_) if lifetime == Lifetime::WhileNeeded || stop.load(Ordering::Relaxed) => return Ok(()),
+            Err(_) => std::thread::sleep(POLL_INTERVAL),
+        }
+    }
+    let mut supervisor =
+        Supervisor { hearth, orders: Orders::default(), keepers: BTreeMap::new(), report: Report::default() };
+    let (mut read, mut written) = (None, None);
+    loop {
+        let file = StateFile::<Orders>::new(data_folder, CLIENTS);
+        let changed = stamp(file.path());
+        // The last orders hold while the file cannot be read.
+        if read != Some(changed)
+            && let Ok(orders) = file.read()
+        {
+            (supervisor.orders, read) = (orders.unwrap_or_default(), Some(changed));
+        }
+        let is_ending = stop.load(Ordering::Relaxed);
+        supervisor.step(is_ending);
+        let is_unused = written.is_none() && supervisor.orders.revision == 0;
+        if !is_unused
+            && written.as_ref() != Some(&supervisor.report)
+            && StateFile::new(data_folder, CLIENTS_STATE).write(&supervisor.report).is_ok()
+        {
+            written = Some(supervisor.report.clone());
+        }
+        let is_needless = lifetime == Lifetime::WhileNeeded && supervisor.orders.launches.is_empty();
+        if (is_ending || is_needless) && supervisor.keepers.is_empty() {
+            return Ok(());
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+/// Changes whenever the file is replaced.
+fn stamp(path: &Path) -> Option<(SystemTime, u64, u64)> {
+    let found = path.metadata().ok()?;
+    #[cfg(unix)]
+    let inode = std::os::unix::fs::MetadataExt::ino(&found);
+    #[cfg(not(unix))]
+    let inode = 0;
+    Some((found.modified().ok()?, found.len(), inode))
+}
+
+/// Command for a process of `hearth clients` that no terminal and no other process group affects.
+pub(crate) fn apart(hearth: &Path, task: &str) -> Command {
+    let mut command = Command::new(hearth);
+    command.args(["clients", task]);
+    #[cfg(unix)]
+    {
+        use std::os::unix::process::CommandExt;
+        command.arg0("hearth").process_group(0);
+    }
+    // A hidden console of its own.
+    #[cfg(windows)]
+    std::os::windows::process::CommandExt::creation_flags(
+        &mut command,
+        windows_sys::Win32::System::Threading::CREATE_NO_WINDOW,
+    );
+    command
+}
+
+struct Supervisor<'a> {
+    hearth: &'a Path,
+    orders: Orders,
+    keepers: BTreeMap<ClientLayer, Keeper>,
+    report: Report,
+}
+
+/// Process that has started a client. It stops the client when its standard input ends.
+struct Keeper {
+    process: Child,
+    log: Log,
+    stopping_since: Option<Instant>,
+}
+
+impl Supervisor<'_> {
+    fn step(&mut self, is_ending: bool) {
+        let Self { hearth, orders, keepers, report } = self;
+        report.revision = orders.revision;
+        let least = if report.disk_is_full { RESERVE_GIB + RESUME_GIB } else { RESERVE_GIB };
+        report.disk_is_full = free_gib(&orders.folder).is_some_and(|free| free < least);
+        let runs = !is_ending && !report.disk_is_full;
+        // The consensus client stops first, so that it does not see its execution client fail.
+        let mut may_stop = true;
+        for layer in ClientLayer::ALL.into_iter().rev() {
+            let (wanted, process) =
+                (orders.launches.get(&layer).filter(|_| runs), report.clients.entry(layer).or_default());
+            if let Some(keeper) = keepers.get_mut(&layer) {
+                let _next_time = keeper.log.bound();
+                if may_stop && wanted.is_none_or(|launch| launch.id != process.id) {
+                    keeper.stop();
+                }
+                if keeper.has_ended() {
+                    if keeper.stopping_since.is_none() {
+                        process.exited(now_ms());
+                    }
+                    keepers.remove(&layer);
+                } else {
+                    may_stop &= keeper.stopping_since.is_none();
+                }
+            } else if let Some(launch) = wanted.filter(|_| process.may_start(now_ms())) {
+                if process.id != launch.id {
+                    (process.id, process.exits) = (launch.id.clone(), 0);
+                }
+                match Keeper::start(hearth, launch, Log::of(&orders.folder, layer)) {
+                    Ok(keeper) => drop(keepers.insert(layer, keeper)),
+                    Err(_) => process.exited(now_ms()),
+                }
+            }
+            process.is_running = keepers.contains_key(&layer);
+        }
+    }
+}
+
+impl Keeper {
+    fn start(hearth: &Path, launch: &Launch, log: Log) -> io::Result<Self> {
+        let (mut file, line) = (log.open()?, serde_json::to_string(launch)? + "\n");
+        let mut command = apart(hearth, "keep");
+        let process = command.stdin(Stdio::piped()).stdout(file.try_clone()?).stderr(file.try_clone()?).spawn();
+        let mut process = process.inspect_err(|error| drop(writeln!(file, "hearth: {error}")))?;
+        // A keeper without its line ends.
+        let _ended = process.stdin.as_mut().map(|input| input.write_all(line.as_bytes()));
+        Ok(Self { process, log, stopping_since: None })
+    }
+
+    fn stop(&mut self) {
+        self.process.stdin = None;
+        if self.stopping_since.get_or_insert_with(Instant::now).elapsed() > STOP_TIME + KEEPER_TIME {
+            let _has_ended = self.process.kill();
+        }
+    }
+
+    fn has_ended(&mut self) -> bool {
+        let has_ended = !matches!(self.process.try_wait(), Ok(None));
+        // The client of a killed keeper would keep its ports and its database.
+        #[cfg(unix)]
+        if has_ended {
+            use rustix::process::{Pid, Signal, kill_process_group};
+            let _empty = kill_process_group(Pid::from_child(&self.process), Signal::KILL);
+        }
+        has_ended
+    }
+}

@@ -1,0 +1,145 @@
+//! The folder for the clients, its disk, and the memory of this computer. Blocks.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use hearth_text::text;
+use sysinfo::{DiskKind, DiskRefreshKind, Disks, MemoryRefreshKind, RefreshKind, System};
+
+use crate::GIB;
+use crate::choice::Computer;
+
+/// Name of the folder that Hearth makes in one that has other files.
+const OWN_FOLDER: &str = "hearth-clients";
+/// Beginnings of the names of file systems that lose or lock a database.
+const UNFIT: [&str; 12] =
+    ["vfat", "fat", "exfat", "msdos", "nfs", "cifs", "smb", "afp", "webdav", "9p", "fuse.sshfs", "fuse.rclone"];
+/// Beginnings of the names of folders that a cloud service copies.
+const CLOUDS: [&str; 7] =
+    ["onedrive", "dropbox", "google drive", "icloud", "mobile documents", "cloudstorage", "nextcloud"];
+
+/// Place for the clients.
+#[derive(Clone, Debug)]
+pub(crate) struct Volume {
+    pub(crate) computer: Computer,
+    pub(crate) spins: bool,
+    /// Why no database can be there, as a sentence.
+    pub(crate) unfit: Option<String>,
+}
+
+/// Folder that Hearth would create or fill. `wanted`: the owner's choice.
+pub(crate) fn own_folder(wanted: PathBuf) -> PathBuf {
+    if is_unused(&wanted) { wanted } else { wanted.join(OWN_FOLDER) }
+}
+
+/// Whether a folder is empty or missing.
+pub(crate) fn is_unused(folder: &Path) -> bool {
+    folder
+        .read_dir()
+        .map_or_else(|error| error.kind() == io::ErrorKind::NotFound, |mut all| all.next().is_none())
+}
+
+pub(crate) fn free_gib(folder: &Path) -> Option<u64> {
+    fs4::available_space(folder).ok().map(|bytes| bytes / GIB)
+}
+
+/// Measures the disk of a folder, which need not exist.
+pub(crate) fn measure(folder: &Path) -> io::Result<Volume> {
+    let existing = folder.ancestors().find(|folder| folder.exists()).ok_or(io::ErrorKind::NotFound)?;
+    // On Windows, a canonical path has a prefix that mount points lack.
+    let real = if cfg!(windows) { existing.to_owned() } else { existing.canonicalize()? };
+    let disks = Disks::new_with_refreshed_list_specifics(DiskRefreshKind::nothing().with_kind()).ok();
+    let disks = disks.iter().flatten().filter(|disk| real.starts_with(disk.mount_point()));
+    let disk = disks.max_by_key(|disk| disk.mount_point().components().count());
+    let memory = RefreshKind::nothing().with_memory(MemoryRefreshKind::nothing().with_ram());
+    let memory = System::new_with_specifics(memory).map_or(0, |system| system.total_memory());
+    let format = file_system(&real).or_else(|| Some(disk?.file_system().to_string_lossy().into_owned()));
+    Ok(Volume {
+        computer: Computer {
+            // The system keeps a part for itself.
+            memory_gib: memory.div_ceil(GIB),
+            disk_gib: fs4::total_space(existing)? / GIB,
+            free_gib: fs4::available_space(existing)? / GIB,
+        },
+        spins: disk.is_some_and(|disk| disk.kind() == DiskKind::HDD),
+        unfit: unfit(&[folder, &real], &format.unwrap_or_default()),
+    })
+}
+
+/// File system of a folder on Linux, where the list of disks lacks network drives.
+fn file_system(folder: &Path) -> Option<String> {
+    let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
+    let mounts = mounts.lines().filter_map(|line| {
+        let mut fields = line.split(' ').skip(1);
+        Some((fields.next()?.replace("\\040", " "), fields.next()?))
+    });
+    let above = mounts.filter(|(place, _)| folder.starts_with(place));
+    above.max_by_key(|(place, _)| place.len()).map(|(_, format)| format.to_owned())
+}
+
+fn unfit(paths: &[&Path], format: &str) -> Option<String> {
+    let begins =
+        |name: &str, beginnings: &[&str]| beginnings.iter().any(|it| name.to_lowercase().starts_with(it));
+    if begins(format, &UNFIT) {
+        return Some(text!("clients.unfitFormat", format));
+    }
+    if paths.iter().any(|path| path.to_string_lossy().starts_with(r"\\")) {
+        return Some(text!("clients.unfitShare"));
+    }
+    let mut names = paths.iter().flat_map(|path| path.iter()).map(|name| name.to_string_lossy());
+    names.find(|name| begins(name, &CLOUDS)).map(|name| text!("clients.unfitCloud", name))
+}
+
+/// Removes a file or a folder, if there is one. Follows no link.
+pub(crate) fn remove(path: &Path) -> io::Result<()> {
+    match path.symlink_metadata() {
+        Ok(found) if found.is_dir() => fs::remove_dir_all(path),
+        Ok(_) => fs::remove_file(path),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Bytes of all files in a folder. Follows no link.
+pub(crate) fn used_bytes(folder: &Path) -> u64 {
+    let (mut folders, mut bytes) = (vec![folder.to_owned()], 0_u64);
+    while let Some(folder) = folders.pop() {
+        for entry in folder.read_dir().into_iter().flatten().flatten() {
+            match entry.metadata() {
+                Ok(found) if found.is_dir() => folders.push(entry.path()),
+                Ok(found) => bytes = bytes.saturating_add(found.len()),
+                Err(_) => {}
+            }
+        }
+    }
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fat_network_drives_and_cloud_folders_are_unfit() {
+        for (path, format, named) in [
+            ("/home/maya/clients", "ext4", None),
+            ("/media/ssd", "fuseblk", None),
+            ("/media/stick", "exFAT", Some("exFAT")),
+            ("/mnt/nas", "nfs4", Some("nfs4")),
+            (r"\\nas\share", "NTFS", Some("network")),
+            ("/Users/maya/OneDrive - Work/clients", "apfs", Some("OneDrive - Work")),
+        ] {
+            let found = unfit(&[Path::new(path)], format);
+            assert_eq!(found.is_some(), named.is_some(), "{path}");
+            assert!(found.zip(named).is_none_or(|(found, named)| found.contains(named)), "{path}");
+        }
+    }
+
+    #[test]
+    fn folder_with_other_files_gets_one_of_hearth_inside() {
+        let folder = tempfile::tempdir().unwrap();
+        assert_eq!(own_folder(folder.path().into()), folder.path());
+        std::fs::write(folder.path().join("photo.jpg"), "").unwrap();
+        assert_eq!(own_folder(folder.path().into()), folder.path().join(OWN_FOLDER));
+    }
+}

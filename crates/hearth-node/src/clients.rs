@@ -1,0 +1,117 @@
+//! The node as the host of the Ethereum clients that it runs.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hearth_api::absence::RestartChoice;
+use hearth_api::clients::{ClientLayer, ClientsView};
+use hearth_api::cluster::ClusterRequest;
+use hearth_api::settings::ChangeSettingsRequest;
+use hearth_api::view::NodeView;
+use hearth_clients::{ClusterPlace, Host};
+use hearth_monitor::status::{Question, StatusEvent};
+use hearth_obol::absence::AbsenceReason;
+use hearth_p2p::PortMapping;
+use hearth_setup::forming::Order;
+use hearth_status::Publisher;
+use tokio::sync::watch;
+
+use crate::restart::{RestartHandle, disturbs_nothing};
+use crate::updates::{NodeHandles, settings_may_change};
+
+/// The task that updates Hearth withdraws every request with its own reason.
+const REASON: AbsenceReason = AbsenceReason::Restart;
+
+/// Parts of the node that the clients concern.
+pub(crate) struct ClientsHost {
+    pub(crate) node: NodeHandles,
+    pub(crate) publisher: Publisher,
+    pub(crate) held: watch::Sender<Option<u16>>,
+    pub(crate) restart: Option<RestartHandle>,
+    pub(crate) mapped: Mutex<(Vec<u16>, Option<PortMapping>)>,
+}
+
+impl Host for ClientsHost {
+    fn view(&self) -> Arc<NodeView> {
+        self.publisher.current()
+    }
+
+    fn show(&self, clients: Option<ClientsView>) {
+        self.node.events.send(StatusEvent::Clients(clients.map(Box::new)));
+    }
+
+    fn hold(&self, port: Option<u16>) {
+        self.held.send_replace(port);
+    }
+
+    fn open_ports(&self, ports: &[u16]) {
+        let mut mapped = self.mapped.lock().unwrap_or_else(PoisonError::into_inner);
+        if mapped.0 != ports {
+            let is_wanted = !ports.is_empty() && self.node.settings.in_effect().map_ports;
+            *mapped = (ports.to_vec(), is_wanted.then(|| PortMapping::of_other_program(ports)));
+        }
+    }
+
+    async fn place(&self) -> ClusterPlace {
+        let view = self.view();
+        let Some(cluster) = view.clusters.first() else {
+            let lobby = self.node.forming.order(Order::Show(None)).await.ok().and_then(|reply| reply.forming);
+            let place = lobby.map(|it| ClusterPlace {
+                network: Some(it.plan.network),
+                seat: Some(it.me),
+                fee_recipient: None,
+            });
+            return place.unwrap_or_default();
+        };
+        let request = ClusterRequest { cluster: Some(cluster.id) };
+        let facts = self.node.questions.request(|reply| Question::Cluster(request, reply)).await.ok().flatten();
+        ClusterPlace {
+            seat: cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number),
+            fee_recipient: facts
+                .as_ref()
+                .and_then(|facts| Some(facts.validators.first()?.fee_recipient.clone())),
+            network: view.network.as_ref().map(|network| network.name.clone()).or_else(|| facts?.network),
+        }
+    }
+
+    async fn set_address(&self, layer: ClientLayer, url: &str, is_used: bool) -> bool {
+        let Ok(stored) = self.node.settings.show().await.map(|reply| reply.settings) else { return false };
+        let is_it = |other: &String| other.trim_end_matches('/') == url;
+        let mut request = ChangeSettingsRequest::default();
+        match layer {
+            ClientLayer::Consensus if stored.beacon_nodes.iter().any(is_it) != is_used => {
+                let others = stored.beacon_nodes.into_iter().filter(|other| !is_it(other));
+                request.beacon_nodes = Some(others.chain(is_used.then(|| url.to_owned())).collect());
+            }
+            // The owner's own one stays.
+            ClientLayer::Execution if is_used && stored.execution_client.is_none() => {
+                request.execution_client = Some(url.into())
+            }
+            ClientLayer::Execution if !is_used && stored.execution_client.as_ref().is_some_and(is_it) => {
+                request.execution_client = Some(String::new());
+            }
+            _ => return true,
+        }
+        if settings_may_change(&self.view()).is_err() {
+            return false;
+        }
+        let Ok(reply) = self.node.settings.change(request).await else { return false };
+        let is_new_beacon_node = reply.restart_needed && is_used && layer == ClientLayer::Consensus;
+        if let Some(restart) = self.restart.as_ref().filter(|_| is_new_beacon_node) {
+            let _stopping = restart.choose(RestartChoice::WhenSafe).await;
+        }
+        true
+    }
+
+    async fn may_restart(&self) -> bool {
+        let view = self.view();
+        if disturbs_nothing(&view, &self.node.forming).await {
+            return self.node.absences.may_restart(REASON).await;
+        }
+        self.is_back().await;
+        false
+    }
+
+    async fn is_back(&self) {
+        self.node.absences.cancel(REASON).await;
+    }
+}

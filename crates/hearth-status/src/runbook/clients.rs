@@ -1,0 +1,37 @@
+//! Steps against problems of the Ethereum clients that Hearth runs.
+
+use hearth_api::clients::ClientsTopic;
+use hearth_api::runbook::RunbookStep;
+use hearth_text::text;
+
+use super::{run, step};
+
+pub(super) fn steps(topic: ClientsTopic) -> Vec<RunbookStep> {
+    let with = |say, command: &str| step(say, None, run(format!("hearth clients {command}")));
+    let mut steps = match topic {
+        ClientsTopic::Program => vec![
+            with(text!("runbook.clients.readLog"), "logs"),
+            with(text!("runbook.clients.update"), "update"),
+            with(text!("runbook.clients.resync"), "resync --help"),
+            with(text!("runbook.clients.switch"), "switch --help"),
+        ],
+        ClientsTopic::Disk => vec![
+            step(text!("runbook.clients.freeSpace"), None, None),
+            with(text!("runbook.clients.shrink"), "resync execution"),
+            with(text!("runbook.clients.smaller"), "switch --help"),
+            with(text!("runbook.clients.otherDisk"), "remove"),
+        ],
+        ClientsTopic::Checkpoint => vec![
+            step(text!("runbook.clients.askOthers"), None, None),
+            with(text!("runbook.clients.otherProvider"), "resync consensus"),
+        ],
+        ClientsTopic::Version => {
+            vec![
+                with(text!("runbook.clients.update"), "update"),
+                with(text!("runbook.clients.switch"), "switch --help"),
+            ]
+        }
+    };
+    steps.push(step(text!("runbook.clients.over"), None, run("hearth clients")));
+    steps
+}
