@@ -116,6 +116,44 @@ fn clients_survive_the_node_and_stop_cleanly_unless_they_are_killed() {
     });
 }
 
+#[test]
+fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_complete_programs() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        world.start(&[]).await;
+        let (record, programs) = (world.home(0).join("clients.json"), world.clients(0).join("programs"));
+        let downloads = world.clients(0).join("downloads");
+        let state = || (std::fs::read(&record).unwrap(), names_in(&programs), names_in(&downloads));
+        world.install(0);
+        for version in ["1.0.0", "1.1.0"] {
+            let ordered = || {
+                let stored: serde_json::Value =
+                    serde_json::from_slice(&std::fs::read(&record).unwrap()).unwrap();
+                stored["launches"]["execution"]["program"].as_str().map(std::path::PathBuf::from)
+            };
+            while !ordered().is_some_and(|program| program.to_string_lossy().contains(version)) {
+                world.nodes.pop().unwrap().kill();
+                assert!(ordered().is_none_or(|program| std::fs::read(program).unwrap() == stand_in()));
+                for folder in names_in(&programs).into_iter().map(|name| programs.join(name)) {
+                    assert_eq!(std::fs::read(folder.join(&names_in(&folder)[0])).unwrap(), stand_in());
+                }
+                let before = state();
+                world.start(&[]).await;
+                until("the next step", || state() != before).await;
+            }
+            clients_are(&mut world.window(0).await, "running clients", geth_is(version)).await;
+            if version == "1.0.0" {
+                release(&mut world, false);
+                world.succeeds(0, "clients update --now --yes");
+            }
+        }
+        assert_eq!(
+            names_in(&world.clients(0).join("data")).iter().filter(|name| name.starts_with("geth")).count(),
+            1
+        );
+    });
+}
+
 // Shows: signed-clients
 #[test]
 fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothing() {

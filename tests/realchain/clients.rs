@@ -162,7 +162,8 @@ async fn clients_from_empty_folders_to_an_update() {
         &told,
     );
     let told = life.ask(0, "clients stop --yes") + &life.ask(0, "clients start");
-    all_are(&mut life, "they follow the chain again after a stop", 1, |view| view.stage == ClientsStage::Ready)
+    // With a single peer, Prysm takes about 100 s for that.
+    all_are(&mut life, "they follow the chain again after a stop", 3, |view| view.stage == ClientsStage::Ready)
         .await;
     let log = life.ask(0, "clients logs execution -n 2000");
     life.row(

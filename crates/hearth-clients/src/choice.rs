@@ -54,6 +54,10 @@ impl<'a> Situation<'a> {
         RESERVE_GIB + pair.0.into_iter().map(space).sum::<u64>()
     }
 
+    pub(crate) fn fits(&self, pair: Pair<'_>) -> bool {
+        self.needed_gib(pair) <= self.computer.free_gib && pair.memory_gib() <= self.computer.memory_gib
+    }
+
     /// Best pair with the `wanted` clients. `others`: the clients of the other operators, one name for each use.
     /// `unknown`: operators with a lower number whose clients are not known. They are expected to choose in the same
     /// way, so that operators who choose at the same time get different clients.
@@ -105,8 +109,7 @@ mod tests {
         let situation =
             Situation { recipes: &recipes, network: catalogue.network("mainnet").unwrap(), computer };
         let pair = situation.choose(&[], others, unknown).unwrap();
-        let fits = situation.needed_gib(pair) <= computer.free_gib && pair.memory_gib() <= computer.memory_gib;
-        (pair.0.map(|recipe| recipe.name.clone()), fits)
+        (pair.0.map(|recipe| recipe.name.clone()), situation.fits(pair))
     }
 
     #[test]

@@ -7,14 +7,13 @@
 mod confine;
 
 use std::io::{self, BufRead};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::Arc;
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use hearth_files::write::{create, create_folder};
-use signal_hook::consts::{SIGINT, SIGTERM};
 
+use crate::interrupt::{begin_process, interrupt};
 use crate::orders::Launch;
 
 /// Folders in the home of a client: for its database, and for temporary files.
@@ -28,15 +27,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Variables that a client inherits on Unix. Others may have secrets.
 const INHERITED: [&str; 6] = ["PATH", "LANG", "TZ", "HTTPS_PROXY", "https_proxy", "NO_PROXY"];
 
-/// Flag that Ctrl-C and SIGTERM set, instead of ending this process.
-pub(crate) fn stop_flag() -> io::Result<Arc<AtomicBool>> {
-    let flag = Arc::<AtomicBool>::default();
-    for signal in [SIGINT, SIGTERM] {
-        signal_hook::flag::register(signal, Arc::clone(&flag))?;
-    }
-    Ok(flag)
-}
-
 /// Whether this system can keep a client from Hearth's folders.
 pub(crate) fn can_confine() -> bool {
     #[cfg(target_os = "linux")]
@@ -49,7 +39,7 @@ pub(crate) fn can_confine() -> bool {
 ///
 /// Errors: it does not start, or it ends by itself.
 pub fn keep() -> io::Result<()> {
-    let (stop, mut line) = (stop_flag()?, String::new());
+    let (stop, mut line) = (begin_process()?, String::new());
     io::stdin().lock().read_line(&mut line)?;
     let launch: Launch = serde_json::from_str(&line)?;
     // A killed client leaves temporary files.
@@ -61,23 +51,22 @@ pub fn keep() -> io::Result<()> {
     }
     #[cfg(target_os = "linux")]
     confine::confine(&launch)?;
-    let ended = Arc::clone(&stop);
     let main = std::thread::current();
     std::thread::spawn(move || {
         let _ended = io::copy(&mut io::stdin().lock(), &mut io::sink());
-        ended.store(true, Ordering::Relaxed);
+        stop.store(true, Ordering::Relaxed);
         main.unpark();
     });
     let failed = |status| Err(io::Error::other(format!("{} has ended: {status}", launch.program.display())));
     let prepared = launch.home.join(PREPARED);
     if !launch.prepare.is_empty() && !prepared.exists() {
-        match run(&launch, &launch.prepare, &stop)? {
+        match run(&launch, &launch.prepare, stop)? {
             Some(status) if status.success() => create(&prepared, b"", 0o600)?,
             Some(status) => return failed(status),
             None => return Ok(()),
         }
     }
-    run(&launch, &launch.arguments, &stop)?.map_or(Ok(()), failed)
+    run(&launch, &launch.arguments, stop)?.map_or(Ok(()), failed)
 }
 
 /// Runs the program until it ends. `None`: it was stopped.
@@ -105,19 +94,4 @@ fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<O
         }
         std::thread::park_timeout(POLL_INTERVAL);
     }
-}
-
-#[cfg(unix)]
-fn interrupt(client: &Child) {
-    use rustix::process::{Pid, Signal, kill_process};
-    let _has_ended = kill_process(Pid::from_child(client), Signal::INT);
-}
-
-/// Sends Ctrl-C to the console of this process, which only the client shares.
-#[cfg(windows)]
-#[allow(unsafe_code, reason = "the system has no other way to ask")]
-fn interrupt(_: &Child) {
-    use windows_sys::Win32::System::Console::{CTRL_C_EVENT, GenerateConsoleCtrlEvent};
-    // SAFETY: the call takes two numbers.
-    unsafe { GenerateConsoleCtrlEvent(CTRL_C_EVENT, 0) };
 }

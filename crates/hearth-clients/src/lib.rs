@@ -18,7 +18,7 @@
 //! probe       questions to clients and providers
 //! manager     task of the node, which does all of this
 //! orders      the two files between node and supervisor
-//! supervisor  process that outlives the node; keeper, restarts and log are its parts
+//! supervisor  process that outlives the node; keeper, interrupt, restarts and log are its parts
 //! ```
 //!
 //! Invariants:
@@ -32,6 +32,7 @@ mod catalogue;
 mod checkpoint;
 mod choice;
 mod download;
+mod interrupt;
 mod keeper;
 mod log;
 mod manager;

@@ -122,6 +122,7 @@ pub(crate) fn plan(
     if let Some(of_cluster) = node.network.as_ref().filter(|name| !name.eq_ignore_ascii_case(&network.name)) {
         doubts.push(text!("clients.otherNetwork", name = of_cluster));
     }
+    let fits = situation.fits(pair);
     let short_history = volume.computer.has_short_history();
     let downloads =
         packages.iter().flatten().flat_map(Package::programs).filter_map(|program| program.download());
@@ -139,7 +140,11 @@ pub(crate) fn plan(
         network: network.name.clone(),
         networks,
         clients: ClientLayer::ALL.into_iter().zip(pair.0).zip(&packages).map(client).collect(),
-        reason: reason(pair, wanted.len(), &others, seat),
+        reason: if fits || wanted.len() == pair.0.len() {
+            reason(pair, wanted.len(), &others, seat)
+        } else {
+            text!("clients.reason.smallest")
+        },
         folder: folder.display().to_string(),
         needed_gib: situation.needed_gib(pair),
         free_gib: volume.computer.free_gib,

@@ -11,7 +11,8 @@ use std::time::{Duration, Instant, SystemTime};
 use hearth_api::clients::ClientLayer;
 use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
 
-use crate::keeper::{STOP_TIME, stop_flag};
+use crate::interrupt::begin_process;
+use crate::keeper::STOP_TIME;
 use crate::log::Log;
 use crate::orders::{Launch, Orders, Report, lock_file};
 use crate::volume::free_gib;
@@ -36,7 +37,7 @@ pub enum Lifetime {
 ///
 /// Errors: the folder cannot be locked.
 pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::Result<()> {
-    let (stop, lock) = (stop_flag()?, lock_file(data_folder)?);
+    let (stop, lock) = (begin_process()?, lock_file(data_folder)?);
     loop {
         match lock.try_lock() {
             Ok(()) => break,

@@ -166,7 +166,9 @@ impl<H: Host> Manager<H> {
         let is_broken =
             self.run.report.iter().flat_map(|it| it.clients.values()).any(|it| it.keeps_exiting(now_ms));
         let must = is_broken || due.iter().any(|layer| is_for_fork(setup, *layer, FORK_FORCED_MS, now_ms));
-        if due.is_empty() || !(must || others_suffice(&self.host.view())) {
+        // One absence serves both clients, so it waits for the second download.
+        let may = self.run.files.is_idle() && others_suffice(&self.host.view());
+        if due.is_empty() || !(must || may) {
             return self.end_absence().await;
         }
         self.run.updating.is_asking = true;

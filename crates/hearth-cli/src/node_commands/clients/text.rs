@@ -29,7 +29,7 @@ pub(super) fn offer(offer: &ClientsOffer) -> String {
         ));
     }
     lines.push(row("folder", &offer.folder));
-    lines.push(row("space", format!("{} GiB of {} GiB that are free", offer.needed_gib, offer.free_gib)));
+    lines.push(row("space", format!("{} GiB needed, {} GiB free", offer.needed_gib, offer.free_gib)));
     lines.extend(
         (offer.download_mib > 0).then(|| row("programs", format!("{} MiB to download", offer.download_mib))),
     );

@@ -1,0 +1,48 @@
+//! Ctrl-C, as the supervisor and the keepers receive and send it.
+
+use std::io;
+use std::process::Child;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, LazyLock};
+
+static STOP: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+
+/// Names this process, and returns a flag that Ctrl-C and SIGTERM set instead of ending it.
+#[cfg(unix)]
+pub(crate) fn begin_process() -> io::Result<&'static AtomicBool> {
+    // Lists of processes would show the name of the link by which it was started.
+    #[cfg(target_os = "linux")]
+    let _named = rustix::thread::set_name(c"hearth-clients");
+    for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
+        signal_hook::flag::register(signal, Arc::clone(&STOP))?;
+    }
+    Ok(&STOP)
+}
+
+#[cfg(unix)]
+pub(crate) fn interrupt(client: &Child) {
+    use rustix::process::{Pid, Signal, kill_process};
+    let _has_ended = kill_process(Pid::from_child(client), Signal::INT);
+}
+
+/// Returns a flag that Ctrl-C sets instead of ending this process. The handlers of `signal-hook` crash in Wine.
+#[cfg(windows)]
+#[allow(unsafe_code, reason = "the system has no other way to ask")]
+pub(crate) fn begin_process() -> io::Result<&'static AtomicBool> {
+    extern "system" fn handle(_event: u32) -> i32 {
+        STOP.store(true, std::sync::atomic::Ordering::Relaxed);
+        1
+    }
+    // SAFETY: the function lives as long as the process, and any thread may call it.
+    let is_set = unsafe { windows_sys::Win32::System::Console::SetConsoleCtrlHandler(Some(handle), 1) } != 0;
+    if is_set { Ok(&STOP) } else { Err(io::Error::last_os_error()) }
+}
+
+/// Sends Ctrl-C to the console of this process, which only the client shares.
+#[cfg(windows)]
+#[allow(unsafe_code, reason = "the system has no other way to ask")]
+pub(crate) fn interrupt(_: &Child) {
+    use windows_sys::Win32::System::Console::{CTRL_C_EVENT, GenerateConsoleCtrlEvent};
+    // SAFETY: the call takes two numbers.
+    unsafe { GenerateConsoleCtrlEvent(CTRL_C_EVENT, 0) };
+}
