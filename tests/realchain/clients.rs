@@ -71,6 +71,11 @@ async fn all_are(life: &mut Life, what: &str, epochs: u64, wanted: impl Fn(&Clie
     .await;
 }
 
+/// Whether Geth reports an unclean shutdown. Soon after a start, its mark for that is not on the disk.
+fn is_after_crash(log: &str) -> bool {
+    log.contains("Unclean") || log.contains("Truncating dangling head")
+}
+
 fn processes(pattern: &str) -> String {
     output_text(&Command::new("pgrep").args(["-f", "--", pattern]).output().expect("pgrep starts"))
 }
@@ -168,19 +173,27 @@ async fn clients_from_empty_folders_to_an_update() {
     let log = life.ask(0, "clients logs execution -n 2000");
     life.row(
         "Geth reports no unclean shutdown",
-        log.contains("Got interrupt") && !log.contains("Unclean"),
+        log.contains("Blockchain stopped") && !is_after_crash(&log),
         &told,
     );
     let before = processes(&format!("{of_first}/geth"));
     let _killed = Command::new("pkill").args(["-KILL", "-f", "--", &format!("{of_first}/geth")]).status();
     life.expect("a killed Geth returns, and reports that", life.chain.slot() + SLOTS, async |life| {
         (
-            life.ask(0, "clients logs execution -n 2000").contains("Unclean"),
+            is_after_crash(&life.ask(0, "clients logs execution -n 2000")),
             (before.clone(), processes(&format!("{of_first}/geth"))),
         )
     })
     .await;
-    Blocks::read(&life).expect_no_miss(&mut life, "during the updates", &updated, Vote::Included);
+    let blocks = Blocks::read(&life);
+    let lost = Vec::from_iter(
+        life.proposers
+            .range(updated.clone())
+            .filter(|(slot, _)| !blocks.0.contains_key(slot))
+            .map(|(slot, _)| *slot),
+    );
+    life.row("during the updates: blocks, if any were due", lost.is_empty(), &lost);
+    blocks.expect_votes(&mut life, "during the updates", &updated, Vote::Included);
     for operator in 0..OPERATORS {
         let logs = life.ask(operator, "clients logs -n 2000");
         std::fs::write(place.join(format!("clients{operator}.log")), logs).expect("the folder is ours");

@@ -76,6 +76,11 @@ impl Blocks {
             lost.is_empty() && !due.is_empty(),
             &format_args!("{} due, lost {lost:?}", due.len()),
         );
+        self.expect_votes(life, situation, slots, vote);
+    }
+
+    /// Adds the row for attestations.
+    pub(crate) fn expect_votes(&self, life: &mut Life, situation: &str, slots: &Range<u64>, vote: Vote) {
         let head = |slot: u64| Some(&self.0.range(slot + 1..).next()?.1["parent_root"]);
         let votes = life.attesters.range((slots.start, 0)..(slots.end, 0));
         let wrong = votes.clone().filter(|((slot, _), position)| match (vote, self.vote(*slot, **position)) {
