@@ -1,4 +1,4 @@
-//! Replaces clients: by a new version in turn with the other operators, or at the wish of the owner.
+//! Replaces clients: by a new version in turn with the other operators, or when the owner asks.
 
 use std::collections::BTreeMap;
 
