@@ -255,10 +255,10 @@ impl PreviousCluster {
     }
 }
 
-/// Steps from a file. Missing ones arrive from the other operators.
-pub(crate) fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<SignedSwitch> {
-    let mut switch = cluster.switch()?;
-    let stored = std::fs::read(file).unwrap_or_default();
+/// Steps from the folder of the new cluster. Missing ones arrive from the other operators.
+pub(crate) fn stored_switch(cluster: &PreviousCluster, folder: &Path) -> Option<SignedSwitch> {
+    let (mut switch, file) = (cluster.switch()?, folder.join(SWITCH_STEPS));
+    let stored = std::fs::read(&file).unwrap_or_default();
     if let Err(error) = switch.receive(&stored, Epoch::FAR_FUTURE) {
         tracing::warn!(path = %file.display(), %error, "steps of the switch unreadable, asking the other operators");
     }
@@ -267,11 +267,10 @@ pub(crate) fn stored_switch(cluster: &PreviousCluster, file: &Path) -> Option<Si
 
 /// Number of each old operator in the new cluster, in order. `None`: the operator leaves.
 pub fn new_numbers(plan: &ChangePlan) -> Vec<Option<u8>> {
-    let members = plan.participants().iter().filter(|participant| participant.role != Role::Leaves);
-    let numbered: Vec<(u8, NodePublicKey)> = (1..).zip(members.map(|member| member.key)).collect();
-    let number_of = |key: &NodePublicKey| numbered.iter().find(|(_, known)| known == key);
-    let old = plan.lock().operators().iter();
-    old.map(|operator| number_of(&operator.key).map(|(number, _)| *number)).collect()
+    let members = || plan.participants().iter().filter(|participant| participant.role != Role::Leaves);
+    let number_of =
+        |key| (1..).zip(members()).find_map(|(number, member)| (member.key == key).then_some(number));
+    plan.lock().operators().iter().map(|operator| number_of(operator.key)).collect()
 }
 
 /// Marks a changed cluster whose files all operators have. [`PreviousCluster::write`] replaces the mark.
@@ -309,7 +308,7 @@ impl StoredChange {
         // In this order, a change that is set aside meanwhile is not missed.
         let (has_lock, is_set_aside) = (folder.join(LOCK).exists(), folder.join(REPLACED_LOCK).exists());
         let previous = PreviousCluster::read(&folder).filter(|_| has_lock || is_set_aside).filter(is_wanted)?;
-        let switch = stored_switch(&previous, &folder.join(SWITCH_STEPS))?;
+        let switch = stored_switch(&previous, &folder)?;
         Some(Self { folder, previous, switch, is_set_aside })
     }
 }
@@ -366,12 +365,8 @@ pub fn left_clusters(home: &Path) -> Vec<PathBuf> {
 
 /// Replaced clusters of a node, with their folders.
 pub(crate) fn replaced_clusters(home: &Path) -> Vec<(PathBuf, Replacement)> {
-    let read = |folder: PathBuf| {
-        let replacement = Replacement::in_folder(&folder)?;
-        Some((folder, replacement))
-    };
     let all = std::iter::once(home.to_owned()).chain(folders_in(&home.join(CLUSTERS)));
-    all.filter_map(read).collect()
+    all.filter_map(|folder| Replacement::in_folder(&folder).map(|replacement| (folder, replacement))).collect()
 }
 
 /// Moves all changed clusters whose old key shares have stopped to the clusters of the node. Call this while no

@@ -5,7 +5,6 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_files::state::SWITCH_STEPS;
 use hearth_home::folder::home_of;
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_types::LockHash;
@@ -20,8 +19,8 @@ const MOST_GENERATIONS: usize = 16;
 pub struct OldGeneration {
     /// Cluster of these key shares.
     pub cluster: PreviousCluster,
-    /// File with the signed steps of its replacement.
-    pub steps: PathBuf,
+    /// Folder of the next generation, with the description of this one and the signed steps of its replacement.
+    pub successor: PathBuf,
     /// Folder in which this operator had its key shares. `None`: it had none, or the folder was moved.
     pub own: Option<(PathBuf, Replacement)>,
 }
@@ -30,20 +29,17 @@ impl OldGeneration {
     /// Earlier generations of the cluster in this folder, newest first.
     pub fn all(folder: &Path) -> Vec<Self> {
         let replaced = replaced_clusters(home_of(folder));
-        let mut all = Vec::new();
-        let mut current = Some(folder.to_owned());
-        while let Some(folder) = current.take().filter(|_| all.len() < MOST_GENERATIONS) {
-            let Some(cluster) = PreviousCluster::read(&folder) else { break };
+        let read = |folder: &Path| {
+            let cluster = PreviousCluster::read(folder)?;
             let own = replaced.iter().find(|(_, replacement)| replacement.by == cluster.next).cloned();
-            current = own.as_ref().map(|(own, _)| own.clone());
-            all.push(Self { cluster, steps: folder.join(SWITCH_STEPS), own });
-        }
-        all
+            Some(Self { cluster, successor: folder.to_owned(), own })
+        };
+        std::iter::successors(read(folder), |old| read(&old.own.as_ref()?.0)).take(MOST_GENERATIONS).collect()
     }
 
     /// The stored steps of its replacement. `None`: the description is damaged.
     pub fn switch(&self) -> Option<SignedSwitch> {
-        stored_switch(&self.cluster, &self.steps)
+        stored_switch(&self.cluster, &self.successor)
     }
 
     /// Whether this operator has destroyed its key shares.
@@ -66,6 +62,7 @@ pub fn is_being_replaced(folder: &Path, lock: LockHash) -> bool {
 #[cfg(test)]
 mod tests {
     use hearth_crypto::k1::NodeKey;
+    use hearth_files::state::SWITCH_STEPS;
     use hearth_home::Installation;
     use hearth_home::folder::CLUSTERS;
     use hearth_obol::change::SwitchStep;

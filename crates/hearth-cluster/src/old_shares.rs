@@ -10,6 +10,7 @@ use hearth_api::keys::DestroyOldSharesReply;
 use hearth_files::state::{BACKUP_PLACES, PREVIOUS, StateFile};
 use hearth_files::write::sync_folder;
 use hearth_home::Installation;
+use hearth_home::draft::Unwritable;
 use hearth_home::folder::{CHANGES, LOCK, folders_in, home_of};
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_text::text;
@@ -62,13 +63,8 @@ pub enum DestroyError {
     #[error("{}", text!("destroyError.inUse", path = .0.display()))]
     InUse(PathBuf),
     /// A file cannot be deleted.
-    #[error("{}", text!("destroyError.file", path = path.display(), source))]
-    File {
-        /// The file or folder.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
+    #[error("{}", text!("destroyError.file", path = .0.path.display(), source = .0.source))]
+    File(#[from] Unwritable),
 }
 
 /// Remembers a backup. If this fails, the owner must delete it without this program.
@@ -99,25 +95,21 @@ pub fn destroy_key_shares(
     let Some(replacement) = Replacement::in_folder(folder) else {
         return Err(DestroyError::InUse(folder.to_owned()));
     };
-    let failed = |path: &Path| {
-        let path = path.to_owned();
-        move |source| DestroyError::File { path, source }
-    };
-    let entries = fs::read_dir(folder).map_err(failed(folder))?.flatten();
+    let entries = fs::read_dir(folder).map_err(Unwritable::at(folder))?.flatten();
     let has_key_shares = |name: &str| name == FOLDER_NAME || name.starts_with(FAILED_CEREMONY);
     for entry in entries.filter(|entry| has_key_shares(&entry.file_name().to_string_lossy())) {
-        wipe(&entry.path()).map_err(failed(&entry.path()))?;
+        wipe(&entry.path()).map_err(Unwritable::at(&entry.path()))?;
     }
     let file = StateFile::<Vec<KnownBackup>>::new(folder, BACKUP_PLACES);
-    let places = file.read_or_default().map_err(failed(file.path()))?;
+    let places = file.read_or_default().map_err(Unwritable::at(file.path()))?;
     for KnownBackup { path: backup, .. } in places.into_iter().filter(KnownBackup::exists) {
         let list = if wipe(&backup).is_ok() { &mut reply.backups } else { &mut reply.left };
         list.push(backup.display().to_string());
     }
-    sync_folder(folder).map_err(failed(folder))?;
+    sync_folder(folder).map_err(Unwritable::at(folder))?;
     // Last, so that an interrupted call can be repeated.
     let replacement = Replacement { destroyed: true, ..replacement };
-    replacement.store(folder, installation).map_err(failed(folder))
+    Ok(replacement.store(folder, installation).map_err(Unwritable::at(folder))?)
 }
 
 /// Makes room for another change of the cluster with this lock. No ceremony of this node may run.
@@ -154,15 +146,13 @@ pub fn destroy_unused_changes(cluster: &Path) -> io::Result<()> {
         let is_own = PreviousCluster::read(cluster).as_ref() == Some(other);
         (is_own && !other.was_member) || replaced.iter().any(|(_, replacement)| replacement.by == other.next)
     };
-    let is_unused = |folder: &Path| {
-        PreviousCluster::read(folder).is_some_and(|unused| {
-            started
-                .iter()
-                .any(|other| other.lock == unused.lock && other.next != unused.next && is_followed(other))
-        })
+    let is_unused = |unused: PreviousCluster| {
+        started.iter().any(|other| other.lock == unused.lock && other.next != unused.next && is_followed(other))
     };
-    for folder in folders_in(&home.join(CHANGES)).iter().filter(|folder| is_unused(folder)) {
-        destroy_change(folder)?;
+    for folder in folders_in(&home.join(CHANGES)) {
+        if PreviousCluster::read(&folder).is_some_and(is_unused) {
+            destroy_change(&folder)?;
+        }
     }
     Ok(())
 }

@@ -151,7 +151,7 @@ impl Driver {
             if now.saturating_add(self.spec.slot_ms()) < before {
                 tracing::warn!("clock was set back, continuing from current slot");
                 alarms.forget_slot_starts();
-                self.consensus.forget_votes(self.spec.slot_at(now));
+                self.consensus.guard.start_in(self.spec.slot_at(now));
                 let again = self.workflow.start(now);
                 self.perform(again, &mut alarms, &mut inputs, tasks)?;
             }
@@ -439,7 +439,7 @@ impl Driver {
             Event::Message { from, .. } | Event::Request { from, .. } if self.network.is_ignored(from) => {}
             Event::Message { from, protocol: CONSENSUS_PROTOCOL, bytes } => {
                 let gate = DutyGater::new(&self.spec, clock::now());
-                match self.consensus.codec().decode(&bytes, &gate) {
+                match self.consensus.codec.decode(&bytes, &gate) {
                     Ok(message) => return self.route(from, message, tasks),
                     Err(rejection) if rejection.is_innocent() => {
                         tracing::debug!(peer = %from, reason = %rejection, "ignored consensus message");
@@ -544,7 +544,7 @@ impl Driver {
         tasks: &TaskTracker,
     ) -> Option<Input> {
         let me = self.local.me();
-        if via != me && self.consensus.guard().shows_duplicate_key(me, &message) {
+        if via != me && self.consensus.guard.shows_duplicate_key(me, &message) {
             let (protocols, node) = self.peer_protocols(tasks);
             protocols.peer_info.report_unknown_signature(&node);
         }

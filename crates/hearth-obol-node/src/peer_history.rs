@@ -12,12 +12,11 @@ use hearth_obol::wire::signing_history::{
     RecalledMessage, SigningHistoryQuery, SigningHistoryReply, encode_decision, encode_peer_signatures,
     read_decision, read_peer_signatures,
 };
-use hearth_signer_process::{HexBytes, PeerHistory, ReadPeerHistory, read_peer_history};
+use hearth_signer_process::{Decision, HexBytes, PeerHistory, ReadPeerHistory, read_peer_history};
 use hearth_slashing::{
-    Agreements, DecisionRecord, SLOTS_KEPT, SignedAttestation, SignedBlock, SigningHistory, SlashingDb,
-    StorageError,
+    Agreements, SLOTS_KEPT, SignedAttestation, SignedBlock, SigningHistory, SlashingDb, StorageError,
 };
-use hearth_types::{ChainSpec, Duty, Epoch, ShareIndex, Slot, ValidatorPubkey};
+use hearth_types::{ChainSpec, Duty, Epoch, ShareIndex, Slot};
 
 /// Most proofs of one kind that are read in a reply: as many attestations and blocks as a peer stores.
 const MOST_PROOFS: usize = 2 * SLOTS_KEPT as usize;
@@ -49,9 +48,9 @@ pub struct VerifiedReply {
 }
 
 /// Proof of the cluster's decision, stored with the resulting signature.
-pub fn agreed(request: &SignRequest) -> Option<DecisionRecord> {
+pub(crate) fn agreed(request: &SignRequest) -> Option<Decision> {
     let certificate = request.agreed.as_ref()?;
-    Some(DecisionRecord { duty: certificate.duty, proof: encode_decision(certificate) })
+    Some(Decision { duty: certificate.duty, proof: HexBytes(encode_decision(certificate)) })
 }
 
 /// Proofs of the peers' signatures to store: one for each duty and key share.
@@ -110,54 +109,32 @@ pub fn answer(
 pub fn read_answer(bytes: &[u8], witnesses: HistoryVerifier<'_>) -> Option<VerifiedReply> {
     let HistoryVerifier { spec, cluster, codec } = witnesses;
     let memory = SigningHistoryReply::read(bytes)?;
-    let (watching, certain) = (Epoch::new(memory.watching), memory.certain);
-    let mut told = VerifiedReply { watching, certain, ..VerifiedReply::default() };
-    let mut signed = Histories::default();
-    for proof in distinct(&memory.seen) {
-        match read_peer_signatures(proof, (spec, cluster, cluster.me.share())) {
-            Ok(recollections) => recollections.into_iter().for_each(|(key, one)| signed.add(key, one)),
-            Err(_) => told.worthless += 1,
-        }
-    }
-    for proof in distinct(&memory.agreed) {
-        match read_decision(proof, (spec, cluster, codec)) {
-            Ok(recollections) => {
-                for (validator, one) in recollections {
-                    match one {
-                        RecalledMessage::Vote(vote) => told.agreed.votes.push((validator, vote)),
-                        RecalledMessage::Block(slot, _) => told.agreed.blocks.push((validator, slot)),
-                    }
-                }
-            }
-            Err(_) => told.worthless += 1,
-        }
-    }
-    told.signed = signed.into_list();
-    Some(told)
-}
-
-/// At most [`MOST_PROOFS`] proofs, without duplicates.
-fn distinct(proofs: &[Vec<u8>]) -> BTreeSet<&Vec<u8>> {
-    proofs.iter().take(MOST_PROOFS).collect()
-}
-
-/// Builder of several validators' histories.
-#[derive(Default)]
-struct Histories(BTreeMap<ValidatorPubkey, SigningHistory>);
-
-impl Histories {
-    fn add(&mut self, pubkey: ValidatorPubkey, recollection: RecalledMessage) {
+    let mut worthless = 0;
+    let mut valid = |read: Result<Vec<_>, _>| read.inspect_err(|_| worthless += 1).unwrap_or_default();
+    let (mut signed, mut agreed) = (BTreeMap::new(), Agreements::default());
+    let own = (spec, cluster, cluster.me.share());
+    for (pubkey, message) in distinct(&memory.seen).flat_map(|proof| valid(read_peer_signatures(proof, own))) {
         let new = || SigningHistory { pubkey, signed_blocks: Vec::new(), signed_attestations: Vec::new() };
-        let history = self.0.entry(pubkey).or_insert_with(new);
-        match recollection {
+        let history = signed.entry(pubkey).or_insert_with(new);
+        match message {
             RecalledMessage::Vote(vote) => history.signed_attestations.push(SignedAttestation::from(vote)),
             RecalledMessage::Block(slot, signing_root) => {
                 history.signed_blocks.push(SignedBlock { slot, signing_root });
             }
         }
     }
-
-    fn into_list(self) -> Vec<SigningHistory> {
-        self.0.into_values().collect()
+    let decisions = distinct(&memory.agreed).map(|proof| read_decision(proof, (spec, cluster, codec)));
+    for (validator, message) in decisions.flat_map(valid) {
+        match message {
+            RecalledMessage::Vote(vote) => agreed.votes.push((validator, vote)),
+            RecalledMessage::Block(slot, _) => agreed.blocks.push((validator, slot)),
+        }
     }
+    let (watching, certain) = (Epoch::new(memory.watching), memory.certain);
+    Some(VerifiedReply { watching, certain, signed: signed.into_values().collect(), agreed, worthless })
+}
+
+/// At most [`MOST_PROOFS`] proofs, without duplicates.
+fn distinct(proofs: &[Vec<u8>]) -> impl Iterator<Item = &Vec<u8>> {
+    proofs.iter().take(MOST_PROOFS).collect::<BTreeSet<_>>().into_iter()
 }

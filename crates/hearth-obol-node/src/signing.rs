@@ -15,9 +15,8 @@ use hearth_home::Installation;
 use hearth_runtime::{DriverError, join_within};
 use hearth_signer::{NonSlashableMessage, Signer};
 use hearth_signer_process::{
-    Check, Confinement, Decision, DutyMessages, EndEpoch, EpochEnd, HexBytes, HistoryAtStart, Message,
-    OpenHistory, Permit, Refusal, Request, Sign, SignFree, SignerError, SignerHandle, SignerProcess,
-    SignerState, check, sign,
+    Check, Confinement, DutyMessages, EndEpoch, EpochEnd, HistoryAtStart, Message, OpenHistory, Permit,
+    Refusal, Request, Sign, SignFree, SignerError, SignerHandle, SignerProcess, SignerState, check, sign,
 };
 use hearth_text::text;
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, SignatureBytes, ValidatorPubkey};
@@ -356,9 +355,7 @@ impl SigningThread {
 
 /// Messages of a request, with the proof of the cluster's decision.
 fn messages_of(request: &SignRequest) -> DutyMessages {
-    let decision = peer_history::agreed(request);
-    let decision = decision.map(|decision| Decision { duty: decision.duty, proof: HexBytes(decision.proof) });
-    DutyMessages { messages: whole(&request.messages), decision }
+    DutyMessages { messages: whole(&request.messages), decision: peer_history::agreed(request) }
 }
 
 fn whole(messages: &[(ValidatorPubkey, Signable)]) -> Vec<(ValidatorPubkey, Message)> {

@@ -9,9 +9,7 @@ use hearth_cluster::{
     BackupNotes, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, StoredChange,
     destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
 };
-use hearth_files::write::parent;
 use hearth_home::{Installation, clock};
-use hearth_obol::change::SwitchStep;
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis};
@@ -44,11 +42,8 @@ fn generations(folder: &Path) -> Vec<(OldGeneration, BTreeMap<u8, u8>)> {
 
 fn generation(old: &OldGeneration, members: &BTreeMap<u8, u8>) -> Option<KeyGeneration> {
     let switch = old.switch()?;
-    let is_destroyed = |number: u8| {
-        let operator = OperatorIndex::new(number.checked_sub(1)?)?;
-        switch.switch().step_of(operator).map(|step| matches!(step, SwitchStep::Destroyed(_)))
-    };
-    let awaited = members.iter().filter(|(number, _)| is_destroyed(**number) != Some(true));
+    let destroyed: Vec<u8> = switch.switch().destroyed().map(|operator| operator.share().get()).collect();
+    let awaited = members.iter().filter(|(number, _)| !destroyed.contains(number));
     let unstopped = unstopped(old, &switch, clock::now()).into_iter();
     let count = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     Some(KeyGeneration {
@@ -91,8 +86,7 @@ pub(crate) fn confirm_lost(folder: &Path, operator: u8) -> Result<(), UiError> {
         let Some(share) = share else { continue };
         old.cluster.lost.retain(|lost| lost.share != share);
         old.cluster.lost.push(LostKeyShare { share, confirmed_ms: now.get() });
-        let written = old.cluster.write(parent(&old.steps));
-        written.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        old.cluster.write(&old.successor).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         is_awaited = true;
     }
     if is_awaited { Ok(()) } else { Err(UiError::value_refused(text!("oldKeys.notAwaited"))) }
@@ -144,6 +138,7 @@ mod tests {
     use hearth_crypto::k1::NodeKey;
     use hearth_files::state::SWITCH_STEPS;
     use hearth_home::folder::{CHANGES, LOCK};
+    use hearth_obol::change::SwitchStep;
     use hearth_obol::enr::Enr;
     use hearth_types::Epoch;
 

@@ -144,8 +144,7 @@ impl Perform for CloseGap {
         let record = signer.history();
         let start = EpochStart::of(spec, self.update.fence.epoch);
         let closed = self.agreed.iter().try_for_each(|agreed| record.close(agreed));
-        let ended = closed.and_then(|()| record.raise_fence(&self.validators, self.update, start));
-        Ok(ended)
+        Ok(closed.and_then(|()| record.raise_fence(&self.validators, self.update, start)))
     }
 }
 

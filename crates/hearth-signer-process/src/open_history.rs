@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_home::folder::{RESTORED, SIGNING_HISTORY};
 use hearth_home::{after_last_signer, gap_before_first_start};
-use hearth_slashing::{HistoryGap, OpenError, OpenedHistory, RollbackMarker, SlashingDb, StorageError};
+use hearth_slashing::{HistoryGap, OpenError, OpenedHistory, RollbackMarker, SlashingDb};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root, ScheduledFork, Slot, UnixMillis,
     ValidatorPubkey,
@@ -42,16 +42,10 @@ impl TryFrom<Chain> for ChainSpec {
     type Error = InvalidSpec;
 
     fn try_from(chain: Chain) -> Result<Self, InvalidSpec> {
-        let forks =
-            chain.forks.into_iter().map(|(name, epoch, version)| ScheduledFork { name, epoch, version });
-        let forks = ForkSchedule::new(forks.collect(), chain.horizon)?;
-        Self::new(
-            chain.genesis_time,
-            chain.genesis_validators_root,
-            chain.slot_ms,
-            chain.slots_per_epoch,
-            forks,
-        )
+        let Chain { genesis_time, genesis_validators_root, slot_ms, slots_per_epoch, forks, horizon } = chain;
+        let forks = forks.into_iter().map(|(name, epoch, version)| ScheduledFork { name, epoch, version });
+        let forks = ForkSchedule::new(forks.collect(), horizon)?;
+        Self::new(genesis_time, genesis_validators_root, slot_ms, slots_per_epoch, forks)
     }
 }
 
@@ -108,30 +102,13 @@ impl Perform for OpenHistory {
         if signer.is_open() {
             return Ok(Err("the signing history is open already".to_owned()));
         }
-        let spec = match ChainSpec::try_from(self.chain.clone()) {
-            Ok(spec) => spec,
-            Err(error) => return Ok(Err(error.to_string())),
-        };
-        Ok(match open_history(signer.folder(), self) {
-            Ok((record, opened)) => {
-                signer.begin(record, spec);
-                Ok(opened)
-            }
-            Err(error) => Err(error.to_string()),
-        })
+        let spec = ChainSpec::try_from(self.chain.clone()).map_err(|error| error.to_string());
+        Ok(spec.and_then(|spec| {
+            let (record, opened) = open_history(signer.folder(), self).map_err(|error| error.to_string())?;
+            signer.begin(record, spec);
+            Ok(opened)
+        }))
     }
-}
-
-/// Stops the validators that SSV Network ran at the last check. Before the first check, which can take hours,
-/// stopped validators stay stopped. The others continue, because the node knows as much about them as one without
-/// an execution client.
-fn register(record: &mut SlashingDb, registered: Registrations) -> Result<(), StorageError> {
-    match registered {
-        Registrations::Unwatched => {}
-        Registrations::Unread => record.await_registered(),
-        Registrations::Known(validators) => drop(record.set_registered(validators)?),
-    }
-    Ok(())
 }
 
 /// Opens the signing history of the cluster in `folder`, or creates it. Renames a damaged one and creates a new
@@ -159,7 +136,13 @@ fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, Hist
         // The gap is stored, so the file is no longer needed.
         restored = std::fs::remove_file(folder.join(RESTORED)).err().map(|error| error.to_string());
     }
-    register(&mut record, registered)?;
+    match registered {
+        Registrations::Unwatched => {}
+        // The first check can take hours. Until then, stopped validators stay stopped. The others continue, because
+        // the node knows as much about them as one without an execution client.
+        Registrations::Unread => record.await_registered(),
+        Registrations::Known(validators) => drop(record.set_registered(validators)?),
+    }
     let (last_agreed, stopped) = (record.last_agreed()?, record.stopped().clone());
     let knows_registered = record.knows_registered();
     Ok((record, HistoryAtStart { history, last_agreed, stopped, knows_registered, damaged, restored }))
@@ -168,17 +151,15 @@ fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, Hist
 /// Renames a damaged database and its log. The database first, because after a power cut in between, a log
 /// without a database is detected as damage, but a database without its log is not.
 fn rename_damaged(path: &Path, now: UnixMillis) -> Result<PathBuf, OpenError> {
-    let with = |suffix: &str| {
+    let with = |path: &Path, suffix: &str| {
         let mut name = path.as_os_str().to_owned();
         name.push(suffix);
         PathBuf::from(name)
     };
-    let renamed = with(&format!(".damaged-{}", now.get() / 1_000));
+    let renamed = with(path, &format!(".damaged-{}", now.get() / 1_000));
     for suffix in ["", "-wal", "-journal"] {
-        let from = with(suffix);
+        let (from, to) = (with(path, suffix), with(&renamed, suffix));
         if from.exists() {
-            let mut to = renamed.as_os_str().to_owned();
-            to.push(suffix);
             std::fs::rename(&from, to).map_err(|source| OpenError::Io { path: from, source })?;
         }
     }

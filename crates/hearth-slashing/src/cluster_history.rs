@@ -8,11 +8,12 @@ use rusqlite::{Connection, TransactionBehavior, params};
 use serde::{Deserialize, Serialize};
 
 use crate::foreign::store_stopped;
+use crate::interchange::Reach;
 use crate::records::{Records, integer, number, optional};
 use crate::rules::Origin;
 use crate::{
     DecisionRecord, EpochStart, FenceUpdate, Form, Gap, HistoryGap, ImportError, ImportOptions, Interchange,
-    SignedAttestation, SignedBlock, SigningHistory, SlashingDb, StorageError, StoredGap,
+    SignedAttestation, SigningHistory, SlashingDb, StorageError, StoredGap,
 };
 
 /// Slots per kind of duty for which proofs are kept: two epochs, so that they include the newest attestation of
@@ -197,13 +198,10 @@ impl SlashingDb {
         start: EpochStart,
     ) -> Result<(), ImportError> {
         if update.fence.epoch > Epoch::default() {
-            let (source_epoch, target_epoch) = (update.fence.source, update.fence.epoch.saturating_sub(1));
-            let history = |pubkey: &ValidatorPubkey| SigningHistory {
-                pubkey: *pubkey,
-                signed_blocks: vec![SignedBlock { slot: start.slot().saturating_sub(1), signing_root: None }],
-                signed_attestations: vec![SignedAttestation { source_epoch, target_epoch, signing_root: None }],
-            };
-            let closed = Interchange::new(self.chain, validators.iter().map(history).collect());
+            let attestation = Some((update.fence.source, update.fence.epoch.saturating_sub(1)));
+            let reach = Reach { attestation, slot: Some(start.slot().saturating_sub(1)) };
+            let closed =
+                Interchange::new(self.chain, validators.iter().map(|key| reach.to_history(*key)).collect());
             self.import(&closed, ImportOptions { form: Form::Minimal, implausible_from: None })?;
         }
         // After the import: a crash in between keeps the gap.
@@ -361,11 +359,8 @@ impl SlashingDb {
             signed_blocks: Vec::new(),
             signed_attestations: vec![SignedAttestation::from(*vote)],
         });
-        let blocks = agreed.blocks.iter().map(|(pubkey, slot)| SigningHistory {
-            pubkey: *pubkey,
-            signed_blocks: vec![SignedBlock { slot: *slot, signing_root: None }],
-            signed_attestations: Vec::new(),
-        });
+        let up_to = |slot| Reach { attestation: None, slot: Some(slot) };
+        let blocks = agreed.blocks.iter().map(|(pubkey, slot)| up_to(*slot).to_history(*pubkey));
         self.import_decided(&Interchange::new(self.chain, votes.collect()), Form::Complete)?;
         self.import_decided(&Interchange::new(self.chain, blocks.collect()), Form::Minimal)
     }

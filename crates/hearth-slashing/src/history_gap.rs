@@ -4,6 +4,7 @@
 
 use hearth_text::text;
 use hearth_types::Epoch;
+use serde::de::value::{Error, U32Deserializer};
 use serde::{Deserialize, Serialize};
 
 /// Reason why a signing history may lack signatures of the key shares. The order is that of their stored numbers.
@@ -34,22 +35,11 @@ pub enum HistoryGap {
 }
 
 impl HistoryGap {
-    const ALL: [Self; 10] = [
-        Self::New,
-        Self::Gone,
-        Self::Moved,
-        Self::Older,
-        Self::Restored,
-        Self::Forgotten,
-        Self::Shared,
-        Self::Renewed,
-        Self::Paused,
-        Self::Restarted,
-    ];
-
     /// A number that this version does not know is a gap as well.
     pub(crate) fn from_number(number: i64) -> Self {
-        Self::ALL.into_iter().find(|gap| *gap as i64 == number).unwrap_or(Self::Gone)
+        // Serde counts the variants from 0.
+        let position = u32::try_from(number.saturating_sub(Self::New as i64)).unwrap_or(u32::MAX);
+        Self::deserialize(U32Deserializer::<Error>::new(position)).unwrap_or(Self::Gone)
     }
 
     /// Whether nothing shows a loss, so that the answers of the other operators can rule the gap out.
@@ -163,4 +153,20 @@ pub struct FenceUpdate {
     pub fence: Fence,
     /// Gap that the fence is above, while its bound on sources is needed.
     pub fenced: Option<Gap>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::HistoryGap::{self, *};
+
+    #[test]
+    fn reasons_keep_their_stored_numbers() {
+        let all = [New, Gone, Moved, Older, Restored, Forgotten, Shared, Renewed, Paused, Restarted];
+        for (number, reason) in (1..).zip(all) {
+            assert_eq!((reason as i64, HistoryGap::from_number(number)), (number, reason));
+        }
+        for unknown in [i64::MIN, -1, 0, 11, 64, (1 << 32) + 1, i64::MAX] {
+            assert_eq!(HistoryGap::from_number(unknown), Gone, "{unknown}");
+        }
+    }
 }

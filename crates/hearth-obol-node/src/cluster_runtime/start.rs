@@ -143,13 +143,15 @@ impl OpenCluster {
         let (me, size, validators) = (cluster.me, cluster.operators, cluster.validators.len());
         let listening = host.listen_addresses();
         tracing::info!(operator = me.share().get(), validators, cluster = facts.name, ?listening, "ready");
-        let consensus_guard = ConsensusGuard::new(spec.slot_at(clock::now()));
+        let (codec, early_votes) = (ConsensusCodec::new(operators), settings.early_votes);
+        let consensus =
+            Consensus { codec, guard: ConsensusGuard::new(spec.slot_at(clock::now())), early_votes };
         let driver = Driver {
             workflow: Workflow::new(cluster.clone(), ChainSpec::clone(&spec), ObolProtocol::default())
                 .on_leader_mismatch(settings.if_leader_differs)
                 .on_builders(settings.builders)
                 .with_terms(settings.proposal_terms(folder.path())),
-            consensus: Consensus::new(ConsensusCodec::new(operators), consensus_guard, settings.early_votes),
+            consensus,
             infosync,
             local: LocalOperator::new(lock_hash, identity, cluster),
             spec,

@@ -77,7 +77,7 @@ impl Driver {
         let moment = Moment { now: clock::now(), passed_ms: self.gate.passed_ms() };
         if self.gate.task.poll(moment, elsewhere) {
             tracing::info!("clock jumped, querying signing history from peers");
-            self.consensus.forget_votes(self.spec.slot_at(moment.now));
+            self.consensus.guard.start_in(self.spec.slot_at(moment.now));
         }
         self.store_fence();
         self.watch_chain(tasks);

@@ -29,7 +29,7 @@ impl Driver {
     pub(super) fn query_history(&self, peer: OperatorIndex, question: Vec<u8>, tasks: &TaskTracker) {
         let (host, results) = (self.network.host().clone(), self.results.sender.clone());
         let (spec, cluster, codec) =
-            (Arc::clone(&self.spec), self.local.cluster().clone(), self.consensus.codec().clone());
+            (Arc::clone(&self.spec), self.local.cluster().clone(), self.consensus.codec.clone());
         tasks.spawn(async move {
             let event = match host.request(peer, LEDGER_PROTOCOL, question).await {
                 Ok(bytes) => {

@@ -20,8 +20,6 @@ use hearth_api::view::NodeView;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::{OldGeneration, Replacement};
 use hearth_crypto::k1::NodePublicKey;
-use hearth_files::state::{SWITCH_STEPS, StateFile};
-use hearth_files::write::parent;
 use hearth_home::folder::LOCK;
 use hearth_home::{Installation, clock};
 use hearth_monitor::status::ClusterEvent;
@@ -129,8 +127,7 @@ impl SwitchBook {
         has_client: bool,
     ) -> Self {
         let earlier = |old: OldGeneration| {
-            let steps = StoredSteps::new(old.switch()?, Some(StateFile::raw(parent(&old.steps), SWITCH_STEPS)));
-            Some(Earlier { steps, old })
+            Some(Earlier { steps: StoredSteps::new(old.switch()?, Some(&old.successor)), old })
         };
         let mut book = Self {
             folder: folder.to_owned(),
@@ -239,7 +236,7 @@ impl SwitchBook {
             // Its latest steps may not be on disk yet.
             let same = known.extract_if(.., |later| later.folder.as_ref() == Some(&change.folder)).next();
             let steps =
-                same.map_or_else(|| StoredSteps::in_folder(change.switch, &change.folder), |later| later.steps);
+                same.map_or_else(|| StoredSteps::new(change.switch, Some(&change.folder)), |later| later.steps);
             self.after.push(Later { steps, holding, folder: Some(change.folder) });
         }
     }
@@ -255,10 +252,8 @@ impl SwitchBook {
             SwitchEvent::Found(found, is_good_time) => self.update(*found, is_good_time),
             SwitchEvent::Stopped(by, Ok(())) => {
                 self.key_shares = KeyShares::Stopped(by);
-                for Later { steps, folder, .. } in &mut self.after {
-                    if steps.switch.new_lock() != by {
-                        continue;
-                    }
+                let followed = self.after.iter_mut().filter(|later| later.steps.switch.new_lock() == by);
+                for Later { steps, folder, .. } in followed {
                     if folder.is_some() {
                         tracing::warn!("key shares of this cluster were replaced and have stopped, restarting");
                     } else {
@@ -459,16 +454,12 @@ impl PeerProtocol for SwitchBook {
         _: Duration,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        match self.receive(answer, node) {
-            // Only operators with the new files reply with steps.
-            Ok(theirs) => {
-                let has_stop =
-                    |theirs: SignedSwitch| theirs.switch().stopped().any(|stopped| stopped == node.me);
-                self.is_confirmed |= theirs.is_some_and(has_stop);
-                None
-            }
-            Err(rejection) => Some(Effect::reject(from, SWITCH_PROTOCOL, &rejection)),
+        let received = self.receive(answer, node);
+        // Only operators with the new files reply with steps.
+        if let Ok(Some(theirs)) = &received {
+            self.is_confirmed |= theirs.switch().stopped().any(|stopped| stopped == node.me);
         }
+        received.err().map(|rejection| Effect::reject(from, SWITCH_PROTOCOL, &rejection))
     }
 
     fn on_turn(&mut self, node: &NodeContext<'_>) {

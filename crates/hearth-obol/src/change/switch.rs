@@ -212,6 +212,11 @@ impl Switch {
         self.steps().filter(|(_, step)| step.is_stopped()).map(|(operator, _)| operator)
     }
 
+    /// Operators that have destroyed their old key shares.
+    pub fn destroyed(&self) -> impl Iterator<Item = OperatorIndex> + '_ {
+        self.steps().filter(|(_, step)| matches!(step, SwitchStep::Destroyed(_))).map(|(operator, _)| operator)
+    }
+
     /// Number of operators that may be dishonest.
     pub fn tolerated(&self) -> usize {
         faulty_tolerated(self.operators)
@@ -267,8 +272,7 @@ impl Switch {
     /// Number of old key shares that can still exist: those that no operator reports as destroyed. With fewer
     /// than the threshold, the old key shares are worthless.
     pub fn alive(&self) -> usize {
-        let destroyed = self.steps.values().filter(|step| matches!(step, SwitchStep::Destroyed(_)));
-        usize::from(self.operators).saturating_sub(destroyed.count())
+        usize::from(self.operators).saturating_sub(self.destroyed().count())
     }
 
     /// Number of stops after which the other old key shares are too few to sign, even if as many operators as

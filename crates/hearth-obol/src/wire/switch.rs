@@ -301,14 +301,9 @@ const fn number(step: SwitchStep) -> u32 {
     }
 }
 
-const fn step_of(number: u32, epoch: Epoch) -> Option<SwitchStep> {
-    match number {
-        1 => Some(SwitchStep::Ready),
-        2 => Some(SwitchStep::Agreed(epoch)),
-        3 => Some(SwitchStep::Stopped(epoch)),
-        4 => Some(SwitchStep::Destroyed(epoch)),
-        _ => None,
-    }
+fn step_of(wanted: u32, epoch: Epoch) -> Option<SwitchStep> {
+    use SwitchStep::{Agreed, Destroyed, Ready, Stopped};
+    [Ready, Agreed(epoch), Stopped(epoch), Destroyed(epoch)].into_iter().find(|step| number(*step) == wanted)
 }
 
 #[cfg(test)]

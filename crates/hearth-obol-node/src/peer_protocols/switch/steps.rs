@@ -44,12 +44,9 @@ pub(super) struct StoredSteps {
 }
 
 impl StoredSteps {
-    pub(super) fn new(switch: SignedSwitch, file: Option<StateFile>) -> Self {
-        Self { switch, file: file.map(StoredFile::new), is_new: false, rounds: Rounds::default() }
-    }
-
-    pub(super) fn in_folder(switch: SignedSwitch, folder: &Path) -> Self {
-        Self::new(switch, Some(StateFile::raw(folder, SWITCH_STEPS)))
+    pub(super) fn new(switch: SignedSwitch, folder: Option<&Path>) -> Self {
+        let file = folder.map(|folder| StoredFile::new(StateFile::raw(folder, SWITCH_STEPS)));
+        Self { switch, file, is_new: false, rounds: Rounds::default() }
     }
 
     pub(super) fn receive(&mut self, message: &[u8], now: Epoch) -> Result<(), SwitchRejection> {
