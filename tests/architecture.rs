@@ -33,7 +33,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-status", &["types", "api", "text"]),
     ("hearth-channels", &["api", "text"]),
     // Starts other programs, so it knows neither keys nor clusters.
-    ("hearth-clients", &["api", "files", "status", "text", "update"]),
+    ("hearth-clients", &["api", "files", "status", "text", "types", "update"]),
     ("hearth-history", &["types", "text", "beacon", "api", "status"]),
     // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
     ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),

@@ -15,13 +15,13 @@ use hearth_api::view::NodeView;
 use hearth_clients::Fork;
 use hearth_testkit::network::works;
 use hearth_tests::wait_for_view;
-use hearth_types::ValidatorIndex;
+use hearth_types::{Root, ValidatorIndex};
 use hearth_update::{Version, this_system};
 
 use publisher::archive;
-use world::{REAL, World, alert, clients_are, isolated, ready, stand_in, until};
+use world::{World, alert, clients_are, isolated, ready, stand_in, until};
 
-const FORGED: u8 = 2;
+const FORGED: Root = Root::new([2; 32]);
 
 fn runs(process: &str) -> bool {
     Path::new("/proc").join(process).exists()
@@ -29,6 +29,10 @@ fn runs(process: &str) -> bool {
 
 fn names_in(folder: &Path) -> Vec<String> {
     folder.read_dir().unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
+}
+
+fn uses_beacon_node(view: &NodeView) -> bool {
+    view.beacons.iter().any(|beacon| beacon.state == BeaconState::Ready)
 }
 
 /// Makes the next version of Geth the newest one.
@@ -96,7 +100,8 @@ fn clients_survive_the_node_and_stop_cleanly_unless_they_are_killed() {
         world.succeeds(0, "restart --yes");
         let mut window = world.window(0).await;
         ready(&mut window).await;
-        assert_eq!([world.starts("execution").len(), world.starts("consensus").len()], [1, 1]);
+        // The beacon node has moved to its port after the confirmation.
+        assert_eq!([world.starts("execution").len(), world.starts("consensus").len()], [1, 2]);
 
         let told = world.succeeds(0, "clients stop --yes");
         assert!(told.contains("are stopped") && !runs(&world.starts("execution")[0]), "{told}");
@@ -189,7 +194,7 @@ fn provider_on_another_chain_is_named_and_its_beacon_node_stays_unused() {
     isolated(async {
         let mut world = World::new(3).await;
         // Whichever provider is first, only the liar has a state.
-        let honest = ["d", "e", "f"].map(|name| world.publisher.provider(name, REAL, false));
+        let honest = ["d", "e", "f"].map(|name| world.publisher.provider(name, world.real, false));
         let liar = world.publisher.provider("liar", FORGED, true);
         world.catalogue.networks[0].providers = honest.into_iter().chain([liar.clone()]).collect();
         // The owner has had another beacon node on the same port.
@@ -197,27 +202,71 @@ fn provider_on_another_chain_is_named_and_its_beacon_node_stays_unused() {
         world.install(0);
         let text = alert(&mut window, "checkpoint_unconfirmed").await;
         assert!(text.contains(&format!("comes from {liar}.")), "{text}");
-        let is = |state| move |view: &NodeView| view.beacons.iter().any(|beacon| beacon.state == state);
-        let view =
-            wait_for_view(&mut window, "a beacon node that is held back", is(BeaconState::Syncing)).await;
-        assert!(
-            view.beacons[0].last_error.as_ref().unwrap().contains("checkpoint is not confirmed"),
-            "{:?}",
-            view.beacons
-        );
+        let answer = [5052, 5054].map(|port| std::net::TcpStream::connect(("127.0.0.1", port)).is_ok());
+        assert_eq!(answer, [false, true], "the beacon node listens on another port than that of the settings");
 
         for name in ["d", "e", "f"] {
-            world.publisher.provider(name, REAL, true);
+            world.publisher.provider(name, world.real, true);
         }
         world.succeeds(0, "clients resync consensus --yes");
         ready(&mut window).await;
-        wait_for_view(&mut window, "a beacon node in use", is(BeaconState::Ready)).await;
+        wait_for_view(&mut window, "a beacon node in use", uses_beacon_node).await;
         assert_eq!(names_in(&world.clients(0).join("data")).len(), 2, "old data remains");
     });
 }
 
+// Shows: confirmed-checkpoint
 #[test]
-fn clients_stop_at_nine_gib_and_return_with_more_space() {
+fn other_operators_expose_a_chain_on_which_all_providers_agree_and_confirm_the_real_one_alone() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let (direct, providers) = (world.beacon.url(), ["a", "b", "c"]);
+        let named = providers.map(|name| world.publisher.provider(name, FORGED, true));
+        let mut window = world.start(&[]).await;
+        for _ in 1..3 {
+            let mut other = world.start(&["--beacon-node", &direct]).await;
+            wait_for_view(&mut other, "a beacon node in use", uses_beacon_node).await;
+        }
+        world.install(0);
+        let text = alert(&mut window, "checkpoint_unconfirmed").await;
+        assert!(named.iter().all(|provider| text.contains(provider)), "{text}");
+        world.succeeds(0, "restart --yes");
+        let mut window = world.window(0).await;
+        assert_eq!(alert(&mut window, "checkpoint_unconfirmed").await, text);
+
+        for name in providers {
+            world.publisher.provider(name, world.real, true);
+        }
+        world.publisher.served().files.retain(|path, _| !path.contains("beacon/blocks"));
+        world.succeeds(0, "clients resync consensus --yes");
+        ready(&mut window).await;
+    });
+}
+
+#[test]
+fn clients_replace_a_beacon_node_that_has_died_without_a_restart_by_the_owner() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let direct = world.beacon.url();
+        wait_for_view(
+            &mut world.start(&["--beacon-node", &direct]).await,
+            "a beacon node in use",
+            uses_beacon_node,
+        )
+        .await;
+        world.nodes.pop().unwrap().kill();
+        std::fs::write(world.home(0).join("settings.toml"), "beacon-nodes = [\"http://127.0.0.1:9\"]\n")
+            .unwrap();
+        let mut window = world.start(&[]).await;
+        wait_for_view(&mut window, "the known chain", |view| view.network.is_some()).await;
+        world.install(0);
+        until("a beacon node in use", || world.ask(0, "status --json", None).contains(r#""state": "ready""#))
+            .await;
+    });
+}
+
+#[test]
+fn clients_stop_at_nine_gib_and_return_with_more_space_and_an_update_waits_for_it() {
     isolated(async {
         let mut world = World::new(3).await;
         let mut window = world.start(&[]).await;
@@ -232,8 +281,14 @@ fn clients_stop_at_nine_gib_and_return_with_more_space() {
         assert!(alert(&mut window, "clients_disk").await.contains("Hearth has stopped the clients"));
         clients_are(&mut window, "stopped clients", |view| view.clients.iter().all(|client| !client.running))
             .await;
+        world.resize_disk(1);
+
+        clients_are(&mut window, "a full disk", |view| view.free_gib == Some(0)).await;
+        release(&mut world, false);
+        world.succeeds(0, "clients update --now --yes");
+        assert_eq!(names_in(&world.clients(0).join("programs")).len(), 2, "nothing is unpacked on a full disk");
         world.resize_disk(16);
-        ready(&mut window).await;
+        clients_are(&mut window, "the new version", geth_is("1.1.0")).await;
         assert!(!world.log("execution").contains("Unclean"));
     });
 }

@@ -9,6 +9,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use hearth_clients::{Catalogue, Network, Recipe};
+use hearth_types::Root;
 use hearth_update::{
     Certificates, Download, Permission, SignedText, SigningKey, TextKind, Timestamp, Version, this_system,
 };
@@ -78,8 +79,8 @@ impl Publisher {
     }
 
     /// Address of a checkpoint provider with this root. `has_state`: a client can start from it.
-    pub(crate) fn provider(&self, name: &str, root: u8, has_state: bool) -> String {
-        let root = hex::encode([root; 32]);
+    pub(crate) fn provider(&self, name: &str, root: Root, has_state: bool) -> String {
+        let root = hex::encode(root.as_bytes());
         // As checkpointz, without the prefix.
         let mut routes = vec![("eth/v1/beacon/blocks", format!(r#"{{"data":{{"root":"{root}"}}}}"#))];
         routes.extend(has_state.then(|| ("state", format!("0x{root}"))));

@@ -17,11 +17,10 @@ use hearth_tests::{
     GENESIS_FORK_VERSION, PAUSE, Running, TIMEOUT, copy, create_cluster, hearth, new_chain, node_commands,
     open_window, output_text, pubkeys, wait_for_view,
 };
+use hearth_types::{Root, Slot};
 
 use crate::publisher::{Publisher, archive};
 
-/// Root of the real chain at the checkpoint.
-pub(crate) const REAL: u8 = 1;
 const INSIDE: &str = "HEARTH_TEST_ISOLATED";
 
 /// Runs a test again with its own network, mounts and processes. So the usual ports are free, and no client outlives it.
@@ -49,6 +48,8 @@ pub(crate) struct World {
     /// Stand-ins as Geth and Prysm, and three honest providers. A test changes it before it is published.
     pub(crate) catalogue: Catalogue,
     pub(crate) chain: SharedChain,
+    /// Its root at the checkpoint.
+    pub(crate) real: Root,
     pub(crate) beacon: Server,
     commands: Vec<Command>,
     pub(crate) nodes: Vec<Running>,
@@ -80,7 +81,8 @@ impl World {
         let mut prysm =
             Publisher::recipe("Prysm", publisher.file("beacon-chain-v1", stand_in()), &["--no-discovery"]);
         prysm.environment.insert("STAND_IN_CHAIN".into(), beacon.url().trim_start_matches("http://").into());
-        let providers = ["a", "b", "c"].map(|name| publisher.provider(name, REAL, true)).into();
+        let real = chain.lock().root_at(Slot::new(0));
+        let providers = ["a", "b", "c"].map(|name| publisher.provider(name, real, true)).into();
         let catalogue = Publisher::catalogue(vec![geth, prysm], providers, Vec::new());
         let without_beacon_node = |(number, given): (usize, Command)| {
             let mut command = Command::new(hearth());
@@ -97,7 +99,7 @@ impl World {
             .enumerate()
             .map(without_beacon_node)
             .collect();
-        let world = Self { publisher, catalogue, chain, beacon, commands, nodes: Vec::new(), folder };
+        let world = Self { publisher, catalogue, chain, real, beacon, commands, nodes: Vec::new(), folder };
         std::fs::create_dir(world.disk()).unwrap();
         works(&format!("mount -t tmpfs -o size=20G disk {}", world.disk().display())).unwrap();
         world

@@ -14,9 +14,11 @@ mod compare;
 mod deposit;
 mod duties;
 mod genesis;
+mod guards;
 mod http;
 mod life;
 mod link;
+mod managed;
 #[path = "../clients/publisher.rs"]
 mod publisher;
 mod renewal;

@@ -32,6 +32,8 @@ enum Part {
     Stalled,
     /// Hearth installs, runs and updates the clients of all operators.
     Clients,
+    /// Those clients meet bad downloads, a lying provider, a bad version and a full disk.
+    Guards,
 }
 
 impl Part {
@@ -41,6 +43,7 @@ impl Part {
             Self::Duties => "duties::",
             Self::Stalled => "stalled::",
             Self::Clients => "clients::",
+            Self::Guards => "guards::",
         }
     }
 }

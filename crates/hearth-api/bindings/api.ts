@@ -2149,7 +2149,9 @@ export type OfferedClient = {
   /** Clients that can replace it on this system. */
   alternatives: Array<string>,
   /** Whether Hearth cannot download it, so that it needs a download of the owner. */
-  needs_program: boolean, };
+  needs_program: boolean,
+  /** Name of another program that it runs on, such as Java. */
+  runtime: string | null, };
 
 export type OfflineTogether = {
   /** Their numbers. */

@@ -186,6 +186,8 @@ pub struct OfferedClient {
     pub alternatives: Vec<String>,
     /// Whether Hearth cannot download it, so that it needs a download of the owner.
     pub needs_program: bool,
+    /// Name of another program that it runs on, such as Java.
+    pub runtime: Option<String>,
 }
 
 /// Decision of the owner.

@@ -32,8 +32,6 @@ pub struct BeaconNodes {
     heads: Mutex<BTreeMap<usize, (Slot, Instant)>>,
     /// Time of the last check that a request has caused.
     rechecked: Mutex<Option<Instant>>,
-    /// Port on this computer whose node counts as syncing, whatever it reports.
-    held: Option<watch::Receiver<Option<u16>>>,
 }
 
 /// Settings of the blocks that this operator proposes to its cluster.
@@ -83,16 +81,7 @@ impl BeaconNodes {
             proposals: Proposals { graffiti: Root::new([0; 32]), builder: false },
             heads: Mutex::default(),
             rechecked: Mutex::default(),
-            held: None,
         }
-    }
-
-    /// Uses no answer of the node on this computer whose port this channel names. A change applies from the next check on.
-    #[must_use]
-    pub fn without(self, held: watch::Receiver<Option<u16>>) -> Self {
-        let nodes = Self { held: Some(held), ..self };
-        (0..nodes.nodes.len()).for_each(|index| nodes.record(index, |_| {}));
-        nodes
     }
 
     /// Uses these settings for blocks.
@@ -290,14 +279,6 @@ impl BeaconNodes {
             let Some(status) = statuses.get_mut(index) else { return false };
             let before = status.clone();
             change(status);
-            if self
-                .held
-                .as_ref()
-                .is_some_and(|held| held.borrow().is_some_and(|port| status.url.is_local(port)))
-            {
-                status.synced = false;
-                status.last_error = Some(format!("{}: its checkpoint is not confirmed", status.url));
-            }
             match (before.usable(), status.usable()) {
                 (false, true) => info!(node = %status.url, version = status.version, "beacon node is usable"),
                 (true, false) => {

@@ -120,15 +120,6 @@ impl std::fmt::Debug for NodeUrl {
 pub struct RedactedUrl(String);
 
 impl RedactedUrl {
-    /// Whether it leads to this port of this computer, by any of its usual names.
-    pub(crate) fn is_local(&self, port: u16) -> bool {
-        let is_own = |host: &str| match host.trim_matches(['[', ']']).parse::<std::net::IpAddr>() {
-            Ok(address) => address.to_canonical().is_loopback() || address.is_unspecified(),
-            Err(_) => host.trim_end_matches('.') == "localhost",
-        };
-        Url::parse(&self.0).is_ok_and(|url| url.port() == Some(port) && url.host_str().is_some_and(is_own))
-    }
-
     /// The text.
     pub fn as_str(&self) -> &str {
         &self.0

@@ -1,16 +1,17 @@
 //! Verdict on the state from which a beacon node starts. Pure.
 //!
 //! A beacon node cannot tell a forged chain from the real one if it starts from a forged state, or from a very old one.
-//! So other providers must confirm a recent block that it regards as final.
+//! So other providers or the other operators must confirm a recent block that it regards as final.
 
 use std::collections::BTreeSet;
 
+use hearth_types::Root;
 use serde::{Deserialize, Serialize};
 
 use crate::DAY_MS;
 use crate::catalogue::Network;
 
-/// Providers that must confirm, apart from the one that has sent the state.
+/// Providers or operators that must confirm, apart from the provider that has sent the state.
 const CONFIRMATIONS: usize = 2;
 /// Longest time without the chain after which a state is still trusted. Gloas shortens the safe time to about seven
 /// days (EIP-8061).
@@ -26,6 +27,9 @@ pub(crate) struct Checkpoint {
     attempt: u16,
     /// Providers without which the owner has started again.
     distrusted: BTreeSet<String>,
+    /// Providers with another chain. Their silence does not end that, but only another state does.
+    #[serde(default)]
+    pub(crate) contradicted: Vec<String>,
     /// Latest time at which the chain of the client was known to be right.
     pub(crate) trusted_ms: u64,
 }
@@ -43,34 +47,46 @@ pub(crate) enum CheckpointStage {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct FinalBlock {
     pub(crate) slot: u64,
-    pub(crate) root: [u8; 32],
+    pub(crate) root: Root,
 }
 
 /// Root that a provider has for that slot. `None`: it has sent none.
-pub(crate) type Answer = (String, Option<[u8; 32]>);
+pub(crate) type Answer = (String, Option<Root>);
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Verdict {
     Confirmed,
-    /// Number of confirmations so far.
-    Open(usize),
-    /// The providers disagree. These are the smaller side.
+    /// Too few have confirmed.
+    Open,
+    /// These providers have another chain than the operators, or than more providers.
     Contradicted(Vec<String>),
 }
 
 impl Checkpoint {
     pub(crate) const fn new(attempt: u16) -> Self {
-        Self { stage: CheckpointStage::Loading, attempt, distrusted: BTreeSet::new(), trusted_ms: 0 }
+        Self {
+            stage: CheckpointStage::Loading,
+            attempt,
+            distrusted: BTreeSet::new(),
+            contradicted: Vec::new(),
+            trusted_ms: 0,
+        }
+    }
+
+    /// Whether it waits for confirmations.
+    pub(crate) fn is_open(&self) -> bool {
+        self.stage == CheckpointStage::Checking && self.contradicted.is_empty()
     }
 
     /// Loads the state from the next provider.
-    pub(crate) const fn begin_again(&mut self) {
+    pub(crate) fn begin_again(&mut self) {
         (self.stage, self.attempt) = (CheckpointStage::Loading, self.attempt.wrapping_add(1));
+        self.contradicted.clear();
     }
 
-    /// Leaves out providers, as long as enough remain for a state and its confirmations.
-    pub(crate) fn distrust(&mut self, providers: &[String], network: &Network) {
-        self.distrusted.extend(providers.iter().cloned());
+    /// Leaves out the providers with another chain, as long as enough remain for a state and its confirmations.
+    pub(crate) fn distrust(&mut self, network: &Network) {
+        self.distrusted.extend(self.contradicted.drain(..));
         if self.providers(network).count() <= CONFIRMATIONS {
             self.distrusted.clear();
         }
@@ -100,22 +116,37 @@ impl Checkpoint {
     }
 }
 
-/// Compares the client's final block with the answers of the providers other than `source`.
-pub(crate) fn judge(block: &FinalBlock, current_slot: u64, source: &str, answers: &[Answer]) -> Verdict {
+/// Root that more than half of the other operators have, and at least two. They are more than a cluster allows to be
+/// dishonest, so no liar can confirm a chain or hold back a beacon node.
+fn root_of_majority(operators: &[Option<Root>]) -> Option<Root> {
+    let needed = CONFIRMATIONS.max(operators.len() / 2 + 1);
+    let has_enough = |root: &Root| operators.iter().flatten().filter(|other| *other == root).count() >= needed;
+    operators.iter().flatten().copied().find(has_enough)
+}
+
+/// Compares the client's final block with the answers of the providers other than `source`, and with one from each
+/// other operator.
+pub(crate) fn judge(
+    block: &FinalBlock,
+    current_slot: u64,
+    (source, answers): (&str, &[Answer]),
+    operators: &[Option<Root>],
+) -> Verdict {
     let known = answers.iter().filter_map(|(provider, root)| Some((provider.clone(), (*root)? == block.root)));
     let (same, others): (Vec<_>, Vec<_>) = known.partition(|(_, is_same)| *is_same);
     let names = |side: Vec<(String, bool)>| side.into_iter().map(|(provider, _)| provider);
-    if others.len() > same.len() + 1 {
+    let operators_agree = root_of_majority(operators).map(|root| root == block.root);
+    if !operators_agree.unwrap_or(others.len() <= same.len() + 1) {
         Verdict::Contradicted(names(same).chain([source.to_owned()]).collect())
-    } else if !others.is_empty() {
+    } else if !others.is_empty() && operators_agree.is_none() {
         Verdict::Contradicted(names(others).collect())
     } else if current_slot.saturating_sub(block.slot) > TRUSTED_SLOTS {
         // A forged chain can begin after any old block of the real one.
-        Verdict::Open(0)
-    } else if same.len() >= CONFIRMATIONS {
+        Verdict::Open
+    } else if same.len() >= CONFIRMATIONS || operators_agree.is_some() {
         Verdict::Confirmed
     } else {
-        Verdict::Open(same.len())
+        Verdict::Open
     }
 }
 
@@ -124,23 +155,53 @@ mod tests {
     use super::*;
     use crate::Catalogue;
 
-    const REAL: [u8; 32] = [1; 32];
-    const FORGED: [u8; 32] = [2; 32];
+    const REAL: Root = Root::new([1; 32]);
+    const FORGED: Root = Root::new([2; 32]);
 
-    fn verdict(root: [u8; 32], age: u64, answers: &[Option<[u8; 32]>]) -> Verdict {
+    fn verdict(root: Root, age: u64, answers: &[Option<Root>]) -> Verdict {
+        with_operators(root, age, answers, &[])
+    }
+
+    fn with_operators(root: Root, age: u64, answers: &[Option<Root>], operators: &[Option<Root>]) -> Verdict {
         let answers: Vec<Answer> = ('a'..).map(String::from).zip(answers.iter().copied()).collect();
-        judge(&FinalBlock { slot: 64, root }, 64 + age, "source", &answers)
+        judge(&FinalBlock { slot: 64, root }, 64 + age, ("source", &answers), operators)
     }
 
     #[test]
     fn forged_state_is_never_confirmed_while_one_honest_provider_answers_or_only_one_other_lies() {
-        let choices = [None, Some(REAL), Some(FORGED)];
-        for number in 0..81 {
-            let answers = [1, 3, 9, 27].map(|digit| choices[number / digit % 3]);
+        for answers in all_answers(4) {
             let liars = answers.iter().filter(|answer| **answer == Some(FORGED)).count();
             let is_confirmed = verdict(FORGED, 0, &answers) == Verdict::Confirmed;
             assert_eq!(is_confirmed, liars >= 2 && !answers.contains(&Some(REAL)), "{answers:?}");
         }
+    }
+
+    /// All answers of this many.
+    fn all_answers(count: u32) -> impl Iterator<Item = Vec<Option<Root>>> {
+        let choices = [None, Some(REAL), Some(FORGED)];
+        let answers = move |number: usize| (0..count).map(|at| choices[number / 3_usize.pow(at) % 3]).collect();
+        (0..3_usize.pow(count)).map(answers)
+    }
+
+    #[test]
+    fn dishonest_operators_that_a_cluster_allows_neither_confirm_a_forged_state_nor_hold_back_the_real_one() {
+        for size in 3..=10_u32 {
+            let forged = |answers: &Vec<_>| answers.iter().filter(|it| **it == Some(FORGED)).count();
+            for operators in all_answers(size - 1).filter(|it| forged(it) <= ((size as usize - 1) / 3).max(1)) {
+                assert_ne!(with_operators(FORGED, 0, &[Some(FORGED)], &operators), Verdict::Confirmed);
+                assert_eq!(with_operators(REAL, 0, &[Some(REAL); 2], &operators), Verdict::Confirmed);
+            }
+        }
+    }
+
+    #[test]
+    fn majority_of_the_operators_confirms_alone_and_overrules_all_providers() {
+        let operators = [Some(REAL), Some(FORGED), Some(REAL)];
+        assert_eq!(with_operators(REAL, 0, &[None; 2], &operators), Verdict::Confirmed);
+        assert_eq!(with_operators(REAL, TRUSTED_SLOTS + 1, &[None; 2], &operators), Verdict::Open);
+        let named = |names: &[&str]| Verdict::Contradicted(names.iter().map(|&name| name.into()).collect());
+        assert_eq!(with_operators(FORGED, 0, &[Some(FORGED); 2], &operators), named(&["a", "b", "source"]));
+        assert_eq!(with_operators(REAL, 0, &[Some(FORGED); 3], &operators), Verdict::Confirmed);
     }
 
     #[test]
@@ -153,7 +214,14 @@ mod tests {
     #[test]
     fn old_block_of_the_real_chain_proves_nothing() {
         assert_eq!(verdict(REAL, TRUSTED_SLOTS, &[Some(REAL); 2]), Verdict::Confirmed);
-        assert_eq!(verdict(REAL, TRUSTED_SLOTS + 1, &[Some(REAL); 2]), Verdict::Open(0));
+        assert_eq!(verdict(REAL, TRUSTED_SLOTS + 1, &[Some(REAL); 2]), Verdict::Open);
+    }
+
+    #[test]
+    fn record_without_contradictions_opens() {
+        let stored = r#"{"stage":"confirmed","attempt":0,"distrusted":[],"trusted_ms":0}"#;
+        let expected = Checkpoint { stage: CheckpointStage::Confirmed, ..Checkpoint::new(0) };
+        assert_eq!(serde_json::from_str::<Checkpoint>(stored).unwrap(), expected);
     }
 
     #[test]
@@ -170,7 +238,8 @@ mod tests {
         let network = Catalogue::built_in().networks.remove(0);
         let mut checkpoint = Checkpoint::new(0);
         let liar = checkpoint.source(&network).unwrap().to_owned();
-        checkpoint.distrust(std::slice::from_ref(&liar), &network);
+        checkpoint.contradicted = vec![liar.clone()];
+        checkpoint.distrust(&network);
         for _ in 0..10 {
             checkpoint.begin_again();
             let (source, witnesses) = (checkpoint.source(&network).unwrap(), checkpoint.witnesses(&network));

@@ -17,6 +17,7 @@
 //! download    resumed and checked downloads; unpack: their archives
 //! probe       questions to clients and providers
 //! manager     task of the node, which does all of this
+//! removal     deletes their files while the node does not run
 //! orders      the two files between node and supervisor
 //! supervisor  process that outlives the node; keeper, interrupt, restarts and log are its parts
 //! ```
@@ -25,7 +26,7 @@
 //!
 //! - **One file decides what runs.** It is replaced atomically, and names only programs that are complete on disk.
 //! - **Only paths in the list of created ones are deleted.**
-//! - **The node uses no beacon node whose checkpoint is not confirmed.**
+//! - **A beacon node whose checkpoint is not confirmed has a port that no setting names.**
 //! - **No shell sees an argument.**
 
 mod catalogue;
@@ -42,6 +43,7 @@ mod package;
 mod ports;
 mod probe;
 mod recipe;
+mod removal;
 mod restarts;
 mod setup;
 mod supervisor;
@@ -54,7 +56,8 @@ pub use keeper::keep;
 pub use log::client_log;
 pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, stop_without_node};
 pub use recipe::{Layer, Proof, Recipe};
-pub use supervisor::{Lifetime, supervise};
+pub use removal::{clients_folder, remove_without_node};
+pub use supervisor::{LONGEST_STOP, Lifetime, supervise};
 pub use unpack::unpack;
 
 const MINUTE_MS: u64 = 60_000;

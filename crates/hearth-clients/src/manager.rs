@@ -4,6 +4,7 @@
 //! the next start continues any interrupted change.
 
 mod commands;
+mod confirm;
 mod files;
 mod follow;
 mod record;
@@ -21,10 +22,10 @@ use std::time::Duration;
 use hearth_api::clients::{ClientLayer, ClientsView};
 use hearth_api::view::NodeView;
 use hearth_text::text;
+use hearth_types::{Root, Slot};
 use hearth_update::Publisher;
 use tokio::sync::mpsc;
 
-use crate::checkpoint::CheckpointStage;
 use crate::log::Log;
 use crate::now_ms;
 use crate::orders::Report;
@@ -53,12 +54,15 @@ pub trait Host: Send + Sync + 'static {
     fn view(&self) -> Arc<NodeView>;
     /// Shows the state of the clients.
     fn show(&self, clients: Option<ClientsView>);
-    /// Names the port of a beacon node whose answers must not be used, in place of the last one.
-    fn hold(&self, port: Option<u16>);
+    /// Takes the genesis and the forks from this beacon node, unless it knows them. With them, it reaches the other
+    /// operators without a beacon node. Returns whether it has both a cluster and its chain.
+    fn learn_chain(&self, url: &str) -> impl Future<Output = bool> + Send;
     /// Maps these ports at the router, in place of the last ones.
     fn open_ports(&self, ports: &[u16]);
     /// Its first cluster, or its lobby.
     fn place(&self) -> impl Future<Output = ClusterPlace> + Send;
+    /// Root that each other operator of its first cluster has for the block of a slot. `None`: it has sent none.
+    fn roots_of_operators(&self, slot: Slot) -> impl Future<Output = Vec<Option<Root>>> + Send;
     /// Adds the address of a client to its settings, or removes it. Returns whether that is stored.
     fn set_address(&self, layer: ClientLayer, url: &str, is_used: bool) -> impl Future<Output = bool> + Send;
     /// Requests an absence. Returns whether the clients may restart now.
@@ -127,18 +131,12 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) 
 }
 
 impl ClientsHandle {
-    /// Handle, and a function that creates its task. That function blocks, and holds back the beacon node if needed.
+    /// Handle, and a function that creates its task. That function blocks.
     pub fn open<H: Host>() -> (Self, impl FnOnce(H, Places) -> Manager<H>) {
         let (sender, commands) = mpsc::channel(COMMANDS_WAITING);
         let create = |host, places: Places| {
-            let mut record = Record::load(&places.data_folder);
-            if let Ok(Some(record)) = &mut record {
-                record.setup.checkpoint.expire(now_ms());
-            }
-            let shelf = Shelf::new(&places);
-            let manager = Manager { host, places, commands, shelf, record, run: Run::default(), shown: None };
-            manager.hold(manager.setup());
-            manager
+            let (record, shelf) = (Record::load(&places.data_folder), Shelf::new(&places));
+            Manager { host, places, commands, shelf, record, run: Run::default(), shown: None }
         };
         (Self(sender), create)
     }
@@ -169,19 +167,12 @@ impl<H: Host> Manager<H> {
         self.record.as_ref().ok()?.as_ref().map(|record| &record.setup)
     }
 
-    fn hold(&self, setup: Option<&Setup>) {
-        let held = setup.filter(|setup| setup.checkpoint.stage != CheckpointStage::Confirmed);
-        self.host.hold(held.map(|setup| setup.ports.of(ClientLayer::Consensus).api));
-    }
-
     async fn step(&mut self) {
         if let Ok(Some(record)) = self.record.clone() {
             let error = self.advance(record).await.err();
             self.run.error = error.map(|error| text!("clients.stepFailed", error));
         }
-        let setup = self.setup();
-        self.hold(setup);
-        let running = setup.filter(|setup| setup.wanted == Wanted::Running);
+        let running = self.setup().filter(|setup| setup.wanted == Wanted::Running);
         self.host.open_ports(&running.map(|setup| setup.ports.public()).unwrap_or_default());
         let view = match &self.record {
             Ok(record) => record.as_ref().map(|record| self.view_of(record, now_ms())),
@@ -207,7 +198,7 @@ impl<H: Host> Manager<H> {
         let (web, now_ms) = (self.shelf.web().await.map_err(io::Error::other)?, now_ms());
         setup.expire(now_ms);
         setup.checkpoint.expire(now_ms);
-        self.hold(Some(&setup));
+
         let is_there = self.run.files.look(&setup).await?;
         if setup.wanted == Wanted::Running && is_there {
             self.follow(&mut setup, &orders, &web, now_ms).await;

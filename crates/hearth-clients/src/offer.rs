@@ -135,6 +135,7 @@ pub(crate) fn plan(
             terms: recipe.terms.clone(),
             alternatives: alternatives(catalogue, &network.name, recipe),
             needs_program: package.is_err(),
+            runtime: recipe.runtime.clone(),
         };
     let offer = ClientsOffer {
         network: network.name.clone(),
@@ -214,6 +215,20 @@ mod tests {
             let warning = text!("clients.note.few", n = 2);
             assert_eq!(notes(&recipes, false).contains(&warning), is_warned, "{system}");
         }
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn offer_names_the_runtime_of_a_recipe() {
+        let (mut catalogue, folder) = (Catalogue::built_in(), tempfile::tempdir().unwrap());
+        catalogue.clients.iter_mut().find(|it| it.name == "Geth").unwrap().runtime = Some("Java".into());
+        let options = ClientsOptions { clients: vec!["geth".into(), "prysm".into()], ..Default::default() };
+        let node = Circumstances { default_folder: folder.path().into(), ..Circumstances::default() };
+        let offered = plan(&catalogue, &options, &node).unwrap().offer.clients;
+        assert_eq!(
+            Vec::from_iter(offered.iter().map(|client| client.runtime.as_deref())),
+            [Some("Java"), None]
+        );
     }
 
     #[test]

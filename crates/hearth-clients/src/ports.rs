@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// The usual port of the Engine API.
 const ENGINE: u16 = 8_551;
+/// Port of the beacon API while the checkpoint is not confirmed. No setting names it, so nothing uses that beacon node.
+const UNCONFIRMED: u16 = 5_054;
 /// Distance between two sets of ports, and the number of sets.
 const STEP: u16 = 10;
 const SETS: u16 = 40;
@@ -44,6 +46,10 @@ impl Ports {
         ENGINE.saturating_add(self.0)
     }
 
+    pub(crate) const fn unconfirmed(self) -> u16 {
+        UNCONFIRMED.saturating_add(self.0)
+    }
+
     pub(crate) fn of(self, layer: ClientLayer) -> ClientPorts {
         let usual: [u16; 4] = match layer {
             ClientLayer::Execution => [30_303, 30_304, 8_545, 8_546],
@@ -53,7 +59,7 @@ impl Ports {
         ClientPorts { peer, second, api, inner }
     }
 
-    /// Address of a client's API.
+    /// Address of a client's API in the settings.
     pub(crate) fn url(self, layer: ClientLayer) -> String {
         format!("http://127.0.0.1:{}", self.of(layer).api)
     }
@@ -66,7 +72,7 @@ impl Ports {
     fn all(self) -> impl Iterator<Item = u16> {
         let inner =
             ClientLayer::ALL.into_iter().map(move |layer| self.of(layer)).flat_map(|it| [it.api, it.inner]);
-        self.public().into_iter().chain(inner).chain([self.engine()])
+        self.public().into_iter().chain(inner).chain([self.engine(), self.unconfirmed()])
     }
 }
 

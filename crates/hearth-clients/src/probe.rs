@@ -5,12 +5,13 @@ use std::time::Duration;
 use futures::future::join_all;
 use hearth_api::clients::ClientLayer;
 use hearth_text::text;
+use hearth_types::Root;
 use hearth_update::http_client;
 use reqwest::{Client, RequestBuilder};
 use serde_json::{Value, json};
 
 use crate::checkpoint::{Answer, FinalBlock};
-use crate::ports::Ports;
+use crate::setup::Setup;
 
 /// Time for a whole answer from this computer, and from another one.
 const LOCAL: Duration = Duration::from_secs(3);
@@ -71,9 +72,9 @@ fn number(data: &Value, pointer: &str) -> Option<u64> {
     value.as_u64().or_else(|| value.as_str()?.parse().ok())
 }
 
-fn root(data: &Value) -> Option<[u8; 32]> {
+fn root(data: &Value, name: &str) -> Option<Root> {
     // Providers that run checkpointz leave out the prefix.
-    hex::decode(data.get("root")?.as_str()?.trim_start_matches("0x")).ok()?.try_into().ok()
+    hex::decode(data.get(name)?.as_str()?.trim_start_matches("0x")).ok()?.try_into().ok().map(Root::new)
 }
 
 impl Web {
@@ -89,21 +90,21 @@ impl Web {
         body(self.remote.get(url).timeout(REMOTE), most).await
     }
 
-    async fn beacon(&self, ports: Ports, path: &str) -> Option<Value> {
-        field(self.local.get(ports.url(ClientLayer::Consensus) + path), "data").await
+    async fn beacon(&self, setup: &Setup, path: &str) -> Option<Value> {
+        field(self.local.get(setup.url(ClientLayer::Consensus) + path), "data").await
     }
 
-    async fn execution(&self, ports: Ports, method: &str) -> Option<Value> {
+    async fn execution(&self, setup: &Setup, method: &str) -> Option<Value> {
         let call = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": []});
-        field(self.local.post(ports.url(ClientLayer::Execution)).json(&call), "result").await
+        field(self.local.post(setup.url(ClientLayer::Execution)).json(&call), "result").await
     }
 
-    pub(crate) async fn look(&self, ports: Ports) -> Seen {
+    pub(crate) async fn look(&self, setup: &Setup) -> Seen {
         let (syncing, connected, importing, peers) = tokio::join!(
-            self.beacon(ports, "/eth/v1/node/syncing"),
-            self.beacon(ports, "/eth/v1/node/peer_count"),
-            self.execution(ports, "eth_blockNumber"),
-            self.execution(ports, "net_peerCount"),
+            self.beacon(setup, "/eth/v1/node/syncing"),
+            self.beacon(setup, "/eth/v1/node/peer_count"),
+            self.execution(setup, "eth_blockNumber"),
+            self.execution(setup, "net_peerCount"),
         );
         let syncing = syncing.unwrap_or_default();
         let (head, distance) = (number(&syncing, "/head_slot"), number(&syncing, "/sync_distance"));
@@ -119,9 +120,15 @@ impl Web {
         }
     }
 
-    pub(crate) async fn final_block(&self, ports: Ports) -> Option<FinalBlock> {
-        let data = self.beacon(ports, "/eth/v1/beacon/headers/finalized").await?;
-        Some(FinalBlock { slot: number(&data, "/header/message/slot")?, root: root(&data)? })
+    /// Time and validators root of the beacon node's genesis.
+    pub(crate) async fn genesis(&self, setup: &Setup) -> Option<(u64, Root)> {
+        let data = self.beacon(setup, "/eth/v1/beacon/genesis").await?;
+        number(&data, "/genesis_time").zip(root(&data, "genesis_validators_root"))
+    }
+
+    pub(crate) async fn final_block(&self, setup: &Setup) -> Option<FinalBlock> {
+        let data = self.beacon(setup, "/eth/v1/beacon/headers/finalized").await?;
+        Some(FinalBlock { slot: number(&data, "/header/message/slot")?, root: root(&data, "root")? })
     }
 
     /// Asks all these providers for their block of a slot.
@@ -131,7 +138,9 @@ impl Web {
                 self.remote.get(format!("{provider}/eth/v1/beacon/blocks/{slot}/root")),
                 (*provider).to_owned(),
             );
-            async move { (provider, field(request.timeout(REMOTE), "data").await.and_then(|data| root(&data))) }
+            async move {
+                (provider, field(request.timeout(REMOTE), "data").await.and_then(|data| root(&data, "root")))
+            }
         };
         join_all(Vec::from_iter(providers.iter().map(ask))).await
     }

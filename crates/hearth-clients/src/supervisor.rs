@@ -23,6 +23,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RESUME_GIB: u64 = 5;
 /// Time in which a keeper ends after it has killed its client.
 const KEEPER_TIME: Duration = Duration::from_secs(30);
+/// Time in which a supervisor ends both clients, one after the other, and reports it.
+pub const LONGEST_STOP: Duration = Duration::from_secs(2 * (STOP_TIME.as_secs() + KEEPER_TIME.as_secs()) + 20);
 
 /// Time for which a supervisor runs.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -1,31 +1,41 @@
 //! The node as the host of the Ethereum clients that it runs.
 
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use hearth_api::absence::RestartChoice;
 use hearth_api::clients::{ClientLayer, ClientsView};
 use hearth_api::cluster::ClusterRequest;
 use hearth_api::settings::ChangeSettingsRequest;
 use hearth_api::view::NodeView;
+use hearth_beacon::{NodeUrl, connect_within};
 use hearth_clients::{ClusterPlace, Host};
 use hearth_monitor::status::{Question, StatusEvent};
 use hearth_obol::absence::AbsenceReason;
 use hearth_p2p::PortMapping;
 use hearth_setup::forming::Order;
 use hearth_status::Publisher;
-use tokio::sync::watch;
+use hearth_types::{Root, Slot};
 
+use crate::cluster_handles::ClusterHandles;
+use crate::known_chain::KnownChain;
 use crate::restart::{RestartHandle, disturbs_nothing};
 use crate::updates::{NodeHandles, settings_may_change};
 
 /// The task that updates Hearth withdraws every request with its own reason.
 const REASON: AbsenceReason = AbsenceReason::Restart;
 
+/// Time in which a beacon node on this computer describes its chain.
+const DESCRIBING: Duration = Duration::from_secs(5);
+
 /// Parts of the node that the clients concern.
 pub(crate) struct ClientsHost {
     pub(crate) node: NodeHandles,
+    pub(crate) clusters: ClusterHandles,
     pub(crate) publisher: Publisher,
-    pub(crate) held: watch::Sender<Option<u16>>,
+    /// Data folder.
+    pub(crate) folder: PathBuf,
     pub(crate) restart: Option<RestartHandle>,
     pub(crate) mapped: Mutex<(Vec<u16>, Option<PortMapping>)>,
 }
@@ -39,8 +49,14 @@ impl Host for ClientsHost {
         self.node.events.send(StatusEvent::Clients(clients.map(Box::new)));
     }
 
-    fn hold(&self, port: Option<u16>) {
-        self.held.send_replace(port);
+    async fn learn_chain(&self, url: &str) -> bool {
+        let (Ok(url), false) = (url.parse::<NodeUrl>(), self.view().clusters.is_empty()) else { return false };
+        let (known, urls) = (KnownChain::read(&self.folder, |_| true), [url]);
+        if known.spec().is_none() {
+            let Ok(Some((_, spec))) = connect_within(&urls, DESCRIBING).await else { return false };
+            known.replace(&spec).await;
+        }
+        true
     }
 
     fn open_ports(&self, ports: &[u16]) {
@@ -71,6 +87,12 @@ impl Host for ClientsHost {
                 .and_then(|facts| Some(facts.validators.first()?.fee_recipient.clone())),
             network: view.network.as_ref().map(|network| network.name.clone()).or_else(|| facts?.network),
         }
+    }
+
+    async fn roots_of_operators(&self, slot: Slot) -> Vec<Option<Root>> {
+        let first = self.view().clusters.first().map(|cluster| cluster.id);
+        let Ok(cluster) = self.clusters.running(first) else { return Vec::new() };
+        cluster.peer_protocols.block_roots(slot).await.unwrap_or_default()
     }
 
     async fn set_address(&self, layer: ClientLayer, url: &str, is_used: bool) -> bool {

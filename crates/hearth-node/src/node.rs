@@ -151,7 +151,7 @@ async fn run_with(
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
     let places = clients_places(&folder, &installation, settings_handle.in_effect().mode, signer.clone());
-    tasks.spawn(manager(status.clients_host(forming.clone(), restarting), places).run());
+    tasks.spawn(manager(status.clients_host(folder.path(), forming.clone(), restarting), places).run());
     let requests = forming.requests();
     let restart = updates.as_ref().map(|updates| updates.restart.clone()).unwrap_or_default();
     if let Some(updates) = updates {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use hearth_api::absence::{RestartChoice, RestartReply};
+use hearth_api::beacons::BeaconView;
 use hearth_api::error::UiError;
 use hearth_api::forming::FormingStage;
 use hearth_api::publish::Watcher;
@@ -45,9 +46,18 @@ impl RestartHandle {
 pub(crate) async fn disturbs_nothing(view: &NodeView, forming: &FormingHandle) -> bool {
     let is_quiet =
         view.node.state == NodeState::Running && view.node.restart.as_ref().is_none_or(|restart| restart.good);
-    if !is_quiet {
-        return false;
-    }
+    is_quiet && has_no_ceremony(forming).await
+}
+
+/// Whether no beacon node has answered since the start. The restart may bring one that does.
+fn is_blind(view: &NodeView) -> bool {
+    let is_silent = |beacon: &BeaconView| beacon.state.usable() == Some(false);
+    matches!(view.node.state, NodeState::Starting { .. })
+        && !view.beacons.is_empty()
+        && view.beacons.iter().all(is_silent)
+}
+
+async fn has_no_ceremony(forming: &FormingHandle) -> bool {
     let forming = forming.order(FormingOrder::Show(None)).await;
     let stage = forming.ok().and_then(|reply| reply.forming).map(|forming| forming.stage);
     !matches!(stage, Some(FormingStage::Agreeing | FormingStage::Lobby | FormingStage::Ceremony))
@@ -106,7 +116,9 @@ impl RestartTask {
     /// Whether a restart disturbs nothing, and the other operators agree. They are not asked before.
     async fn is_good_time(&mut self) -> bool {
         let view = self.view.current();
-        if disturbs_nothing(&view, &self.forming).await {
+        if disturbs_nothing(&view, &self.forming).await
+            || (is_blind(&view) && has_no_ceremony(&self.forming).await)
+        {
             return self.absences.may_restart(AbsenceReason::Restart).await;
         }
         self.absences.cancel(AbsenceReason::Restart).await;

@@ -22,7 +22,6 @@ use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
 use hearth_ssv_owner::SsvTasks;
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, LockHash};
-use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -65,8 +64,7 @@ pub(crate) struct StatusService {
     pub(crate) watch_list: WatchList,
     pub(crate) clusters: ClusterHandles,
     pub(crate) contacts: Contacts,
-    /// Port of a beacon node whose checkpoint is not confirmed.
-    pub(crate) held: watch::Sender<Option<u16>>,
+
     /// Task that sends alerts through the notification channels.
     delivering: JoinHandle<()>,
     /// Task that serves the local socket.
@@ -144,7 +142,7 @@ impl StatusService {
             watch_list,
             clusters,
             contacts,
-            held: watch::Sender::new(None),
+
             delivering,
             serving,
             close,
@@ -228,9 +226,21 @@ impl StatusService {
     }
 
     /// The node as the host of its Ethereum clients.
-    pub(crate) fn clients_host(&self, forming: FormingHandle, restart: Option<RestartHandle>) -> ClientsHost {
-        let (node, publisher, held) = (self.update_handles(forming), self.publisher(), self.held.clone());
-        ClientsHost { node, publisher, held, restart, mapped: Mutex::default() }
+    pub(crate) fn clients_host(
+        &self,
+        folder: &Path,
+        forming: FormingHandle,
+        restart: Option<RestartHandle>,
+    ) -> ClientsHost {
+        let (node, publisher, folder) = (self.update_handles(forming), self.publisher(), folder.to_owned());
+        ClientsHost {
+            node,
+            clusters: self.clusters.clone(),
+            publisher,
+            folder,
+            restart,
+            mapped: Mutex::default(),
+        }
     }
 
     /// Stops all tasks. Observers learn that the view has ended.

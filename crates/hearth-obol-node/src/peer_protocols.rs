@@ -5,6 +5,7 @@
 //!
 //! Infosync and the signing history are not here. They are part of consensus and of signing.
 
+mod block_roots;
 mod change_requests;
 mod duty_accounts;
 mod fee_recipient;
@@ -36,7 +37,7 @@ use hearth_obol::wire::notes::{ExportedNote, Note, NoteContradiction, Notes};
 use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::{Bytes, Host, Pattern, Protocol, Reply};
 use hearth_runtime::Mailbox;
-use hearth_types::{ChainSpec, Duty, Epoch, LockHash, OperatorIndex};
+use hearth_types::{ChainSpec, Duty, Epoch, LockHash, OperatorIndex, Slot};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
@@ -180,6 +181,8 @@ pub(crate) enum ProtocolEvent {
     /// The owner wants to know what the other operators saw of a duty. The reply is `None` if this node does not
     /// take part.
     ExplainDuty(Duty, oneshot::Sender<Option<Vec<OperatorAccount>>>),
+    /// The node compares a new beacon node with the chain of the other operators.
+    BlockRoots(Slot, oneshot::Sender<block_roots::Roots>),
     /// Result of a task for the switch to new key shares.
     Switch(SwitchEvent),
     /// The owner reads the invitation that the operator with this number has sent.
@@ -211,6 +214,7 @@ pub(crate) struct PeerProtocols {
     pub(crate) duty_accounts: DutyAccounts,
     pub(crate) switch: SwitchBook,
     pub(crate) requests: change_requests::RequestBook,
+    pub(crate) roots: block_roots::BlockRoots,
     notes: NoteBook,
     key_shares: KeyShareProofs,
 }
@@ -247,6 +251,7 @@ impl PeerProtocols {
             switch: SwitchBook::in_folder(folder, installation, old, has_client),
             key_shares: KeyShareProofs::new(has_client),
             requests: change_requests::RequestBook::default(),
+            roots: block_roots::BlockRoots::default(),
         };
         status.show(protocols.fee_recipient.news());
         protocols.notes.parts().into_iter().for_each(|part| status.show(part));
@@ -258,13 +263,13 @@ impl PeerProtocols {
         self.notes.subscribe()
     }
 
-    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 7] {
-        let Self { peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests } = self;
-        [peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests]
+    pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 8] {
+        let Self { peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests, roots } = self;
+        [peer_info, fee_recipient, duty_accounts, switch, notes, key_shares, requests, roots]
     }
 
     /// Protocols for the network.
-    pub(crate) fn protocols(&mut self) -> [Protocol; 7] {
+    pub(crate) fn protocols(&mut self) -> [Protocol; 8] {
         self.all().map(|exchange| {
             let (id, max_frame_bytes) = exchange.protocol();
             Protocol { id, max_frame_bytes, pattern: Pattern::RequestResponse }
@@ -292,6 +297,7 @@ impl PeerProtocols {
             ProtocolEvent::ChangeRequest(operator, reply) => {
                 drop(reply.send(self.requests.link_of(operator, node)))
             }
+            ProtocolEvent::BlockRoots(slot, reply) => block_roots::request(slot, reply, node),
             ProtocolEvent::Switch(event) => return self.switch.handle(event, node),
         }
         None

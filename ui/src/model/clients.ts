@@ -17,11 +17,6 @@ export function isOnTheWay(clients: ClientsView | null): boolean {
   return CLIENTS_STEPS.some((step) => step !== "ready" && step === clients?.stage);
 }
 
-/** Whether a client runs on Java, which is another download. The node's replies say that only in a sentence. */
-export function needsJava(client: string): boolean {
-  return client === "Besu" || client === "Teku";
-}
-
 /** Paths of the fields that are not empty. */
 export function givenPaths(fields: readonly string[]): string[] {
   return fields.map((path) => path.trim()).filter((path) => path !== "");

@@ -90,6 +90,12 @@ test("Ethereum clients without a catalogue need the owner's downloads", () =>
       await field.fill(path);
       await field.press("Enter");
     };
+    const java = page.getByRole("textbox", { name: "Your download of Java" });
+    await page.getByText("Change network, clients or folder").click();
+    await page.getByLabel("Consensus client").selectOption("Teku");
+    await java.waitFor();
+    await page.getByLabel("Consensus client").selectOption("Prysm");
+    await java.waitFor({ state: "detached" });
     await enter("Geth", "/opt/geth");
     await enter("Prysm", "prysm");
     await page.getByText("prysm is no program file.").waitFor();
@@ -104,7 +110,11 @@ test("an alert leads to the Ethereum clients, where the owner switches one", () 
     const { page } = window;
     await page.getByRole("link", { name: "Open Ethereum clients" }).click();
     await press(window, "Switch…");
+    await page.getByText("This deletes the data of Geth. Besu then syncs").waitFor();
+    const java = page.getByText("Your download of Java").first();
+    await java.waitFor({ state: "attached" });
     await page.getByLabel("Execution client").selectOption("Reth");
+    await java.waitFor({ state: "detached" });
     await page.getByText("This deletes the data of Geth. Reth then syncs").waitFor();
     await press(window, "Switch to Reth");
     await eventually(async () => {

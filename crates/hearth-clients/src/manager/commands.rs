@@ -14,7 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::files::{create_all, remove_new};
 use super::updates::newer;
 use super::{Host, Manager, blocking};
-use crate::checkpoint::Verdict;
+
 use crate::choice::space_gib;
 use crate::offer::{Circumstances, Plan, plan, wanted};
 use crate::package::OwnPrograms;
@@ -187,10 +187,8 @@ impl<H: Host> Manager<H> {
             }
             ClientsOrder::Switch { client, programs } => self.switch(setup, client, programs).await?,
             ClientsOrder::Resync { layer } => {
-                if let (ClientLayer::Consensus, Some((Verdict::Contradicted(named), _))) =
-                    (layer, &self.run.following.verdict)
-                {
-                    setup.checkpoint.distrust(named, &setup.network);
+                if layer == ClientLayer::Consensus {
+                    setup.checkpoint.distrust(&setup.network);
                 }
                 setup.resync(layer);
                 match layer {

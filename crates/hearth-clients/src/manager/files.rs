@@ -9,13 +9,12 @@ use hearth_text::text;
 
 use super::blocking;
 use crate::download::Downloading;
-use crate::package::PROGRAMS;
 use crate::probe::Web;
-use crate::setup::{DATA, DOWNLOADS, JWT, LOGS, NETWORK, Piece, Setup, Wanted};
+use crate::removal::FOLDERS;
+pub(super) use crate::removal::remove_empty;
+use crate::setup::{DATA, JWT, Piece, Setup, Wanted};
 use crate::volume::{free_gib, remove};
 
-/// Folders that Hearth makes at the start.
-const FOLDERS: [&str; 5] = [PROGRAMS, DOWNLOADS, DATA, NETWORK, LOGS];
 /// Free space for a download. It is less than the reserve, so that a smaller client can replace one that fills the disk.
 const LEAST_GIB: u64 = 3;
 /// Pause after the first failed download. It doubles with each one, up to this number of times.
@@ -50,13 +49,6 @@ pub(super) fn create_all(folder: &Path) -> io::Result<()> {
     FOLDERS.into_iter().try_for_each(|name| create_folder(&folder.join(name)))?;
     create(&folder.join(JWT), hex::encode(rand::random::<[u8; 32]>()).as_bytes(), 0o600)?;
     [folder, parent(folder)].into_iter().try_for_each(sync_folder)
-}
-
-/// Removes the folder, unless it has files that Hearth did not create. Blocks.
-pub(super) fn remove_empty(folder: &Path) {
-    for path in FOLDERS.map(|name| folder.join(name)).iter().map(PathBuf::as_path).chain([folder]) {
-        let _has_files = fs::remove_dir(path);
-    }
 }
 
 /// Undoes [`create_all`]. Blocks.

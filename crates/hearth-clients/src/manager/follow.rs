@@ -3,8 +3,9 @@
 use hearth_api::clients::ClientLayer;
 use hearth_status::FillTrend;
 
+use super::confirm::begin_check;
 use super::{Host, Manager, blocking};
-use crate::checkpoint::{CheckpointStage, Verdict, judge};
+use crate::checkpoint::CheckpointStage;
 use crate::orders::Orders;
 use crate::probe::{Seen, Web};
 use crate::setup::Setup;
@@ -13,8 +14,7 @@ use crate::{GIB, HOUR_MS, MINUTE_MS, RESERVE_GIB};
 
 /// Time in which a beacon node must load its state and answer. Some clients download the state for minutes.
 const LOADING_MS: u64 = 30 * MINUTE_MS;
-/// Time between two rounds of questions to the providers, and between two looks at the size of the data.
-const ASKING_MS: u64 = 10_000;
+/// Time between two looks at the size of the data.
 const MEASURING_MS: u64 = MINUTE_MS;
 
 /// State of running clients.
@@ -23,13 +23,15 @@ pub(super) struct Following {
     pub(super) seen: Seen,
     /// Whether the node can use them for duties.
     pub(super) is_ready: bool,
-    /// Latest verdict of the providers, and the time of the first one.
-    pub(super) verdict: Option<(Verdict, u64)>,
+    /// Start of the wait for confirmations, start of the cluster meanwhile, and the last request for them.
+    pub(super) checking_ms: Option<u64>,
+    pub(super) connecting_ms: Option<u64>,
+
+    pub(super) asked_ms: u64,
     pub(super) full_in_days: Option<u32>,
     trend: FillTrend,
     /// Start of the consensus client with its current data.
     loading_ms: Option<u64>,
-    asked_ms: u64,
     placed_ms: u64,
     /// Times and sizes of the execution client's data while it catches up: the first and the latest.
     growth: Option<[(u64, u64); 2]>,
@@ -55,16 +57,15 @@ impl<H: Host> Manager<H> {
         let runs = |layer| report.of(layer, orders).is_some_and(|process| process.is_running);
         let following = &mut self.run.following;
         // An earlier process may still answer on the same port.
-        following.seen =
-            if runs(ClientLayer::Consensus) { web.look(setup.ports).await } else { Seen::default() };
+        following.seen = if runs(ClientLayer::Consensus) { web.look(setup).await } else { Seen::default() };
         if setup.checkpoint.stage == CheckpointStage::Loading {
             let has_exited = report.of(ClientLayer::Consensus, orders).is_some_and(|process| process.exits > 0);
             following.loading_ms = runs(ClientLayer::Consensus).then(|| following.loading_ms.unwrap_or(now_ms));
             let is_late =
                 following.loading_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) > LOADING_MS);
-            following.verdict = None;
+
             if following.seen.slot.is_some() {
-                setup.checkpoint.stage = CheckpointStage::Checking;
+                begin_check(setup, web).await;
             } else if has_exited || is_late {
                 tracing::info!(
                     provider = setup.checkpoint.source(&setup.network),
@@ -73,61 +74,41 @@ impl<H: Host> Manager<H> {
                 setup.resync(ClientLayer::Consensus);
             }
         }
-        if setup.checkpoint.stage == CheckpointStage::Checking
-            && now_ms.abs_diff(following.asked_ms) >= ASKING_MS
-        {
-            following.asked_ms = now_ms;
-            following.check(setup, web, now_ms).await;
-        }
+        // A client that is confirmed in this step has not moved to its port.
+        let was_confirmed = setup.checkpoint.stage == CheckpointStage::Confirmed;
+        self.confirm(setup, web, now_ms).await;
+        let following = &mut self.run.following;
         let is_confirmed = setup.checkpoint.stage == CheckpointStage::Confirmed;
-        following.is_ready = is_confirmed && following.seen.follow && runs(ClientLayer::Execution);
+        following.is_ready = was_confirmed && following.seen.follow && runs(ClientLayer::Execution);
         if following.is_ready && now_ms.abs_diff(setup.checkpoint.trusted_ms) >= HOUR_MS {
             setup.checkpoint.trusted_ms = now_ms;
         }
         following.measure(setup, self.run.files.free_gib, now_ms).await;
 
         // With a short history, the execution client lacks the events that the node would ask for.
-        let due = [following.is_ready && !setup.short_history, is_confirmed];
+        let has_history = following.is_ready && !setup.short_history;
         if now_ms.abs_diff(following.placed_ms) >= MEASURING_MS {
             following.placed_ms = now_ms;
             setup.fee_recipient = self.host.place().await.fee_recipient.or(setup.fee_recipient.take());
         }
-        for (layer, is_due) in ClientLayer::ALL.into_iter().zip(due) {
-            if is_due && !setup.announced.contains(&layer) {
-                self.hold(Some(setup));
-                if self.host.set_address(layer, &setup.ports.url(layer), true).await {
-                    setup.announced.insert(layer);
+        for layer in ClientLayer::ALL {
+            let is_due = match layer {
+                _ if setup.announced.contains(&layer) => false,
+                ClientLayer::Execution => has_history,
+                // Nothing answers at that address before the confirmation.
+                ClientLayer::Consensus => {
+                    is_confirmed
+                        || (setup.checkpoint.is_open() && self.host.learn_chain(&setup.url(layer)).await)
                 }
+            };
+            if is_due && self.host.set_address(layer, &setup.ports.url(layer), true).await {
+                setup.announced.insert(layer);
             }
         }
     }
 }
 
 impl Following {
-    /// Asks the other providers about the final block of the beacon node.
-    async fn check(&mut self, setup: &mut Setup, web: &Web, now_ms: u64) {
-        let (network, checkpoint) = (&setup.network, &mut setup.checkpoint);
-        let verdict = match self.seen.slot.zip(web.final_block(setup.ports).await) {
-            Some((slot, block)) => {
-                let answers = web.roots(&checkpoint.witnesses(network), block.slot).await;
-                judge(&block, slot, checkpoint.source(network).unwrap_or_default(), &answers)
-            }
-            None => Verdict::Open(0),
-        };
-        self.verdict = match (self.verdict.take(), verdict) {
-            // It does not end because the provider falls silent.
-            (Some((Verdict::Contradicted(named), since_ms)), Verdict::Open(_) | Verdict::Confirmed) => {
-                Some((Verdict::Contradicted(named), since_ms))
-            }
-            (_, Verdict::Confirmed) => {
-                tracing::info!("other providers confirm the checkpoint");
-                (checkpoint.stage, checkpoint.trusted_ms) = (CheckpointStage::Confirmed, now_ms);
-                None
-            }
-            (before, verdict) => Some((verdict, before.map_or(now_ms, |(_, since_ms)| since_ms))),
-        };
-    }
-
     async fn measure(&mut self, setup: &Setup, free_gib: Option<u64>, now_ms: u64) {
         if self.is_ready {
             let room_mib = free_gib.map(|free| free.saturating_sub(RESERVE_GIB) << 10);

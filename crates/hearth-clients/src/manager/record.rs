@@ -67,7 +67,7 @@ impl<H: Host> Manager<H> {
         if before != Some(&record) {
             // The time keeps it apart from that of an earlier installation.
             record.orders.revision = (revision + 1).max(crate::now_ms());
-            self.hold(Some(&record.setup));
+
             let (file, stored) = (StateFile::new(&self.places.data_folder, CLIENTS), record.clone());
             blocking(move || file.write(&stored)).await??;
         }

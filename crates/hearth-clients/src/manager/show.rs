@@ -7,9 +7,9 @@ use hearth_api::clients::{ClientLayer, ClientView, ClientsProblem, ClientsStage,
 use hearth_text::{listed, text};
 
 use super::record::Record;
-use super::updates::{FORK_DUE_MS, is_withdrawn, unknown_fork};
+use super::updates::{FORK_DUE_MS, is_withdrawn, missing_operators, unknown_fork};
 use super::{Host, Manager};
-use crate::checkpoint::{CheckpointStage, Verdict};
+use crate::checkpoint::CheckpointStage;
 use crate::keeper::can_confine;
 use crate::offer::alternatives;
 use crate::setup::{Installed, Setup, Wanted};
@@ -120,7 +120,10 @@ impl<H: Host> Manager<H> {
         Some(match self.run.updating.turns.get(&layer).filter(|_| setup.wanted == Wanted::Running) {
             None if setup.wanted != Wanted::Running => text!("clients.update.afterStart", name),
             None => text!("clients.update.download", name),
-            Some(Turn::Own) => text!("clients.update.own", name),
+            Some(Turn::Own) => match missing_operators(&self.host.view()).as_slice() {
+                [] => text!("clients.update.own", name),
+                missing => text!("clients.update.needed", name, operators = listed(missing)),
+            },
             Some(Turn::Later(operator, None)) => text!("clients.update.silent", name, operator),
             Some(Turn::Later(operator, Some(until_ms))) => {
                 text!(
@@ -165,16 +168,12 @@ impl<H: Host> Manager<H> {
         add(ClientsTopic::Disk, soon.is_some_and(|days| days <= DISK_CRITICAL_DAYS), filling);
 
         let source = setup.checkpoint.source(&setup.network).unwrap_or_default();
-        let unconfirmed = run.following.verdict.as_ref().and_then(|(verdict, since_ms)| match verdict {
-            Verdict::Contradicted(named) => {
-                Some(text!("clients.problem.contradicted", providers = listed(named)))
-            }
-            Verdict::Open(_) if now_ms.abs_diff(*since_ms) >= UNCONFIRMED_MS => {
-                Some(text!("clients.problem.unconfirmed", source))
-            }
-            _ => None,
-        });
-        add(ClientsTopic::Checkpoint, false, unconfirmed);
+        let named = Some(&setup.checkpoint.contradicted).filter(|named| !named.is_empty());
+        let contradicted = named.map(|named| text!("clients.problem.contradicted", providers = listed(named)));
+        add(ClientsTopic::Checkpoint, false, contradicted);
+        let is_late =
+            run.following.checking_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= UNCONFIRMED_MS);
+        add(ClientsTopic::Checkpoint, false, is_late.then(|| text!("clients.problem.unconfirmed", source)));
 
         for layer in ClientLayer::ALL {
             let Installed { package, failed, .. } = setup.client(layer);

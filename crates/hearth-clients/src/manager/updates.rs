@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_api::clients::ClientLayer;
-use hearth_api::view::{ClusterStage, NodeView, OperatorState, OperatorStatus};
+use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorState, OperatorStatus};
 use hearth_update::Version;
 
 use super::{Host, Manager};
@@ -71,12 +71,15 @@ fn signs(seat: &OperatorStatus) -> bool {
         && seat.managed_clients.iter().all(|client| client.ready)
 }
 
-/// Whether the other operators can sign alone, or never could.
-fn others_suffice(view: &NodeView) -> bool {
-    view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active).all(|cluster| {
-        let signing = cluster.seats.iter().filter(|seat| !seat.me && signs(seat)).count();
-        signing >= usize::from(cluster.needed).min(cluster.seats.len().saturating_sub(1))
-    })
+/// Operators without whom the others cannot sign alone. Empty if they can, or never could.
+pub(super) fn missing_operators(view: &NodeView) -> Vec<String> {
+    let missing = |cluster: &ClusterView| {
+        let (signing, missing): (Vec<_>, Vec<_>) =
+            cluster.seats.iter().filter(|it| !it.me).partition(|it| signs(it));
+        let lacks = signing.len() < usize::from(cluster.needed);
+        Vec::from_iter(missing.into_iter().filter(|_| lacks).map(OperatorStatus::called))
+    };
+    view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active).flat_map(missing).collect()
 }
 
 /// Whether the next version of a client knows a fork that the installed one lacks, and that is due within this time.
@@ -167,7 +170,7 @@ impl<H: Host> Manager<H> {
             self.run.report.iter().flat_map(|it| it.clients.values()).any(|it| it.keeps_exiting(now_ms));
         let must = is_broken || due.iter().any(|layer| is_for_fork(setup, *layer, FORK_FORCED_MS, now_ms));
         // One absence serves both clients, so it waits for the second download.
-        let may = self.run.files.is_idle() && others_suffice(&self.host.view());
+        let may = self.run.files.is_idle() && missing_operators(&self.host.view()).is_empty();
         if due.is_empty() || !(must || may) {
             return self.end_absence().await;
         }
@@ -212,7 +215,7 @@ mod tests {
     use crate::setup::tests::{package, setup};
 
     #[test]
-    fn operator_whose_clients_do_not_follow_the_chain_is_no_reserve() {
+    fn operator_whose_clients_do_not_follow_the_chain_is_no_reserve_and_is_named() {
         let seat = |number, ready| OperatorStatus {
             number,
             me: number == 1,
@@ -224,9 +227,24 @@ mod tests {
             [(4, 0, true), (4, 1, true), (4, 2, false), (5, 2, true), (3, 0, true), (3, 2, false)]
         {
             let seats = (1..=operators).map(|number| seat(number, number != not_ready)).collect();
-            let cluster = hearth_api::view::ClusterView { seats, ..hearth_testkit::cluster_view() };
+            let cluster = ClusterView { seats, ..hearth_testkit::cluster_view() };
             let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
-            assert_eq!(others_suffice(&view), suffice, "{operators} operators, {not_ready} is not ready");
+            let named = Vec::from_iter((!suffice).then(|| format!("operator {not_ready}")));
+            assert_eq!(missing_operators(&view), named, "{operators} operators, {not_ready} is not ready");
+        }
+    }
+
+    #[test]
+    fn update_is_for_a_fork_only_if_the_next_version_knows_it_and_it_is_near() {
+        let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+        setup.network.forks = vec![Fork { name: "heze".into(), from_ms: 9 * DAY_MS }];
+        for (knows, now_ms, is_forced) in
+            [(true, 8 * DAY_MS, true), (true, 8 * DAY_MS - 1, false), (false, 9 * DAY_MS, false)]
+        {
+            let mut package = package("Geth", 2);
+            package.client.recipe.forks.extend(knows.then(|| "heze".into()));
+            setup.client_mut(ClientLayer::Execution).next = Some(Next { package, in_turn: true });
+            assert_eq!(is_for_fork(&setup, ClientLayer::Execution, FORK_FORCED_MS, now_ms), is_forced);
         }
     }
 

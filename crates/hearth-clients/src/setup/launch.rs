@@ -11,12 +11,24 @@ use crate::orders::Launch;
 use crate::recipe::{Templates, fill};
 
 impl Setup {
+    /// Port of a client's API, if it is not the one of the settings.
+    fn hidden_port(&self, layer: ClientLayer) -> Option<u16> {
+        let is_hidden = layer == ClientLayer::Consensus && self.checkpoint.stage != CheckpointStage::Confirmed;
+        is_hidden.then(|| self.ports.unconfirmed())
+    }
+
+    /// Address at which a client answers.
+    pub(crate) fn url(&self, layer: ClientLayer) -> String {
+        self.hidden_port(layer).map_or_else(|| self.ports.url(layer), |port| format!("http://127.0.0.1:{port}"))
+    }
+
     /// Start of a client. `hidden`: folders that it must not read.
     pub(crate) fn launch(&self, layer: ClientLayer, hidden: &[PathBuf]) -> Launch {
         let Installed { package, data, .. } = self.client(layer);
         let (recipe, ports, home) = (&package.client.recipe, self.ports.of(layer), self.folder.join(data));
         let source =
             self.checkpoint.source(&self.network).filter(|_| self.checkpoint.stage == CheckpointStage::Loading);
+        let hidden_port = self.hidden_port(layer);
         let path = |path: &Path| self.folder.join(path).display().to_string();
         let value = |name: &str| match name {
             "data" => Some(path(&home.join(CHAIN))),
@@ -25,7 +37,7 @@ impl Setup {
             "jwt" => Some(path(Path::new(JWT))),
             "network" => Some(path(Path::new(NETWORK))),
             "engine_port" => Some(self.ports.engine().to_string()),
-            "api_port" => Some(ports.api.to_string()),
+            "api_port" => Some(hidden_port.unwrap_or(ports.api).to_string()),
             "inner_port" => Some(ports.inner.to_string()),
             "peer_port" => Some(ports.peer.to_string()),
             "second_port" => Some(ports.second.to_string()),
@@ -50,7 +62,7 @@ impl Setup {
         let readable =
             package.programs().map(|program| program.readable()).chain([JWT, NETWORK].map(PathBuf::from));
         Launch {
-            id: format!("{data:?} {programs:?}"),
+            id: format!("{data:?} {programs:?}{}", hidden_port.map_or("", |_| " unconfirmed")),
             program: self.folder.join(package.started().file()),
             prepare: line(&recipe.prepare),
             arguments: line(&recipe.arguments),

@@ -80,8 +80,11 @@ fn every_client_gets_a_complete_command_line_with_and_without_a_checkpoint() {
             launch.arguments.iter().chain(&launch.prepare).any(|argument| argument.contains(source))
         };
         assert_eq!(names_source(&setup), layer == Consensus, "{}", recipe.name);
+        let unconfirmed = setup.launch(layer, &[]).id;
+        setup.checkpoint.stage = CheckpointStage::Confirmed;
         let id = setup.launch(layer, &[]).id;
-        (setup.checkpoint.stage, setup.fee_recipient) = (CheckpointStage::Confirmed, Some("0x11".into()));
+        assert_eq!(id != unconfirmed, layer == Consensus, "{} moves to its port, and only it", recipe.name);
+        setup.fee_recipient = Some("0x11".into());
         assert_eq!((names_source(&setup), setup.launch(layer, &[]).id), (false, id), "{}", recipe.name);
     }
 }

@@ -182,7 +182,7 @@ impl ClusterSet<'_> {
             }
             Err(error) => return Err(self.give_up(&opened, error)),
         };
-        let (beacon, spec) = (Arc::new(beacon.without(status.held.subscribe())), Arc::new(spec));
+        let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
         let (ending, receivers) = (stop.child_token(), ClusterReceivers::default());
         let mut shared = Shared {
             beacon: Arc::clone(&beacon),

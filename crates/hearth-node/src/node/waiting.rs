@@ -50,7 +50,7 @@ pub(super) async fn wait(
                 })
             };
             let Some(Connection { beacon, spec, .. }) = connected else { return std::future::pending().await };
-            let beacon = beacon.without(status.held.subscribe());
+
             let (spec, statuses) = (Arc::new(spec), beacon.status());
             events.send(StatusEvent::Chain(Followed { spec: Arc::clone(&spec), statuses, chain_search: None }));
             let (_no_duties, wanted) = ChainSearch::new();

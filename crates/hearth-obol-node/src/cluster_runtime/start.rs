@@ -218,6 +218,7 @@ impl OpenCluster {
             PeerProtocols::open(self.path(), &self.installation, members, &self.settings, spec, events);
         protocols.requests.follow(node.requests.clone());
         protocols.switch.follow(Arc::clone(beacon), view.clone());
+        protocols.roots.follow(Arc::clone(beacon));
         protocols.peer_info.report_chain(OwnChain { statuses: beacon.status(), spec: Arc::clone(spec) });
         protocols.duty_accounts.open(AccountSource {
             duties: duties.clone(),

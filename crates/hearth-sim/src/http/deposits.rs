@@ -211,7 +211,7 @@ fn is_signed(deposit: &PendingDeposit, spec: &ChainSpec) -> bool {
 pub(super) fn router() -> Router<SharedChain> {
     Router::new()
         .route("/eth/v1/beacon/states/head/pending_deposits", get(pending))
-        .route("/eth/v1/beacon/headers/finalized", get(finalized))
+        .route("/eth/v1/beacon/headers/{id}", get(header))
 }
 
 async fn pending(State(chain): State<SharedChain>) -> Response {
@@ -237,9 +237,16 @@ async fn pending(State(chain): State<SharedChain>) -> Response {
     data(Value::Array(queue.waiting.iter().map(entry).collect()))
 }
 
-async fn finalized(State(chain): State<SharedChain>) -> Response {
+async fn header(
+    State(chain): State<SharedChain>,
+    axum::extract::Path(id): axum::extract::Path<String>,
+) -> Response {
     let chain = chain.lock();
-    let slot = final_slot(chain.spec(), chain.head());
+    let slot = match id.parse().map(Slot::new) {
+        Ok(slot) if slot.get() == 0 || (slot <= chain.head() && chain.has_block(slot)) => slot,
+        Err(_) if id == "finalized" => final_slot(chain.spec(), chain.head()),
+        _ => return refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such block"),
+    };
     let message = json!({ "slot": slot, "parent_root": chain.root_at(slot.saturating_sub(1)) });
     data(json!({ "root": chain.root_at(slot), "canonical": true, "header": { "message": message } }))
 }

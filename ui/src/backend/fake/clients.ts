@@ -10,6 +10,7 @@ const BEACON_NODE = "http://127.0.0.1:5152";
 const LAYERS = ["execution", "consensus"] as const;
 /** Clients by job, the suggested one first. */
 const KNOWN: Record<ClientLayer, [string, ...string[]]> = { execution: ["Geth", "Besu", "Nethermind", "Reth"], consensus: ["Prysm", "Lighthouse", "Nimbus", "Teku"] };
+const RUNTIMES: Record<string, string> = { Besu: "Java", Teku: "Java" };
 const VERSIONS: Record<string, string> = { Geth: "1.17.5", Prysm: "7.1.8" };
 
 function refused(remedy: string): Failure {
@@ -31,6 +32,7 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
     version: downloads ? client.version : null,
     license: "GPL-3.0",
     terms: client.name === "Prysm" ? "https://github.com/OffchainLabs/prysm/blob/develop/TERMS_OF_SERVICE.md" : null,
+    runtime: RUNTIMES[client.name] ?? null,
     needs_program: !downloads && !options.programs.some((path) => path.includes(client.name.toLowerCase())),
   }));
   const missing = clients.filter((client) => client.needs_program);

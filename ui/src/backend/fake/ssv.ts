@@ -87,7 +87,7 @@ export class FakeSsv {
     const failed = (error: UiError, retryMs: number | null = null): Partial<SsvReply> => ({ failed: { task: KINDS[task.kind], error, retry_ms: retryMs } });
     switch (task.kind) {
       case "operators":
-        if (!this.hasClient()) return failed(problem("Your node has no execution client, so it cannot read SSV Network.", "Set its address."));
+        if (!this.hasClient()) return failed(problem("No execution client is set, so your node cannot read SSV Network.", "Set its address."));
         return { operators: operatorsOf(task.numbers) };
       case "create":
         return { made: created(task.registration, task.ceremony.validators) };

@@ -122,7 +122,7 @@
   {#if "log" in open}
     <ClientLog client={open.log} onclose={close} />
   {:else if "replaced" in open}
-    <SwitchDialog client={open.replaced} onclose={close} />
+    <SwitchDialog client={open.replaced} network={clients.network} onclose={close} />
   {:else}
     <ChangeDialog title={open.title} order={open.order} onclose={close} />
   {/if}

@@ -14,7 +14,7 @@
   import { grouped, howLong, names } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { givenPaths, needsJava } from "../../model/clients";
+  import { givenPaths } from "../../model/clients";
   import { Query } from "../../model/query.svelte";
   import Choice from "./Choice.svelte";
 
@@ -27,13 +27,14 @@
   let network = $state<string | null>(null);
   let folder = $state("");
   const chosen = $state<Partial<Record<ClientLayer, string>>>({});
-  const paths = $state({ execution: "", consensus: "", java: "" });
+  const paths = $state({ execution: "", consensus: "", runtime: "" });
   /** The ticked doubts. Other ones need their own tick. */
   let ticked = $state("");
 
   const offer = $derived(suggestion.latest);
   const doubts = $derived(offer?.doubts.join() ?? "");
   const downloads = $derived(offer?.clients.filter(({ version }) => version === null) ?? []);
+  const runtime = $derived(downloads.find((client) => client.runtime)?.runtime);
   const missing = $derived.by(() => {
     if (suggestion.error !== null || (offer?.obstacles.length ?? 0) > 0) return t("ownClients.blocked");
     return doubts === "" || ticked === doubts ? null : t("form.needsConfirmation");
@@ -51,7 +52,7 @@
 
   function choose(layer: ClientLayer, name: string): void {
     [chosen[layer], paths[layer]] = [name, ""];
-    if (!needsJava(name) && !downloads.some((other) => other.layer !== layer && needsJava(other.name))) paths.java = "";
+    if (!downloads.some((other) => other.layer !== layer && other.runtime)) paths.runtime = "";
     ask();
   }
 
@@ -93,8 +94,8 @@
           {#each downloads as { layer, name } (layer)}
             <TextField label={t("ownClients.program", { name })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths[layer]} />
           {/each}
-          {#if downloads.some(({ name }) => needsJava(name))}
-            <TextField label={t("ownClients.program", { name: "Java" })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths.java} />
+          {#if runtime}
+            <TextField label={t("ownClients.program", { name: runtime })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths.runtime} />
           {/if}
         </div>
       {/if}

@@ -5,23 +5,29 @@
   import Disclosure from "../../components/Disclosure.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
-  import { givenPaths, needsJava } from "../../model/clients";
+  import { useApp } from "../../model/app.svelte";
+  import { givenPaths } from "../../model/clients";
+  import { Query } from "../../model/query.svelte";
   import ChangeDialog from "./ChangeDialog.svelte";
   import Choice from "./Choice.svelte";
 
   /** Replaces a client with another one, or with another download of the owner. */
-  let { client, onclose }: { client: ClientView; onclose: () => void } = $props();
+  let { client, network, onclose }: { client: ClientView; network: string; onclose: () => void } = $props();
   const names = $derived([...client.alternatives, client.name]);
   let name = $state(untrack(() => client.alternatives[0] ?? client.name));
-  let [program, java] = $state(["", ""]);
+  let [program, runtimePath] = $state(["", ""]);
   /** Paths of the fields, once the owner has finished typing. */
   let programs = $state.raw<string[]>([]);
+  /** An offer with the client names the runtime that it needs. */
+  const suggestion = new Query(useApp().backend, "suggest_clients");
+  const runtime = $derived(suggestion.latest?.clients.find((offered) => offered.name === name)?.runtime);
+  $effect(() => void suggestion.ask({ network: untrack(() => network), folder: null, clients: [name], programs: [], seat: null }));
 
   function usePaths(): void {
-    programs = givenPaths([program, java]);
+    programs = givenPaths([program, runtimePath]);
   }
   function choose(other: string): void {
-    [name, program, java, programs] = [other, "", "", []];
+    [name, program, runtimePath, programs] = [other, "", "", []];
   }
 </script>
 
@@ -29,8 +35,8 @@
   <Choice label={t(`ownClients.layer.${client.layer}`)} {names} value={name} onchange={choose} />
   <Disclosure title={t("ownClients.useOwn")} open={client.version === null}>
     <TextField label={t("ownClients.program", { name })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={program} />
-    {#if needsJava(name)}
-      <TextField label={t("ownClients.program", { name: "Java" })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={java} />
+    {#if runtime}
+      <TextField label={t("ownClients.program", { name: runtime })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={runtimePath} />
     {/if}
   </Disclosure>
 </ChangeDialog>

@@ -1,0 +1,92 @@
+//! Compares the chain of a new beacon node with that of other providers and of the other operators.
+
+use hearth_api::view::{ConnectionPath, NodeView};
+use hearth_types::{Network, Root, Slot};
+
+use super::{Host, Manager};
+use crate::MINUTE_MS;
+use crate::checkpoint::{CheckpointStage, Verdict, judge};
+use crate::probe::Web;
+use crate::setup::Setup;
+
+/// Time between two rounds of questions.
+const ASKING_MS: u64 = 10_000;
+/// Slots in which the node connects to the other operators, before the providers decide alone.
+const CONNECTING_SLOTS: u64 = 5;
+/// Time in which its cluster starts.
+const STARTING_MS: u64 = 2 * MINUTE_MS;
+
+/// Whether a genesis differs from that of the public network with this name. A forged state can have any.
+fn is_forged(network: &str, (time_s, root): (u64, Root)) -> bool {
+    let public = Network::public().find(|public| public.name == network);
+    public.is_some_and(|it| it.genesis_time_s != time_s || it.genesis_validators_root() != Some(root))
+}
+
+/// Whether operators may still connect, after this time with a beacon node and this time with a running cluster.
+fn awaits_operators(view: &NodeView, checking_ms: u64, connecting_ms: u64) -> bool {
+    let mut seats = view.clusters.iter().take(1).flat_map(|cluster| &cluster.seats);
+    let is_early = match &view.network {
+        Some(network) => connecting_ms < network.slot_ms.saturating_mul(CONNECTING_SLOTS),
+        None => checking_ms < STARTING_MS,
+    };
+    is_early && seats.any(|seat| !seat.me && seat.path == ConnectionPath::None)
+}
+
+/// Ends the loading of a state.
+pub(super) async fn begin_check(setup: &mut Setup, web: &Web) {
+    let Some(genesis) = web.genesis(setup).await else { return };
+    let source = setup.checkpoint.source(&setup.network).filter(|_| is_forged(&setup.network.name, genesis));
+    setup.checkpoint.contradicted.extend(source.map(str::to_owned));
+    setup.checkpoint.stage = CheckpointStage::Checking;
+}
+
+impl<H: Host> Manager<H> {
+    /// Asks about the final block of the beacon node, if a round is due.
+    pub(super) async fn confirm(&mut self, setup: &mut Setup, web: &Web, now_ms: u64) {
+        let (following, view) = (&mut self.run.following, self.host.view());
+        if !setup.checkpoint.is_open() {
+            (following.checking_ms, following.connecting_ms) = (None, None);
+            return;
+        }
+        let checking_ms = now_ms.abs_diff(*following.checking_ms.get_or_insert(now_ms));
+        following.connecting_ms = view.network.as_ref().map(|_| following.connecting_ms.unwrap_or(now_ms));
+        let connecting_ms = following.connecting_ms.map_or(0, |since_ms| now_ms.abs_diff(since_ms));
+        if now_ms.abs_diff(following.asked_ms) < ASKING_MS
+            || awaits_operators(&view, checking_ms, connecting_ms)
+        {
+            return;
+        }
+        let Some((slot, block)) = following.seen.slot.zip(web.final_block(setup).await) else { return };
+        let (network, checkpoint) = (&setup.network, &mut setup.checkpoint);
+        following.asked_ms = now_ms;
+        let witnesses = checkpoint.witnesses(network);
+        let (answers, operators) = tokio::join!(
+            web.roots(&witnesses, block.slot),
+            self.host.roots_of_operators(Slot::new(block.slot))
+        );
+        match judge(&block, slot, (checkpoint.source(network).unwrap_or_default(), &answers), &operators) {
+            Verdict::Confirmed => {
+                let operators = operators.iter().filter(|root| **root == Some(block.root)).count();
+                tracing::info!(operators, "checkpoint is confirmed");
+                (checkpoint.stage, checkpoint.trusted_ms) = (CheckpointStage::Confirmed, now_ms);
+            }
+            Verdict::Contradicted(named) => checkpoint.contradicted = named,
+            Verdict::Open => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn genesis_of_a_public_network_needs_its_time_and_its_root() {
+        let mainnet = Network::public().next().unwrap();
+        let (time_s, root) = (mainnet.genesis_time_s, mainnet.genesis_validators_root().unwrap());
+        let other = Root::new([1; 32]);
+        let all =
+            [("mainnet", time_s, root), ("mainnet", 1, root), ("mainnet", time_s, other), ("own", 1, other)];
+        assert_eq!(all.map(|(name, time_s, root)| is_forged(name, (time_s, root))), [false, true, true, false]);
+    }
+}
