@@ -147,7 +147,11 @@ pub(super) fn show_operators(arguments: &OperatorsArguments) -> anyhow::Result<E
 
 pub(super) fn show_status(arguments: &StatusArguments) -> anyhow::Result<ExitCode> {
     let StatusArguments { subject, chain } = arguments;
-    let report = chain.ask(|source, progress| status(*subject, source, progress))?;
+    let report = chain.ask(|source, progress| status(*subject, source, progress));
+    let report = report.context(match subject {
+        Subject::Validator(_) => "the state of this validator in SSV Network is unknown",
+        Subject::Owner(_) => "the state of this account in SSV Network is unknown",
+    })?;
     let StatusReport { registration, owner, clusters, more_clusters, ignored, .. } = &report;
     match (subject, registration) {
         (Subject::Validator(_), Some(known)) => output::line(format!(
