@@ -8,13 +8,20 @@
     reason = "a test may fail"
 )]
 
+#[allow(dead_code, reason = "other tests use the rest")]
+#[path = "../crates/hearth-ssv-owner/tests/ssv_world/mod.rs"]
+mod ssv_world;
+
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
+use std::sync::{Arc, Mutex};
 
+use hearth_ssv::contract::ClusterSnapshot;
 use hearth_testkit::command_in;
 use hearth_tests::{hearth, output_text, workspace};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
@@ -329,6 +336,72 @@ fn validators_are_split_for_operators_of_ssv_network() {
         work.refuses(&format!("ssv {words}"), "no execution client is given");
     }
     work.refuses("ssv status maya", "is not an address");
+}
+
+#[test]
+fn registration_in_ssv_network_is_unknown_with_a_pruned_history() {
+    let work = WorkingFolder::new();
+    let shares = ssv_world::split(work.folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+    let (validator, mut whole) = (shares.validator(), ssv_world::Contract::new());
+    let status = |contract: &ssv_world::Contract| {
+        let url = ssv_world::serve(&Arc::new(Mutex::new(contract.clone())));
+        let _first = fs::remove_dir_all(work.path("state"));
+        output_text(&work.hearth(&format!("ssv status {validator} --execution-client-rpc-endpoint {url}")))
+    };
+    let absent = "No operator of SSV Network runs this validator";
+    assert!(status(&whole).contains(absent), "{}", status(&whole));
+
+    let parts = (&ssv_world::IDS[..], &validator.as_bytes()[..], &shares.data().to_bytes()[..]);
+    let cluster = ClusterSnapshot { validators: 1, is_active: false, ..ClusterSnapshot::NEW };
+    whole.emit(vec![ssv_world::logs::validator_added(ssv_world::owner().account(), parts, &cluster)]);
+    let (registered, mut refusing, mut empty) = (whole.head, whole.clone(), whole.clone());
+    assert!(status(&whole).contains("Registered by"), "{}", status(&whole));
+
+    // Source: Geth 1.17.5, `GetLogs` in eth/filters/api.go, and `PrunedHistoryError`.
+    refusing.pruned_before = registered + 1;
+    empty.lost.extend(whole.logs.iter().map(|log| log.block.number));
+    let mut recent = empty.clone();
+    recent.emit(vec![ssv_world::logs::operator_added(224, &ssv_world::operator_key(0))]);
+    for (name, client) in [("error 4444", refusing), ("no events", empty), ("only recent events", recent)] {
+        let told = status(&client);
+        assert!(told.contains(": 1") && told.contains("in SSV Network is unknown"), "{name}: {told}");
+        assert!(told.contains("receipts of all blocks") && !told.contains(absent), "{name}: {told}");
+    }
+    work.refuses(&format!("ssv status {validator}"), "in SSV Network is unknown");
+}
+
+#[test]
+fn clients_are_stopped_and_removed_without_their_node() {
+    let work = WorkingFolder::new();
+    for folder in ["node", "clients/data/geth-1", "clients/data/mine"] {
+        fs::create_dir_all(work.path(folder)).unwrap();
+    }
+    work.refuses("clients remove --yes --data-dir node", "runs no Ethereum clients");
+    let (catalogue, folder) = (hearth_clients::Catalogue::built_in(), work.path("clients"));
+    let program = json!({ "recipe": catalogue.clients[0], "origin": { "owner": "geth" } });
+    let client = json!({ "package": { "client": program }, "data": "data/geth-1" });
+    let setup = json!({
+        "folder": folder, "network": catalogue.networks[0], "short_history": false, "ports": 0, "wanted": "running",
+        "execution": client, "consensus": client, "announced": [], "created": ["data/geth-1"], "folders": 1,
+        "checkpoint": { "stage": "confirmed", "attempt": 0, "distrusted": [], "trusted_ms": 0 },
+    });
+    let record = json!({ "revision": 1, "folder": folder, "launches": { "execution": {} }, "setup": setup });
+    fs::write(work.path("node/clients.json"), record.to_string()).unwrap();
+    work.refuses("clients remove --data-dir node", "Nothing was changed");
+
+    // The lock of a supervisor, which ends once the command waits for it.
+    let supervisor = fs::File::create(work.path("node/clients.lock")).unwrap();
+    supervisor.lock().unwrap();
+    let mut stop = command_in(work.folder.path(), hearth());
+    let mut stop = stop.args(["clients", "stop", "--data-dir", "node"]).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(stop.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let (first, _unlocked, second) = (lines.next().unwrap(), supervisor.unlock(), lines.next().unwrap());
+    assert!(stop.wait().unwrap().success() && first.starts_with("Waiting for the clients to stop"), "{first}");
+    assert!(second.contains(&format!("data stays in {}", folder.display())), "{second}");
+    assert_eq!(listing(&folder, 2), ["data", "data/geth-1", "data/mine"]);
+
+    assert_eq!(work.succeeds("clients remove --yes --data-dir node").trim(), "The clients are removed.");
+    assert_eq!(listing(&folder, 2), ["data", "data/mine"]);
 }
 
 #[test]

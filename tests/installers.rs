@@ -93,6 +93,23 @@ fn removal_on_windows_stops_a_node_that_has_just_started() {
 }
 
 #[test]
+fn removal_on_windows_stops_the_clients_and_deletes_their_data_only_after_a_yes() {
+    let script = text("windows/hearth.nsi");
+    assert!(script.contains(r#"!define CLIENTS "${DATA_FOLDER}\clients.json""#));
+    let removal = script.split("Section \"Uninstall\"").nth(1).unwrap();
+    let steps = [
+        r#"StrCpy $2 "stop""#,
+        // Enter and a silent removal both answer no, which skips the next line.
+        "MessageBox MB_YESNO|MB_ICONQUESTION|MB_DEFBUTTON2",
+        "/SD IDNO IDNO +2\n    StrCpy $2 \"remove\"",
+        r#"hearth.exe" clients $2 --yes --data-dir "${DATA_FOLDER}""#,
+        r#"Delete "$INSTDIR\hearth.exe""#,
+    ];
+    let places = steps.map(|step| removal.find(step).unwrap_or_else(|| panic!("missing: {step}")));
+    assert!(places.is_sorted() && removal.matches("StrCpy $2").count() == 2, "{removal}");
+}
+
+#[test]
 fn commands_of_workflows_are_texts_in_yaml() {
     for entry in fs::read_dir(workspace().join(".github/workflows")).unwrap() {
         let workflow = fs::read_to_string(entry.unwrap().path()).unwrap();
@@ -207,38 +224,87 @@ mod linux {
         );
     }
 
+    /// Runs a command with the functions of the script before a removal. Returns its output.
+    fn before_removal(command: &str, argument: &Path) -> String {
+        let script = text("linux/before-remove.sh");
+        let (functions, rest) = script.split_once("\ncase \"$1\" in\n    remove").unwrap();
+        assert!(
+            rest.contains("stop_nodes /usr/bin/hearth\n        getent passwd | name_client_data"),
+            "{rest}"
+        );
+        let output =
+            Command::new("sh").args(["-c", &format!("{functions}\n{command}"), "sh"]).arg(argument).output();
+        let output = output.unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
     #[test]
-    fn removal_stops_the_nodes_that_no_service_started() {
+    fn removal_stops_the_nodes_that_no_service_started_and_then_their_clients() {
         let folder = tempfile::tempdir().unwrap();
         // A shell under the name of the program, whose first argument is a script.
         let program = folder.path().join("hearth");
         // Another process, because a file that this one writes cannot run while other tests start theirs.
         assert!(Command::new("cp").arg("/bin/sh").arg(&program).status().unwrap().success());
-        for (name, result) in [("run", 0), ("status", 7)] {
-            let script = format!("trap 'exit {result}' TERM\necho ready\nwhile :; do sleep 0.05; done\n");
+        for (name, ending) in
+            [("run", "sleep 0.3; :>ended"), ("clients", "[ -e ended ] && sleep 0.3"), ("status", "")]
+        {
+            let script = format!(
+                "end() {{ {ending}\nexit $?; }}\ntrap end TERM\necho ready\nwhile :; do sleep 0.05; done\n"
+            );
             fs::write(folder.path().join(name), script).unwrap();
         }
-        let start = |argument: &str| {
+        let start = |arguments: &str| {
             let mut command = Command::new(&program);
-            command.arg(argument).current_dir(folder.path()).stdout(std::process::Stdio::piped());
+            command.args(arguments.split(' ')).current_dir(folder.path()).stdout(std::process::Stdio::piped());
             let mut process = command.spawn().unwrap();
             let mut ready = [0; 6];
             std::io::Read::read_exact(process.stdout.as_mut().unwrap(), &mut ready).unwrap();
             process
         };
-        let (mut node, mut other) = (start("run"), start("status"));
+        let mut processes = ["run", "clients run --while-needed", "status", "clients logs"].map(start);
 
-        let script = text("linux/before-remove.sh");
-        let functions = script.split("\ncase \"$1\" in\n    remove").next().unwrap();
-        let stopped = Command::new("sh")
-            .args(["-c", &format!("{functions}\nstop_nodes \"$1\""), "sh"])
-            .arg(&program)
-            .status();
-        assert!(stopped.unwrap().success());
-        assert_eq!(node.wait().unwrap().code(), Some(0), "the node ended by itself");
-        assert!(other.try_wait().unwrap().is_none(), "another command was stopped");
-        other.kill().unwrap();
-        other.wait().unwrap();
+        let printed = before_removal("stop_nodes \"$1\"", &program);
+        let codes = processes.each_mut().map(|process| process.try_wait().unwrap().map(|status| status.code()));
+        for mut process in processes {
+            process.kill().unwrap();
+            process.wait().unwrap();
+        }
+        assert_eq!(codes, [Some(Some(0)), Some(Some(0)), None, None], "node, supervisor, other commands");
+        assert!(printed.contains("Stopping the Ethereum clients"), "{printed}");
+    }
+
+    #[test]
+    fn removal_waits_for_the_clients_as_long_as_their_supervisor_needs() {
+        for (file, before) in [
+            ("linux/before-remove.sh", "stop_processes \"$1\" \"clients run\" "),
+            ("linux/hearth-clients@.service", "TimeoutStopSec="),
+        ] {
+            let seconds: u64 =
+                text(file).split_once(before).unwrap().1.lines().next().unwrap().parse().unwrap();
+            assert!(seconds >= hearth_clients::LONGEST_STOP.as_secs(), "{file}");
+        }
+    }
+
+    #[test]
+    fn removal_names_the_data_of_clients_and_keeps_it() {
+        let homes = tempfile::tempdir().unwrap();
+        let data = homes.path().join("big disk; $(x)");
+        fs::create_dir(&data).unwrap();
+        fs::write(data.join("jwt.hex"), "").unwrap();
+        for (user, folder) in [("maya", data.as_path()), ("removed", homes.path())] {
+            let node = homes.path().join(user).join(".local/share/hearth");
+            fs::create_dir_all(&node).unwrap();
+            fs::write(node.join("clients.json"), serde_json::json!({ "folder": folder }).to_string()).unwrap();
+        }
+        let users = r#"for user in sam removed maya; do echo "$user:x:1:1::$1/$user:/bin/sh"; done"#;
+        let printed = before_removal(&format!("{users} | name_client_data"), homes.path());
+        assert!(printed.contains(&format!("in: {}\n", data.display())), "{printed}");
+        assert!(
+            printed.ends_with("as maya: hearth clients remove\n") && printed.lines().count() == 2,
+            "{printed}"
+        );
+        assert!(data.join("jwt.hex").exists());
     }
 
     #[test]

@@ -22,6 +22,7 @@ Unicode true
 !define WEBVIEW_KEY "Microsoft\EdgeUpdate\Clients\{F3017226-FE2A-4295-8BDF-00C3A9A7E4C5}"
 !define NO_CRASH_REPORTS "Software\Microsoft\Windows\Windows Error Reporting\ExcludedApplications"
 !define DATA_FOLDER "$LOCALAPPDATA\hearth-node"
+!define CLIENTS "${DATA_FOLDER}\clients.json"
 
 Name "Hearth"
 OutFile "${OUTPUT}"
@@ -126,9 +127,27 @@ Section
 SectionEnd
 
 Section "Uninstall"
+  ; $2: command for the Ethereum clients that Hearth runs. Their data stays unless the owner says yes.
+  StrCpy $2 "stop"
+  ${If} ${FileExists} "${CLIENTS}"
+    MessageBox MB_YESNO|MB_ICONQUESTION|MB_DEFBUTTON2 "Also delete the Ethereum clients that Hearth runs, with their data?$\n$\n\
+      The data can be a terabyte, and a new sync takes hours or days. Your key shares stay in either case." /SD IDNO IDNO +2
+    StrCpy $2 "remove"
+  ${EndIf}
   ; Only an administrator can remove the task. Without its program, the task does nothing.
   ${Run} 'schtasks.exe /Delete /F /TN "Hearth node"'
   ${Run} 'taskkill.exe /F /IM hearth-app.exe'
+  ; The clients outlive the node, and their supervisor holds hearth.exe.
+  ${If} ${FileExists} "${CLIENTS}"
+    SetDetailsView show
+    clients:
+    nsExec::ExecToLog '"$INSTDIR\hearth.exe" clients $2 --yes --data-dir "${DATA_FOLDER}"'
+    Pop $0
+    ${If} $0 != 0
+      MessageBox MB_YESNO|MB_ICONEXCLAMATION "Hearth could not $2 its Ethereum clients. The details have the reason.$\n$\n\
+        Try again? Otherwise Hearth is removed, and their data stays." /SD IDNO IDYES clients
+    ${EndIf}
+  ${EndIf}
   ; A node that has just started does not respond yet, and one that is still ending holds its file.
   StrCpy $1 0
   ${DoWhile} ${FileExists} "$INSTDIR\hearth.exe"

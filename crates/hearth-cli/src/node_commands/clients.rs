@@ -1,5 +1,6 @@
 //! `hearth clients`.
 
+mod ending;
 mod text;
 
 use std::path::{Path, PathBuf};
@@ -13,9 +14,7 @@ use hearth_api::clients::{
     ChangeClientsRequest, ClientLayer, ClientsOptions, ClientsOrder, ClientsStage, ClientsView,
 };
 use hearth_api::commands::StatusRequest;
-use hearth_api::error::ErrorCode;
-use hearth_clients::{Lifetime, client_log, keep, stop_without_node, supervise};
-use hearth_home::folder::DataFolder;
+use hearth_clients::{Lifetime, client_log, keep, supervise};
 
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::given::path;
@@ -26,6 +25,7 @@ pub(super) use text::progress;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const NONE: &str =
     "Hearth runs no Ethereum clients for this node. To see which it would install: hearth clients suggest";
+const REMOVED: &str = "The clients are removed.";
 
 /// Options of `hearth clients`.
 #[derive(Args)]
@@ -60,7 +60,7 @@ enum Command {
     Start,
     /// Stop the clients until you start them again. This also works without a running node.
     ///
-    /// The command ends when they have saved their data, which can take five minutes.
+    /// The command ends when they have saved their data, which can take five minutes for each.
     Stop(Consent),
     /// Show the latest lines that the clients have printed.
     Logs {
@@ -85,7 +85,7 @@ enum Command {
         /// Name of the new client, such as nimbus.
         #[arg(required_unless_present = "programs")]
         client: Option<String>,
-        /// Your own download of it. For Besu and Teku, also name that of Java.
+        /// Your own download of it. If it runs on Java, also name that download.
         #[arg(long = "program", value_name = "PATH", value_parser = path())]
         programs: Vec<PathBuf>,
         #[command(flatten)]
@@ -99,6 +99,8 @@ enum Command {
         consent: Consent,
     },
     /// Stop the clients, and delete their programs and data. Your key shares stay.
+    ///
+    /// This also works without a running node.
     Remove(Consent),
     /// Keep the clients running until SIGTERM stops them. For service managers.
     ///
@@ -335,41 +337,21 @@ async fn wait(
 }
 
 async fn change(order: ClientsOrder, consent: &Consent, node: &NodeArguments) -> anyhow::Result<ExitCode> {
-    let mut client = match node.connect().await {
-        Err(error) if error.code == ErrorCode::NotRunning && order == ClientsOrder::Stop => {
-            return stop_alone(node).await;
-        }
-        connected => connected?,
-    };
+    let ends = matches!(order, ClientsOrder::Stop | ClientsOrder::Remove);
+    let client = if ends { ending::node_if_any(node).await? } else { Some(node.connect().await?) };
+    let Some(mut client) = client else { return ending::without_node(&order, consent, node).await };
     let request = |confirmed| ChangeClientsRequest { order: order.clone(), confirmed };
     if !consent.is_given(&client.change_clients(request(false)).await?.effects) {
         return Ok(ExitCode::FAILURE);
     }
     let view = client.change_clients(request(true)).await?.clients;
-    let view = match order {
-        ClientsOrder::Stop => {
-            wait(&mut client, |view| view.clients.iter().all(|client| !client.running)).await?
-        }
-        ClientsOrder::Remove => wait(&mut client, |view| !view.problems.is_empty()).await?,
-        _ => view,
-    };
+    let view = if ends { ending::with_node(&mut client, &order, node).await? } else { view };
     match (&order, &view) {
-        (ClientsOrder::Remove, None) if !node.json => output::line("The clients are removed."),
+        (ClientsOrder::Remove, None) if !node.json => output::line(REMOVED),
         (ClientsOrder::Update { .. }, Some(view)) if !node.json && view.updates.is_empty() => {
             output::line("The catalogue has no new version for these clients.");
         }
         _ => drop(show(view.as_ref(), node)),
     }
     Ok(if order == ClientsOrder::Remove && view.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
-}
-
-async fn stop_alone(node: &NodeArguments) -> anyhow::Result<ExitCode> {
-    let (folder, locked) = (node.folder(), DataFolder::open(&node.folder())?);
-    let have_ended = stop_without_node(&folder)?.context(NONE)?;
-    drop(locked);
-    while !have_ended() {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-    output::stderr_line("The clients are stopped. To start them, run the node and then: hearth clients start");
-    Ok(ExitCode::SUCCESS)
 }

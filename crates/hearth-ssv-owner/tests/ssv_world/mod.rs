@@ -394,8 +394,8 @@ pub(crate) fn serve(contract: &Arc<Mutex<Contract>>) -> String {
 }
 
 pub(crate) fn operator_key(position: usize) -> String {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../hearth-ssv/tests/vectors/operators.json");
-    let vectors: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    let vectors = include_str!("../../../hearth-ssv/tests/vectors/operators.json");
+    let vectors: Value = serde_json::from_str(vectors).unwrap();
     vectors["operators"][position]["public"].as_str().unwrap().to_owned()
 }
 
