@@ -230,8 +230,7 @@ fn other_operators_expose_a_chain_on_which_all_providers_agree_and_confirm_the_r
         world.install(0);
         let text = alert(&mut window, "checkpoint_unconfirmed").await;
         assert!(named.iter().all(|provider| text.contains(provider)), "{text}");
-        world.succeeds(0, "restart --yes");
-        let mut window = world.window(0).await;
+        let mut window = world.kill_and_start(0).await;
         assert_eq!(alert(&mut window, "checkpoint_unconfirmed").await, text);
 
         for name in providers {
@@ -254,10 +253,10 @@ fn clients_replace_a_beacon_node_that_has_died_without_a_restart_by_the_owner() 
             uses_beacon_node,
         )
         .await;
-        world.nodes.pop().unwrap().kill();
-        std::fs::write(world.home(0).join("settings.toml"), "beacon-nodes = [\"http://127.0.0.1:9\"]\n")
-            .unwrap();
-        let mut window = world.start(&[]).await;
+        let file = world.home(0).join("settings.toml");
+        let settings = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(file, format!("beacon-nodes = [\"http://127.0.0.1:9\"]\n{settings}")).unwrap();
+        let mut window = world.kill_and_start(0).await;
         wait_for_view(&mut window, "the known chain", |view| view.network.is_some()).await;
         world.install(0);
         until("a beacon node in use", || world.ask(0, "status --json", None).contains(r#""state": "ready""#))

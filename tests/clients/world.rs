@@ -134,6 +134,14 @@ impl World {
         window
     }
 
+    /// Kills a node, and starts it without further arguments.
+    pub(crate) async fn kill_and_start(&mut self, operator: usize) -> Client {
+        self.nodes.remove(operator).kill();
+        let log = self.folder.path().join(format!("{operator}-again.log"));
+        self.nodes.insert(operator, Running::start(copy(&self.commands[operator]), &log));
+        self.window(operator).await
+    }
+
     pub(crate) async fn window(&mut self, operator: usize) -> Client {
         open_window(&self.home(operator), &mut self.nodes[operator]).await
     }
