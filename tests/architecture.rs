@@ -34,6 +34,8 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-channels", &["api", "text"]),
     // Starts other programs, so it knows neither keys nor clusters.
     ("hearth-clients", &["api", "files", "status", "text", "types", "update"]),
+    // Has neither a wallet nor a key.
+    ("hearth-stake", &["api", "beacon", "cluster", "files", "home", "runtime", "text", "types"]),
     ("hearth-history", &["types", "text", "beacon", "api", "status"]),
     // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
     ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),
@@ -132,6 +134,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "signer",
             "signer-process",
             "ssv-owner",
+            "stake",
             "status",
             "text",
             "types",
@@ -154,6 +157,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "signer-process",
             "sim",
             "ssv-client",
+            "stake",
             "ssv-owner",
             "types",
             "update",

@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 10;
+export const LEVEL = 11;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -78,6 +78,9 @@ export type Commands = {
   plan_deposits: { request: PlanDepositsRequest; reply: PlanDepositsReply; acts: false };
   sign_deposits: { request: SignDepositsRequest; reply: SignDepositsReply; acts: true };
   fetch_deposits: { request: FetchDepositsRequest; reply: FetchDepositsReply; acts: true };
+  stake: { request: StakeRequest; reply: StakeReply; acts: true };
+  prepare_stake: { request: PrepareStakeRequest; reply: PrepareStakeReply; acts: true };
+  report_stake: { request: ReportStakeRequest; reply: StakeView; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
   plan_cluster: { request: PlanClusterRequest; reply: FormingReply; acts: true };
   plan_change: { request: PlanChangeRequest; reply: FormingReply; acts: true };
@@ -281,7 +284,9 @@ export type AlertKind = { "code": "not_signing",
   /** Whole days until the last of them has no more duties. */
   days: number,
   /** Those of them whose exit no operator is known to have signed. */
-  unsigned: number, } | { "code": "fees_wanted",
+  unsigned: number, } | { "code": "unannounced_request",
+  /** The requests in whole sentences. */
+  reason: string, } | { "code": "fees_wanted",
   /** The proposed address. */
   fee_recipient: string,
   /** Names of the operators that propose it. */
@@ -449,7 +454,9 @@ export type BackupReply = {
   /** Validators, each with a key share that was opened and found in the lock. */
   validators: number,
   /** Creation time. */
-  made_ms: number, };
+  made_ms: number,
+  /** Path of the emergency sheet next to a new backup. `None`: it was not written. */
+  sheet: string | null, };
 
 export type BeaconState = "unknown" | "ready" | "no_execution" | "stalled" | "refusing" | "syncing" | "other_network" | "outdated" | "silent";
 
@@ -1013,6 +1020,12 @@ export type CreateEnrRequest = {
   /** Name and addresses of this operator. */
   seat: OwnSeat, };
 
+export type DataPart = {
+  /** Hex digits without `0x`. */
+  digits: string,
+  /** Their meaning. */
+  meaning: string, };
+
 export type Delivery = {
   /** Time of the attempt. */
   at_ms: number,
@@ -1526,6 +1539,26 @@ export type FindBeaconsRequest = {
   urls: Array<string>, };
 
 export type Fit = "works" | "too_old" | "unknown";
+
+export type FollowedRequest = {
+  /** Its number. */
+  id: number,
+  /** Its kind. */
+  kind: StakeKind,
+  /** Its validator. */
+  validator: string,
+  /** Its purpose in a few words. */
+  title: string,
+  /** Time at which the owner has received it. */
+  at_ms: number,
+  /** Its progress. */
+  stage: RequestStage,
+  /** The progress and the next step, in whole sentences. */
+  text: string,
+  /** Expected time of its effect. */
+  until_ms: number | null,
+  /** Hash that the wallet has told. */
+  hash: string | null, };
 
 export type FormedCluster = {
   /** Hash of its lock. */
@@ -2056,7 +2089,9 @@ export type NodeInfo = {
   /** Updates of its programs. */
   updates: UpdatesView,
   /** Ethereum clients that Hearth runs; `None` if it runs none. */
-  clients: ClientsView | null, };
+  clients: ClientsView | null,
+  /** Transactions that change the stake. */
+  stake: StakeView, };
 
 export type NodeSettings = {
   /** Beacon nodes in order of preference, without secrets in their addresses. */
@@ -2343,6 +2378,12 @@ export type PeerAddresses = {
   /** `host:port`, `ip:port` or multiaddrs, which are tried in turn. */
   addresses: Array<string>, };
 
+export type PendingChange = {
+  /** The change, as a sentence. */
+  text: string,
+  /** Expected time. */
+  until_ms: number | null, };
+
 export type PerformanceReply = {
   /** Start of the time that is shown: a full hour. 0 if nothing is known. */
   since_ms: number,
@@ -2422,6 +2463,34 @@ export type PlanDepositsRequest = {
   amounts: string[], };
 
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
+
+export type PrepareStakeReply = {
+  /** Its purpose in a few words. */
+  title: string,
+  /** What moves, when, what is permanent, and which account must send it. */
+  effects: Array<string>,
+  /** Reasons to think again. */
+  warnings: Array<string>,
+  /** Identifies what the owner has read. */
+  hash: string,
+  /** Number under which the node follows it. `None` in the first reply, and if a forced exit cannot be stored. */
+  request: number | null,
+  /** The transaction. `None` in the first reply. */
+  transaction: Transaction | null, };
+
+export type PrepareStakeRequest = {
+  /** Its kind. */
+  kind: StakeKind,
+  /** Index or public key of the validator. */
+  validator: string,
+  /** Amount of a top-up or a partial withdrawal, in Gwei. */
+  amount: string | null,
+  /** Index or public key of the target of a consolidation. */
+  target: string | null,
+  /** Whether to deposit although another operator has announced it. */
+  anyway: boolean,
+  /** Hash from the first reply. */
+  seen: string | null, };
 
 export type QuietHours = {
   /** Start in minutes after midnight. */
@@ -2533,6 +2602,12 @@ export type ReportRequest = {
   /** Position of the first note to return. Default: none are returned. */
   notes_from: number | null, };
 
+export type ReportStakeRequest = {
+  /** Its number. */
+  request: number,
+  /** The result. */
+  result: WalletResult, };
+
 export type ReportedFact = {
   /** The fact. */
   fact: NodeFact,
@@ -2540,6 +2615,8 @@ export type ReportedFact = {
   title: string,
   /** Its complete content. Empty: there is nothing to report. */
   text: string, };
+
+export type RequestStage = "prepared" | "sent" | "in_block" | "accepted" | "queued" | "done" | "ignored" | "unknown";
 
 export type RestartChoice = "show" | "when_safe" | "now" | "cancel";
 
@@ -3054,6 +3131,44 @@ export type SsvWatched = {
   /** Why the duties are unknown. */
   no_duties: string | null, };
 
+export type StakeKind = "deposit" | "add" | "compound" | "withdraw" | "force_exit" | "move";
+
+export type StakeOffer = {
+  /** The kind. */
+  kind: StakeKind,
+  /** Reason why it is impossible, in whole sentences. */
+  refusal: string | null,
+  /** Largest amount of a top-up or a partial withdrawal, in Gwei. */
+  most: string | null, };
+
+export type StakeReply = {
+  /** Its public key. */
+  pubkey: string,
+  /** Its index, if that is known. */
+  index: string | null,
+  /** Its balance and kind, or the reason why they are unknown, in whole sentences. */
+  summary: string,
+  /** Its withdrawal address, by the chain or else by the plan. */
+  withdrawal_address: string | null,
+  /** Changes that wait in the queues of the chain, whoever has requested them. */
+  pending: Array<PendingChange>,
+  /** All kinds of transactions but the deposit. */
+  actions: Array<StakeOffer>,
+  /** Validators of this node's clusters that can take its stake. */
+  targets: string[],
+  /** Text with all that a forced exit needs. */
+  emergency_sheet: string, };
+
+export type StakeRequest = {
+  /** Its index or public key. */
+  validator: string, };
+
+export type StakeView = {
+  /** Open ones and those of the last weeks, newest first. */
+  requests: Array<FollowedRequest>,
+  /** Requests that no operator has announced, the most severe first. */
+  unannounced: Array<UnannouncedRequest>, };
+
 export type StatusRequest = Record<symbol, never>;
 
 export type Step = {
@@ -3154,6 +3269,24 @@ export type Trace = {
   /** The beacon node accepted it. */
   sent_ms: number | null, };
 
+export type Transaction = {
+  /** Its purpose in a few words, such as `Withdraw 1.5 ETH from validator 7`. */
+  title: string,
+  /** Id of its chain. */
+  chain_id: number,
+  /** Account that must send it. `None`: any, or Hearth does not know it. */
+  from: string | null,
+  /** Whether that account is a Safe. */
+  from_safe: boolean,
+  /** Contract that receives it. */
+  to: string,
+  /** Its value in wei, as a decimal number. */
+  value_wei: string,
+  /** Whether the value is a guess, because Hearth could not read the fee. `to` returns it for a call without data. */
+  fee_unread: boolean,
+  /** Its data, in order. */
+  parts: Array<DataPart>, };
+
 export type TrendsReply = {
   /** Earnings of each day since the first balance, oldest first. Those of a time in which the node was off count
  * for the day of its return. */
@@ -3182,6 +3315,12 @@ export type UiError = {
   remedy: string,
   /** Technical details. */
   details: string | null, };
+
+export type UnannouncedRequest = {
+  /** Critical if stake leaves the cluster. */
+  severity: Severity,
+  /** The request, in whole sentences. */
+  reason: string, };
 
 export type UnexpectedExit = {
   /** Time of the exit, accurate to a minute. */
@@ -3335,6 +3474,10 @@ export type VoteSums = {
   saved: number,
   /** Effective balances in ether, added up over them. */
   stake: number, };
+
+export type WalletResult = { "kind": "unknown" } | { "kind": "sent",
+  /** Its hash, if the wallet has told it. */
+  hash: string | null, } | { "kind": "not_sent" };
 
 export type WatchReply = {
   /** By their index. */

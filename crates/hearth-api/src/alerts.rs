@@ -290,6 +290,11 @@ pub enum AlertKind {
         #[serde(default)]
         unsigned: u32,
     },
+    /// The withdrawal address has sent a request that no operator has announced.
+    UnannouncedRequest {
+        /// The requests in whole sentences.
+        reason: String,
+    },
     /// Operators propose another fee recipient, and this operator has not proposed it.
     FeesWanted {
         /// The proposed address.

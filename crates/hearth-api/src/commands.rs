@@ -63,6 +63,9 @@ use crate::slashing::{
     SlashingRequest,
 };
 use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+use crate::stake::{
+    PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
+};
 use crate::text::plain;
 use crate::trends::{TrendsReply, TrendsRequest};
 use crate::updates::{UpdateRequest, UpdatesView};
@@ -249,7 +252,14 @@ commands! {
     ACTS sign_deposits: SignDeposits(SignDepositsRequest) -> SignDepositsReply;
     /// Collects the deposits that enough operators signed there.
     ACTS fetch_deposits: FetchDeposits(FetchDepositsRequest) -> FetchDepositsReply;
-    /// Cluster that is being formed.
+    /// Stake of any validator, and the transactions that are possible. Asks a beacon node.
+    ACTS stake: Stake(StakeRequest) -> StakeReply;
+    /// Checks and explains a transaction. The second call returns it for the wallet. The view has its progress.
+    ACTS prepare_stake: PrepareStake(PrepareStakeRequest) -> PrepareStakeReply;
+    /// Tells whether such a transaction was sent.
+    ACTS report_stake: ReportStake(ReportStakeRequest) -> StakeView;
+
+/// Cluster that is being formed.
     ACTS forming: Forming(FormingRequest) -> FormingReply;
     /// Plans a cluster and creates its invitations.
     ACTS plan_cluster: PlanCluster(PlanClusterRequest) -> FormingReply;

@@ -271,4 +271,7 @@ pub struct BackupReply {
     pub validators: u32,
     /// Creation time.
     pub made_ms: u64,
+    /// Path of the emergency sheet next to a new backup. `None`: it was not written.
+    #[serde(default)]
+    pub sheet: Option<String>,
 }

@@ -28,6 +28,8 @@
 //! ssv.rs            validators that operators of SSV Network run
 //! reach.rs          how the other operators reach the node meanwhile
 //! deposit.rs        deposits for its validators
+//! stake.rs          transactions that change the stake of a validator
+//! wallet.rs         transactions for the owner's wallet
 //! exit.rs           exits of validators
 //! fee_recipient.rs  fee recipient of a cluster's blocks
 //! keys.rs           key shares and their backup
@@ -115,10 +117,12 @@ pub mod slashing;
 pub mod slashings;
 pub mod socket_path;
 pub mod ssv;
+pub mod stake;
 pub mod text;
 pub mod trends;
 #[cfg(test)]
 mod typescript;
 pub mod updates;
 pub mod view;
+pub mod wallet;
 pub mod web_pages;

@@ -27,6 +27,7 @@ use crate::health::Health;
 use crate::history::Effectiveness;
 use crate::incidents::{Downtime, NodeIncidents};
 use crate::restart::RestartTime;
+use crate::stake::StakeView;
 use crate::text::plain;
 use crate::updates::UpdatesView;
 
@@ -99,6 +100,9 @@ pub struct NodeInfo {
     /// Ethereum clients that Hearth runs; `None` if it runs none.
     #[serde(default)]
     pub clients: Option<ClientsView>,
+    /// Transactions that change the stake.
+    #[serde(default)]
+    pub stake: StakeView,
 }
 
 /// Program or session that keeps a node running.

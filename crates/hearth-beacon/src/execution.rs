@@ -1,6 +1,6 @@
 //! Execution client over JSON-RPC, for contract calls and the events of a contract.
 //!
-//! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getBlockByNumber` and `eth_getLogs`.
+//! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getStorageAt`, `eth_getBlockByNumber` and `eth_getLogs`.
 
 use std::time::Duration;
 
@@ -19,6 +19,7 @@ use crate::url::{NodeUrl, RedactedUrl};
 
 const CHAIN_ID: Route = Route { name: "eth_chainId", limit_bytes: 64 << 10 };
 const CALL: Route = Route { name: "eth_call", limit_bytes: 64 << 10 };
+const STORAGE: Route = Route { name: "eth_getStorageAt", limit_bytes: 64 << 10 };
 /// A block lists the hashes of its transactions.
 const BLOCK: Route = Route { name: "eth_getBlockByNumber", limit_bytes: 4 << 20 };
 const LOGS: Route = Route { name: "eth_getLogs", limit_bytes: 32 << 20 };
@@ -96,6 +97,19 @@ impl ExecutionClient {
             Err(refusal) if refusal.is_revert() => Ok(CallOutcome::Reverted(refusal.revert_reason())),
             Err(refusal) => Err(self.refused(CALL, &refusal)),
         }
+    }
+
+    /// Returns a slot of a contract's storage, at the block with this number or at the latest one.
+    pub async fn storage(
+        &self,
+        of: &ExecutionAddress,
+        slot: u64,
+        block: Option<u64>,
+    ) -> Result<[u8; 32], BeaconError> {
+        let word =
+            self.request::<String>(STORAGE, &json!([of, format!("{slot:#x}"), tag(block)]), TIMEOUT).await?;
+        word.and_then(|word| bytes(&word)?.try_into().ok())
+            .ok_or_else(|| self.malformed(STORAGE, "the value is no word"))
     }
 
     /// Returns the block with this number, or the latest one. `None`: the client does not have it.

@@ -123,6 +123,12 @@ fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
     })??;
     BackupNotes { made_ms: Some(now_ms), ..BackupNotes::of(data_dir) }.keep(data_dir);
     output::line(format!("Wrote {}.\n{}", file.display(), describe(&made)));
+    output::line(made.sheet.map_or_else(
+        || "The emergency sheet was not written. To print it: hearth stake sheet VALIDATOR".into(),
+        |sheet| {
+            format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
+        },
+    ));
     // The test is noted in the folder of the node.
     let given = arguments.data_dir.as_deref();
     let folder = given.map(|folder| format!(" --data-dir {}", output::argument(folder))).unwrap_or_default();

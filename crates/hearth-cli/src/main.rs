@@ -37,6 +37,7 @@ mod ssv;
 mod stop_reason;
 mod testnet;
 mod verify_options;
+mod wallet;
 
 use std::process::ExitCode;
 
@@ -139,6 +140,11 @@ enum Command {
     /// The first deposit is small, because it fixes the withdrawal address forever. The rest follows once the
     /// chain has the right address.
     Deposit(node_commands::DepositArguments),
+    /// Show the stake of a validator, add to it, withdraw from it, or get it back.
+    ///
+    /// Hearth checks and explains each transaction, your wallet signs it, and the node follows it until the beacon chain
+    /// shows its effect. Hearth never has the key of a wallet.
+    Stake(node_commands::StakeArguments),
     /// Exit validators permanently, or show the state of their exits.
     ///
     /// The balance goes to the withdrawal address. Every operator decides alone. Once enough operators have
@@ -313,6 +319,7 @@ fn main() -> ExitCode {
         Command::Clients(arguments) => node_commands::clients(&arguments),
         Command::Slashing(command) => node_commands::slashing(&command),
         Command::Deposit(arguments) => node_commands::deposit(&arguments),
+        Command::Stake(arguments) => node_commands::stake(&arguments),
         Command::Exit(arguments) => node_commands::exit(&arguments),
         Command::FeeRecipient(arguments) => node_commands::fee_recipient(&arguments),
         Command::Keys(arguments) => node_commands::keys(&arguments),

@@ -110,6 +110,8 @@ pub struct BackupFacts {
     /// Whether only the passphrase rules of an earlier version open it. That version used the first line of a
     /// file unchanged, even a heading.
     pub read_as_before: bool,
+    /// Emergency sheet next to a new backup. `None`: it was not written.
+    pub sheet: Option<PathBuf>,
 }
 
 /// Progress callback: opened key shares and their total. Returns `false` to stop.
@@ -138,7 +140,11 @@ pub fn back_up(
     put_whole(to, &sealed, 0o600)?;
     let bytes = sealed.len() as u64;
     old_shares::remember_backup(folder, to, bytes);
-    Ok(BackupFacts { bytes, ..whole.facts })
+    // Without encryption, because the owner of the wallet needs it when all else is lost.
+    let sheet = to.with_added_extension("emergency.txt");
+    let is_there = std::fs::read(&sheet).is_ok_and(|content| content == whole.sheet.as_bytes());
+    let sheet = (is_there || put_whole(&sheet, whole.sheet.as_bytes(), 0o600).is_ok()).then_some(sheet);
+    Ok(BackupFacts { bytes, sheet, ..whole.facts })
 }
 
 /// Tests a backup: opens it in memory and checks each key share against the lock. Writes nothing.

@@ -47,6 +47,7 @@ mod create;
 mod deposits;
 mod descriptions;
 pub mod disclosure;
+mod emergency_sheet;
 mod exit_files;
 mod export;
 mod formed;
@@ -68,7 +69,7 @@ mod stopped;
 mod testnet;
 mod verify;
 
-pub use hearth_obol::cluster::{Definition, DkgAlgorithm, Networks, cluster_words, threshold_warning};
+pub use hearth_obol::cluster::{Definition, Deposit, DkgAlgorithm, Networks, cluster_words, threshold_warning};
 
 pub use activation::{ExpectedStart, QueueState};
 #[doc(hidden)]
@@ -89,6 +90,7 @@ pub use combine::{Combination, CombineError, Combined, combine};
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
 pub use deposits::{DepositsError, add_deposits, checked_deposits, leave_out_funded};
+pub use emergency_sheet::emergency_sheet;
 pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};
 pub use export::{ExportError, Exported, export_charon};
 pub use formed::{Keystores, SaveError, check_room, holds, save};

@@ -7,6 +7,7 @@
 //! Source: consensus-specs, electra/beacon-chain.md, `process_pending_deposits`, `apply_pending_deposit`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use hearth_api::deposit::DepositStep;
 use hearth_beacon::{PendingDeposit, ValidatorStake};
@@ -30,6 +31,8 @@ pub struct StakePlan {
     credentials: BTreeMap<ValidatorPubkey, Option<Root>>,
     /// Amounts of the signed deposits, ascending.
     amounts: Vec<Gwei>,
+    /// Deposits in the lock. Their signatures are not verified yet.
+    signed: Arc<[Deposit]>,
     /// Planned stake of each validator.
     planned: Gwei,
     compounding: bool,
@@ -88,7 +91,7 @@ impl StakePlan {
         let plan = &lock.lock().definition;
         let credentials = credentials_of(lock.lock()).into_iter();
         let signed = lock.lock().validators.iter().flat_map(|validator| &validator.deposits);
-        let mut amounts: Vec<Gwei> = signed.map(|deposit| deposit.amount).collect();
+        let mut amounts: Vec<Gwei> = signed.clone().map(|deposit| deposit.amount).collect();
         amounts.sort_unstable();
         amounts.dedup();
         let wanted = plan.deposit_amounts.as_deref().unwrap_or_default();
@@ -102,6 +105,7 @@ impl StakePlan {
                 .map(|(key, planned)| (ValidatorPubkey::new(key), planned.map(Root::new)))
                 .collect(),
             amounts,
+            signed: signed.cloned().collect(),
             planned: Gwei::new(sum.clamp(ACTIVATES, most)),
             compounding: plan.compounding,
             genesis: lock.fork_version(),
@@ -213,6 +217,33 @@ impl StakePlan {
         let validators = next.map(|(key, _)| *key).collect();
         let start = expected_start(&deposited, chain.queue.as_ref(), chain.finalized);
         StakeState { step, least, validators, start }
+    }
+
+    /// The deposit that this validator needs.
+    ///
+    /// Errors: its step, if it needs none or the lock has no signed one.
+    pub fn next_deposit(&self, key: ValidatorPubkey, chain: &ChainStake) -> Result<Deposit, DepositStep> {
+        let planned = self.withdrawal_credentials(&key).ok_or(DepositStep::Unknown)?;
+        let step = Self { credentials: [(key, Some(planned))].into(), ..self.clone() }.judge(chain).step;
+        let unsigned = |amount| Deposit {
+            public_key: key.as_bytes().to_vec(),
+            withdrawal_credentials: planned.as_bytes().to_vec(),
+            amount,
+            signature: vec![0; 96],
+        };
+        let signed = |amount| {
+            let is_it = |it: &&Deposit| Deposit { signature: vec![0; 96], ..(*it).clone() } == unsigned(amount);
+            self.signed.iter().filter(is_it).find(|it| it.is_signed(self.genesis)).cloned()
+        };
+        match step {
+            DepositStep::First { amount, .. } => signed(amount).ok_or(step),
+            // The chain has a signed deposit for good, so it checks no later signature.
+            DepositStep::Rest { missing, .. } => {
+                let amount = missing.max(Gwei::new(ETH));
+                Ok(signed(amount).unwrap_or_else(|| unsigned(amount)))
+            }
+            _ => Err(step),
+        }
     }
 
     /// Smallest signed deposit that covers `missing`, or the largest one.

@@ -258,6 +258,7 @@ impl StatusTask {
             StatusEvent::Machine(machine) => self.machine = machine,
             StatusEvent::Awake(awake) => self.view.node.awake = awake,
             StatusEvent::Updates(updates) => self.view.node.updates = *updates,
+            StatusEvent::Stake(stake) => self.view.node.stake = *stake,
             StatusEvent::Clients(clients) => self.view.node.clients = clients.map(|clients| *clients),
             StatusEvent::Socket(failed) => self.socket_failed = failed,
             StatusEvent::PastAlerts(past) => self.alerts.add_past(past),

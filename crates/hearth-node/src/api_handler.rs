@@ -4,6 +4,7 @@ mod new_keys;
 
 use std::ops::Range;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use hearth_api::absence::{AwayReply, AwayRequest, RestartReply, RestartRequest};
 use hearth_api::alerts::{SetCauseRequest, SnoozeRequest};
@@ -61,6 +62,9 @@ use hearth_api::slashing::{
     SlashingRequest,
 };
 use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+use hearth_api::stake::{
+    PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
+};
 use hearth_api::trends::{TrendsReply, TrendsRequest};
 use hearth_api::updates::{UpdateRequest, UpdatesView};
 use hearth_api::view::NodeView;
@@ -77,6 +81,7 @@ use hearth_runtime::{Mailbox, run_blocking};
 use hearth_setup::forming::{FormingHandle, Order};
 use hearth_setup::{ClusterImporter, DisplayHandle, SettingsHandle};
 use hearth_ssv_owner::SsvTasks;
+use hearth_stake::StakeService;
 use hearth_status::{Publisher, checks, compare, without_this_node};
 use hearth_text::text;
 use hearth_types::{Gwei, LockHash};
@@ -86,6 +91,7 @@ use crate::beacon_search::find_beacons;
 use crate::cluster_handles::ClusterHandles;
 use crate::home_search::search_home;
 use crate::restart::RestartHandle;
+use crate::stake::StakeHost;
 use crate::updates::{UpdatesHandle, settings_may_change};
 
 /// Handler of all requests.
@@ -107,6 +113,7 @@ pub(crate) struct ApiHandler {
     pub(crate) contacts: Contacts,
     pub(crate) restart: Option<RestartHandle>,
     pub(crate) clients: ClientsHandle,
+    pub(crate) stake: Arc<StakeService<StakeHost>>,
     /// Data folder.
     pub(crate) folder: PathBuf,
     pub(crate) stop_node: CancellationToken,
@@ -441,6 +448,18 @@ impl Handler for ApiHandler {
 
     async fn fetch_deposits(&self, request: FetchDepositsRequest) -> Result<FetchDepositsReply, UiError> {
         self.clusters.running(request.cluster)?.obol_api.fetch_deposits().await
+    }
+
+    async fn stake(&self, request: StakeRequest) -> Result<StakeReply, UiError> {
+        Box::pin(self.stake.show(request)).await
+    }
+
+    async fn prepare_stake(&self, request: PrepareStakeRequest) -> Result<PrepareStakeReply, UiError> {
+        Box::pin(self.stake.prepare(request)).await
+    }
+
+    async fn report_stake(&self, request: ReportStakeRequest) -> Result<StakeView, UiError> {
+        self.stake.report(request).await
     }
 
     async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {

@@ -22,6 +22,7 @@ mod restart;
 mod run_error;
 mod runner;
 mod service_manager;
+mod stake;
 mod status_service;
 mod updates;
 

@@ -259,6 +259,7 @@ fn start_tasks(folder: &DataFolder, lifetime: &Lifetime, status: &StatusService)
         events: status.events.clone(),
         runway: status.ssv_runway.clone(),
     };
+    tasks.spawn(Arc::clone(&status.stake).run());
     tasks.spawn(following.run());
     tasks
 }

@@ -2,8 +2,10 @@
 
 mod socket;
 
+use hearth_stake::StakeService;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
+use tokio::sync::watch;
 
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
@@ -32,6 +34,7 @@ use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
 use crate::restart::RestartHandle;
 use crate::runner::Runner;
+use crate::stake::StakeHost;
 use crate::updates::{NodeHandles, UpdatesHandle};
 
 /// Handles for requests that need no running cluster.
@@ -64,7 +67,9 @@ pub(crate) struct StatusService {
     pub(crate) watch_list: WatchList,
     pub(crate) clusters: ClusterHandles,
     pub(crate) contacts: Contacts,
-
+    pub(crate) stake: Arc<StakeService<StakeHost>>,
+    /// Beacon nodes in use.
+    pub(crate) beacons: watch::Sender<Weak<BeaconNodes>>,
     /// Task that sends alerts through the notification channels.
     delivering: JoinHandle<()>,
     /// Task that serves the local socket.
@@ -91,7 +96,7 @@ impl StatusService {
         let view = StatusView::open(
             folder,
             settings.in_effect().mode,
-            test_network,
+            test_network.clone(),
             dispatcher.channel_state(),
             dispatcher.alert_store(),
             &task_monitor,
@@ -107,7 +112,19 @@ impl StatusService {
         let ssv = SsvTasks::new(folder, settings.clone(), keys.installation(), program);
         let (clusters, watch_list) = (ClusterHandles::new(keys), WatchList::load(view.history()));
         let contacts = Contacts::open(folder, channels.clone());
+        let beacons = watch::Sender::new(Weak::new());
+        let host = StakeHost {
+            publisher: view.publisher.clone(),
+            events: events.clone(),
+            questions: view.questions.clone(),
+            settings: settings.clone(),
+            clusters: clusters.clone(),
+            test_network,
+            beacons: beacons.subscribe(),
+        };
+        let stake = Arc::new(StakeService::new(folder, host));
         let handler = ApiHandler {
+            stake: Arc::clone(&stake),
             publisher: view.publisher.clone(),
             questions: view.questions.clone(),
             history: view.history(),
@@ -142,7 +159,8 @@ impl StatusService {
             watch_list,
             clusters,
             contacts,
-
+            stake,
+            beacons,
             delivering,
             serving,
             close,
@@ -251,7 +269,7 @@ impl StatusService {
         self.waking.abort();
         self.delivering.abort();
         // The history ends with its last handle.
-        drop((self.watch_list, self.clusters));
+        drop((self.watch_list, self.clusters, self.stake));
         self.view.close().await;
     }
 }

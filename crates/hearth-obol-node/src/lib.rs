@@ -41,6 +41,7 @@ mod ssv_watch;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../../hearth-ssv-owner/tests/ssv_world/mod.rs"]
 mod ssv_world;
+mod stake_notes;
 pub mod startup_check;
 mod task_result;
 mod validator_api;

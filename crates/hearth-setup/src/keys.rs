@@ -166,5 +166,6 @@ fn reply(path: &Path, facts: BackupFacts) -> BackupReply {
         operator: facts.operator.share().get(),
         validators: u32::try_from(facts.validators).unwrap_or(u32::MAX),
         made_ms: facts.made_ms,
+        sheet: facts.sheet.map(|path| path.display().to_string()),
     }
 }

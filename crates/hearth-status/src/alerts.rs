@@ -17,6 +17,7 @@ mod recalled;
 mod rejections;
 mod signatures;
 mod ssv;
+mod stake;
 mod track;
 mod upgrades;
 mod why;

@@ -73,6 +73,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::IncompatibleVersion { .. }
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }
+        | AlertKind::UnannouncedRequest { .. }
         | AlertKind::FeesWanted { .. }
         | AlertKind::ChangeRequested { .. }
         | AlertKind::NewRules { .. }
@@ -140,6 +141,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::ChannelFails { .. }
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }
+        | AlertKind::UnannouncedRequest { .. }
         | AlertKind::FeesWanted { .. }
         | AlertKind::ChangeRequested { .. }
         | AlertKind::NodeExited { .. }
@@ -184,6 +186,7 @@ impl Situation<'_> {
             self.internet(),
             step(text!("runbook.write", names), None, copy(note)),
             step(text!("runbook.call"), None, None),
+            step(text!("runbook.forceExit"), None, run("hearth stake force-exit --help")),
             step(text!("runbook.enoughOnline", needed), None, open(StepPlace::Cluster)),
         ]
     }

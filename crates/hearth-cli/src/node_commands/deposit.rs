@@ -9,12 +9,14 @@ use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::alerts::AlertKind;
 use hearth_api::client::Client;
+use hearth_api::cluster::ClusterRequest;
 use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::{
     AnnounceDepositRequest, ConfirmOperatorRequest, DepositFile, DepositProgress, DepositReply, DepositRequest,
     FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
 };
 use hearth_api::keys::KeysRequest;
+use hearth_api::stake::StakeKind;
 use hearth_api::view::ClusterView;
 use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey};
@@ -100,6 +102,8 @@ struct Known {
     cluster: ClusterView,
     reply: DepositReply,
     backup_tested: bool,
+    /// Validators whose deposit the owner has received for a wallet.
+    prepared: Vec<ValidatorPubkey>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -195,9 +199,15 @@ async fn perform(
 /// Returns the file for the next deposit, with instructions, if the deposit can start. `anyway`: even if
 /// another operator has announced it.
 fn next_file(known: &Known, anyway: bool) -> anyhow::Result<(&DepositFile, String)> {
-    let open = obstacles(known);
-    if !open.is_empty() {
-        bail!("not ready for a deposit:\n  {}", open.join("\n  "));
+    ready(known)?;
+    if known
+        .prepared
+        .iter()
+        .any(|key| known.reply.files.iter().flat_map(|file| &file.deposits).any(|it| it.pubkey == *key))
+    {
+        bail!(
+            "a deposit for your wallet is on its way, and the file would pay it again. To see it: hearth stake"
+        );
     }
     let announced = others(&known.cluster, now_ms());
     if !announced.is_empty() && !anyway {
@@ -209,7 +219,35 @@ fn next_file(known: &Known, anyway: bool) -> anyhow::Result<(&DepositFile, Strin
     instructions(known)
 }
 
-fn state_json(Known { cluster, reply, backup_tested }: &Known) -> Value {
+fn ready(known: &Known) -> anyhow::Result<()> {
+    let open = obstacles(known);
+    if !open.is_empty() {
+        bail!("not ready for a deposit:\n  {}", open.join("\n  "));
+    }
+    Ok(())
+}
+
+/// Returns the validator whose deposit is next, if the deposit can start. Without `yes`, the owner confirms its address.
+pub(super) async fn next_validator(
+    node: &mut Client,
+    which: &ClusterArguments,
+    yes: bool,
+) -> anyhow::Result<ValidatorPubkey> {
+    let known = ask(node, which).await?;
+    warn_of_upgrade(node).await?;
+    ready(&known)?;
+    let details = node.cluster(ClusterRequest { cluster: Some(known.cluster.id) }).await?.validators;
+    let is_next = |key| known.cluster.deposit.validators.contains(key) && !known.prepared.contains(key);
+    let Some(next) = details.iter().find(|validator| is_next(&validator.pubkey)) else {
+        bail!("the next deposits are on their way. To see them: hearth stake");
+    };
+    if !yes && !is_right_address(&next.withdrawal_address) {
+        bail!("nothing was prepared. If the address is wrong, call the other operators");
+    }
+    Ok(next.pubkey)
+}
+
+fn state_json(Known { cluster, reply, backup_tested, .. }: &Known) -> Value {
     json!({
         "deposit": cluster.deposit,
         "operators": cluster.seats.iter().map(|seat| (seat.number, seat.lock)).collect::<Vec<_>>(),
@@ -237,7 +275,14 @@ async fn ask(node: &mut Client, which: &ClusterArguments) -> anyhow::Result<Know
     let view = node.status(StatusRequest {}).await?;
     let found = view.clusters.into_iter().find(|known| cluster.is_none_or(|wanted| known.id == wanted));
     let Some(cluster) = found else { bail!("this node has no cluster") };
-    Ok(Known { cluster, reply, backup_tested: keys.tested_ms.is_some() })
+    let open =
+        view.node.stake.requests.iter().filter(|it| it.kind == StakeKind::Deposit && it.stage.blocks_another());
+    Ok(Known {
+        cluster,
+        reply,
+        backup_tested: keys.tested_ms.is_some(),
+        prepared: open.map(|it| it.validator).collect(),
+    })
 }
 
 /// Returns the withdrawal address, if all deposits of a file have the same.
@@ -253,7 +298,7 @@ fn destination(file: &DepositFile) -> anyhow::Result<&str> {
 }
 
 /// Amount from ETH.
-fn gwei(text: &str) -> anyhow::Result<Gwei> {
+pub(super) fn gwei(text: &str) -> anyhow::Result<Gwei> {
     let (whole, rest) = text.split_once('.').unwrap_or((text, ""));
     let digits = format!("{whole}{rest:0<9}");
     let is_amount = !whole.is_empty() && rest.len() <= 9 && digits.bytes().all(|digit| digit.is_ascii_digit());

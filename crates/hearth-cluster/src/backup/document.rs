@@ -75,6 +75,7 @@ pub(super) struct CheckedDocument {
     pub(super) identity: NodeKey,
     pub(super) keys: EncryptedKeystores,
     pub(super) facts: BackupFacts,
+    pub(super) sheet: String,
 }
 
 /// Reads the content of a backup from a folder. A running node can change some of the files, such as the settings
@@ -154,8 +155,20 @@ impl Document {
             made_ms: self.made_ms,
             bytes,
             read_as_before: false,
+            sheet: None,
         };
-        Ok(CheckedDocument { document: self, identity, keys, facts })
+        let address = |at| Some(lock.lock().definition.addresses_of(at)?.withdrawal.clone());
+        let keys_of =
+            lock.validators().iter().map(|keys| hearth_types::ValidatorPubkey::new(keys.group.to_bytes()));
+        let validators = Vec::from_iter(keys_of.enumerate().map(|(at, key)| (key, address(at))));
+        let chain_id = options.networks().by_fork_version(lock.fork_version()).map(|network| network.chain_id);
+        Ok(CheckedDocument {
+            sheet: crate::emergency_sheet::emergency_sheet(chain_id, &validators),
+            document: self,
+            identity,
+            keys,
+            facts,
+        })
     }
 
     /// Runs the checks that do not open key shares.

@@ -98,7 +98,10 @@ table! {
     CONTACTS: "contacts.json", Plain;
     /// Counter of the newest release manifest, and an unfinished update.
     UPDATES: "updates.json", Plain;
-    /// Ethereum clients that Hearth runs, and the orders for their supervisor.
+    /// Transactions that the owner has received, and their progress on the chain.
+    STAKE: "stake.json", Plain;
+
+/// Ethereum clients that Hearth runs, and the orders for their supervisor.
     CLIENTS: "clients.json", Plain;
     /// Their processes, as the supervisor reports them.
     CLIENTS_STATE: "clients-state.json", Plain;

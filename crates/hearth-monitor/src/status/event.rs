@@ -7,6 +7,7 @@ use std::time::Duration;
 use hearth_api::alerts::Alert;
 use hearth_api::checks::KeepAwake;
 use hearth_api::clients::ClientsView;
+use hearth_api::stake::StakeView;
 use hearth_api::updates::UpdatesView;
 use hearth_api::view::{FailedCluster, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
@@ -58,6 +59,8 @@ pub enum StatusEvent {
     Updates(Box<UpdatesView>),
     /// Ethereum clients that Hearth runs.
     Clients(Option<Box<ClientsView>>),
+    /// Transactions that change the stake.
+    Stake(Box<StakeView>),
     /// Error of the local socket. `None`: it is open.
     Socket(Option<String>),
     /// Alerts that ended before this start, newest first.

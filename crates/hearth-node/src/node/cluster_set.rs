@@ -183,6 +183,7 @@ impl ClusterSet<'_> {
             Err(error) => return Err(self.give_up(&opened, error)),
         };
         let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
+        status.beacons.send_replace(Arc::downgrade(&beacon));
         let (ending, receivers) = (stop.child_token(), ClusterReceivers::default());
         let mut shared = Shared {
             beacon: Arc::clone(&beacon),

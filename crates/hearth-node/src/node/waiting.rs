@@ -50,8 +50,8 @@ pub(super) async fn wait(
                 })
             };
             let Some(Connection { beacon, spec, .. }) = connected else { return std::future::pending().await };
-
-            let (spec, statuses) = (Arc::new(spec), beacon.status());
+            let (spec, statuses, beacon) = (Arc::new(spec), beacon.status(), Arc::new(beacon));
+            status.beacons.send_replace(Arc::downgrade(&beacon));
             events.send(StatusEvent::Chain(Followed { spec: Arc::clone(&spec), statuses, chain_search: None }));
             let (_no_duties, wanted) = ChainSearch::new();
             let finds = ResultReceivers {

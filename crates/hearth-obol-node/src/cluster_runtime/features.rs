@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use hearth_cluster::StakePlan;
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{ClusterMember, RegistrationFile};
 use hearth_duties::PartialSet;
@@ -28,6 +29,7 @@ use crate::registration_watch::RegistrationWatch;
 use crate::signing::Work;
 use crate::signing_history::SigningHistoryHandle;
 use crate::ssv_watch::{REMOVAL, SsvWatch};
+use crate::stake_notes::StakeNotes;
 use crate::task_result::TaskResult;
 
 /// Handles of a running cluster.
@@ -42,6 +44,10 @@ pub struct RunningHandles {
     pub absence: AbsenceHandle,
     /// The deposit.
     pub deposits: DepositHandle,
+    /// The planned stake.
+    pub stake_plan: StakePlan,
+    /// Notes about requests for the withdrawal address.
+    pub stake_notes: StakeNotes,
     /// The owner's descriptions of the operators.
     pub descriptions: DescriptionsHandle,
     /// Exchanges with operators who run Charon.
@@ -100,6 +106,11 @@ impl Features<'_> {
         let (keys, spec) = (Arc::clone(&member.keys), Arc::clone(&services.spec));
         RunningHandles {
             deposits: self.deposits(),
+            stake_plan: member.stake.clone(),
+            stake_notes: StakeNotes {
+                peer_protocols: self.peers.clone(),
+                notes: self.protocols.operator_notes(),
+            },
             absence: self.absences(),
             obol_api: self.obol_api(signed_exits),
             descriptions: DescriptionsHandle::new(path, cluster.operators, events.clone()),

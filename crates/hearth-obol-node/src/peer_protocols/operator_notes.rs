@@ -1,4 +1,4 @@
-//! Notes about absences, drills and offline operators, for the tasks that act on them.
+//! Notes about absences, drills, offline operators and the stake, for the tasks that act on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,6 +7,7 @@ use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote, WakeAddress};
 use hearth_obol::wire::absence_note::ABSENCE_NOTE;
 use hearth_obol::wire::drill_note::{DRILL_NOTE, DrillNote};
 use hearth_obol::wire::notes::{Note, Notes};
+use hearth_obol::wire::stake_note::{NotedRequest, STAKE_NOTE, StakeNote};
 use hearth_obol::wire::state_note::{STATE_NOTE, StateNote};
 use hearth_types::{OperatorIndex, UnixMillis};
 
@@ -28,6 +29,8 @@ pub(crate) struct OperatorNotes {
     pub(crate) contacts: BTreeMap<OperatorIndex, WakeAddress>,
     /// Conditions of the nodes.
     pub(crate) states: BTreeMap<OperatorIndex, StateNote>,
+    /// Requests that operators have prepared for the withdrawal address.
+    pub(crate) stake: Vec<(OperatorIndex, NotedRequest)>,
     /// Connected operators that take part in agreements about absences.
     pub(crate) partners: BTreeSet<OperatorIndex>,
     /// Whether this operator takes no part in them.
@@ -42,7 +45,11 @@ impl OperatorNotes {
             Some(ReportedDrill { drill, by, at: note.at, result })
         };
         let contact = |(by, note): (OperatorIndex, Note)| Some((by, AboutNote::read(&note)?.wake?));
+        let requests = |(by, note): (OperatorIndex, Note)| {
+            StakeNote::read(&note).into_iter().flat_map(|note| note.requests).map(move |request| (by, request))
+        };
         Self {
+            stake: notes.of_kind(STAKE_NOTE).flat_map(requests).collect(),
             absences: AbsenceBoard::read(notes),
             drills: notes.of_kind(DRILL_NOTE).filter_map(drill).collect(),
             contacts: notes.of_kind(ABOUT_NOTE).filter_map(contact).collect(),

@@ -30,6 +30,7 @@ pub(crate) mod proto;
 pub mod seen_note;
 mod signed;
 pub mod signing_history;
+pub mod stake_note;
 pub mod state_note;
 pub mod switch;
 #[cfg(test)]

@@ -114,6 +114,7 @@ pub(super) enum Cause {
     ClockOff,
     DiskLow,
     Clients(ClientsTopic),
+    UnannouncedRequest,
     OnBattery,
     ConnectionFlood,
     Node(NodeCause),
@@ -317,7 +318,9 @@ impl AlertEngine {
         let mut findings = Vec::new();
         let blind = self.beacons(&view.beacons, &mut findings);
         findings.extend(view.checks.iter().filter_map(computer::finding));
-        findings.extend(node::findings(now_ms, view).chain(clients::findings(view)));
+        findings.extend(
+            node::findings(now_ms, view).chain(clients::findings(view)).chain(super::stake::finding(view)),
+        );
         findings.push(node::start_finding(view, self.start_step, blind));
         findings.push(self.flood_finding());
         findings.extend(view.channels.iter().map(channel_finding));

@@ -250,6 +250,11 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
         AlertKind::ClientFails { reason } => {
             (text!("alert.clientFails.title"), reason.clone(), Some(text!("alert.clientFails.action")))
         }
+        AlertKind::UnannouncedRequest { reason } => (
+            text!("alert.unannouncedRequest.title"),
+            reason.clone(),
+            Some(text!("alert.unannouncedRequest.action")),
+        ),
         AlertKind::ClientsDisk { reason } => {
             (text!("alert.clientsDisk.title"), reason.clone(), Some(text!("alert.clientsDisk.action")))
         }

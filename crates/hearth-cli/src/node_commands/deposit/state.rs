@@ -167,7 +167,7 @@ fn step(Known { cluster, reply, .. }: &Known) -> String {
 }
 
 pub(super) fn text(known: &Known, now_ms: u64) -> String {
-    let Known { cluster, reply, backup_tested } = known;
+    let Known { cluster, reply, backup_tested, .. } = known;
     let mut lines = vec![
         format!(
             "{}: {} on {}",
@@ -197,8 +197,9 @@ pub(super) fn text(known: &Known, now_ms: u64) -> String {
     lines.extend(others(cluster, now_ms).into_iter().map(|announced| format!("  Announced  {announced}")));
     match own(cluster) {
         Some(word) if word.made => lines.push(format!("  Announced  {SENT}")),
-        Some(_) => lines.push("  Announced  You announced this deposit. If you sent it, run: hearth deposit done. Otherwise, run: hearth deposit undo".into()),
-        None if obstacles(known).is_empty() && cluster.deposit.said.is_empty() => lines.push("Ready. One operator runs: hearth deposit start".into()),
+        Some(_) if !known.prepared.is_empty() => lines.push("  Announced  You have a deposit for your wallet. To see it: hearth stake".into()),
+Some(_) => lines.push("  Announced  You announced this deposit. If you sent it, run: hearth deposit done. Otherwise, run: hearth deposit undo".into()),
+        None if obstacles(known).is_empty() && cluster.deposit.said.is_empty() => lines.push("Ready. One operator runs: hearth stake deposit --browser\nOr, for the launchpad: hearth deposit start".into()),
         None => {}
     }
     lines.join("\n")

@@ -1,0 +1,243 @@
+//! The stake of a validator: its state, the transactions that change it, and their progress.
+
+use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+
+use crate::severity::Severity;
+use crate::wallet::{Transaction, WalletResult};
+
+/// Contract for partial withdrawals and forced exits. Source: EIP-7002.
+pub const WITHDRAWAL_CONTRACT: ExecutionAddress =
+    ExecutionAddress::new(*b"\x00\x00\x09\x61\xEf\x48\x0E\xb5\x5e\x80\xD1\x9a\xd8\x35\x79\xA6\x4c\x00\x70\x02");
+/// Contract for consolidations and the switch to compounding. Source: EIP-7251.
+pub const CONSOLIDATION_CONTRACT: ExecutionAddress =
+    ExecutionAddress::new(*b"\x00\x00\xBB\xdD\xc7\xCE\x48\x86\x42\xfb\x57\x9F\x8B\x00\xf3\xa5\x90\x00\x72\x51");
+
+/// Kind of a transaction.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum StakeKind {
+    /// The next deposit of the cluster's plan.
+    Deposit,
+    /// Top-up.
+    Add,
+    /// Switch to compounding.
+    Compound,
+    /// Partial withdrawal.
+    Withdraw,
+    /// Exit by the withdrawal address.
+    ForceExit,
+    /// Consolidation into a validator of a cluster.
+    Move,
+}
+
+/// Requests the stake of any validator.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct StakeRequest {
+    /// Its index or public key.
+    pub validator: String,
+}
+
+/// Stake of a validator.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct StakeReply {
+    /// Its public key.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub pubkey: ValidatorPubkey,
+    /// Its index, if that is known.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub index: Option<ValidatorIndex>,
+    /// Its balance and kind, or the reason why they are unknown, in whole sentences.
+    pub summary: String,
+    /// Its withdrawal address, by the chain or else by the plan.
+    pub withdrawal_address: Option<String>,
+    /// Changes that wait in the queues of the chain, whoever has requested them.
+    pub pending: Vec<PendingChange>,
+    /// All kinds of transactions but the deposit.
+    pub actions: Vec<StakeOffer>,
+    /// Validators of this node's clusters that can take its stake.
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub targets: Vec<ValidatorIndex>,
+    /// Text with all that a forced exit needs.
+    pub emergency_sheet: String,
+}
+
+/// Change in a queue of the chain.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PendingChange {
+    /// The change, as a sentence.
+    pub text: String,
+    /// Expected time.
+    pub until_ms: Option<u64>,
+}
+
+/// Whether a kind of transaction is possible.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct StakeOffer {
+    /// The kind.
+    pub kind: StakeKind,
+    /// Reason why it is impossible, in whole sentences.
+    pub refusal: Option<String>,
+    /// Largest amount of a top-up or a partial withdrawal, in Gwei.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub most: Option<Gwei>,
+}
+
+/// Checks and explains a transaction. The second call, with `seen`, checks it again and returns it.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct PrepareStakeRequest {
+    /// Its kind.
+    pub kind: StakeKind,
+    /// Index or public key of the validator.
+    pub validator: String,
+    /// Amount of a top-up or a partial withdrawal, in Gwei.
+    #[serde(default)]
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub amount: Option<Gwei>,
+    /// Index or public key of the target of a consolidation.
+    #[serde(default)]
+    pub target: Option<String>,
+    /// Whether to deposit although another operator has announced it.
+    #[serde(default)]
+    pub anyway: bool,
+    /// Hash from the first reply.
+    #[serde(default)]
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub seen: Option<Root>,
+}
+
+/// Explanation of a transaction.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PrepareStakeReply {
+    /// Its purpose in a few words.
+    pub title: String,
+    /// What moves, when, what is permanent, and which account must send it.
+    pub effects: Vec<String>,
+    /// Reasons to think again.
+    pub warnings: Vec<String>,
+    /// Identifies what the owner has read.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub hash: Root,
+    /// Number under which the node follows it. `None` in the first reply, and if a forced exit cannot be stored.
+    pub request: Option<u32>,
+    /// The transaction. `None` in the first reply.
+    pub transaction: Option<Transaction>,
+}
+
+/// Tells the node what became of a transaction. One that was not sent no longer blocks another one.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct ReportStakeRequest {
+    /// Its number.
+    pub request: u32,
+    /// The result.
+    pub result: WalletResult,
+}
+
+/// Transactions that the node follows, and requests that it did not expect.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(default)]
+pub struct StakeView {
+    /// Open ones and those of the last weeks, newest first.
+    pub requests: Vec<FollowedRequest>,
+    /// Requests that no operator has announced, the most severe first.
+    pub unannounced: Vec<UnannouncedRequest>,
+}
+
+/// Transaction that the node has prepared.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct FollowedRequest {
+    /// Its number.
+    pub id: u32,
+    /// Its kind.
+    pub kind: StakeKind,
+    /// Its validator.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub validator: ValidatorPubkey,
+    /// Its purpose in a few words.
+    pub title: String,
+    /// Time at which the owner has received it.
+    pub at_ms: u64,
+    /// Its progress.
+    pub stage: RequestStage,
+    /// The progress and the next step, in whole sentences.
+    pub text: String,
+    /// Expected time of its effect.
+    pub until_ms: Option<u64>,
+    /// Hash that the wallet has told.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub hash: Option<Root>,
+}
+
+/// Progress of a transaction, in order.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum RequestStage {
+    /// The owner has it.
+    Prepared,
+    /// The owner or the wallet says that it was sent.
+    Sent,
+    /// A block has it.
+    InBlock,
+    /// The beacon chain shows its effect, in a block that is not final.
+    Accepted,
+    /// It waits in a queue of the beacon chain.
+    Queued,
+    /// It has had its effect.
+    Done,
+    /// The beacon chain has ignored it.
+    Ignored,
+    /// The node did not run while the beacon chain would have shown it.
+    Unknown,
+}
+
+impl RequestStage {
+    /// Whether only the owner knows if it was sent.
+    pub const fn is_unseen(self) -> bool {
+        matches!(self, Self::Prepared | Self::Sent)
+    }
+
+    /// Whether another transaction of its kind would be a duplicate.
+    pub fn blocks_another(self) -> bool {
+        self < Self::Queued
+    }
+
+    /// Whether it can still change.
+    pub fn is_open(self) -> bool {
+        self < Self::Done
+    }
+}
+
+/// Request of a withdrawal address that no operator has announced.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct UnannouncedRequest {
+    /// Critical if stake leaves the cluster.
+    pub severity: Severity,
+    /// The request, in whole sentences.
+    pub reason: String,
+}
+
+/// Request that an operator has prepared, as it tells the others.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub struct StakeAnnouncement {
+    /// Its validator.
+    pub validator: ValidatorIndex,
+    /// Its kind.
+    pub kind: StakeKind,
+    /// Gwei of a partial withdrawal, or the index of the target of a consolidation. Otherwise 0.
+    pub detail: u64,
+}

@@ -1,0 +1,68 @@
+//! Transactions that the owner's wallet signs. Hearth has no wallet key.
+
+use hearth_types::Root;
+use serde::{Deserialize, Serialize};
+
+/// Smallest value of a request to the beacon chain, in wei. It pays the fee behind 350 other requests.
+pub const LEAST_REQUEST_WEI: u128 = 1_000_000_000;
+/// Largest such value: 0.01 ETH. The contracts refund nothing.
+pub const MOST_REQUEST_WEI: u128 = 10_000_000_000_000_000;
+
+/// Transaction that has passed Hearth's checks.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct Transaction {
+    /// Its purpose in a few words, such as `Withdraw 1.5 ETH from validator 7`.
+    pub title: String,
+    /// Id of its chain.
+    pub chain_id: u64,
+    /// Account that must send it. `None`: any, or Hearth does not know it.
+    pub from: Option<String>,
+    /// Whether that account is a Safe.
+    pub from_safe: bool,
+    /// Contract that receives it.
+    pub to: String,
+    /// Its value in wei, as a decimal number.
+    pub value_wei: String,
+    /// Whether the value is a guess, because Hearth could not read the fee. `to` returns it for a call without data.
+    pub fee_unread: bool,
+    /// Its data, in order.
+    pub parts: Vec<DataPart>,
+}
+
+/// Digits of a transaction's data. Wallets show them without their meaning.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct DataPart {
+    /// Hex digits without `0x`.
+    pub digits: String,
+    /// Their meaning.
+    pub meaning: String,
+}
+
+impl Transaction {
+    /// All its data, with `0x`.
+    pub fn data(&self) -> String {
+        self.parts.iter().fold("0x".to_owned(), |data, part| data + &part.digits)
+    }
+}
+
+/// End of a visit to the wallet. It is only a hint: the chain decides.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum WalletResult {
+    /// The wallet may have the transaction.
+    #[default]
+    Unknown,
+    /// It was sent.
+    Sent {
+        /// Its hash, if the wallet has told it.
+        #[cfg_attr(test, ts(type = "string | null"))]
+        hash: Option<Root>,
+    },
+    /// No wallet has received it, or the owner has rejected it there.
+    NotSent,
+}

@@ -1,0 +1,214 @@
+//! Validators and queues, as the chain sees them when it judges a request of a withdrawal address.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_types::{ChainSpec, Epoch, ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::error::{BeaconError, WrongAnswer};
+use crate::http::Route;
+use crate::node::{BeaconNode, KEYS_PER_POST, VALIDATORS, json, per_validator};
+use crate::nodes::BeaconNodes;
+use crate::stake::ValidatorStake;
+use crate::status::NodeStatus;
+use crate::wire;
+
+const FINALIZED: &str = "/eth/v1/beacon/states/finalized/validators";
+/// 262,144 entries of 60 bytes each fill this queue.
+const CONSOLIDATIONS: Route =
+    Route { name: "/eth/v1/beacon/states/head/pending_consolidations", limit_bytes: 32 << 20 };
+const WITHDRAWALS: Route =
+    Route { name: "/eth/v1/beacon/states/head/pending_partial_withdrawals", limit_bytes: 64 << 20 };
+/// A node may have to load the finalized state from its disk.
+const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Validator as people name it.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+#[serde(untagged)]
+pub enum ValidatorName {
+    /// By its index.
+    Index(ValidatorIndex),
+    /// By its public key.
+    Key(ValidatorPubkey),
+}
+
+/// Validator in a state of the chain.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
+pub struct ChainValidator {
+    /// Its index.
+    #[serde(skip)]
+    pub index: ValidatorIndex,
+    /// Its balance.
+    #[serde(skip)]
+    pub balance: Gwei,
+    /// Its public key.
+    pub pubkey: ValidatorPubkey,
+    /// A type byte, 11 zero bytes and an execution address.
+    pub withdrawal_credentials: Root,
+    /// Balance that counts for its duties.
+    pub effective_balance: Gwei,
+    /// Whether it was slashed.
+    pub slashed: bool,
+    /// First epoch with duties.
+    pub activation_epoch: Epoch,
+    /// First epoch without duties.
+    pub exit_epoch: Epoch,
+    /// Epoch from which its balance leaves it.
+    pub withdrawable_epoch: Epoch,
+}
+
+impl ChainValidator {
+    /// Whether it has this name.
+    pub fn is(&self, name: ValidatorName) -> bool {
+        name == ValidatorName::Index(self.index) || name == ValidatorName::Key(self.pubkey)
+    }
+
+    /// Its withdrawal address. `None`: it has credentials of type `0x00`.
+    pub fn address(&self) -> Option<ExecutionAddress> {
+        let credentials = self.withdrawal_credentials.as_bytes();
+        let address = credentials.last_chunk().filter(|_| matches!(credentials, [1 | 2, ..]))?;
+        Some(ExecutionAddress::new(*address))
+    }
+
+    /// Whether its rewards compound.
+    pub fn compounds(&self) -> bool {
+        matches!(self.withdrawal_credentials.as_bytes(), [2, ..])
+    }
+
+    /// Whether it exits or has exited.
+    pub fn is_leaving(&self) -> bool {
+        self.exit_epoch != Epoch::FAR_FUTURE
+    }
+
+    /// Its stake in this epoch.
+    pub fn stake(&self, now: Epoch) -> ValidatorStake {
+        ValidatorStake {
+            pubkey: self.pubkey,
+            withdrawal_credentials: self.withdrawal_credentials,
+            balance: self.balance,
+            waiting: self.activation_epoch > now,
+            leaving: self.is_leaving(),
+            eligible_from: None,
+            active_from: Some(self.activation_epoch).filter(|epoch| *epoch != Epoch::FAR_FUTURE),
+        }
+    }
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Entry {
+    index: ValidatorIndex,
+    balance: Gwei,
+    validator: ChainValidator,
+}
+
+/// Partial withdrawal that the chain has accepted.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct PendingWithdrawal {
+    /// Its validator.
+    pub validator_index: ValidatorIndex,
+    /// Its amount.
+    pub amount: Gwei,
+    /// Epoch from which it is paid.
+    pub withdrawable_epoch: Epoch,
+}
+
+/// Consolidation that the chain has accepted.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct PendingConsolidation {
+    /// Validator that ends.
+    pub source_index: ValidatorIndex,
+    /// Validator that gets the stake.
+    pub target_index: ValidatorIndex,
+}
+
+/// Checks that each entry was requested and appears once.
+fn requested(names: &[ValidatorName], entries: Vec<Entry>) -> Result<Vec<ChainValidator>, WrongAnswer> {
+    let (names, mut seen) = (BTreeSet::from_iter(names), BTreeSet::new());
+    let check = |Entry { index, balance, validator }| {
+        let both = [ValidatorName::Index(index), ValidatorName::Key(validator.pubkey)];
+        if !both.iter().any(|name| names.contains(name)) {
+            return Err(WrongAnswer::StrangeValidator(validator.pubkey));
+        }
+        if !both.into_iter().all(|name| seen.insert(name)) {
+            return Err(WrongAnswer::ValidatorTwice(validator.pubkey));
+        }
+        Ok(ChainValidator { index, balance, ..validator })
+    };
+    entries.into_iter().map(check).collect()
+}
+
+impl BeaconNode {
+    /// `POST states/{id}/validators`, at the head or in the finalized state. Validators that the chain does not know
+    /// are left out. No two names may mean one validator.
+    pub async fn chain_validators(
+        &self,
+        names: &[ValidatorName],
+        is_finalized: bool,
+    ) -> Result<Vec<ChainValidator>, BeaconError> {
+        let (path, mut entries) = (if is_finalized { FINALIZED } else { VALIDATORS }, Vec::new());
+        for ids in names.chunks(KEYS_PER_POST) {
+            let (route, body) = (per_validator(path, ids.len()), json(&serde_json::json!({ "ids": ids })));
+            let body = self.http().post(route, path, body, None, TIMEOUT).await?;
+            let batch = wire::verified_data::<Vec<Entry>>(&body);
+            entries.extend(batch.map_err(|problem| self.http().error(route, problem))?);
+        }
+        requested(names, entries).map_err(|wrong| self.wrong(path, wrong))
+    }
+
+    /// `GET states/head/pending_partial_withdrawals`.
+    pub async fn pending_withdrawals(&self) -> Result<Vec<PendingWithdrawal>, BeaconError> {
+        self.queue(WITHDRAWALS).await
+    }
+
+    /// `GET states/head/pending_consolidations`.
+    pub async fn pending_consolidations(&self) -> Result<Vec<PendingConsolidation>, BeaconError> {
+        self.queue(CONSOLIDATIONS).await
+    }
+
+    async fn queue<T: DeserializeOwned>(&self, route: Route) -> Result<Vec<T>, BeaconError> {
+        let body = self.http().get(route, route.name, None, TIMEOUT).await?;
+        wire::verified_data(&body).map_err(|problem| self.http().error(route, problem))
+    }
+}
+
+impl BeaconNodes {
+    /// Each node with its status, in the owner's order. For answers that all of them must share.
+    pub fn each(&self) -> Vec<(Arc<BeaconNode>, NodeStatus)> {
+        self.nodes.iter().cloned().zip(self.statuses.borrow().iter().cloned()).collect()
+    }
+
+    /// The chain of the nodes.
+    pub const fn spec(&self) -> &ChainSpec {
+        &self.spec
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn entry(index: u64, key: u8) -> Entry {
+        let validator = json!({
+            "pubkey": ValidatorPubkey::new([key; 48]), "withdrawal_credentials": Root::new([2; 32]), "slashed": false,
+            "effective_balance": "1", "activation_epoch": "2", "exit_epoch": "3", "withdrawable_epoch": "4",
+        });
+        serde_json::from_value(json!({ "index": index.to_string(), "balance": "5", "validator": validator }))
+            .unwrap()
+    }
+
+    #[test]
+    fn validator_that_was_not_requested_or_has_two_entries_is_refused() {
+        let key = |key| ValidatorPubkey::new([key; 48]);
+        let names = [ValidatorName::Index(ValidatorIndex::new(7)), ValidatorName::Key(key(9))];
+        let both = requested(&names, vec![entry(7, 1), entry(8, 9)]).unwrap();
+        assert_eq!(Vec::from_iter(both.iter().map(|it| (it.index.get(), it.balance.get()))), [(7, 5), (8, 5)]);
+        assert_eq!(requested(&names, vec![entry(8, 1)]), Err(WrongAnswer::StrangeValidator(key(1))));
+        assert_eq!(requested(&names, vec![entry(7, 1), entry(7, 2)]), Err(WrongAnswer::ValidatorTwice(key(2))));
+        assert_eq!(requested(&names, vec![entry(1, 9), entry(2, 9)]), Err(WrongAnswer::ValidatorTwice(key(9))));
+    }
+}

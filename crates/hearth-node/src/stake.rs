@@ -1,0 +1,93 @@
+//! The node as the host of the transactions that change the stake.
+
+use std::sync::{Arc, Weak};
+
+use hearth_api::cluster::{ClusterReply, ClusterRequest};
+use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress};
+use hearth_api::stake::{StakeAnnouncement, StakeView};
+use hearth_api::view::{ClusterView, NodeView};
+use hearth_beacon::BeaconNodes;
+use hearth_cluster::StakePlan;
+use hearth_monitor::status::{Question, StatusEvent, StatusSender};
+use hearth_runtime::Mailbox;
+use hearth_setup::SettingsHandle;
+use hearth_stake::Host;
+use hearth_status::Publisher;
+use hearth_types::{LockHash, Network};
+use tokio::sync::watch;
+
+use crate::cluster_handles::ClusterHandles;
+
+/// Parts of the node that the stake concerns.
+pub(crate) struct StakeHost {
+    pub(crate) publisher: Publisher,
+    pub(crate) events: StatusSender,
+    pub(crate) questions: Mailbox<Question>,
+    pub(crate) settings: SettingsHandle,
+    pub(crate) clusters: ClusterHandles,
+    pub(crate) test_network: Option<Network>,
+    /// They end with the clusters, or with the wait for one.
+    pub(crate) beacons: watch::Receiver<Weak<BeaconNodes>>,
+}
+
+impl StakeHost {
+    fn of_cluster<T>(&self, id: LockHash, read: impl FnOnce(&ClusterView) -> T) -> Option<T> {
+        self.view().clusters.iter().find(|cluster| cluster.id == id).map(read)
+    }
+}
+
+impl Host for StakeHost {
+    fn view(&self) -> Arc<NodeView> {
+        self.publisher.current()
+    }
+
+    fn show(&self, stake: StakeView) {
+        self.events.send(StatusEvent::Stake(Box::new(stake)));
+    }
+
+    fn beacons(&self) -> Option<Arc<BeaconNodes>> {
+        self.beacons.borrow().upgrade()
+    }
+
+    fn execution_client(&self) -> Option<String> {
+        self.settings.execution_client()
+    }
+
+    fn test_network(&self) -> Option<Network> {
+        self.test_network.clone()
+    }
+
+    async fn clusters(&self) -> Vec<ClusterReply> {
+        let (view, mut all) = (self.view(), Vec::new());
+        for cluster in &view.clusters {
+            let request = ClusterRequest { cluster: Some(cluster.id) };
+            all.extend(self.questions.request(|reply| Question::Cluster(request, reply)).await.ok().flatten());
+        }
+        all
+    }
+
+    fn plan(&self, cluster: LockHash) -> Option<StakePlan> {
+        Some(self.clusters.running(Some(cluster)).ok()?.stake_plan.clone())
+    }
+
+    async fn announce_deposit(&self, cluster: LockHash, progress: DepositProgress) {
+        let stake = self.of_cluster(cluster, |cluster| cluster.deposit.stake).unwrap_or_default();
+        if let Ok(handles) = self.clusters.running(Some(cluster)) {
+            let _stopping =
+                handles.deposits.announce(AnnounceDepositRequest { cluster: None, progress }, stake).await;
+        }
+    }
+
+    async fn announce(
+        &self,
+        cluster: LockHash,
+        requests: &[StakeAnnouncement],
+    ) -> Option<Vec<StakeAnnouncement>> {
+        let me =
+            self.of_cluster(cluster, |it| it.seats.iter().find(|seat| seat.me).map(|seat| seat.number))??;
+        let handles = self.clusters.running(Some(cluster)).ok()?;
+        handles.stake_notes.announce(requests).await.ok()?;
+        let all = handles.stake_notes.announced().into_iter();
+        Some(all.filter_map(|(author, request)| (author != me).then_some(request)).collect())
+    }
+}

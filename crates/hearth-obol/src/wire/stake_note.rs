@@ -1,0 +1,65 @@
+//! Note ([`Note`]) about the requests that an operator has prepared for the withdrawal address.
+
+use hearth_types::UnixMillis;
+use prost::Message as _;
+
+use super::notes::Note;
+
+/// Kind of these notes.
+pub const STAKE_NOTE: &str = "stake";
+/// Most requests in a note. They fit its limit, whatever their numbers.
+const MOST_REQUESTS: usize = 32;
+const MONTH_MS: u64 = 31 * 86_400_000;
+
+/// Request of a withdrawal address.
+#[derive(Clone, Copy, Eq, PartialEq, prost::Message)]
+pub struct NotedRequest {
+    /// Index of its validator.
+    #[prost(uint64, tag = "1")]
+    pub validator: u64,
+    /// 1: switch to compounding. 2: partial withdrawal. 3: exit. 4: consolidation.
+    #[prost(uint32, tag = "2")]
+    pub kind: u32,
+    /// Gwei of a partial withdrawal, or the index of the target of a consolidation.
+    #[prost(uint64, tag = "3")]
+    pub detail: u64,
+}
+
+/// All current requests of an operator, newest first.
+#[derive(Clone, Eq, PartialEq, prost::Message)]
+pub struct StakeNote {
+    /// The requests.
+    #[prost(message, repeated, tag = "1")]
+    pub requests: Vec<NotedRequest>,
+}
+
+impl StakeNote {
+    /// Creates the note. Its end changes once a month, so that it is rarely sent again.
+    pub fn note(mut self, now: UnixMillis) -> Note {
+        self.requests.truncate(MOST_REQUESTS);
+        let until = UnixMillis::new((now.get() / MONTH_MS + 2).saturating_mul(MONTH_MS));
+        Note { kind: STAKE_NOTE.into(), subject: Vec::new(), at: now, until, body: self.encode_to_vec() }
+    }
+
+    /// Decodes a note.
+    pub fn read(note: &Note) -> Option<Self> {
+        Self::decode(&note.body[..]).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn longest_note_fits_its_limits() {
+        let request = NotedRequest { validator: u64::MAX, kind: u32::MAX, detail: u64::MAX };
+        for now in [MONTH_MS - 1, MONTH_MS].map(UnixMillis::new) {
+            let note = StakeNote { requests: vec![request; 99] }.note(now);
+            assert!(
+                note.body.len() <= 1 << 10 && (MONTH_MS..=2 * MONTH_MS).contains(&note.until.millis_since(now))
+            );
+            assert_eq!(StakeNote::read(&note).unwrap().requests, [request; MOST_REQUESTS]);
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Turns an order of the owner and the state of the chain into a transaction, or into a refusal.
+//!
+//! Besides the rules of the chain, it refuses what the chain would do to the owner's harm.
+
+use std::num::NonZeroU64;
+
+use hearth_api::deposit::DepositStep;
+use hearth_api::stake::StakeKind;
+use hearth_beacon::{ChainValidator, ValidatorName};
+use hearth_cluster::{ChainStake, Deposit, StakePlan};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ExecutionAddress, Gwei, ValidatorIndex, ValidatorPubkey};
+
+use crate::explain::about;
+use crate::limits::ETH;
+use crate::rules::{Rule, accepts};
+use crate::state::ChainState;
+use crate::transaction::{Action, Call, Checked};
+
+/// Epochs for which a cluster must have run a validator before it gets more stake: with real money, and without.
+const PROBATION: (u64, u64) = (225, 2);
+
+/// What the owner asks for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Order {
+    pub(crate) kind: StakeKind,
+    pub(crate) validator: ValidatorName,
+    pub(crate) amount: Option<Gwei>,
+    pub(crate) target: Option<ValidatorName>,
+}
+
+/// Validator of one of the node's clusters. No beacon node can change these facts, except for the index.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct OwnValidator {
+    pub(crate) pubkey: ValidatorPubkey,
+    pub(crate) index: Option<ValidatorIndex>,
+    /// Withdrawal address of the plan.
+    pub(crate) address: Option<ExecutionAddress>,
+    /// Whether its cluster has done its duties in the last day.
+    pub(crate) is_served: bool,
+}
+
+/// Reason against a transaction, in whole sentences.
+pub(crate) type Refusal = String;
+
+fn require(holds: bool, otherwise: impl FnOnce() -> Refusal) -> Result<(), Refusal> {
+    if holds { Ok(()) } else { Err(otherwise()) }
+}
+
+/// Checks an order with the answers of all beacon nodes. One that is behind or lies can prevent a transaction, but
+/// cannot cause or change one. Nor can it prevent a forced exit.
+///
+/// Returns also the state that explains it.
+pub(crate) fn by_all(
+    states: &[Result<ChainState, Refusal>],
+    kind: StakeKind,
+    check: impl Fn(&ChainState) -> Result<Checked, Refusal>,
+) -> Result<(Checked, &ChainState), Refusal> {
+    let disagree = || text!("stake.refusal.disagree");
+    let mut passed = Vec::new();
+    let mut refusals = Vec::new();
+    for state in states.iter().flatten() {
+        match check(state) {
+            Ok(checked) => passed.push((checked, state)),
+            Err(refusal) => refusals.push(refusal),
+        }
+    }
+    refusals.extend(states.iter().filter_map(|state| state.as_ref().err()).cloned());
+    let refusal = refusals.into_iter().next().filter(|_| kind != StakeKind::ForceExit || passed.is_empty());
+    refusal.map_or(Ok(()), Err)?;
+    let first = passed.first().cloned().ok_or_else(|| text!("stake.refusal.noBeaconNode"))?;
+    require(passed.iter().all(|(checked, _)| *checked == first.0), disagree).map(|()| first)
+}
+
+/// Checks an order with the answers of one beacon node. `plan`: that of the validator's cluster.
+pub(crate) fn check(
+    order: &Order,
+    state: &ChainState,
+    own: &[OwnValidator],
+    plan: Option<&StakePlan>,
+) -> Result<Checked, Refusal> {
+    if let (StakeKind::Deposit, ValidatorName::Key(key), Some(plan)) = (order.kind, order.validator, plan) {
+        return next_deposit(key, state, plan);
+    }
+    require(order.kind != StakeKind::Deposit, || text!("stake.refusal.notInCluster"))?;
+    let validator = state.named(order.validator).ok_or_else(|| Rule::UnknownKey.words(state))?;
+    let own_of = |validator: &ChainValidator| own.iter().find(|own| own.pubkey == validator.pubkey);
+    let amount = || {
+        require(state.limits.is_ether, || text!("stake.refusal.notEther"))?;
+        order.amount.ok_or_else(|| text!("stake.refusal.noAmount"))
+    };
+    let action = match order.kind {
+        StakeKind::Deposit | StakeKind::Add => return top_up(validator, amount()?, state, own_of(validator)),
+        StakeKind::Compound => Action::Compound,
+        StakeKind::Withdraw => {
+            Action::Withdraw(NonZeroU64::new(amount()?.get()).ok_or_else(|| text!("stake.refusal.zero"))?)
+        }
+        StakeKind::ForceExit => Action::ForceExit,
+        StakeKind::Move => {
+            let target = order.target.ok_or_else(|| text!("stake.refusal.noTarget"))?;
+            let target = state.named(target).ok_or_else(|| Rule::TargetUnknown.words(state))?;
+            let action = Action::Move(target.pubkey);
+            require(validator.pubkey != target.pubkey, || text!("stake.refusal.sameValidator"))?;
+            accepts(state, validator.pubkey, action).map_err(|rule| rule.words(state))?;
+            may_take(validator, target, state, own_of(target))?;
+            action
+        }
+    };
+    accepts(state, validator.pubkey, action).map_err(|rule| rule.words(state))?;
+    require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
+    let call = action.request(validator.pubkey).ok_or_else(|| text!("stake.refusal.noAmount"))?;
+    let (chain_id, index, sender) = (state.limits.chain_id, Some(validator.index), validator.address());
+    Ok(Checked { chain_id, validator: validator.pubkey, index, action, sender, call })
+}
+
+/// Exit of a validator about which no beacon node answers. Its stake can only go to its withdrawal address.
+pub(crate) fn blind_exit(chain_id: u64, key: ValidatorPubkey, own: Option<&OwnValidator>) -> Option<Checked> {
+    let (index, sender) = own.map_or((None, None), |own| (own.index, own.address));
+    let action = Action::ForceExit;
+    Some(Checked { chain_id, validator: key, index, action, sender, call: action.request(key)? })
+}
+
+/// The chain does not compare the two withdrawal addresses. It would give the stake to the owner of the target.
+fn may_take(
+    source: &ChainValidator,
+    target: &ChainValidator,
+    state: &ChainState,
+    own: Option<&OwnValidator>,
+) -> Result<(), Refusal> {
+    let shown = |address: Option<ExecutionAddress>| address.as_ref().map(checksum_address).unwrap_or_default();
+    let foreign =
+        |other| text!("stake.refusal.foreignTarget", own = shown(source.address()), other = shown(other));
+    require(target.address() == source.address(), || foreign(target.address()))?;
+    let own = own.ok_or_else(|| text!("stake.refusal.targetNotInCluster"))?;
+    require(own.address == source.address(), || foreign(own.address))?;
+    require(state.is_settled(target), || text!("stake.refusal.notFinal"))?;
+    let probation = if state.limits.is_real { PROBATION.0 } else { PROBATION.1 };
+    let wait = target.activation_epoch.saturating_add(probation).get().saturating_sub(state.epoch().get());
+    require(wait == 0, || text!("stake.refusal.probation", wait = about(state, wait)))?;
+    require(own.is_served, || text!("stake.refusal.notServed"))
+}
+
+/// Largest top-up that the chain does not pay out again, in Gwei.
+pub(crate) fn room_of(validator: &ChainValidator, state: &ChainState) -> u64 {
+    let most = if validator.compounds() { state.limits.most_balance } else { state.limits.least_balance };
+    let room = most.saturating_sub(state.stake_of(validator.pubkey));
+    // The smallest deposit restores an effective balance that penalties have lowered.
+    let restores =
+        validator.effective_balance.get() < most && state.deposits_of(validator.pubkey).next().is_none();
+    if restores && room > 0 { room.max(ETH) } else { room }
+}
+
+fn top_up(
+    validator: &ChainValidator,
+    amount: Gwei,
+    state: &ChainState,
+    own: Option<&OwnValidator>,
+) -> Result<Checked, Refusal> {
+    // For a key that the chain does not know, a deposit without a signature is lost.
+    require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
+    let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
+    let elsewhere = || text!("stake.refusal.elsewhere", found = checksum_address(&address));
+    require(own.is_none_or(|own| own.address == Some(address)), elsewhere)?;
+    require(!validator.is_leaving(), || Rule::Exiting.words(state))?;
+    let room = room_of(validator, state);
+    require(room >= ETH, || {
+        if validator.compounds() { text!("stake.refusal.full") } else { text!("stake.refusal.paidOut") }
+    })?;
+    let outside = || text!("stake.refusal.amount", most = state.money(room));
+    require((ETH..=room).contains(&amount.get()), outside)?;
+    let deposit = Deposit {
+        public_key: validator.pubkey.as_bytes().to_vec(),
+        withdrawal_credentials: validator.withdrawal_credentials.as_bytes().to_vec(),
+        amount,
+        signature: vec![0; 96],
+    };
+    // A mistyped index must not give the money to a stranger.
+    let sender = own.is_none().then_some(address);
+    paying(validator.pubkey, Action::Add(amount), &deposit, state).map(|checked| Checked { sender, ..checked })
+}
+
+fn next_deposit(key: ValidatorPubkey, state: &ChainState, plan: &StakePlan) -> Result<Checked, Refusal> {
+    let chain = ChainStake {
+        stakes: state.validators.iter().map(|validator| validator.stake(state.epoch())).collect(),
+        pending: Some(state.deposits.requested.clone()),
+        finalized: Some(state.finalized),
+        queue: None,
+    };
+    let deposit = plan.next_deposit(key, &chain).map_err(|step| match step {
+        DepositStep::Settling { .. } => text!("stake.refusal.settling"),
+        DepositStep::Complete => text!("stake.refusal.complete"),
+        DepositStep::Elsewhere { found, .. } => text!("stake.refusal.elsewhere", found),
+        DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } => {
+            text!("stake.refusal.unsigned")
+        }
+    })?;
+    paying(key, Action::Deposit(deposit.amount), &deposit, state)
+}
+
+fn paying(
+    key: ValidatorPubkey,
+    action: Action,
+    deposit: &Deposit,
+    state: &ChainState,
+) -> Result<Checked, Refusal> {
+    let contract = state.limits.deposit_contract.ok_or_else(|| text!("stake.refusal.noDeposits"))?;
+    let call = Call::deposit(contract, deposit).ok_or_else(|| text!("stake.refusal.unsigned"))?;
+    let (chain_id, index) = (state.limits.chain_id, state.validator(key).map(|validator| validator.index));
+    Ok(Checked { chain_id, validator: key, index, action, sender: None, call })
+}
+
+#[cfg(test)]
+mod tests;

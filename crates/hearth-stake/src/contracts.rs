@@ -1,0 +1,75 @@
+//! The two request contracts, as the owner's execution client shows them.
+//!
+//! Source: EIP-7002 and EIP-7251. A call without data returns the fee. The event of a request has no topic, and its data
+//! are the sender and the request. Storage slot 3 is the end of the queue, and 0 while that is empty.
+
+use std::time::Duration;
+
+use hearth_beacon::{ExecutionClient, LogFilter};
+use hearth_types::{ChainSpec, ExecutionAddress};
+
+use crate::follow::Logged;
+use crate::transaction::Call;
+
+/// Time for a question that a command waits for.
+const TIME: Duration = Duration::from_secs(3);
+/// Blocks in one request for events. Some clients refuse more.
+const BLOCKS: u64 = 1_000;
+/// Blocks that can still leave the chain.
+const UNSETTLED: u64 = 128;
+
+/// Execution client on the right chain.
+pub(crate) struct Contracts {
+    pub(crate) client: ExecutionClient,
+    /// Its newest block at the connection.
+    pub(crate) head: u64,
+}
+
+impl Contracts {
+    /// `None`: there is no such client, or it does not answer.
+    pub(crate) async fn connect(url: Option<String>, chain_id: u64) -> Option<Self> {
+        let client = ExecutionClient::new(url?.parse().ok()?).ok()?;
+        let answers = async { tokio::try_join!(client.chain_id(), client.block(None)) };
+        let (id, head) = tokio::time::timeout(TIME, answers).await.ok()?.ok()?;
+        Some(Self { client, head: head.filter(|_| id == chain_id)?.block.number })
+    }
+
+    /// Fee of a request, in wei.
+    pub(crate) async fn fee(&self, contract: &ExecutionAddress) -> Option<u128> {
+        let word = tokio::time::timeout(TIME, self.client.call(contract, &[])).await.ok()?.ok()?;
+        let (high, low) = word.split_last_chunk().filter(|_| word.len() == 32)?;
+        Some(if high.iter().all(|byte| *byte == 0) { u128::from_be_bytes(*low) } else { u128::MAX })
+    }
+
+    /// Searches for a request from this block on. Returns it, and the block for the next search.
+    ///
+    /// Anyone can send the same request, so that of the `owner` comes first. `None`: the client has failed.
+    pub(crate) async fn find(
+        &self,
+        call: &Call,
+        owner: Option<ExecutionAddress>,
+        mut from: u64,
+        spec: &ChainSpec,
+    ) -> Option<(Option<Logged>, u64)> {
+        let (data, first, mut found) = (call.data(), from, Vec::new());
+        while from <= self.head {
+            let to = self.head.min(from.saturating_add(BLOCKS - 1));
+            let filter =
+                LogFilter { contract: call.to, topics: Vec::new(), first_values: Vec::new(), from, to };
+            for log in self.client.logs(&filter).await.ok()? {
+                let sender = log.data.split_first_chunk().filter(|(_, request)| *request == data);
+                found.extend(sender.map(|(sender, _)| (ExecutionAddress::new(*sender), log.block.number)));
+            }
+            from = to.checked_add(1)?;
+        }
+        let Some((sender, block)) =
+            found.iter().find(|(sender, _)| Some(*sender) == owner).or(found.first()).copied()
+        else {
+            return Some((None, first.max(self.head.saturating_sub(UNSETTLED))));
+        };
+        let slot_of = async |number| spec.slot_at(self.client.block(Some(number)).await.ok()??.time);
+        let is_passed = self.client.storage(&call.to, 3, Some(self.head)).await.ok()? == [0; 32];
+        let passed = if is_passed { Some(slot_of(self.head).await?) } else { None };
+        Some((Some(Logged { slot: slot_of(block).await?, sender, passed }), first))
+    }
+}

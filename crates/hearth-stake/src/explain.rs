@@ -1,0 +1,202 @@
+//! The stake of a validator, and the effects of a transaction, for people.
+
+use hearth_api::stake::PendingChange;
+use hearth_beacon::ChainValidator;
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{Epoch, ValidatorPubkey};
+
+use crate::limits::ETH;
+use crate::rules::may_have_churn;
+use crate::state::ChainState;
+use crate::transaction::{Action, Checked};
+
+/// Stake above which a beacon node keeps more blobs. Source: consensus-specs, fulu/validator.md, "Validator custody".
+const MORE_CUSTODY: u64 = 256 * ETH;
+
+/// Explanation of a transaction.
+#[derive(Debug, Default)]
+pub(crate) struct Explanation {
+    pub(crate) title: String,
+    pub(crate) effects: Vec<String>,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// Length of some epochs, such as `about 27 hours`.
+pub(crate) fn about(state: &ChainState, epochs: u64) -> String {
+    let minutes = epochs.saturating_mul(state.epoch_ms()).div_ceil(60_000);
+    let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;
+    match minutes {
+        ..120 => text!("stake.about.minutes", n = minutes),
+        120..2_880 => text!("stake.about.hours", n = rounded(60)),
+        _ => text!("stake.about.days", n = rounded(1_440)),
+    }
+}
+
+/// Index of a validator, or else the ends of its key.
+fn called(state: &ChainState, key: ValidatorPubkey) -> String {
+    state.validator(key).map_or_else(|| key.abbreviated(), |validator| validator.index.to_string())
+}
+
+pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
+    let (key, limits) = (checked.validator, &state.limits);
+    let (validator, known) = (called(state, key), state.validator(key));
+    let balance = state.coin().amount(known.map_or(0, |validator| validator.balance.get()));
+    let address = known.and_then(ChainValidator::address).as_ref().map(checksum_address).unwrap_or_default();
+    let (exits, delay) = (about(state, limits.exit_delay), about(state, limits.payout_delay));
+    let queue = || {
+        let epoch = state.processes(usize::MAX)?;
+        Some(text!(
+            "stake.effect.depositQueue",
+            wait = about(state, epoch.get().saturating_sub(state.epoch().get()))
+        ))
+    };
+    let (mut effects, mut warnings) = (Vec::new(), Vec::new());
+    let mut grows = |key, gwei: u64| {
+        let after = state.stake_of(key).saturating_add(gwei);
+        warnings.extend((after > MORE_CUSTODY).then(|| text!("stake.warning.custody")));
+        warnings.extend(
+            (after > limits.most_balance)
+                .then(|| text!("stake.warning.above", most = state.money(limits.most_balance))),
+        );
+    };
+    let title = match checked.action {
+        Action::Deposit(gwei) | Action::Add(gwei) => {
+            grows(key, gwei.get());
+            let (amount, waiting) = (state.money(gwei.get()), state.deposits_of(key).count());
+            effects.push(text!("stake.effect.deposit", amount, validator));
+            effects.extend(queue());
+            if let Action::Deposit(_) = checked.action {
+                let is_short = state.stake_of(key).saturating_add(gwei.get()) < limits.least_balance;
+                effects.extend(
+                    is_short.then(|| text!("stake.effect.short", least = state.money(limits.least_balance))),
+                );
+                text!("stake.title.deposit", amount, validator)
+            } else {
+                effects.push(text!("stake.effect.belongs", address));
+                warnings.extend((waiting > 0).then(|| text!("stake.warning.depositWaits", n = waiting)));
+                text!("stake.title.add", amount, validator)
+            }
+        }
+        Action::Compound => {
+            let (least, most) = (state.money(limits.least_balance), state.money(limits.most_balance));
+            effects.extend([
+                text!("stake.effect.compound", most),
+                text!("stake.effect.surplus", least),
+                text!("stake.effect.permanent"),
+            ]);
+            text!("stake.title.compound", validator)
+        }
+        Action::Withdraw(gwei) => {
+            let (amount, spare) = (state.money(gwei.get()), known.map_or(0, |it| state.spare_of(it)));
+            warnings
+                .extend((gwei.get() > spare).then(|| text!("stake.warning.cut", spare = state.money(spare))));
+            effects.extend([
+                text!("stake.effect.withdraw", amount, validator, address),
+                text!(
+                    "stake.effect.withdrawalQueue",
+                    wait = about(state, limits.exit_delay.saturating_add(limits.payout_delay))
+                ),
+                text!("stake.effect.noExit"),
+            ]);
+            text!("stake.title.withdraw", amount, validator)
+        }
+        Action::ForceExit => {
+            effects.extend([
+                text!("stake.effect.exit", validator, balance, address),
+                text!("stake.effect.exitQueue", exits, delay),
+                text!("stake.effect.penalties"),
+                text!("stake.effect.permanent"),
+            ]);
+            text!("stake.title.exit", validator)
+        }
+        Action::Move(target) => {
+            let gwei = known.map_or(0, |validator| validator.effective_balance.get());
+            grows(target, gwei);
+            warnings
+                .extend((!may_have_churn(state, limits.least_balance)).then(|| text!("stake.warning.churn")));
+            let target = called(state, target);
+            effects.extend([
+                text!("stake.effect.move", validator, amount = state.money(gwei), target, address),
+                text!("stake.effect.keepRunning", validator, exits, delay),
+                text!("stake.effect.permanent"),
+            ]);
+            text!("stake.title.move", validator, target)
+        }
+    };
+    effects.push(sender(checked));
+    Explanation { title, effects, warnings }
+}
+
+/// Explains an exit about which no beacon node answers.
+pub(crate) fn explain_blind(checked: &Checked) -> Explanation {
+    let validator = checked.index.map_or_else(|| checked.validator.abbreviated(), |index| index.to_string());
+    let effects = vec![
+        text!("stake.effect.blindExit", validator),
+        text!("stake.effect.penalties"),
+        text!("stake.effect.permanent"),
+        sender(checked),
+    ];
+    Explanation {
+        title: text!("stake.title.exit", validator),
+        effects,
+        warnings: vec![text!("stake.warning.blind")],
+    }
+}
+
+fn sender(checked: &Checked) -> String {
+    match (&checked.sender, checked.action.deposited()) {
+        (Some(address), _) => text!("stake.effect.sender", address = checksum_address(address)),
+        (None, Some(_)) => text!("stake.effect.anySender"),
+        (None, None) => text!("stake.effect.unknownSender"),
+    }
+}
+
+/// Balance and kind of a validator.
+pub(crate) fn summary(validator: &ChainValidator, state: &ChainState) -> String {
+    let (balance, least) =
+        (state.coin().amount(validator.balance.get()), state.money(state.limits.least_balance));
+    match validator.address() {
+        _ if validator.exit_epoch <= state.epoch() => text!("stake.summary.exited", balance),
+        None => text!("stake.summary.noAddress", balance),
+        Some(_) if validator.compounds() => text!("stake.summary.compounding", balance),
+        Some(_) => text!("stake.summary.paying", balance, least),
+    }
+}
+
+/// Changes of a validator that wait in the queues.
+pub(crate) fn pending(key: ValidatorPubkey, state: &ChainState) -> Vec<PendingChange> {
+    let change = |text, epoch: Option<Epoch>| PendingChange {
+        text,
+        until_ms: epoch.and_then(|epoch| state.start_ms(epoch)),
+    };
+    let mut all = Vec::from_iter(state.deposits_of(key).map(|deposit| {
+        let epoch = state.processes(usize::try_from(deposit.place).unwrap_or(usize::MAX));
+        change(text!("stake.pending.deposit", amount = state.money(deposit.amount.get())), epoch)
+    }));
+    if let Some(validator) = state.validator(key) {
+        all.extend(state.withdrawals_of(validator).map(|it| {
+            change(
+                text!("stake.pending.withdrawal", amount = state.money(it.amount.get())),
+                Some(it.withdrawable_epoch),
+            )
+        }));
+        if validator.is_leaving() && validator.exit_epoch > state.epoch() {
+            all.push(change(text!("stake.pending.duties"), Some(validator.exit_epoch)));
+        }
+        let leaves = match state.consolidation_of(validator) {
+            Some(it) => Some(text!("stake.pending.moveOut", target = it.target_index)),
+            None => {
+                (validator.is_leaving() && validator.balance.get() > 0).then(|| text!("stake.pending.payout"))
+            }
+        };
+        all.extend(leaves.map(|text| change(text, Some(validator.withdrawable_epoch))));
+        let sources = state.consolidations.iter().filter(|it| it.target_index == validator.index);
+        all.extend(sources.map(|it| change(text!("stake.pending.moveIn", source = it.source_index), None)));
+    }
+    // Anyone can add deposits and consolidations.
+    all.truncate(MOST_PENDING);
+    all
+}
+
+const MOST_PENDING: usize = 100;

@@ -1,0 +1,292 @@
+//! Follows a transaction until the beacon chain shows its effect, or shows that it has none.
+
+use hearth_api::stake::{FollowedRequest, RequestStage, StakeAnnouncement};
+use hearth_beacon::{ChainValidator, PendingWithdrawal};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{Epoch, ExecutionAddress, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+
+use crate::rules::accepts;
+use crate::state::ChainState;
+use crate::transaction::{Action, Checked};
+
+/// Rewards of an epoch are less than this part of the stake.
+const REWARD_PART: u64 = 500_000;
+
+/// Transaction that the owner has received.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Request {
+    pub(crate) id: u32,
+    pub(crate) title: String,
+    pub(crate) at_ms: u64,
+    pub(crate) validator: ValidatorPubkey,
+    pub(crate) action: Action,
+    pub(crate) stage: RequestStage,
+    pub(crate) hash: Option<Root>,
+    /// Time of the last report of the owner, or of its end.
+    pub(crate) changed_ms: u64,
+    /// First block of the execution layer that may have it. `None`: no execution client has answered.
+    pub(crate) from_block: Option<u64>,
+    /// Indexes of the validator and of the target.
+    index: Option<ValidatorIndex>,
+    target: Option<ValidatorIndex>,
+    before: Before,
+    /// Slot whose finality decides: from then on the chain had the request, or its effect.
+    seen: Option<Slot>,
+    until_ms: Option<u64>,
+    /// Whether the exit of the validator is ahead.
+    duties_left: bool,
+    /// Reason why the chain has ignored it.
+    reason: Option<String>,
+}
+
+/// The validator without the effect.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+struct Before {
+    /// Finalized slot at the preparation, and slot of the last look.
+    prepared: Slot,
+    looked: Slot,
+    /// Balance with pending deposits at that look.
+    stake: u64,
+    /// Deposits and withdrawals that waited already.
+    deposits: Vec<Slot>,
+    withdrawals: Vec<PendingWithdrawal>,
+}
+
+/// A request in the events of its contract.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Logged {
+    /// Slot of its block.
+    pub(crate) slot: Slot,
+    pub(crate) sender: ExecutionAddress,
+    /// Slot by which the contract has passed it to the beacon chain.
+    pub(crate) passed: Option<Slot>,
+}
+
+enum Effect {
+    None,
+    /// The change waits in a queue, until this epoch.
+    Waiting(Option<Epoch>),
+    Complete,
+}
+
+impl Request {
+    /// `state`: `None` for an exit without a beacon node.
+    pub(crate) fn new(
+        id: u32,
+        title: String,
+        checked: &Checked,
+        state: Option<&ChainState>,
+        now_ms: u64,
+    ) -> Self {
+        let key = checked.validator;
+        let before = state.map(|state| Before {
+            prepared: state.finalized,
+            looked: state.now,
+            stake: state.stake_of(key),
+            deposits: state
+                .deposits_of(key)
+                .filter(|it| Some(it.amount) == checked.action.deposited())
+                .map(|it| it.slot)
+                .collect(),
+            withdrawals: state
+                .validator(key)
+                .into_iter()
+                .flat_map(|it| state.withdrawals_of(it))
+                .copied()
+                .collect(),
+        });
+        let target = match checked.action {
+            Action::Move(target) => state.and_then(|state| state.validator(target)).map(|it| it.index),
+            _ => None,
+        };
+        Self {
+            id,
+            title,
+            at_ms: now_ms,
+            validator: key,
+            action: checked.action,
+            stage: RequestStage::Prepared,
+            hash: None,
+            changed_ms: now_ms,
+            from_block: None,
+            index: checked.index,
+            target,
+            before: before.unwrap_or_default(),
+            seen: None,
+            until_ms: None,
+            duties_left: false,
+            reason: None,
+        }
+    }
+
+    /// The request after a look at the chain. `logged`: its event, if an execution client has one.
+    pub(crate) fn next(&self, state: &ChainState, logged: Option<Logged>) -> Self {
+        use RequestStage::{Accepted, Done, Ignored, InBlock, Prepared, Queued, Sent};
+        let (mut next, validator) = (self.clone(), state.validator(self.validator));
+        let is_final = self.seen.is_some_and(|seen| seen < state.finalized);
+        let is_certain = self.stage == Queued || (self.stage == Accepted && is_final);
+        next.index = validator.map(|validator| validator.index).or(self.index);
+        next.duties_left = validator.is_some_and(|it| it.is_leaving() && it.exit_epoch > state.epoch());
+        next.stage = match self.effect(state) {
+            Effect::Waiting(until) => {
+                // The owner must run the source until its exit.
+                let until = validator
+                    .filter(|_| next.duties_left && self.target.is_some())
+                    .map(|it| it.exit_epoch)
+                    .or(until);
+                next.until_ms = until.and_then(|epoch| state.start_ms(epoch));
+                if is_certain { Queued } else { Accepted }
+            }
+            Effect::Complete if !is_certain => Accepted,
+            _ if is_certain && self.target.is_some() && validator.is_some_and(|it| it.slashed) => {
+                next.reason = Some(text!("stake.ignored.slashed"));
+                Ignored
+            }
+            _ if is_certain => Done,
+            _ => {
+                (next.before.looked, next.before.stake) = (state.now, state.stake_of(self.validator));
+                let is_passed = self.stage == InBlock && logged.is_some();
+                next.seen = self.seen.filter(|_| is_passed).or(logged.and_then(|logged| logged.passed));
+                match logged {
+                    Some(logged) if is_passed && is_final => next.without_effect(state, logged),
+                    Some(_) => InBlock,
+                    None if self.stage == Prepared => Prepared,
+                    // Its block may have left the chain. It can come again.
+                    None => Sent,
+                }
+            }
+        };
+        if next.stage == Accepted && self.stage != Accepted {
+            next.seen = Some(state.now);
+        }
+        next
+    }
+
+    fn effect(&self, state: &ChainState) -> Effect {
+        let validator = state.validator(self.validator);
+        let moves = |source: &ChainValidator| state.consolidation_of(source).map(|it| it.target_index);
+        match (self.action, validator) {
+            (Action::Deposit(amount) | Action::Add(amount), _) => {
+                let Before { prepared, looked, stake, deposits, .. } = &self.before;
+                let same =
+                    state.deposits_of(self.validator).filter(|it| it.amount == amount && it.slot > *prepared);
+
+                if let Some(deposit) = new_among(same, deposits.clone(), |it| it.slot).next() {
+                    return Effect::Waiting(
+                        state.processes(usize::try_from(deposit.place).unwrap_or(usize::MAX)),
+                    );
+                }
+                // It passed the whole queue since the last look.
+                let epochs = state.now.get().saturating_sub(looked.get()) / state.spec.slots_per_epoch();
+                let least = stake
+                    .saturating_add(epochs.saturating_mul(stake / REWARD_PART))
+                    .saturating_add(amount.get() / 2);
+                if epochs >= 2 && state.stake_of(self.validator) >= least {
+                    Effect::Complete
+                } else {
+                    Effect::None
+                }
+            }
+            (Action::Compound, Some(it)) if it.compounds() => Effect::Complete,
+            (Action::Withdraw(gwei), Some(it)) => {
+                let mut new = new_among(state.withdrawals_of(it), self.before.withdrawals.clone(), |it| **it);
+                // Once it is known, a later withdrawal is another one.
+                let is_it = |it: &&PendingWithdrawal| {
+                    let is_known = self.stage == RequestStage::Queued;
+                    it.amount.get() <= gwei.get()
+                        && (!is_known || state.start_ms(it.withdrawable_epoch) == self.until_ms)
+                };
+                new.find(is_it).map_or(Effect::None, |it| Effect::Waiting(Some(it.withdrawable_epoch)))
+            }
+            (Action::ForceExit, Some(it)) if it.is_leaving() && moves(it).is_none() => {
+                // A member of the sync committee earns a little after its payout.
+                let is_paid = it.withdrawable_epoch <= state.epoch()
+                    && it.balance.get() < state.limits.least_balance / 32;
+                if is_paid { Effect::Complete } else { Effect::Waiting(Some(it.withdrawable_epoch)) }
+            }
+            (Action::Move(_), Some(it)) if moves(it).is_some() && moves(it) == self.target => {
+                Effect::Waiting(Some(it.withdrawable_epoch))
+            }
+            _ => Effect::None,
+        }
+    }
+
+    /// End of a request that the finalized chain has received, and whose effect it does not show.
+    fn without_effect(&mut self, state: &ChainState, logged: Logged) -> RequestStage {
+        let owner = state.validator(self.validator).and_then(ChainValidator::address);
+        if owner.is_some_and(|owner| owner != logged.sender) {
+            self.reason = Some(text!("stake.ignored.sender", sender = checksum_address(&logged.sender)));
+            return RequestStage::Ignored;
+        }
+        let waits = state.limits.exit_delay.saturating_add(state.limits.payout_delay);
+        let is_visible = state.epoch() < state.spec.epoch_of(logged.slot).saturating_add(waits);
+        if !is_visible && matches!(self.action, Action::Withdraw(_) | Action::Move(_)) {
+            return RequestStage::Unknown;
+        }
+        let rule = accepts(state, self.validator, self.action).err();
+        self.reason = Some(rule.map_or_else(|| text!("stake.ignored.passed"), |rule| rule.words(state)));
+        RequestStage::Ignored
+    }
+
+    /// The request as the other operators learn it. `None`: they cannot see its effect.
+    pub(crate) fn announcement(&self) -> Option<StakeAnnouncement> {
+        let detail = match self.action {
+            Action::Withdraw(gwei) if self.stage.is_open() => gwei.get(),
+            Action::Move(_) if self.stage.is_open() => self.target?.get(),
+            Action::Compound | Action::ForceExit if self.stage <= RequestStage::Done => 0,
+            _ => return None,
+        };
+        Some(StakeAnnouncement { validator: self.index?, kind: self.action.kind(), detail })
+    }
+
+    pub(crate) fn shown(&self) -> FollowedRequest {
+        let is_move = matches!(self.action, Action::Move(_));
+        let text = match self.stage {
+            RequestStage::Prepared => text!("stake.stage.prepared"),
+            RequestStage::Sent if self.from_block.is_none() && self.action.deposited().is_none() => {
+                text!("stake.stage.sentBlind")
+            }
+            RequestStage::Sent => text!("stake.stage.sent"),
+            RequestStage::InBlock => text!("stake.stage.inBlock"),
+            RequestStage::Accepted | RequestStage::Queued if is_move && self.duties_left => {
+                text!("stake.stage.keepRunning")
+            }
+            RequestStage::Accepted => text!("stake.stage.accepted"),
+            RequestStage::Queued => text!("stake.stage.queued"),
+            RequestStage::Done if is_move => text!("stake.stage.moved"),
+            RequestStage::Done => text!("stake.stage.done"),
+            RequestStage::Ignored => {
+                text!("stake.stage.ignored", reason = self.reason.clone().unwrap_or_default())
+            }
+            RequestStage::Unknown => text!("stake.stage.unknown"),
+        };
+        let is_waiting = matches!(self.stage, RequestStage::Accepted | RequestStage::Queued);
+        FollowedRequest {
+            id: self.id,
+            kind: self.action.kind(),
+            validator: self.validator,
+            title: self.title.clone(),
+            at_ms: self.at_ms,
+            stage: self.stage,
+            text,
+            until_ms: self.until_ms.filter(|_| is_waiting),
+            hash: self.hash,
+        }
+    }
+}
+
+/// Entries of a queue, without one for each of the earlier ones.
+fn new_among<T, K: PartialEq>(
+    entries: impl Iterator<Item = T>,
+    mut earlier: Vec<K>,
+    key: impl Fn(&T) -> K,
+) -> impl Iterator<Item = T> {
+    entries.filter(move |entry| {
+        earlier.iter().position(|it| *it == key(entry)).map(|at| earlier.swap_remove(at)).is_none()
+    })
+}
+
+#[cfg(test)]
+mod tests;

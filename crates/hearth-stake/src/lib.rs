@@ -1,0 +1,39 @@
+//! One path for the transactions that change a validator's stake: check, explain, sign, follow.
+//!
+//! The owner's wallet signs. This crate has no key and sends no transaction.
+//!
+//! ```text
+//! pure    state, limits   the chain as one beacon node shows it
+//!         rules           requests that the beacon chain ignores
+//!         check           an order becomes a transaction, or a refusal
+//!         transaction     its data
+//!         explain         its effects, for people
+//!         follow, book    its progress
+//!         watch           requests that no operator has announced
+//! IO      read            beacon nodes
+//!         contracts       execution client
+//!         service         commands, and the task that follows
+//! ```
+//!
+//! Invariants:
+//!
+//! - Only [`check`] makes a transaction. All beacon nodes must agree on it, except on a forced exit.
+//! - A consolidation stays with one withdrawal address, and a partial withdrawal is never 0.
+//! - A transaction is stored before the owner gets it, and blocks another one of its kind until it is final.
+
+mod book;
+mod check;
+mod contracts;
+mod explain;
+mod follow;
+mod limits;
+mod read;
+mod rules;
+mod service;
+mod state;
+#[cfg(test)]
+mod testing;
+mod transaction;
+mod watch;
+
+pub use service::{Host, StakeService, exit_without_node};

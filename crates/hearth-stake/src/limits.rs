@@ -1,0 +1,124 @@
+//! Constants of the connected chain.
+//!
+//! Source: consensus-specs, electra/beacon-chain.md and gloas/beacon-chain.md, `get_consolidation_churn_limit`.
+
+use hearth_beacon::Config;
+use hearth_types::{ExecutionAddress, ForkVersion, Network};
+
+pub(crate) const ETH: u64 = 1_000_000_000;
+/// Deposit contract of mainnet and Hoodi. Other public networks take no ether there, or only with a permission.
+const DEPOSIT_CONTRACT: &str = "0x00000000219ab540356cBB839Cbe05303d7705Fa";
+
+/// Constants that decide about requests.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Limits {
+    pub(crate) chain_id: u64,
+    /// Whether the stake is real money.
+    pub(crate) is_real: bool,
+    /// Whether the stake is ether.
+    pub(crate) is_ether: bool,
+    /// `None`: Hearth makes no deposits on this chain.
+    pub(crate) deposit_contract: Option<ExecutionAddress>,
+    /// Balance that activates a validator, and the most that one with compounding keeps.
+    pub(crate) least_balance: u64,
+    pub(crate) most_balance: u64,
+    /// Epochs between the activation and the first request.
+    pub(crate) youth: u64,
+    /// Epochs until the next exit, if no other one waits.
+    pub(crate) exit_delay: u64,
+    /// Epochs between an exit and the move of the balance.
+    pub(crate) payout_delay: u64,
+    pub(crate) most_withdrawals: usize,
+    pub(crate) most_consolidations: usize,
+    churn: Churn,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+struct Churn {
+    least: u64,
+    quotient: u64,
+    /// Part that deposits and exits take first.
+    for_exits: u64,
+    gloas_quotient: u64,
+}
+
+impl Limits {
+    /// Reads `config/spec` of the chain with this fork version at genesis. Default: the values of mainnet.
+    ///
+    /// `None`: it names no chain, or contradicts what is known of a public network.
+    pub(crate) fn of(config: &Config, genesis: ForkVersion) -> Option<Self> {
+        let told = |key: &str| config.get(key)?.as_str();
+        let number = |key: &str, mainnet: u64| told(key).map_or(Some(mainnet), |text| text.parse().ok());
+        let count = |key, mainnet| usize::try_from(number(key, mainnet)?).ok();
+        let chain_id = told("DEPOSIT_CHAIN_ID")?.parse().ok()?;
+        let contract: ExecutionAddress = told("DEPOSIT_CONTRACT_ADDRESS")?.parse().ok()?;
+        let public = Network::public().find(|it| it.chain_id == chain_id || it.fork_version == genesis);
+        let name = public.as_ref().map(|network| network.name.as_str());
+        let takes_ether = matches!(name, Some("mainnet" | "hoodi"));
+        if public.as_ref().is_some_and(|it| (it.chain_id, it.fork_version) != (chain_id, genesis))
+            || (takes_ether && DEPOSIT_CONTRACT.parse() != Ok(contract))
+        {
+            return None;
+        }
+        Some(Self {
+            chain_id,
+            is_real: public.as_ref().is_some_and(Network::holds_real_money),
+            is_ether: !matches!(name, Some("gnosis" | "chiado")),
+            deposit_contract: (takes_ether || public.is_none()).then_some(contract),
+            least_balance: number("MIN_ACTIVATION_BALANCE", 32 * ETH)?,
+            most_balance: number("MAX_EFFECTIVE_BALANCE_ELECTRA", 2_048 * ETH)?,
+            youth: number("SHARD_COMMITTEE_PERIOD", 256)?,
+            exit_delay: number("MAX_SEED_LOOKAHEAD", 4)?.saturating_add(1),
+            payout_delay: number("MIN_VALIDATOR_WITHDRAWABILITY_DELAY", 256)?,
+            most_withdrawals: count("PENDING_PARTIAL_WITHDRAWALS_LIMIT", 1 << 27)?,
+            most_consolidations: count("PENDING_CONSOLIDATIONS_LIMIT", 1 << 18)?,
+            churn: Churn {
+                least: number("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * ETH)?,
+                quotient: number("CHURN_LIMIT_QUOTIENT", 1 << 16)?,
+                for_exits: number("MAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT", 256 * ETH)?,
+                gloas_quotient: number("CONSOLIDATION_CHURN_LIMIT_QUOTIENT", 1 << 16)?,
+            },
+        })
+    }
+
+    /// Whether a chain with this active stake takes consolidations.
+    pub(crate) fn consolidates(&self, stake: u64, is_gloas: bool) -> bool {
+        let Churn { least, quotient, for_exits, gloas_quotient } = self.churn;
+        let all = stake.checked_div(if is_gloas { gloas_quotient } else { quotient }).unwrap_or(0);
+        let churn = if is_gloas { all } else { all.max(least).saturating_sub(for_exits) };
+        churn - churn % ETH > self.least_balance
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn limits(chain_id: u64, genesis: u32, contract: &str) -> Option<Limits> {
+        let config =
+            [("DEPOSIT_CHAIN_ID", chain_id.to_string()), ("DEPOSIT_CONTRACT_ADDRESS", contract.into())];
+        let config = config.map(|(key, value)| (key.to_owned(), value.into()));
+        Limits::of(&config.into(), ForkVersion::new(genesis.to_be_bytes()))
+    }
+
+    #[test]
+    fn beacon_node_cannot_name_another_deposit_contract_for_a_public_network() {
+        let other = format!("0x{}", "42".repeat(20));
+        let contract = |id, genesis, told| limits(id, genesis, told).map(|it| it.deposit_contract.is_some());
+        assert_eq!(contract(1, 0, DEPOSIT_CONTRACT), Some(true));
+        assert_eq!(contract(1, 0, &other), None);
+        assert_eq!(contract(1, 77, &other), None, "the chain id of mainnet");
+        assert_eq!(contract(77, 0, &other), None, "the fork version of mainnet");
+        assert_eq!(contract(77, 77, &other), Some(true), "a private chain");
+        assert_eq!(contract(100, 0x64, &other), Some(false), "Gnosis takes a token");
+    }
+
+    #[test]
+    fn mainnet_consolidates_from_289_ether_of_churn_and_from_33_with_gloas() {
+        let limits = limits(1, 0, DEPOSIT_CONTRACT).unwrap();
+        for (least, is_gloas) in [(289, false), (33, true)] {
+            let stake = (least * ETH) << 16;
+            assert_eq!([stake - 1, stake].map(|stake| limits.consolidates(stake, is_gloas)), [false, true]);
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! Reads the state of the chain from beacon nodes.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures::future::join_all;
+use hearth_beacon::{
+    BeaconError, BeaconNode, BeaconNodes, BlockId, ChainValidator, PendingDeposits, QueuePace, ValidatorName,
+};
+use hearth_home::clock;
+use hearth_text::text;
+use hearth_types::{ChainSpec, Slot};
+
+use crate::check::Refusal;
+use crate::limits::Limits;
+use crate::state::ChainState;
+
+/// Slots that the head of a beacon node may be old.
+const MOST_BEHIND: u64 = 8;
+/// Time for all answers of a node. A command must reply within 30 s.
+const TIME: Duration = Duration::from_secs(20);
+
+/// Parts of the state that are needed.
+#[derive(Debug, Default)]
+pub(crate) struct Wanted {
+    pub(crate) names: BTreeSet<ValidatorName>,
+    /// The queue of deposits, which has up to 45 MB.
+    pub(crate) deposits: bool,
+    /// All else that a new transaction needs.
+    pub(crate) checks: bool,
+}
+
+/// Reason why a node has given no state.
+struct Unread(String);
+
+impl From<BeaconError> for Unread {
+    fn from(error: BeaconError) -> Self {
+        Self(error.problem.to_string())
+    }
+}
+
+/// Asks all beacon nodes. One that fails gives a refusal.
+pub(crate) async fn of_each(beacons: &BeaconNodes, wanted: &Wanted) -> Vec<Result<ChainState, Refusal>> {
+    let nodes = beacons.each();
+    join_all(nodes.iter().map(|(node, status)| of_one(node, status.network_ok, beacons.spec(), wanted))).await
+}
+
+/// Asks the usable beacon nodes until one answers.
+pub(crate) async fn of_first(beacons: &BeaconNodes, wanted: &Wanted) -> Result<ChainState, Refusal> {
+    let mut state = Err(text!("stake.refusal.noBeaconNode"));
+    for (node, _) in beacons.each().iter().filter(|(_, status)| status.usable()) {
+        state = of_one(node, true, beacons.spec(), wanted).await;
+        if state.is_ok() {
+            break;
+        }
+    }
+    state
+}
+
+async fn of_one(
+    node: &BeaconNode,
+    is_on_chain: bool,
+    spec: &ChainSpec,
+    wanted: &Wanted,
+) -> Result<ChainState, Refusal> {
+    let state = if is_on_chain {
+        let state = tokio::time::timeout(TIME, Box::pin(read(node, spec, wanted))).await;
+        state.unwrap_or_else(|_| Err(Unread(text!("stake.unread.slow"))))
+    } else {
+        Err(Unread(text!("stake.unread.offline")))
+    };
+    state.map_err(|Unread(reason)| text!("stake.refusal.unread", node = node.name(), reason))
+}
+
+async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<ChainState, Unread> {
+    let now = || spec.slot_at(clock::now()).unwrap_or_default();
+    let (syncing, config, finalized) =
+        tokio::try_join!(node.syncing(), node.config(), node.header(BlockId::Finalized))?;
+    if syncing.is_syncing || syncing.is_optimistic || syncing.head_slot.saturating_add(MOST_BEHIND) < now() {
+        return Err(Unread(text!("stake.unread.behind")));
+    }
+    let genesis = spec.forks.forks().first().map(|fork| fork.version);
+    let limits = genesis.and_then(|genesis| Limits::of(&config, genesis));
+    let limits = limits.ok_or_else(|| Unread(text!("stake.unread.constants")))?;
+
+    let (mut validators, mut deposits) =
+        (validators_of(node, &wanted.names).await?, PendingDeposits::default());
+    if wanted.deposits {
+        let named = wanted
+            .names
+            .iter()
+            .filter_map(|name| if let ValidatorName::Key(key) = name { Some(*key) } else { None });
+        deposits =
+            node.pending_deposits(&Vec::from_iter(named.chain(validators.iter().map(|it| it.pubkey)))).await?;
+        // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
+        validators = validators_of(node, &wanted.names).await?;
+    }
+    let (mut withdrawals, mut consolidations) = (Vec::new(), Vec::new());
+    if wanted.checks || validators.iter().any(ChainValidator::compounds) {
+        withdrawals = node.pending_withdrawals().await?;
+    }
+    if wanted.checks || validators.iter().any(|it| it.is_leaving() && it.effective_balance.get() > 0) {
+        consolidations = node.pending_consolidations().await?;
+    }
+    let known = BTreeSet::from_iter(validators.iter().map(|it| it.index));
+    let leaving = consolidations
+        .iter()
+        .filter(|it| known.contains(&it.source_index) && !known.contains(&it.target_index));
+    validators
+        .extend(validators_of(node, &leaving.map(|it| ValidatorName::Index(it.target_index)).collect()).await?);
+
+    let (mut settled, mut size) = (Vec::new(), None);
+    if wanted.checks {
+        settled = node
+            .chain_validators(&Vec::from_iter(validators.iter().map(|it| ValidatorName::Key(it.pubkey))), true)
+            .await?;
+    }
+    if wanted.checks || wanted.deposits {
+        // Only estimates need it.
+        let committees = node.committees(syncing.head_slot).await.ok();
+        let members = committees.map(|all| all.iter().map(|it| it.validators.len() as u64).sum::<u64>());
+        let active = members.map(|members| members.saturating_add(1).saturating_mul(spec.slots_per_epoch()));
+        size = active.and_then(|active| Some((active, QueuePace::of(&config, active).ok()?)));
+    }
+    let finalized = finalized.map_or(Slot::new(0), |header| header.slot);
+    Ok(ChainState {
+        spec: spec.clone(),
+        limits,
+        now: now(),
+        finalized,
+        validators,
+        settled,
+        withdrawals,
+        consolidations,
+        deposits,
+        size,
+    })
+}
+
+/// An index and a key may name the same validator, so each kind has its own request.
+async fn validators_of(
+    node: &BeaconNode,
+    names: &BTreeSet<ValidatorName>,
+) -> Result<Vec<ChainValidator>, BeaconError> {
+    let (keys, mut indexes): (Vec<_>, Vec<_>) =
+        names.iter().copied().partition(|name| matches!(name, ValidatorName::Key(_)));
+    let mut found = node.chain_validators(&keys, false).await?;
+    indexes.retain(|name| !found.iter().any(|validator| validator.is(*name)));
+    found.extend(node.chain_validators(&indexes, false).await?);
+    Ok(found)
+}

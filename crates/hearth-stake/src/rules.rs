@@ -1,0 +1,112 @@
+//! Requests that the beacon chain ignores. Their transactions succeed all the same.
+//!
+//! Source: consensus-specs, electra/beacon-chain.md, `process_withdrawal_request`, `process_consolidation_request`,
+//! `is_valid_switch_to_compounding_request`.
+
+use hearth_beacon::ChainValidator;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+
+use crate::explain::about;
+use crate::state::ChainState;
+use crate::transaction::Action;
+
+/// Reason why the beacon chain ignores a request.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Rule {
+    UnknownKey,
+    NoAddress,
+    NotActive,
+    Exiting,
+    /// With the epochs that it must still wait.
+    TooYoung(u64),
+    WithdrawalPending,
+    NotCompounding,
+    LowBalance,
+    NothingSpare,
+    WithdrawalQueueFull,
+    AlreadyCompounding,
+    TargetUnknown,
+    TargetNotCompounding,
+    TargetNotActive,
+    TargetExiting,
+    ConsolidationQueueFull,
+    NoChurn,
+}
+
+fn require(holds: bool, otherwise: Rule) -> Result<(), Rule> {
+    if holds { Ok(()) } else { Err(otherwise) }
+}
+
+/// Checks a request that the withdrawal address sends. The chain takes every deposit.
+pub(crate) fn accepts(state: &ChainState, key: ValidatorPubkey, action: Action) -> Result<(), Rule> {
+    if action.deposited().is_some() {
+        return Ok(());
+    }
+    let validator = state.validator(key).ok_or(Rule::UnknownKey)?;
+    require(validator.address().is_some(), Rule::NoAddress)?;
+    require(!validator.is_leaving(), Rule::Exiting)?;
+    require(validator.activation_epoch <= state.epoch(), Rule::NotActive)?;
+    if action == Action::Compound {
+        return require(!validator.compounds(), Rule::AlreadyCompounding);
+    }
+    let wait =
+        validator.activation_epoch.saturating_add(state.limits.youth).get().saturating_sub(state.epoch().get());
+    require(wait == 0, Rule::TooYoung(wait))?;
+    if let Action::Withdraw(_) = action {
+        require(validator.compounds(), Rule::NotCompounding)?;
+        require(validator.effective_balance.get() >= state.limits.least_balance, Rule::LowBalance)?;
+        require(state.spare_of(validator) > 0, Rule::NothingSpare)?;
+        return require(state.withdrawals.len() < state.limits.most_withdrawals, Rule::WithdrawalQueueFull);
+    }
+    require(state.withdrawals_of(validator).next().is_none(), Rule::WithdrawalPending)?;
+    match action {
+        Action::Move(target) => takes_stake(state, state.validator(target).ok_or(Rule::TargetUnknown)?),
+        _ => Ok(()),
+    }
+}
+
+fn takes_stake(state: &ChainState, target: &ChainValidator) -> Result<(), Rule> {
+    require(target.compounds(), Rule::TargetNotCompounding)?;
+    require(!target.is_leaving(), Rule::TargetExiting)?;
+    require(target.activation_epoch <= state.epoch(), Rule::TargetNotActive)?;
+    require(state.consolidations.len() < state.limits.most_consolidations, Rule::ConsolidationQueueFull)?;
+    require(may_have_churn(state, state.limits.most_balance), Rule::NoChurn)
+}
+
+/// Whether the chain takes consolidations if each validator has this stake. No request returns their sum.
+pub(crate) fn may_have_churn(state: &ChainState, each: u64) -> bool {
+    let is_gloas = state.spec.is_gloas(state.now);
+    state.size.is_none_or(|(active, _)| state.limits.consolidates(active.saturating_mul(each), is_gloas))
+}
+
+impl Rule {
+    /// The rule in whole sentences.
+    pub(crate) fn words(self, state: &ChainState) -> String {
+        let least = state.money(state.limits.least_balance);
+        match self {
+            Self::UnknownKey => text!("stake.rule.unknownKey"),
+            Self::NoAddress => text!("stake.rule.noAddress"),
+            Self::NotActive => text!("stake.rule.notActive"),
+            Self::Exiting => text!("stake.rule.exiting"),
+            Self::TooYoung(wait) => {
+                text!("stake.rule.tooYoung", all = about(state, state.limits.youth), wait = about(state, wait))
+            }
+            Self::WithdrawalPending => text!("stake.rule.withdrawalPending"),
+            Self::NotCompounding => text!("stake.rule.notCompounding", least),
+            Self::LowBalance => text!("stake.rule.lowBalance", least),
+            Self::NothingSpare => text!("stake.rule.nothingSpare", least),
+            Self::WithdrawalQueueFull => text!("stake.rule.withdrawalQueueFull"),
+            Self::AlreadyCompounding => text!("stake.rule.alreadyCompounding"),
+            Self::TargetUnknown => text!("stake.rule.targetUnknown"),
+            Self::TargetNotCompounding => text!("stake.rule.targetNotCompounding"),
+            Self::TargetNotActive => text!("stake.rule.targetNotActive"),
+            Self::TargetExiting => text!("stake.rule.targetExiting"),
+            Self::ConsolidationQueueFull => text!("stake.rule.consolidationQueueFull"),
+            Self::NoChurn => text!("stake.rule.noChurn"),
+        }
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

@@ -1,0 +1,201 @@
+//! Commands about the stake, and the task that follows their transactions.
+
+mod prepare;
+mod show;
+mod task;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use hearth_api::cluster::ClusterReply;
+use hearth_api::deposit::DepositProgress;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::stake::{ReportStakeRequest, StakeAnnouncement, StakeKind, StakeView, UnannouncedRequest};
+use hearth_api::view::NodeView;
+use hearth_beacon::{BeaconNodes, ValidatorName};
+use hearth_cluster::StakePlan;
+use hearth_files::state::{STAKE, StateFile};
+use hearth_home::clock;
+use hearth_runtime::{not_stored, run_blocking};
+use hearth_text::text;
+use hearth_types::typed::bare;
+use hearth_types::{LockHash, Network, ValidatorPubkey};
+use tokio::sync::{Mutex, Notify};
+
+use crate::book::Book;
+use crate::check::{OwnValidator, Refusal};
+use crate::follow::Request;
+pub use prepare::exit_without_node;
+
+/// Least share of the duties of a day, per thousand, with which a cluster gets more stake.
+const SERVED: u16 = 900;
+
+/// The node, as the stake needs it.
+pub trait Host: Send + Sync + 'static {
+    /// Its current view.
+    fn view(&self) -> Arc<NodeView>;
+    /// Shows the transactions.
+    fn show(&self, stake: StakeView);
+    /// Its beacon nodes, once one has answered.
+    fn beacons(&self) -> Option<Arc<BeaconNodes>>;
+    /// Address of its execution client.
+    fn execution_client(&self) -> Option<String>;
+    /// The test network of its settings.
+    fn test_network(&self) -> Option<Network>;
+    /// Details of its clusters.
+    fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
+    /// Planned stake of a running cluster.
+    fn plan(&self, cluster: LockHash) -> Option<StakePlan>;
+    /// Tells the other operators about a deposit.
+    fn announce_deposit(&self, cluster: LockHash, progress: DepositProgress)
+    -> impl Future<Output = ()> + Send;
+    /// Tells them about all current requests. Returns theirs. `None`: the cluster does not run.
+    fn announce(
+        &self,
+        cluster: LockHash,
+        requests: &[StakeAnnouncement],
+    ) -> impl Future<Output = Option<Vec<StakeAnnouncement>>> + Send;
+}
+
+/// Transactions of a node. [`Self::run`] follows them.
+pub struct StakeService<H> {
+    host: H,
+    file: StateFile<Book>,
+    /// Held from the check of a transaction until it is stored.
+    memory: Mutex<Memory>,
+    changed: Notify,
+}
+
+#[derive(Default)]
+struct Memory {
+    /// `None`: the file was not read.
+    book: Option<Book>,
+    unannounced: Vec<UnannouncedRequest>,
+}
+
+/// The node's clusters.
+struct Clusters {
+    details: Vec<ClusterReply>,
+    validators: Vec<OwnValidator>,
+}
+
+impl Clusters {
+    fn of(&self, key: ValidatorPubkey) -> Option<&ClusterReply> {
+        self.details.iter().find(|cluster| cluster.validators.iter().any(|validator| validator.pubkey == key))
+    }
+
+    fn named(&self, name: ValidatorName) -> Option<&OwnValidator> {
+        self.validators.iter().find(|it| {
+            name == ValidatorName::Key(it.pubkey) || Some(name) == it.index.map(ValidatorName::Index)
+        })
+    }
+
+    /// Key of a validator, as far as it is known without a beacon node.
+    fn key(&self, name: ValidatorName) -> Option<ValidatorPubkey> {
+        match name {
+            ValidatorName::Key(key) => Some(key),
+            ValidatorName::Index(_) => self.named(name).map(|own| own.pubkey),
+        }
+    }
+}
+
+/// Reads an index or a public key, as people copy them.
+fn parse(typed: &str) -> Result<ValidatorName, UiError> {
+    let typed = bare(typed).to_ascii_lowercase();
+    let index = typed.parse().ok().filter(|_| typed.len() < 20).map(ValidatorName::Index);
+    let key = || format!("0x{}", typed.trim_start_matches("0x")).parse().ok().map(ValidatorName::Key);
+    index.or_else(key).ok_or_else(|| UiError::value_refused(text!("stake.refusal.name")))
+}
+
+fn refused(remedy: Refusal) -> UiError {
+    let (message, stake) = (text!("stake.refusal.message"), text!("stake.refusal.stake"));
+    UiError { code: ErrorCode::ValueRefused, message, stake, remedy, details: None }
+}
+
+impl<H: Host> StakeService<H> {
+    /// Reads nothing yet.
+    pub fn new(folder: &Path, host: H) -> Self {
+        Self { host, file: StateFile::new(folder, STAKE), memory: Mutex::default(), changed: Notify::new() }
+    }
+
+    /// Takes the word of the owner or the wallet about a transaction.
+    ///
+    /// Errors: the chain has one that is said not to be sent.
+    pub async fn report(
+        &self,
+        ReportStakeRequest { request, result }: ReportStakeRequest,
+    ) -> Result<StakeView, UiError> {
+        let mut memory = self.memory.lock().await;
+        let mut book = self.book(&mut memory).await?;
+        let reported =
+            book.requests.iter().find(|it| it.id == request).map(|it| (it.validator, it.action.kind()));
+        book.report(request, result, clock::now().get()).map_err(UiError::value_refused)?;
+        let is_deposit = |it: &Request| it.action.kind() == StakeKind::Deposit && it.stage.blocks_another();
+        let has_none = !book.requests.iter().any(is_deposit) && book.requests.iter().all(|it| it.id != request);
+        self.store(&mut memory, book).await?;
+        if let Some((key, StakeKind::Deposit)) = reported.filter(|_| has_none)
+            && let Some(cluster) = self.clusters().await.of(key)
+        {
+            self.host.announce_deposit(cluster.cluster, DepositProgress::NotMade).await;
+        }
+        self.changed.notify_one();
+        Ok(memory.view())
+    }
+
+    async fn clusters(&self) -> Clusters {
+        let (details, view) = (self.host.clusters().await, self.host.view());
+        let of_cluster = |cluster: &ClusterReply| {
+            let shown = view.clusters.iter().find(|it| it.id == cluster.cluster);
+            let is_served =
+                shown.is_some_and(|it| it.refuses.is_none() && it.effectiveness.day >= Some(SERVED));
+            Vec::from_iter(cluster.validators.iter().map(|it| OwnValidator {
+                pubkey: it.pubkey,
+                index: it.index,
+                address: it.withdrawal_address.parse().ok(),
+                is_served,
+            }))
+        };
+        Clusters { validators: details.iter().flat_map(of_cluster).collect(), details }
+    }
+
+    /// Id of the node's chain, as far as it is known without a beacon node.
+    fn chain_id(&self, cluster: Option<&ClusterReply>) -> Option<u64> {
+        let name =
+            cluster.and_then(|it| it.network.clone()).or_else(|| Some(self.host.view().network.clone()?.name));
+        let public = Network::public().find(|network| Some(&network.name) == name.as_ref());
+        public.or_else(|| self.host.test_network()).map(|network| network.chain_id)
+    }
+
+    /// Errors: the file cannot be read. It then never counts as empty, which would allow a duplicate.
+    async fn book(&self, memory: &mut Memory) -> Result<Book, UiError> {
+        if let Some(book) = &memory.book {
+            return Ok(book.clone());
+        }
+        let file = self.file.clone();
+        let unreadable = |error| UiError {
+            remedy: text!("stake.unreadable", path = self.file.path().display()),
+            ..UiError::because(ErrorCode::Unreadable, error)
+        };
+        let book = run_blocking(move || Ok::<_, UiError>(file.read())).await?.map_err(unreadable)?;
+        let book = memory.book.insert(book.unwrap_or_default()).clone();
+        self.host.show(memory.view());
+        Ok(book)
+    }
+
+    async fn store(&self, memory: &mut Memory, book: Book) -> Result<(), UiError> {
+        if memory.book.as_ref() != Some(&book) {
+            let (file, stored) = (self.file.clone(), book.clone());
+            run_blocking(move || file.write(&stored).map_err(not_stored)).await?;
+            memory.book = Some(book);
+            self.host.show(memory.view());
+        }
+        Ok(())
+    }
+}
+
+impl Memory {
+    fn view(&self) -> StakeView {
+        let requests = self.book.iter().flat_map(|book| &book.requests).rev().map(Request::shown).collect();
+        StakeView { requests, unannounced: self.unannounced.clone() }
+    }
+}

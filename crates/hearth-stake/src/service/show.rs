@@ -1,0 +1,104 @@
+//! The stake of one validator, with the transactions that are possible.
+
+use hearth_api::error::UiError;
+use hearth_api::stake::{StakeKind, StakeOffer, StakeReply, StakeRequest};
+use hearth_beacon::{ChainValidator, ValidatorName};
+use hearth_cluster::emergency_sheet;
+use hearth_text::text;
+use hearth_types::Gwei;
+use hearth_types::typed::checksum_address;
+
+use super::{Host, StakeService, parse};
+use crate::check::{Order, OwnValidator, Refusal, check, room_of};
+use crate::explain::{pending, summary};
+use crate::limits::ETH;
+use crate::read::{Wanted, of_first};
+use crate::rules::Rule;
+use crate::state::ChainState;
+
+const KINDS: [StakeKind; 5] =
+    [StakeKind::Add, StakeKind::Compound, StakeKind::Withdraw, StakeKind::Move, StakeKind::ForceExit];
+/// Validators of the clusters that are tried as the target of a consolidation.
+const MOST_TARGETS: usize = 100;
+
+impl<H: Host> StakeService<H> {
+    /// Asks one beacon node. Without an answer, only the forced exit is offered.
+    ///
+    /// Errors: the validator is not known.
+    pub async fn show(&self, request: StakeRequest) -> Result<StakeReply, UiError> {
+        let (name, clusters) = (parse(&request.validator)?, self.clusters().await);
+        let own = clusters.named(name);
+        let others = clusters
+            .validators
+            .iter()
+            .filter(|it| it.index.is_some() && Some(it.pubkey) != own.map(|own| own.pubkey));
+        let others = Vec::from_iter(others.take(MOST_TARGETS).map(|it| ValidatorName::Key(it.pubkey)));
+        let wanted =
+            Wanted { names: others.iter().copied().chain([name]).collect(), deposits: true, checks: true };
+        let state = match self.host.beacons() {
+            Some(beacons) => of_first(&beacons, &wanted).await,
+            None => Err(text!("stake.refusal.noBeaconNode")),
+        };
+        let known = state.as_ref().map_err(Clone::clone).and_then(|state| {
+            state.named(name).map(|validator| (validator, state)).ok_or_else(|| Rule::UnknownKey.words(state))
+        });
+        let pubkey = match &known {
+            Ok((validator, _)) => validator.pubkey,
+            Err(reason) => clusters.key(name).ok_or_else(|| UiError::value_refused(reason))?,
+        };
+        let (mut actions, mut targets) = (Vec::new(), Vec::new());
+        let book = self.book(&mut *self.memory.lock().await).await;
+        for kind in KINDS {
+            let offer = match &known {
+                Ok((validator, state)) if kind == StakeKind::Move => {
+                    let tried = others.iter().map(|target| {
+                        (target, offer(kind, validator, Some(*target), state, &clusters.validators))
+                    });
+                    let (possible, refused): (Vec<_>, Vec<_>) = tried.partition(|(_, offer)| offer.is_ok());
+                    targets
+                        .extend(possible.iter().filter_map(|(target, _)| Some(state.named(**target)?.index)));
+                    let first = possible.into_iter().chain(refused).next();
+                    first.map_or_else(|| Err(text!("stake.refusal.noOtherValidator")), |(_, offer)| offer)
+                }
+                Ok((validator, state)) => offer(kind, validator, None, state, &clusters.validators),
+                Err(_) if kind == StakeKind::ForceExit && state.is_err() => Ok(None),
+                Err(reason) => Err(reason.clone()),
+            };
+            let offer = offer
+                .and_then(|most| book.as_ref().map_or(Ok(()), |book| book.allows(pubkey, kind)).map(|()| most));
+            actions.push(StakeOffer { kind, most: offer.clone().ok().flatten(), refusal: offer.err() });
+        }
+        let validator = known.as_ref().ok().map(|(validator, _)| *validator);
+        let address =
+            validator.map_or_else(|| own?.address, ChainValidator::address).as_ref().map(checksum_address);
+        let chain_id =
+            state.as_ref().map(|it| it.limits.chain_id).ok().or_else(|| self.chain_id(clusters.of(pubkey)));
+        Ok(StakeReply {
+            pubkey,
+            index: validator.map(|it| it.index).or_else(|| own?.index),
+            summary: known.as_ref().map_or_else(Clone::clone, |(validator, state)| summary(validator, state)),
+            pending: state.as_ref().map(|state| pending(pubkey, state)).unwrap_or_default(),
+            emergency_sheet: emergency_sheet(chain_id, &[(pubkey, address.clone())]),
+            withdrawal_address: address,
+            actions,
+            targets,
+        })
+    }
+}
+
+/// Tries a kind of transaction with a small amount. Returns its largest amount.
+fn offer(
+    kind: StakeKind,
+    validator: &ChainValidator,
+    target: Option<ValidatorName>,
+    state: &ChainState,
+    own: &[OwnValidator],
+) -> Result<Option<Gwei>, Refusal> {
+    let order =
+        Order { kind, validator: ValidatorName::Key(validator.pubkey), amount: Some(Gwei::new(ETH)), target };
+    check(&order, state, own, None).map(|_| match kind {
+        StakeKind::Add => Some(Gwei::new(room_of(validator, state))),
+        StakeKind::Withdraw => Some(Gwei::new(state.spare_of(validator))),
+        _ => None,
+    })
+}

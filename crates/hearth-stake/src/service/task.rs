@@ -1,0 +1,160 @@
+//! Looks at the chain for the open transactions, and for requests that no operator has announced.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_api::stake::{RequestStage, StakeAnnouncement};
+use hearth_beacon::{BeaconNodes, ChainValidator, ValidatorName};
+use hearth_home::clock;
+use hearth_types::ChainSpec;
+use tokio::time::{sleep, timeout};
+
+use super::{Clusters, Host, StakeService};
+use crate::book::Book;
+use crate::contracts::Contracts;
+use crate::follow::Request;
+use crate::read::{Wanted, of_each, of_first};
+use crate::state::ChainState;
+use crate::transaction::Action;
+use crate::watch::{note_switches, unannounced};
+
+/// Pause while the node has no beacon node.
+const WAITING: Duration = Duration::from_secs(5);
+/// Slots between two looks while a new transaction is expected. Otherwise there is one in each epoch.
+const SOON_SLOTS: u64 = 3;
+/// Time for the search in the events of a contract.
+const SEARCH: Duration = Duration::from_secs(120);
+
+impl<H: Host> StakeService<H> {
+    /// Runs until it is dropped.
+    pub async fn run(self: Arc<Self>) {
+        let mut is_unreadable = false;
+        loop {
+            let book = self.book(&mut *self.memory.lock().await).await;
+            if let Err(error) = &book
+                && !std::mem::replace(&mut is_unreadable, true)
+            {
+                tracing::error!(details = error.details, "cannot read the transactions of the stake");
+            }
+            let (book, mut pause) = (book.unwrap_or_default(), WAITING);
+            if let Some(beacons) = self.host.beacons() {
+                Box::pin(self.look(&beacons, &book)).await;
+                pause = pause_after(&book, beacons.spec());
+            }
+            tokio::select! {
+                () = sleep(pause) => {}
+                () = self.changed.notified() => {}
+            }
+        }
+    }
+
+    async fn look(&self, beacons: &BeaconNodes, book: &Book) {
+        let clusters = self.clusters().await;
+        let announced = self.announce(&clusters, book).await;
+        let own = clusters.validators.iter().filter(|own| own.index.is_some()).map(|own| own.pubkey);
+        let targets =
+            book.open().filter_map(|it| if let Action::Move(target) = it.action { Some(target) } else { None });
+        let wanted = Wanted {
+            names: own
+                .chain(book.open().map(|it| it.validator))
+                .chain(targets)
+                .map(ValidatorName::Key)
+                .collect(),
+            deposits: book.open().any(|request| request.action.deposited().is_some()),
+            checks: false,
+        };
+        let answers = match book.open().next() {
+            _ if wanted.names.is_empty() => return,
+            Some(_) => of_each(beacons, &wanted).await,
+            None => vec![of_first(beacons, &wanted).await],
+        };
+        let states = Vec::from_iter(answers.iter().flatten());
+        let Some(state) = states.first() else {
+            return tracing::debug!(
+                reason = answers.into_iter().find_map(Result::err),
+                "cannot read the stake"
+            );
+        };
+        let url = self.host.execution_client().filter(|_| book.open().any(|it| it.stage.blocks_another()));
+        let contracts = Contracts::connect(url, state.limits.chain_id).await;
+        let mut steps = Vec::new();
+        // A single beacon node that lies must not free a deposit for a duplicate.
+        for request in book.open().filter(|it| states.len() == answers.len() || it.action.deposited().is_none())
+        {
+            steps.extend(step(request, &states, contracts.as_ref()).await.map(|next| (request, next)));
+        }
+
+        let (mut memory, now_ms) = (self.memory.lock().await, clock::now().get());
+        let mut book = memory.book.clone().unwrap_or_default();
+        for (before, mut next) in steps {
+            if next.stage != before.stage {
+                tracing::info!(request = next.id, stage = ?next.stage, "transaction has a new state");
+                next.changed_ms = if next.stage.is_open() { next.changed_ms } else { now_ms };
+            }
+            // A report of the owner may have changed it meanwhile.
+            if let Some(request) = book.requests.iter_mut().find(|request| *request == before) {
+                *request = next;
+            }
+        }
+        book.forget(now_ms);
+        note_switches(&mut book.kinds, state, &clusters.validators, now_ms);
+        if let Some(mut announced) = announced {
+            announced.extend(book.requests.iter().filter_map(Request::announcement));
+            let found = unannounced(state, &clusters.validators, &book.kinds, announced);
+            if std::mem::replace(&mut memory.unannounced, found) != memory.unannounced {
+                self.host.show(memory.view());
+            }
+        }
+        if memory.book.is_some()
+            && let Err(error) = self.store(&mut memory, book).await
+        {
+            tracing::debug!(details = error.details, "cannot store the transactions of the stake");
+        }
+    }
+
+    /// Tells each cluster about the requests for its validators. Returns those of the other operators.
+    async fn announce(&self, clusters: &Clusters, book: &Book) -> Option<Vec<StakeAnnouncement>> {
+        let mut theirs = Vec::new();
+        for cluster in &clusters.details {
+            let is_for_it =
+                |request: &&Request| cluster.validators.iter().any(|it| it.pubkey == request.validator);
+            let own =
+                Vec::from_iter(book.requests.iter().rev().filter(is_for_it).filter_map(Request::announcement));
+            let announced = self.host.announce(cluster.cluster, &own).await;
+            let concerns_it =
+                |it: &StakeAnnouncement| cluster.validators.iter().any(|own| own.index == Some(it.validator));
+            theirs.push(announced.map(|all| Vec::from_iter(all.into_iter().filter(concerns_it))));
+        }
+        // While no cluster runs, the notes are not known.
+        theirs.iter().any(Option::is_some).then(|| theirs.into_iter().flatten().flatten().collect())
+    }
+}
+
+/// The request after this look. `None`: the beacon nodes disagree, or the execution client has failed.
+async fn step(request: &Request, states: &[&ChainState], contracts: Option<&Contracts>) -> Option<Request> {
+    let (first, mut logged, mut from_block) = (states.first()?, None, request.from_block);
+    let call = request.action.request(request.validator).filter(|_| request.stage.blocks_another());
+    let mut is_searched = false;
+    if let Some((call, contracts)) = call.zip(contracts) {
+        let owner = first.validator(request.validator).and_then(ChainValidator::address);
+        let search = contracts.find(&call, owner, from_block.unwrap_or(contracts.head), &first.spec);
+        if let Ok(Some((found, from))) = timeout(SEARCH, search).await {
+            (logged, from_block, is_searched) = (found, Some(from), true);
+        }
+    }
+    let mut next = request.next(first, logged);
+    next.from_block = from_block;
+    let is_lost = request.stage == RequestStage::InBlock && next.stage.is_unseen() && !is_searched;
+    (!is_lost && states.iter().all(|state| request.next(state, logged).stage == next.stage)).then_some(next)
+}
+
+fn pause_after(book: &Book, spec: &ChainSpec) -> Duration {
+    let epoch_ms = spec.slot_ms().saturating_mul(spec.slots_per_epoch());
+    let is_new = |request: &Request| clock::now().get().saturating_sub(request.changed_ms) < epoch_ms;
+    let is_expected = book.open().any(|request| request.stage < RequestStage::Accepted && is_new(request));
+    Duration::from_millis(if is_expected {
+        spec.slot_ms().saturating_mul(SOON_SLOTS).min(epoch_ms)
+    } else {
+        epoch_ms
+    })
+}

@@ -1,0 +1,102 @@
+//! The chain as one beacon node shows it, as far as some validators are concerned.
+
+use hearth_api::earnings::Coin;
+use hearth_beacon::{
+    ChainValidator, PendingConsolidation, PendingDeposit, PendingDeposits, PendingWithdrawal, QueuePace,
+    ValidatorName,
+};
+use hearth_types::{ChainSpec, Epoch, Slot, ValidatorPubkey};
+
+use crate::limits::Limits;
+
+/// Answers of one beacon node. Parts that were not requested are empty.
+#[derive(Clone, Debug)]
+pub(crate) struct ChainState {
+    pub(crate) spec: ChainSpec,
+    pub(crate) limits: Limits,
+    /// Slot of the clock after the last answer. The state has no later block.
+    pub(crate) now: Slot,
+    /// Slot of the finalized block before the first answer. The state has all blocks up to it.
+    pub(crate) finalized: Slot,
+    /// The requested validators at the head, and in the finalized state.
+    pub(crate) validators: Vec<ChainValidator>,
+    pub(crate) settled: Vec<ChainValidator>,
+    pub(crate) withdrawals: Vec<PendingWithdrawal>,
+    pub(crate) consolidations: Vec<PendingConsolidation>,
+    pub(crate) deposits: PendingDeposits,
+    /// Estimated number of active validators, and the speed of the deposit queue with them.
+    pub(crate) size: Option<(u64, QueuePace)>,
+}
+
+impl ChainState {
+    pub(crate) const fn epoch(&self) -> Epoch {
+        self.spec.epoch_of(self.now)
+    }
+
+    pub(crate) const fn epoch_ms(&self) -> u64 {
+        self.spec.slot_ms().saturating_mul(self.spec.slots_per_epoch())
+    }
+
+    /// Start of an epoch. `None`: it is more than ten years ahead, which no queue is and no window can show.
+    pub(crate) fn start_ms(&self, epoch: Epoch) -> Option<u64> {
+        let ahead_ms = epoch.get().saturating_sub(self.epoch().get()).saturating_mul(self.epoch_ms());
+        (ahead_ms < 3_650 * 86_400_000).then(|| self.spec.slot_start(self.spec.first_slot(epoch)).get())
+    }
+
+    /// Amount for people, with all its decimals.
+    pub(crate) fn money(&self, gwei: u64) -> String {
+        self.coin().exact(gwei)
+    }
+
+    pub(crate) fn coin(&self) -> Coin {
+        Coin::of(if self.limits.is_ether { "mainnet" } else { "gnosis" })
+    }
+
+    pub(crate) fn named(&self, name: ValidatorName) -> Option<&ChainValidator> {
+        self.validators.iter().find(|validator| validator.is(name))
+    }
+
+    pub(crate) fn validator(&self, key: ValidatorPubkey) -> Option<&ChainValidator> {
+        self.named(ValidatorName::Key(key))
+    }
+
+    /// Whether the finalized state has this validator with the same withdrawal address.
+    pub(crate) fn is_settled(&self, validator: &ChainValidator) -> bool {
+        self.settled.iter().any(|it| (it.pubkey, it.address()) == (validator.pubkey, validator.address()))
+    }
+
+    pub(crate) fn withdrawals_of(
+        &self,
+        validator: &ChainValidator,
+    ) -> impl Iterator<Item = &PendingWithdrawal> {
+        let index = validator.index;
+        self.withdrawals.iter().filter(move |withdrawal| withdrawal.validator_index == index)
+    }
+
+    pub(crate) fn consolidation_of(&self, source: &ChainValidator) -> Option<&PendingConsolidation> {
+        self.consolidations.iter().find(|consolidation| consolidation.source_index == source.index)
+    }
+
+    pub(crate) fn deposits_of(&self, key: ValidatorPubkey) -> impl Iterator<Item = &PendingDeposit> {
+        self.deposits.requested.iter().filter(move |deposit| deposit.pubkey == key)
+    }
+
+    /// Balance of a validator with its pending deposits.
+    pub(crate) fn stake_of(&self, key: ValidatorPubkey) -> u64 {
+        let balance = self.validator(key).map_or(0, |validator| validator.balance.get());
+        self.deposits_of(key).fold(balance, |sum, deposit| sum.saturating_add(deposit.amount.get()))
+    }
+
+    /// Part of a balance that a partial withdrawal can take.
+    pub(crate) fn spare_of(&self, validator: &ChainValidator) -> u64 {
+        let above = validator.balance.get().saturating_sub(self.limits.least_balance);
+        self.withdrawals_of(validator).fold(above, |rest, pending| rest.saturating_sub(pending.amount.get()))
+    }
+
+    /// Epoch in which the chain has processed this many deposits from the front of the queue.
+    pub(crate) fn processes(&self, deposits: usize) -> Option<Epoch> {
+        let front = self.deposits.amounts.iter().copied().take(deposits);
+        // A deposit first needs a final block.
+        Some(self.epoch().saturating_add(self.size?.1.epochs_for(front).max(3)))
+    }
+}

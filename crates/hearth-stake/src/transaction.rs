@@ -1,0 +1,180 @@
+//! Contract, data and value of a transaction.
+//!
+//! Source: EIP-7002, EIP-7251; consensus-specs, phase0/deposit-contract.md.
+
+use std::num::NonZeroU64;
+
+use hearth_api::stake::{CONSOLIDATION_CONTRACT, StakeKind, WITHDRAWAL_CONTRACT};
+use hearth_api::wallet::{DataPart, LEAST_REQUEST_WEI, MOST_REQUEST_WEI, Transaction};
+use hearth_cluster::Deposit;
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+/// Selector of `deposit(bytes,bytes,bytes,bytes32)`.
+const DEPOSIT: [u8; 4] = [0x22, 0x89, 0x51, 0x18];
+const WEI_PER_GWEI: u128 = 1_000_000_000;
+
+/// Change of a validator's stake.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Action {
+    Deposit(Gwei),
+    Add(Gwei),
+    Compound,
+    /// In Gwei. The chain reads 0 as an exit.
+    Withdraw(NonZeroU64),
+    ForceExit,
+    /// With its target.
+    Move(ValidatorPubkey),
+}
+
+impl Action {
+    pub(crate) const fn kind(self) -> StakeKind {
+        match self {
+            Self::Deposit(_) => StakeKind::Deposit,
+            Self::Add(_) => StakeKind::Add,
+            Self::Compound => StakeKind::Compound,
+            Self::Withdraw(_) => StakeKind::Withdraw,
+            Self::ForceExit => StakeKind::ForceExit,
+            Self::Move(_) => StakeKind::Move,
+        }
+    }
+
+    /// Amount that goes to the deposit contract. `None`: it is a request of the withdrawal address.
+    pub(crate) const fn deposited(self) -> Option<Gwei> {
+        match self {
+            Self::Deposit(amount) | Self::Add(amount) => Some(amount),
+            _ => None,
+        }
+    }
+
+    /// The request for this validator. `None`: it is a deposit.
+    pub(crate) fn request(self, key: ValidatorPubkey) -> Option<Call> {
+        let amount = |gwei: u64| gwei.to_be_bytes().to_vec();
+        let (to, last, meaning) = match self {
+            Self::Deposit(_) | Self::Add(_) => return None,
+            Self::Withdraw(gwei) => (WITHDRAWAL_CONTRACT, amount(gwei.get()), text!("stake.part.amount", gwei)),
+            Self::ForceExit => (WITHDRAWAL_CONTRACT, amount(0), text!("stake.part.exit")),
+            Self::Compound => (CONSOLIDATION_CONTRACT, key.as_bytes().to_vec(), text!("stake.part.sameKey")),
+            Self::Move(target) => {
+                (CONSOLIDATION_CONTRACT, target.as_bytes().to_vec(), text!("stake.part.target"))
+            }
+        };
+        Some(Call { to, parts: vec![(key.as_bytes().to_vec(), text!("stake.part.key")), (last, meaning)] })
+    }
+}
+
+/// Contract and data, with the meaning of each part.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Call {
+    pub(crate) to: ExecutionAddress,
+    pub(crate) parts: Vec<(Vec<u8>, String)>,
+}
+
+impl Call {
+    /// `None`: a field of the deposit is too long.
+    pub(crate) fn deposit(to: ExecutionAddress, deposit: &Deposit) -> Option<Self> {
+        let root = deposit.data_root().ok()?;
+        let words = |numbers: &[u16]| {
+            Vec::from_iter(numbers.iter().flat_map(|it| [&[0; 30][..], &it.to_be_bytes()].concat()))
+        };
+        let layout = |bytes: Vec<u8>| (bytes, text!("stake.part.layout"));
+        let parts = vec![
+            (DEPOSIT.to_vec(), text!("stake.part.deposit")),
+            layout(words(&[128, 224, 288])),
+            (root.as_bytes().to_vec(), text!("stake.part.root")),
+            layout(words(&[48])),
+            (deposit.public_key.clone(), text!("stake.part.key")),
+            layout([vec![0; 16], words(&[32])].concat()),
+            (deposit.withdrawal_credentials.clone(), text!("stake.part.credentials")),
+            layout(words(&[96])),
+            (deposit.signature.clone(), text!("stake.part.signature")),
+        ];
+        Some(Self { to, parts })
+    }
+
+    pub(crate) fn data(&self) -> Vec<u8> {
+        self.parts.iter().flat_map(|(bytes, _)| bytes).copied().collect()
+    }
+}
+
+/// Transaction that has passed the checks, without its fee.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Checked {
+    pub(crate) chain_id: u64,
+    pub(crate) validator: ValidatorPubkey,
+    pub(crate) index: Option<ValidatorIndex>,
+    pub(crate) action: Action,
+    /// Account that must send it.
+    pub(crate) sender: Option<ExecutionAddress>,
+    pub(crate) call: Call,
+}
+
+/// Value of a request with this fee, in wei. It still suffices if the fee rises before the request is sent.
+///
+/// `None`: the fee is too high.
+pub(crate) fn request_value(fee_wei: u128) -> Option<u128> {
+    Some(fee_wei.saturating_mul(2).max(LEAST_REQUEST_WEI)).filter(|value| *value <= MOST_REQUEST_WEI)
+}
+
+impl Checked {
+    /// Changes with everything but the fee.
+    pub(crate) fn hash(&self) -> Root {
+        Root::new(Sha256::digest(format!("{self:?}")).into())
+    }
+
+    /// `request_wei`: value of a request, if its fee is known.
+    pub(crate) fn transaction(&self, title: String, request_wei: Option<u128>) -> Transaction {
+        let value =
+            self.action.deposited().map(|amount| u128::from(amount.get()) * WEI_PER_GWEI).or(request_wei);
+        let part = |(bytes, meaning): &(Vec<u8>, String)| DataPart {
+            digits: hex::encode(bytes),
+            meaning: meaning.clone(),
+        };
+        Transaction {
+            title,
+            chain_id: self.chain_id,
+            from: self.sender.as_ref().map(checksum_address),
+            from_safe: false,
+            to: checksum_address(&self.call.to),
+            value_wei: value.unwrap_or(LEAST_REQUEST_WEI).to_string(),
+            fee_unread: value.is_none(),
+            parts: self.call.parts.iter().map(part).collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{key, withdraw};
+
+    #[test]
+    fn requests_have_the_contracts_and_the_data_of_their_eips() {
+        let (withdrawals, consolidations) =
+            ("0x00000961Ef480Eb55e80D19ad83579A64c007002", "0x0000BBdDc7CE488642fb579F8B00f3a590007251");
+        for (action, contract, last) in [
+            (withdraw(1_500_000_000), withdrawals, "0000000059682f00".to_owned()),
+            (Action::ForceExit, withdrawals, "00".repeat(8)),
+            (Action::Compound, consolidations, "ab".repeat(48)),
+            (Action::Move(key(0xcd)), consolidations, "cd".repeat(48)),
+        ] {
+            let call = action.request(key(0xab)).unwrap();
+            assert_eq!(
+                (checksum_address(&call.to), hex::encode(call.data())),
+                (contract.into(), "ab".repeat(48) + &last)
+            );
+        }
+        assert!(serde_json::from_str::<Action>(r#"{"withdraw":0}"#).is_err());
+    }
+
+    #[test]
+    fn request_pays_twice_the_fee_between_one_gwei_and_a_hundredth_of_an_ether() {
+        let values =
+            [1, 600_000_000, MOST_REQUEST_WEI / 2, MOST_REQUEST_WEI / 2 + 1, u128::MAX].map(request_value);
+        assert_eq!(values, [Some(1_000_000_000), Some(1_200_000_000), Some(10_u128.pow(16)), None, None]);
+    }
+}

@@ -1,0 +1,149 @@
+//! Finds requests about a cluster's validators that no operator has announced. They may show a stolen wallet.
+//!
+//! An exit has an alert of its own, which no note ends.
+
+use hearth_api::alerts::Severity;
+use hearth_api::stake::{StakeAnnouncement, StakeKind, UnannouncedRequest};
+use hearth_beacon::{ChainValidator, ValidatorName};
+use hearth_text::text;
+
+use crate::book::Kinds;
+use crate::check::OwnValidator;
+use crate::state::ChainState;
+
+/// Time for which a switch to compounding is reported.
+const SWITCH_MS: u64 = 86_400_000;
+const MOST_SHOWN: usize = 20;
+
+fn of_clusters<'a>(state: &'a ChainState, own: &[OwnValidator]) -> Vec<&'a ChainValidator> {
+    let keys = std::collections::BTreeSet::from_iter(own.iter().map(|own| own.pubkey));
+    state.validators.iter().filter(|validator| keys.contains(&validator.pubkey)).collect()
+}
+
+/// Notes the validators that have switched to compounding since the last look.
+pub(crate) fn note_switches(kinds: &mut Kinds, state: &ChainState, own: &[OwnValidator], now_ms: u64) {
+    kinds.switched.retain(|_, since_ms| now_ms.saturating_sub(*since_ms) < SWITCH_MS);
+    for validator in of_clusters(state, own) {
+        if !validator.compounds() {
+            kinds.paying.insert(validator.index);
+            kinds.switched.remove(&validator.index);
+        } else if kinds.paying.remove(&validator.index) {
+            kinds.switched.insert(validator.index, now_ms);
+        }
+    }
+}
+
+/// `announced`: requests of all operators. Each one explains one entry of a queue.
+pub(crate) fn unannounced(
+    state: &ChainState,
+    own: &[OwnValidator],
+    kinds: &Kinds,
+    mut announced: Vec<StakeAnnouncement>,
+) -> Vec<UnannouncedRequest> {
+    // The smallest withdrawal that fits comes first. The chain cuts an amount that is too large.
+    announced.sort_unstable();
+    let (ours, mut found) = (of_clusters(state, own), Vec::new());
+    for source in &ours {
+        let validator = source.index;
+        let mut is_announced = |kind, fits: &dyn Fn(u64) -> bool| {
+            let place =
+                announced.iter().position(|it| (it.validator, it.kind) == (validator, kind) && fits(it.detail));
+            place.map(|place| announced.remove(place)).is_some()
+        };
+        let mut add = |severity, reason| found.push(UnannouncedRequest { severity, reason });
+        if let Some(target) = state.consolidation_of(source).map(|it| it.target_index) {
+            let other = state.named(ValidatorName::Index(target));
+            // Hearth prepares no such request, so a note is no excuse. Its author may have the wallet.
+            if other.is_none_or(|other| other.address() != source.address()) {
+                add(Severity::Critical, text!("stake.unannounced.foreign", validator, target));
+            } else if !is_announced(StakeKind::Move, &|detail| detail == target.get()) {
+                let stays = ours.iter().any(|it| it.index == target);
+                add(
+                    if stays { Severity::Warning } else { Severity::Critical },
+                    text!("stake.unannounced.move", validator, target),
+                );
+            }
+        }
+        for withdrawal in state.withdrawals_of(source) {
+            if !is_announced(StakeKind::Withdraw, &|gwei| withdrawal.amount.get() <= gwei) {
+                let amount = state.money(withdrawal.amount.get());
+                add(Severity::Warning, text!("stake.unannounced.withdrawal", validator, amount));
+            }
+        }
+        if kinds.switched.contains_key(&validator) && !is_announced(StakeKind::Compound, &|_| true) {
+            add(Severity::Warning, text!("stake.unannounced.switch", validator));
+        }
+    }
+    found.sort_by_key(|request| request.severity != Severity::Critical);
+    found.truncate(MOST_SHOWN);
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_beacon::PendingConsolidation;
+    use hearth_types::{ExecutionAddress, ValidatorIndex};
+
+    use super::*;
+    use crate::testing::*;
+
+    fn own(numbers: &[u8]) -> Vec<OwnValidator> {
+        let one = |number: &u8| OwnValidator {
+            pubkey: key(*number),
+            index: None,
+            address: Some(OWNER),
+            is_served: true,
+        };
+        numbers.iter().map(one).collect()
+    }
+
+    fn note(validator: u8, kind: StakeKind, detail: u64) -> StakeAnnouncement {
+        StakeAnnouncement { validator: ValidatorIndex::new(validator.into()), kind, detail }
+    }
+
+    fn severities(state: &ChainState, ours: &[u8], notes: &[StakeAnnouncement]) -> Vec<Severity> {
+        unannounced(state, &own(ours), &Kinds::default(), notes.to_vec()).iter().map(|it| it.severity).collect()
+    }
+
+    #[test]
+    fn consolidation_out_of_the_cluster_is_critical_and_no_note_excuses_another_address() {
+        let (mut state, notes) = (chain(), [note(SOURCE, StakeKind::Move, 2)]);
+        state.consolidations.push(PendingConsolidation {
+            source_index: ValidatorIndex::new(1),
+            target_index: ValidatorIndex::new(2),
+        });
+        assert_eq!(severities(&state, &[SOURCE], &[]), [Severity::Critical]);
+        assert_eq!(severities(&state, &[SOURCE], &[note(SOURCE, StakeKind::Move, 3)]), [Severity::Critical]);
+        assert_eq!(severities(&state, &[SOURCE, TARGET], &[]), [Severity::Warning]);
+        assert_eq!(severities(&state, &[SOURCE], &notes), []);
+        assert_eq!(severities(&state, &[TARGET], &[]), [], "stake arrives");
+        state.validators[2].withdrawal_credentials = credentials(2, ExecutionAddress::new([1; 20]));
+        assert_eq!(severities(&state, &[SOURCE], &notes), [Severity::Critical]);
+    }
+
+    #[test]
+    fn each_note_explains_one_withdrawal_of_at_most_its_amount() {
+        let mut state = chain();
+        state.withdrawals = vec![pending(SOURCE, 3), pending(SOURCE, 5), pending(9, 1)];
+        for (amounts, left) in [(vec![], 2), (vec![9], 1), (vec![4, 4], 1), (vec![5, 3], 0)] {
+            let notes = Vec::from_iter(amounts.iter().map(|gwei| note(SOURCE, StakeKind::Withdraw, *gwei)));
+            assert_eq!(severities(&state, &[SOURCE], &notes).len(), left, "{amounts:?}");
+        }
+    }
+
+    #[test]
+    fn switch_to_compounding_is_reported_for_a_day() {
+        let (mut state, own, mut kinds) = (chain(), own(&[PLAIN, SOURCE]), Kinds::default());
+        let mut look = |state: &ChainState, now_ms, notes| {
+            note_switches(&mut kinds, state, &own, now_ms);
+            unannounced(state, &own, &kinds, notes).len()
+        };
+        assert_eq!(look(&state, 0, vec![]), 0);
+        state.validators[0].withdrawal_credentials = credentials(2, OWNER);
+        let notes = vec![note(PLAIN, StakeKind::Compound, 0)];
+        assert_eq!(
+            [look(&state, 1, vec![]), look(&state, 2, notes), look(&state, 1 + SWITCH_MS, vec![])],
+            [1, 0, 0]
+        );
+    }
+}
