@@ -51,7 +51,7 @@ pub(super) static KINDS: [Limits; 9] = [
     Limits { kind: "charter", bytes: 4 << 10, notes: 12, kept_ms: FOREVER, every_ms: MINUTE, changes: true },
     Limits { kind: "seen", bytes: 3_584, notes: 62, kept_ms: 62 * DAY, every_ms: HOUR, changes: true },
     Limits { kind: "result", bytes: 1 << 10, notes: 24, kept_ms: 731 * DAY, every_ms: MINUTE, changes: false },
-    Limits { kind: "stake", bytes: 1 << 10, notes: 1, kept_ms: 62 * DAY, every_ms: MINUTE, changes: true },
+    Limits { kind: "stake", bytes: 1 << 10, notes: 1, kept_ms: 62 * DAY, every_ms: SECOND, changes: true },
 ];
 
 /// Limits of all other kinds together. Later versions may send them.
