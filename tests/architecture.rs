@@ -32,6 +32,8 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-api", &["types", "text"]),
     ("hearth-status", &["types", "api", "text"]),
     ("hearth-channels", &["api", "text"]),
+    // Has no key. The command and the app use it, and the node never does.
+    ("hearth-wallet", &["api", "text", "types"]),
     // Starts other programs, so it knows neither keys nor clusters.
     ("hearth-clients", &["api", "files", "status", "text", "types", "update"]),
     // Has neither a wallet nor a key.
@@ -161,10 +163,11 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "ssv-owner",
             "types",
             "update",
+            "wallet",
         ],
     ),
     // The app uses the node only through its socket, so that no process has both keys and a web engine.
-    ("hearth-app", &["types", "api", "text"]),
+    ("hearth-app", &["types", "api", "text", "wallet"]),
     // Only for tests.
     ("hearth-testkit", &["types", "api"]),
     ("hearth-soak", &[]),

@@ -21,6 +21,7 @@ mod report;
 mod rpc;
 mod supervise;
 mod tray;
+mod wallet;
 mod web_page;
 mod window;
 
@@ -41,6 +42,7 @@ use named_files::NamedFiles;
 use node_connection::NodeConnection;
 use report::CollectedReport;
 use tray::TrayState;
+use wallet::WalletHandle;
 use window::PendingNavigation;
 
 fn main() -> ExitCode {
@@ -98,6 +100,7 @@ fn start(app: &mut App) -> anyhow::Result<()> {
     app.manage(TrayState::new(view));
     app.manage(CollectedReport::default());
     app.manage(NamedFiles::default());
+    app.manage(WalletHandle::default());
     #[cfg(unix)]
     if let Some(socket) = instance::socket(OS, &app.path().app_local_data_dir()?) {
         let arguments: Vec<String> = std::env::args().collect();

@@ -15,8 +15,9 @@ use crate::launch::Launcher;
 use crate::login::starts_at_login;
 use crate::named_files::NamedFiles;
 use crate::node_connection::NodeConnection;
-use crate::opener::{open_settings, show_file};
+use crate::opener::{open_address, open_settings, show_file};
 use crate::report::{CollectedReport, stopped_log};
+use crate::wallet::{WalletHandle, save_text};
 use crate::web_page::open_page;
 use crate::window;
 
@@ -68,11 +69,19 @@ pub(crate) async fn rpc(
         "app_open_page" => open_page(&folder, &request).await?,
         "app_open_settings" => open_settings(request).await?,
         "app_show_file" => show_file(&request, &app.state::<NamedFiles>()).await?,
+        "app_sign_in_browser" => {
+            let open = |url: String| async move { open_address(&url).await };
+            return app.state::<WalletHandle>().sign(request, open).await.map(|result| json!(result));
+        }
+        "app_cancel_signing" => app.state::<WalletHandle>().cancel(),
+        "app_save_transaction" => return app.state::<WalletHandle>().save(&app, request).await,
+        "app_save_text" => return save_text(&app, request).await,
         "app_quit" => app.exit(0),
         "app_restart" => app.request_restart(),
         _ => {
             let reply = ask(&folder, &command, request).await?;
             app.state::<NamedFiles>().note(&command, &reply);
+            app.state::<WalletHandle>().note(&reply);
             return Ok(reply);
         }
     }

@@ -1,17 +1,42 @@
 //! Hands a transaction to the owner's wallet.
 
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use hearth_api::wallet::{Transaction, WalletResult};
+use hearth_wallet::{Call, FileForm, WalletError, WalletPage, write_new};
+use serde_json::json;
 
-use crate::output;
+use crate::given::path;
+use crate::output::{self, plain};
+use crate::signals::stop_requested;
 
-/// Options that choose the way to the wallet.
-#[derive(Args)]
-pub(crate) struct WalletArguments {}
+/// Options that choose the way to the wallet. Without one, the values are printed.
+#[derive(Args, Default)]
+#[group(multiple = false)]
+pub(crate) struct WalletArguments {
+    /// Send the transaction with the wallet of your browser, from a one-time page on this computer.
+    ///
+    /// With BROWSER=none or without a screen, the page's address is only printed.
+    #[arg(long)]
+    pub(crate) browser: bool,
+    /// Write the transaction to a new file for Safe's Transaction Builder.
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    pub(crate) safe: Option<PathBuf>,
+    /// Write the transaction to a new file, in the form of eth_sendTransaction.
+    #[arg(long, value_name = "FILE", value_parser = path())]
+    pub(crate) output_file: Option<PathBuf>,
+}
 
 impl WalletArguments {
     /// Checks what it can before a transaction is prepared.
     pub(crate) fn check(&self) -> anyhow::Result<()> {
+        let Some((file, _)) = self.file() else { return Ok(()) };
+        ensure!(file.symlink_metadata().is_err(), "{} already exists. Name a new file", file.display());
+        let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        ensure!(folder.is_dir(), "there is no folder {}. Create it, or name another file", folder.display());
         Ok(())
     }
 
@@ -19,9 +44,195 @@ impl WalletArguments {
     pub(crate) async fn hand_over(
         &self,
         transaction: &Transaction,
-        _json: bool,
+        json: bool,
     ) -> anyhow::Result<WalletResult> {
-        output::line(transaction.data());
+        if self.browser {
+            let result = in_browser(transaction).await?;
+            output::line(if json { format!("{:#}", json!(result)) } else { describe(result) });
+            return Ok(result);
+        }
+        let call = Call::new(transaction)?;
+        let shown = match self.file() {
+            Some((file, form)) => {
+                let name = file.display().to_string();
+                write_new(file, &form.content(&call)).with_context(|| format!("cannot write {name}"))?;
+                match form {
+                    _ if json => format!("{:#}", json!({ "file": name })),
+                    FileForm::Safe => {
+                        format!("Wrote {name}. Import it in the Transaction Builder of your Safe.")
+                    }
+                    FileForm::Plain => format!("Wrote {name}."),
+                }
+            }
+            None if json => format!("{:#}", json!({ "transaction": transaction, "call": call.parameter() })),
+            None => values(transaction, &call),
+        };
+        output::line(shown);
+        if transaction.fee_unread {
+            output::stderr_line(
+                "Hearth could not read the fee, so the value is a guess. If it is too low, the transaction fails and \
+                 costs only gas.",
+            );
+        }
         Ok(WalletResult::Unknown)
+    }
+
+    fn file(&self) -> Option<(&Path, FileForm)> {
+        let safe = self.safe.as_deref().map(|file| (file, FileForm::Safe));
+        safe.or_else(|| self.output_file.as_deref().map(|file| (file, FileForm::Plain)))
+    }
+}
+
+async fn in_browser(transaction: &Transaction) -> anyhow::Result<WalletResult> {
+    let page = match WalletPage::open(transaction).await {
+        Err(WalletError::NeedsSafe) => {
+            bail!("a Safe must send this transaction. Use --safe FILE instead of --browser")
+        }
+        page => page?,
+    };
+    let (url, port) = (page.url(), page.port());
+    let announce = async {
+        output::stderr_line(format!("\nOpen this page in the browser that has your wallet:\n\n  {url}\n"));
+        let is_opened = may_open_browser(std::env::consts::OS, |name| std::env::var_os(name))
+            && open::that_detached(&url).is_ok();
+        if !is_opened {
+            output::stderr_line(format!(
+                "From another computer, forward its port first: ssh -L {port}:127.0.0.1:{port} THIS_COMPUTER"
+            ));
+        }
+        output::stderr_line("It works once, for ten minutes. Ctrl-C ends it earlier.");
+    };
+    // In this order, Ctrl-C is caught before the address is known.
+    Ok(futures::future::join(page.result(stop_requested()), announce).await.0)
+}
+
+/// Without a screen, the system would start a text browser, which has no wallet. `system` is a value of
+/// [`std::env::consts::OS`].
+fn may_open_browser(system: &str, variable: impl Fn(&str) -> Option<OsString>) -> bool {
+    let is_set = |name| variable(name).is_some_and(|value| !value.is_empty());
+    let has_screen = match system {
+        "macos" | "windows" => !is_set("SSH_CONNECTION"),
+        _ => is_set("DISPLAY") || is_set("WAYLAND_DISPLAY"),
+    };
+    has_screen && variable("BROWSER").is_none_or(|browser| browser != "none")
+}
+
+fn describe(result: WalletResult) -> String {
+    match result {
+        WalletResult::Sent { hash: Some(hash) } => format!("Your wallet has sent the transaction {hash}"),
+        WalletResult::Sent { hash: None } => "Your wallet has sent the transaction.".to_owned(),
+        WalletResult::NotSent => "Nothing was sent.".to_owned(),
+        WalletResult::Unknown => {
+            "Your wallet may have the transaction, or may have sent it. Check its activity before you try again."
+                .to_owned()
+        }
+    }
+}
+
+/// Values to copy into a wallet.
+fn values(transaction: &Transaction, call: &Call) -> String {
+    let parts = transaction.parts.iter().map(|part| format!("  {}\n    {}", plain(&part.meaning), part.digits));
+    format!(
+        "Enter these values in your wallet. It estimates the gas.\n\n\
+         network  {}\n\
+         from     {}\n\
+         to       {}\n\
+         value    {} ({} wei)\n\
+         data     {}\n\n\
+         The data has these parts:\n{}",
+        call.network(),
+        plain(transaction.from.as_deref().unwrap_or("the account that you choose in your wallet")),
+        plain(&transaction.to),
+        call.value(),
+        transaction.value_wei,
+        transaction.data(),
+        parts.collect::<Vec<_>>().join("\n"),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use hearth_api::wallet::DataPart;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Command {
+        #[command(flatten)]
+        wallet: WalletArguments,
+    }
+
+    fn exit() -> Transaction {
+        Transaction {
+            chain_id: 1,
+            to: "0x00000961Ef480Eb55e80D19ad83579A64c007002".into(),
+            value_wei: "1000000000".into(),
+            parts: vec![DataPart { digits: "abcd".into(), meaning: "Key\u{1b}[2J".into() }],
+            ..Transaction::default()
+        }
+    }
+
+    #[test]
+    fn ways_to_the_wallet_exclude_each_other() {
+        let ways = ["--browser", "--safe=a", "--output-file=b"];
+        for first in ways {
+            assert!(
+                Command::try_parse_from(["hearth", first]).is_ok_and(|command| command.wallet.check().is_ok())
+            );
+            for second in ways {
+                assert!(Command::try_parse_from(["hearth", first, second]).is_err(), "{first} {second}");
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn file_must_be_new_and_in_a_folder() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a.json");
+        let to = |file: &Path| WalletArguments { safe: Some(file.to_owned()), ..WalletArguments::default() };
+        assert!(
+            to(&folder.path().join("absent/a.json")).check().unwrap_err().to_string().contains("no folder")
+        );
+        assert_eq!(to(&file).hand_over(&exit(), false).await.unwrap(), WalletResult::Unknown);
+        let written = std::fs::read_to_string(&file).unwrap();
+        assert!(written.contains("checksum"));
+        assert!(to(&file).check().unwrap_err().to_string().contains("already exists"));
+        assert!(to(&file).hand_over(&Transaction { chain_id: 2, ..exit() }, false).await.is_err());
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), written);
+    }
+
+    #[tokio::test]
+    async fn browser_refers_a_safe_to_its_file() {
+        let browser = WalletArguments { browser: true, ..WalletArguments::default() };
+        let error = browser.hand_over(&Transaction { from_safe: true, ..exit() }, false).await.unwrap_err();
+        assert!(error.to_string().contains("--safe FILE"));
+    }
+
+    #[test]
+    fn browser_starts_only_on_a_screen_and_if_it_is_wanted() {
+        for (system, variables, expected) in [
+            ("linux", vec![], false),
+            ("linux", vec![("DISPLAY", "")], false),
+            ("linux", vec![("DISPLAY", ":0")], true),
+            ("linux", vec![("WAYLAND_DISPLAY", "wayland-0"), ("BROWSER", "firefox")], true),
+            ("linux", vec![("DISPLAY", ":0"), ("BROWSER", "none")], false),
+            ("macos", vec![], true),
+            ("macos", vec![("SSH_CONNECTION", "a")], false),
+            ("windows", vec![("BROWSER", "none")], false),
+        ] {
+            let variable = |name: &str| variables.iter().find(|it| it.0 == name).map(|it| OsString::from(it.1));
+            assert_eq!(may_open_browser(system, variable), expected, "{system} {variables:?}");
+        }
+    }
+
+    #[test]
+    fn values_have_both_units_and_no_control_characters() {
+        let shown = values(&exit(), &Call::new(&exit()).unwrap());
+        for line in
+            ["Mainnet (chain ID 1)", "0.000000001 ETH (1000000000 wei)", "data     0xabcd", "Key\u{fffd}[2J"]
+        {
+            assert!(shown.contains(line), "{shown}");
+        }
     }
 }

@@ -1,4 +1,4 @@
-import type { Commands, UiError, ViewEvent } from "$api";
+import type { Commands, Transaction, UiError, ViewEvent, WalletResult } from "$api";
 
 export type CommandName = keyof Commands;
 export type RequestOf<C extends CommandName> = Commands[C]["request"];
@@ -78,6 +78,14 @@ export interface Backend {
   follow(onEvent: (event: BackendEvent) => void): () => void;
   /** Requests a snapshot after a missed update. */
   resync(): void;
+  /** Opens a one-time page for the wallet in the system's browser, and waits for its end. If it throws, no wallet has received the transaction. */
+  signInBrowser(transaction: Transaction): Promise<WalletResult>;
+  /** Ends that page early. {@link signInBrowser} then returns its result. */
+  cancelSigning(): Promise<void>;
+  /** Saves a transaction as a new file, for Safe's Transaction Builder or as plain JSON. Returns the path; `null` if none was chosen. */
+  saveTransaction(transaction: Transaction, form: "safe" | "plain"): Promise<string | null>;
+  /** Saves a text as a new file with a proposed name. Returns the path; `null` if none was chosen. */
+  saveText(name: string, text: string): Promise<string | null>;
   /** `null` in a plain browser. */
   readonly app: AppShell | null;
 }

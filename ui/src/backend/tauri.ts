@@ -1,6 +1,8 @@
 import { invoke } from "@tauri-apps/api/core";
 import { listen } from "@tauri-apps/api/event";
 
+import type { Transaction, WalletResult } from "$api";
+
 import type { AppInfo, Backend, CommandName, BackendEvent, ReplyTo, Report, RequestOf, PathChoice, Service, StopReason, SystemSettings } from "./backend";
 import { Failure } from "./backend";
 import { asUiError } from "./errors";
@@ -25,6 +27,10 @@ type AppCommands = {
   app_always_on: { request: { wanted: boolean | null }; reply: Service };
   app_show_file: { request: { path: string }; reply: unknown };
   app_open_settings: { request: { settings: SystemSettings }; reply: unknown };
+  app_sign_in_browser: { request: Transaction; reply: WalletResult };
+  app_cancel_signing: { request: Record<symbol, never>; reply: unknown };
+  app_save_transaction: { request: { transaction: Transaction; form: "safe" | "plain" }; reply: string | null };
+  app_save_text: { request: { name: string; text: string }; reply: string | null };
 };
 
 async function rpc<T>(command: string, request: unknown): Promise<T> {
@@ -95,6 +101,22 @@ export class TauriBackend implements Backend {
 
   call<C extends CommandName>(command: C, request: RequestOf<C>): Promise<ReplyTo<C>> {
     return rpc(command, request);
+  }
+
+  signInBrowser(transaction: Transaction): Promise<WalletResult> {
+    return app("app_sign_in_browser", transaction);
+  }
+
+  async cancelSigning(): Promise<void> {
+    await app("app_cancel_signing");
+  }
+
+  saveTransaction(transaction: Transaction, form: "safe" | "plain"): Promise<string | null> {
+    return app("app_save_transaction", { transaction, form });
+  }
+
+  saveText(name: string, text: string): Promise<string | null> {
+    return app("app_save_text", { name, text });
   }
 
   follow(onEvent: (event: BackendEvent) => void): () => void {

@@ -1,4 +1,4 @@
-import { LEVEL, PROTOCOL, type ClientMessage, type ServerMessage } from "$api";
+import { LEVEL, PROTOCOL, type ClientMessage, type ServerMessage, type WalletResult } from "$api";
 
 import { systemClock, type Clock } from "../lib/clock";
 import type { Backend, CommandName, BackendEvent, ReplyTo, RequestOf } from "./backend";
@@ -13,6 +13,10 @@ type PendingCall = { resolve(reply: unknown): void; reject(failure: Failure): vo
 const CALL_MS = 10_000;
 const FIRST_RETRY_MS = 250;
 const LONGEST_RETRY_MS = 2_000;
+
+function needsApp(): Promise<never> {
+  return Promise.reject(new Failure(ownError("internal", "only the desktop app can do this")));
+}
 
 /** Backend for a browser during development: one message of the local socket per text frame. */
 export class WebSocketBackend implements Backend {
@@ -68,6 +72,22 @@ export class WebSocketBackend implements Backend {
     if (!this.#ready) return;
     this.#subscription = this.#nextId++;
     this.#send({ subscribe: { id: this.#subscription } });
+  }
+
+  signInBrowser(): Promise<WalletResult> {
+    return needsApp();
+  }
+
+  cancelSigning(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  saveTransaction(): Promise<string | null> {
+    return needsApp();
+  }
+
+  saveText(): Promise<string | null> {
+    return needsApp();
   }
 
   #connect(): void {

@@ -16,6 +16,10 @@ function model(): { node: NodeModel; clock: HeldClock; send: (event: BackendEven
   const backend: Backend = {
     app: null,
     call: () => Promise.reject(new Error("not expected")),
+    signInBrowser: () => Promise.reject(new Error("not expected")),
+    cancelSigning: () => Promise.reject(new Error("not expected")),
+    saveTransaction: () => Promise.reject(new Error("not expected")),
+    saveText: () => Promise.reject(new Error("not expected")),
     follow: (listener) => {
       onEvent = listener;
       return () => undefined;

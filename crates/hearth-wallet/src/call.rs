@@ -1,0 +1,133 @@
+//! Transaction whose fields have the form that wallets need.
+
+use hearth_api::wallet::Transaction;
+use hearth_text::{capitalized, text};
+use hearth_types::typed::PayeeAddress;
+use hearth_types::{ExecutionAddress, Network};
+use serde_json::{Value, json};
+
+use crate::error::WalletError;
+
+const WEI_PER_ETH: u128 = 1_000_000_000_000_000_000;
+
+/// [`Transaction`] with valid addresses, a number as its value, and whole bytes as its data.
+#[derive(Clone, Debug)]
+pub struct Call {
+    pub(crate) transaction: Transaction,
+    from: Option<ExecutionAddress>,
+    to: ExecutionAddress,
+    pub(crate) value_wei: u128,
+}
+
+impl Call {
+    /// Checks the form of a transaction.
+    ///
+    /// Errors: [`WalletError::Field`].
+    pub fn new(transaction: &Transaction) -> Result<Self, WalletError> {
+        let address = |text: &str, field| {
+            let address = text.parse().and_then(PayeeAddress::owned);
+            address.map_err(|_| WalletError::Field(field))
+        };
+        if transaction.parts.iter().any(|part| hex::decode(&part.digits).is_err()) {
+            return Err(WalletError::Field("data"));
+        }
+        Ok(Self {
+            from: transaction.from.as_deref().map(|from| address(from, "sender")).transpose()?,
+            to: address(&transaction.to, "contract")?,
+            value_wei: transaction.value_wei.parse().map_err(|_| WalletError::Field("value"))?,
+            transaction: transaction.clone(),
+        })
+    }
+
+    /// The parameter of `eth_sendTransaction`. `from` is `null` if any account may send it. The wallet adds the gas.
+    pub fn parameter(&self) -> Value {
+        json!({
+            "chainId": format!("{:#x}", self.transaction.chain_id),
+            "from": self.from,
+            "to": self.to,
+            "value": format!("{:#x}", self.value_wei),
+            "data": self.transaction.data(),
+        })
+    }
+
+    /// The value in ETH, without rounding.
+    pub fn value(&self) -> String {
+        let number = format!("{}.{:018}", self.value_wei / WEI_PER_ETH, self.value_wei % WEI_PER_ETH);
+        format!("{} ETH", number.trim_end_matches('0').trim_end_matches('.'))
+    }
+
+    /// The chain's id, with its name if it is public.
+    pub fn network(&self) -> String {
+        let id = self.transaction.chain_id;
+        match Network::public().find(|network| network.chain_id == id) {
+            Some(network) => text!("wallet.page.publicChain", name = capitalized(&network.name), id),
+            None => text!("wallet.page.chain", id),
+        }
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use hearth_api::wallet::DataPart;
+
+    use super::*;
+
+    /// Request to withdraw 1.5 ETH on Hoodi.
+    pub(crate) fn withdrawal() -> Transaction {
+        let part = |digits: &str, meaning: &str| DataPart { digits: digits.into(), meaning: meaning.into() };
+        Transaction {
+            title: "Withdraw 1.5 ETH from validator 7".into(),
+            chain_id: 560_048,
+            from: Some("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".into()),
+            from_safe: false,
+            to: "0x00000961Ef480Eb55e80D19ad83579A64c007002".into(),
+            value_wei: "1000000000".into(),
+            fee_unread: false,
+            parts: vec![part(&"ab".repeat(48), "Key"), part("0000000059682f00", "Amount")],
+        }
+    }
+
+    #[test]
+    fn parameter_has_the_form_of_eth_send_transaction() {
+        let expected = json!({
+            "chainId": "0x88bb0",
+            "from": "0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed",
+            "to": "0x00000961ef480eb55e80d19ad83579a64c007002",
+            "value": "0x3b9aca00",
+            "data": format!("0x{}0000000059682f00", "ab".repeat(48)),
+        });
+        assert_eq!(Call::new(&withdrawal()).unwrap().parameter(), expected);
+    }
+
+    #[test]
+    fn malformed_fields_are_refused_by_name() {
+        let digits = |digits: &str| vec![DataPart { digits: digits.into(), meaning: String::new() }];
+        let mistyped = withdrawal().to.replace("7002", "7003");
+        for (transaction, field) in [
+            (Transaction { to: String::new(), ..withdrawal() }, "contract"),
+            (Transaction { to: mistyped, ..withdrawal() }, "contract"),
+            (Transaction { to: format!("0x{}", "0".repeat(40)), ..withdrawal() }, "contract"),
+            (Transaction { from: Some("maya.eth".into()), ..withdrawal() }, "sender"),
+            (Transaction { value_wei: "1.5".into(), ..withdrawal() }, "value"),
+            (Transaction { value_wei: "-1".into(), ..withdrawal() }, "value"),
+            (Transaction { parts: digits("abc"), ..withdrawal() }, "data"),
+            (Transaction { parts: digits("0xab"), ..withdrawal() }, "data"),
+        ] {
+            let error = Call::new(&transaction).unwrap_err();
+            assert_eq!(error.to_string(), format!("the transaction has no valid {field}"), "{transaction:?}");
+        }
+    }
+
+    #[test]
+    fn value_is_shown_to_the_last_wei() {
+        for (wei, shown) in [
+            ("0", "0 ETH"),
+            ("1", "0.000000000000000001 ETH"),
+            ("1500000000000000000", "1.5 ETH"),
+            ("320000000000000000000", "320 ETH"),
+        ] {
+            let call = Call::new(&Transaction { value_wei: wei.into(), ..withdrawal() }).unwrap();
+            assert_eq!(call.value(), shown);
+        }
+    }
+}

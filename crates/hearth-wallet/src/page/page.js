@@ -1,0 +1,168 @@
+// Passes one transaction to a wallet of this browser. Data becomes text, never markup.
+//
+// Sources: EIP-6963 finds the wallets, and EIP-1193 has their requests.
+
+/** Error code of a wallet whose owner has rejected a request. */
+const REJECTED = 4001;
+/** Text of 32 bytes. */
+const WORD = /^0x[0-9a-f]{64}$/i;
+const WEI_PER_ETH = 10n ** 18n;
+
+const { open, call, feeLimits, parts, fields, texts } = await (await fetch("transaction")).json();
+const element = (id) => document.getElementById(id);
+
+/** Announced wallets by their id. */
+const wallets = new Map();
+/** Whether the buttons wait for a click. */
+let idle = open;
+
+/** Reason why the wallet gets no transaction. The owner can try again. */
+class Refusal extends Error {
+  constructor(state, details) {
+    super(details);
+    this.state = state;
+  }
+}
+
+function show(state, details = "") {
+  element("status").dataset.state = state;
+  element("status").textContent = texts[state];
+  element("details").textContent = details;
+}
+
+function create(tag, text, className = "") {
+  return Object.assign(document.createElement(tag), { textContent: text, className });
+}
+
+function messageOf(error) {
+  return String(error?.message ?? "").slice(0, 300);
+}
+
+/** Returns the server's answer, or `null` if it has refused or ended. */
+async function post(name, body) {
+  try {
+    // Under the page's own policy for referrers, some browsers hide the origin, which the server checks.
+    const response = await fetch(name, { method: "POST", body: JSON.stringify(body), referrerPolicy: "origin" });
+    return response.ok ? await response.json() : null;
+  } catch {
+    return null;
+  }
+}
+
+async function isOnChain(provider) {
+  return BigInt(await provider.request({ method: "eth_chainId" })) === BigInt(call.chainId);
+}
+
+/** Returns the account that will send. */
+async function chooseAccount(provider) {
+  const accounts = await provider.request({ method: "eth_accounts" });
+  const account = accounts.find((account) => call.from === null || account.toLowerCase() === call.from);
+  if (account === undefined) throw new Refusal("wrongAccount", accounts.join(" "));
+  return account;
+}
+
+/** Returns twice the contract's fee, within the limits. */
+async function readValue(provider) {
+  let fee;
+  try {
+    fee = await provider.request({ method: "eth_call", params: [{ to: call.to, data: "0x" }, "latest"] });
+  } catch (error) {
+    throw new Refusal("noFee", messageOf(error));
+  }
+  // An address without a contract returns no bytes.
+  if (!WORD.test(fee)) throw new Refusal("noFee");
+  const [doubled, least] = [2n * BigInt(fee), BigInt(feeLimits.least)];
+  if (doubled > BigInt(feeLimits.most)) throw new Refusal("highFee");
+  const wei = doubled > least ? doubled : least;
+  const ether = `${wei / WEI_PER_ETH}.${String(wei % WEI_PER_ETH).padStart(18, "0")}`;
+  element("value").textContent = `${ether.replace(/\.?0+$/, "")} ETH`;
+  return `0x${wei.toString(16)}`;
+}
+
+/** Checks the wallet, and returns the transaction for it. */
+async function prepare(provider) {
+  await provider.request({ method: "eth_requestAccounts" });
+  if (!(await isOnChain(provider))) {
+    try {
+      await provider.request({ method: "wallet_switchEthereumChain", params: [{ chainId: call.chainId }] });
+    } catch (error) {
+      throw new Refusal("wrongChain", messageOf(error));
+    }
+    if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
+  }
+  const from = await chooseAccount(provider);
+  const value = feeLimits === null ? call.value : await readValue(provider);
+  // The owner may have switched while the wallet read the fee.
+  if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
+  return { ...call, from, value };
+}
+
+/** Only a rejection proves that the wallet has not sent the transaction. */
+async function send(provider, transaction) {
+  try {
+    const hash = await provider.request({ method: "eth_sendTransaction", params: [transaction] });
+    if (typeof hash !== "string" || !WORD.test(hash)) return { state: "unknown", result: { kind: "unknown" } };
+    return { state: "sent", details: hash, result: { kind: "sent", hash: hash.toLowerCase() } };
+  } catch (error) {
+    if (error?.code === REJECTED) return { state: "rejected", result: { kind: "not_sent" } };
+    return { state: "unknown", details: messageOf(error), result: { kind: "unknown" } };
+  }
+}
+
+async function use(provider) {
+  idle = false;
+  showButtons();
+  show("connecting");
+  element("status").focus();
+  let transaction;
+  try {
+    transaction = await prepare(provider);
+  } catch (error) {
+    idle = true;
+    showButtons();
+    show(error instanceof Refusal ? error.state : "notConnected", messageOf(error));
+    return;
+  }
+  const claim = await post("claim");
+  if (claim === null) {
+    show("used");
+    return;
+  }
+  show("confirm");
+  const { state, details, result } = await send(provider, transaction);
+  await post("result", { ticket: claim.ticket, result });
+  show(state, details);
+}
+
+/** Returns the number of buttons. */
+function showButtons() {
+  const unannounced = window.ethereum ? [{ provider: window.ethereum }] : [];
+  const offered = wallets.size > 0 ? [...wallets.values()] : unannounced;
+  const buttons = (idle ? offered : []).map(({ info, provider }) => {
+    const button = create("button", `${texts.send} ${info?.name ?? texts.unnamedWallet}`);
+    button.addEventListener("click", () => use(provider));
+    return button;
+  });
+  element("wallets").replaceChildren(...buttons);
+  return buttons.length;
+}
+
+function offerWallets() {
+  if (idle) show(showButtons() > 0 ? "ready" : "noWallet");
+}
+
+for (const [id, text] of Object.entries(fields)) element(id).textContent = text;
+element("account").classList.toggle("digits", call.from !== null);
+for (const { meaning, digits } of parts) element("parts").append(create("dt", meaning), create("dd", digits, "digits"));
+document.title = `${fields.title} · Hearth`;
+document.querySelector("main").hidden = false;
+
+window.addEventListener("eip6963:announceProvider", ({ detail }) => {
+  if (!detail?.provider || wallets.has(detail.info?.uuid)) return;
+  wallets.set(detail.info?.uuid, detail);
+  offerWallets();
+});
+window.addEventListener("ethereum#initialized", offerWallets);
+window.dispatchEvent(new Event("eip6963:requestProvider"));
+if (open) offerWallets();
+else show("used");

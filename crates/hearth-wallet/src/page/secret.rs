@@ -1,0 +1,25 @@
+//! Random text that others cannot guess.
+
+use std::io;
+
+use subtle::ConstantTimeEq;
+
+/// 128 random bits as hex digits. It has no `Debug`, so that it stays out of logs.
+pub(super) struct Secret(String);
+
+impl Secret {
+    pub(super) fn random() -> io::Result<Self> {
+        let mut bytes = [0_u8; 16];
+        getrandom::fill(&mut bytes).map_err(|error| io::Error::other(error.to_string()))?;
+        Ok(Self(hex::encode(bytes)))
+    }
+
+    pub(super) fn reveal(&self) -> &str {
+        &self.0
+    }
+
+    /// Compares in constant time.
+    pub(super) fn is(&self, text: &str) -> bool {
+        self.0.as_bytes().ct_eq(text.as_bytes()).into()
+    }
+}

@@ -1,0 +1,117 @@
+//! Responses of the page's server.
+
+use std::io;
+use std::net::SocketAddr;
+
+use hearth_api::wallet::WalletResult;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::{Bytes, Incoming};
+use hyper::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN};
+use hyper::http::request::Parts;
+use hyper::{Method, Request, Response, StatusCode};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::claim::Claim;
+use super::content;
+use super::secret::Secret;
+use crate::call::Call;
+
+const LONGEST_BODY: usize = 1 << 10;
+
+/// Headers of every response.
+const GUARDS: [(&str, &str); 6] = [
+    // Some wallets insert their provider as an inline script, or as a script of their extension. The page itself
+    // never turns data into markup.
+    (
+        "content-security-policy",
+        "default-src 'none'; script-src 'self' 'unsafe-inline' chrome-extension: moz-extension: \
+         safari-web-extension:; script-src-attr 'none'; style-src 'self'; connect-src 'self'; img-src data:; \
+         base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+    ),
+    ("x-frame-options", "DENY"),
+    ("cache-control", "no-store"),
+    ("referrer-policy", "no-referrer"),
+    ("x-content-type-options", "nosniff"),
+    ("cross-origin-resource-policy", "same-origin"),
+];
+
+/// Body of the request with the wallet's answer.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Report {
+    ticket: String,
+    result: WalletResult,
+}
+
+/// All that the connections of a page share.
+pub(super) struct Site {
+    host: String,
+    origin: String,
+    token: Secret,
+    call: Call,
+    pub(super) claim: Claim,
+}
+
+impl Site {
+    pub(super) fn new(address: SocketAddr, call: Call) -> io::Result<Self> {
+        let (token, claim) = (Secret::random()?, Claim::new(Secret::random()?));
+        Ok(Self { host: address.to_string(), origin: format!("http://{address}"), token, call, claim })
+    }
+
+    pub(super) fn url(&self) -> String {
+        format!("{}/{}/", self.origin, self.token.reveal())
+    }
+
+    pub(super) async fn respond(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
+        let (head, body) = request.into_parts();
+        let (status, (kind, content)) = match self.route(&head, body).await {
+            Ok(found) => (StatusCode::OK, found),
+            Err(status) => (status, ("text/plain; charset=utf-8", format!("{status}\n"))),
+        };
+        let mut response = Response::new(Full::from(content));
+        *response.status_mut() = status;
+        let headers = response.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static(kind));
+        for (name, value) in GUARDS {
+            headers.insert(HeaderName::from_static(name), HeaderValue::from_static(value));
+        }
+        response
+    }
+
+    /// Media type and content of the response.
+    async fn route(&self, head: &Parts, body: Incoming) -> Result<(&'static str, String), StatusCode> {
+        if !self.is_from_own_page(head) {
+            return Err(StatusCode::FORBIDDEN);
+        }
+        let path = head.uri.path().strip_prefix('/').and_then(|path| path.split_once('/'));
+        let (_, name) = path.filter(|(token, _)| self.token.is(token)).ok_or(StatusCode::NOT_FOUND)?;
+        let as_json = |value: Value| Ok(("application/json", value.to_string()));
+        match (head.method.as_str(), name) {
+            ("GET", "transaction") => as_json(content::description(&self.call, self.claim.is_open())),
+            ("GET", name) => {
+                let (kind, content) = content::file(name).ok_or(StatusCode::NOT_FOUND)?;
+                Ok((kind, content.to_owned()))
+            }
+            ("POST", "claim") => as_json(json!({ "ticket": self.claim.take().ok_or(StatusCode::CONFLICT)? })),
+            ("POST", "result") => {
+                let body = Limited::new(body, LONGEST_BODY).collect().await;
+                let body = body.map_err(|_| StatusCode::PAYLOAD_TOO_LARGE)?.to_bytes();
+                let report: Report = serde_json::from_slice(&body).map_err(|_| StatusCode::BAD_REQUEST)?;
+                let is_accepted = self.claim.report(&report.ticket, report.result);
+                if is_accepted { as_json(json!({})) } else { Err(StatusCode::CONFLICT) }
+            }
+            _ => Err(StatusCode::NOT_FOUND),
+        }
+    }
+
+    /// Another site has its own origin, or its own name for this computer. Browsers omit the origin only in
+    /// requests that read.
+    fn is_from_own_page(&self, head: &Parts) -> bool {
+        let is_only = |name: HeaderName, own: &str| {
+            head.headers.get_all(name).iter().map(HeaderValue::as_bytes).eq([own.as_bytes()])
+        };
+        let only_reads = head.method == Method::GET && !head.headers.contains_key(ORIGIN);
+        is_only(HOST, &self.host) && (only_reads || is_only(ORIGIN, &self.origin))
+    }
+}

@@ -1,0 +1,74 @@
+//! Batch file for Safe's Transaction Builder.
+//!
+//! Source: `apps/tx-builder/src/lib/checksum.ts` in safe-global/safe-react-apps.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use sha3::{Digest, Keccak256};
+
+use crate::call::Call;
+
+/// Batch with one transaction. Without its checksum, Safe would warn that the file was changed.
+pub(crate) fn batch(call: &Call, created_at_ms: u64) -> Value {
+    let transaction = &call.transaction;
+    let with = |mut meta: BTreeMap<&str, Value>| {
+        meta.extend(transaction.from.iter().map(|safe| ("createdFromSafeAddress", json!(safe))));
+        json!({
+            "version": "1.0",
+            "chainId": transaction.chain_id.to_string(),
+            "createdAt": created_at_ms,
+            "meta": meta,
+            "transactions": [{ "to": transaction.to, "value": call.value_wei.to_string(), "data": transaction.data() }],
+        })
+    };
+    // The checksum covers neither itself nor the name, which owners can change.
+    let covered = hashed_form(&with([("name", Value::Null)].into()));
+    let checksum = format!("0x{}", hex::encode(Keccak256::digest(covered.as_bytes())));
+    with([("name", json!(transaction.title)), ("checksum", json!(checksum))].into())
+}
+
+/// Text that Safe hashes. An object is the list of its sorted keys, and then each value with a comma.
+fn hashed_form(value: &Value) -> String {
+    match value {
+        Value::Array(items) => format!("[{}]", items.iter().map(hashed_form).collect::<Vec<_>>().join(",")),
+        Value::Object(fields) => {
+            let sorted: BTreeMap<&String, &Value> = fields.iter().collect();
+            let values: String = sorted.values().map(|value| hashed_form(value) + ",").collect();
+            format!("{{{}{values}}}", json!(sorted.keys().collect::<Vec<_>>()))
+        }
+        plain => plain.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::wallet::Transaction;
+
+    use super::*;
+    use crate::call::tests::withdrawal;
+
+    /// Source of the checksums: `addChecksum` of Safe's commit b823488a, run in Node.js.
+    #[test]
+    fn batch_has_the_checksum_that_safe_computes() {
+        let of = |transaction: &Transaction| batch(&Call::new(transaction).unwrap(), 1_790_000_000_000);
+        let transaction = withdrawal();
+        let expected = json!({
+            "version": "1.0",
+            "chainId": "560048",
+            "createdAt": 1_790_000_000_000_u64,
+            "meta": {
+                "name": transaction.title,
+                "createdFromSafeAddress": transaction.from,
+                "checksum": "0x7a8de8cd766933b0fde838cc04cdff6b110b1693918c1e7eef3dab30f44b941d",
+            },
+            "transactions": [{ "to": transaction.to, "value": "1000000000", "data": transaction.data() }],
+        });
+        assert_eq!(of(&transaction), expected);
+        let of_any_safe = json!({
+            "name": transaction.title,
+            "checksum": "0x5c40e8269d090cb76480fd69b6ee2c5db8b646657b191a8c9e8722824097371d",
+        });
+        assert_eq!(of(&Transaction { from: None, ..transaction })["meta"], of_any_safe);
+    }
+}

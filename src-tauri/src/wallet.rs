@@ -1,0 +1,222 @@
+//! Passes transactions to the owner's wallet, and saves them as files.
+//!
+//! The window can pass only a transaction that the node has returned. It never learns the address of the wallet's
+//! page, and chooses no path.
+
+use std::collections::VecDeque;
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::wallet::{Transaction, WalletResult};
+use hearth_text::text;
+use hearth_wallet::{Call, FileForm, WalletPage, write_new};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use tauri::AppHandle;
+use tokio::sync::oneshot;
+
+use crate::file_dialog::choose;
+
+/// Most transactions that are kept, the latest ones.
+const MOST: usize = 50;
+/// Longest proposed name of a file, without its ending.
+const LONGEST_NAME: usize = 80;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SaveTransactionRequest {
+    transaction: Transaction,
+    form: FileForm,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SaveTextRequest {
+    name: String,
+    text: String,
+}
+
+/// Transactions of the node's replies, and the page that waits for a wallet.
+#[derive(Debug, Default)]
+pub(crate) struct WalletHandle {
+    prepared: Mutex<VecDeque<Transaction>>,
+    /// Dropping it ends the page. It is closed if the page has ended.
+    page: Mutex<Option<oneshot::Sender<()>>>,
+}
+
+impl WalletHandle {
+    /// Keeps the transactions anywhere in a reply of the node.
+    pub(crate) fn note(&self, reply: &Value) {
+        match reply {
+            Value::Object(fields) => match Transaction::deserialize(reply) {
+                Ok(transaction) => {
+                    let mut prepared = lock(&self.prepared);
+                    prepared.retain(|known| *known != transaction);
+                    prepared.truncate(MOST - 1);
+                    prepared.push_front(transaction);
+                }
+                Err(_) => fields.values().for_each(|field| self.note(field)),
+            },
+            Value::Array(items) => items.iter().for_each(|item| self.note(item)),
+            _ => {}
+        }
+    }
+
+    /// Serves a one-time page, opens it with `open`, and waits for its end.
+    ///
+    /// Errors: no wallet has received the transaction.
+    pub(crate) async fn sign<Opened: Future<Output = Result<(), UiError>>>(
+        &self,
+        request: Value,
+        open: impl FnOnce(String) -> Opened,
+    ) -> Result<WalletResult, UiError> {
+        let transaction = parse(request)?;
+        self.check(&transaction)?;
+        let cancelled = self.begin()?;
+        let page = WalletPage::open(&transaction).await;
+        let page = page.map_err(|error| UiError::because(ErrorCode::NotReady, error))?;
+        let (url, mut failure) = (page.url(), None);
+        let opened = open(url);
+        let stop = async {
+            tokio::select! {
+                Err(error) = opened => failure = Some(error),
+                _ = cancelled => {}
+            }
+        };
+        let result = page.result(stop).await;
+        match failure {
+            // A browser can report a failure and still show the page.
+            Some(error) if result == WalletResult::NotSent => {
+                Err(UiError { remedy: text!("wallet.error.noBrowser"), ..error })
+            }
+            _ => Ok(result),
+        }
+    }
+
+    /// Ends the page, if there is one.
+    pub(crate) fn cancel(&self) {
+        *lock(&self.page) = None;
+    }
+
+    /// Saves a transaction as a new file. Returns its path, or `null` if the owner selected none.
+    pub(crate) async fn save(&self, app: &AppHandle, request: Value) -> Result<Value, UiError> {
+        let SaveTransactionRequest { transaction, form } = parse(request)?;
+        self.check(&transaction)?;
+        let call = Call::new(&transaction).map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
+        let ending = match form {
+            FileForm::Safe => "-safe.json",
+            FileForm::Plain => ".json",
+        };
+        save_as(app, file_name(&transaction.title.to_lowercase(), ending), form.content(&call)).await
+    }
+
+    fn check(&self, transaction: &Transaction) -> Result<(), UiError> {
+        if lock(&self.prepared).contains(transaction) {
+            return Ok(());
+        }
+        Err(UiError::because(ErrorCode::BadRequest, text!("wallet.error.unknown")))
+    }
+
+    /// Allows one page at a time.
+    fn begin(&self) -> Result<oneshot::Receiver<()>, UiError> {
+        let mut page = lock(&self.page);
+        if page.as_ref().is_some_and(|page| !page.is_closed()) {
+            return Err(UiError::because(ErrorCode::NotReady, text!("wallet.error.busy")));
+        }
+        let (cancel, cancelled) = oneshot::channel();
+        *page = Some(cancel);
+        Ok(cancelled)
+    }
+}
+
+/// Saves a text as a new file. Returns its path, or `null` if the owner selected none.
+pub(crate) async fn save_text(app: &AppHandle, request: Value) -> Result<Value, UiError> {
+    let SaveTextRequest { name, text } = parse(request)?;
+    save_as(app, file_name(&name, ".txt"), text).await
+}
+
+async fn save_as(app: &AppHandle, name: String, content: String) -> Result<Value, UiError> {
+    let chosen = choose(app, json!({ "what": "new_file", "name": name })).await?;
+    if let Some(path) = chosen.as_str() {
+        write_new(Path::new(path), &content).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+    }
+    Ok(chosen)
+}
+
+/// Proposed name with this ending. It names no folder, no hidden file and no program.
+fn file_name(wanted: &str, ending: &str) -> String {
+    let stem = wanted.strip_suffix(ending).unwrap_or(wanted).chars().take(LONGEST_NAME);
+    stem.map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).chain(ending.chars()).collect()
+}
+
+fn parse<T: DeserializeOwned>(request: Value) -> Result<T, UiError> {
+    serde_json::from_value(request).map_err(|error| UiError::because(ErrorCode::BadRequest, error))
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::{Ready, ready};
+
+    use super::*;
+
+    fn transaction(value_wei: &str) -> Value {
+        let to = "0x00000961Ef480Eb55e80D19ad83579A64c007002".into();
+        json!(Transaction { to, value_wei: value_wei.into(), ..Transaction::default() })
+    }
+
+    fn handle() -> WalletHandle {
+        let handle = WalletHandle::default();
+        handle.note(&json!({ "request": 1, "plans": [{ "transaction": transaction("1") }] }));
+        handle
+    }
+
+    fn no_browser(_url: String) -> Ready<Result<(), UiError>> {
+        ready(Err(UiError::new(ErrorCode::Unreadable, None)))
+    }
+
+    #[tokio::test]
+    async fn only_a_transaction_of_the_node_reaches_the_browser() {
+        let handle = handle();
+        assert_eq!(handle.sign(transaction("2"), no_browser).await.unwrap_err().code, ErrorCode::BadRequest);
+        for _attempt in 0..2 {
+            assert_eq!(
+                handle.sign(transaction("1"), no_browser).await.unwrap_err().code,
+                ErrorCode::Unreadable
+            );
+        }
+    }
+
+    #[tokio::test]
+    async fn one_page_is_open_until_it_is_cancelled() {
+        let handle = handle();
+        // An earlier cancellation does not end a later page.
+        handle.cancel();
+        let (opened, is_open) = oneshot::channel();
+        let first = handle.sign(transaction("1"), |url| ready(opened.send(url).map_err(|_| unreachable!())));
+        let second = async {
+            assert!(is_open.await.unwrap().starts_with("http://127.0.0.1:"));
+            let refused = handle.sign(transaction("1"), no_browser).await;
+            handle.cancel();
+            refused
+        };
+        let (first, second) = tokio::join!(first, second);
+        assert_eq!((first.unwrap(), second.unwrap_err().code), (WalletResult::NotSent, ErrorCode::NotReady));
+    }
+
+    #[test]
+    fn proposed_name_is_a_plain_file_with_a_fixed_ending() {
+        for (wanted, name) in [
+            ("exit-7.txt", "exit-7.txt"),
+            ("../.profile", "----profile.txt"),
+            (r"C:\run.bat", "C--run-bat.txt"),
+        ] {
+            assert_eq!(file_name(wanted, ".txt"), name);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+
+import axe from "axe-core";
+import type { Browser, Page } from "playwright-core";
+import { expect, test } from "vitest";
+
+import { clickThrough, install, type Answer, type Wallet, type WalletRequest } from "../../scripts/wallet.mjs";
+import { program } from "./programs";
+import { FAULTS, launch } from "./window";
+
+const HOODI = 560_048n;
+const CONTRACT = "0x00000961ef480eb55e80d19ad83579a64c007002";
+const ACCOUNT = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+const KEY = "97f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb";
+const HASH = `0x${"12".repeat(32)}`;
+
+const fee = (wei: bigint): Answer => ({ result: `0x${wei.toString(16).padStart(64, "0")}` });
+
+/** Forced exit that waits for a wallet. */
+type Visit = {
+  /** Opens a tab whose wallet gives these answers, in order. `change` replaces fields of the page's data. */
+  tab(answers: Answer[], wallet?: Partial<Wallet> | null, change?: (data: Description) => void): Promise<Page>;
+  /** Calls and transactions that the wallets of all tabs have received. */
+  asked: WalletRequest[];
+  interrupt(): void;
+  /** Exit code and output of the command. */
+  ended: Promise<[unknown, string]>;
+};
+type Description = { call: { from: string | null }; fields: { title: string } };
+
+let browser: Promise<Browser> | undefined;
+
+async function visiting(work: (visit: Visit) => Promise<void>): Promise<void> {
+  const folder = mkdtempSync("/tmp/hw-");
+  const words = ["stake", "force-exit", `0x${KEY}`, "--network", "hoodi", "--browser", "--yes", "--data-dir", folder];
+  const context = await (await (browser ??= launch())).newContext();
+  const command = spawn(program ?? "", words, { env: { ...process.env, BROWSER: "none" } });
+  try {
+    let [output, notes] = ["", ""];
+    command.stdout.on("data", (bytes: Buffer) => (output += bytes.toString()));
+    const ended = once(command, "close").then(([code]): [unknown, string] => [code, output]);
+    const url = await new Promise<string>((resolve, reject) => {
+      command.stderr.on("data", (bytes: Buffer) => {
+        const found = /(http:\/\/127\.0\.0\.1:\S+)\n/.exec((notes += bytes.toString()))?.[1];
+        if (found !== undefined) resolve(found);
+      });
+      void ended.then(() => {
+        reject(new Error(`it ended: ${notes}`));
+      });
+    });
+    const asked: WalletRequest[] = [];
+    const tab: Visit["tab"] = async (answers, wallet = {}, change) => {
+      const page = await context.newPage();
+      const answer = (request: WalletRequest): Promise<Answer> => {
+        asked.push(request);
+        return Promise.resolve(answers.shift() ?? { error: { code: -1 } });
+      };
+      if (wallet !== null) await install(page, { chain: HOODI, account: ACCOUNT, answer, ...wallet });
+      if (change !== undefined) {
+        const data = (await (await fetch(`${url}transaction`)).json()) as Description;
+        change(data);
+        await page.route("**/transaction", (route) => route.fulfill({ json: data }));
+      }
+      await page.goto(url);
+      await page.waitForSelector("#status[data-state]");
+      return page;
+    };
+    await work({ tab, asked, interrupt: () => command.kill("SIGINT"), ended });
+  } finally {
+    command.kill("SIGKILL");
+    rmSync(folder, { recursive: true, force: true });
+    await context.close();
+  }
+}
+
+const methods = ({ asked }: Visit): string[] => asked.map(({ method }) => method);
+const walletTest = test.runIf(program !== undefined);
+
+walletTest("the wallet page sends twice the fee once, and is accessible", () =>
+  visiting(async (visit) => {
+    const page = await visit.tab([fee(3_000_000_000n), { result: HASH }], { chain: 1n, switches: true });
+    const second = await visit.tab([fee(1n)]);
+    const faults: string[] = [];
+    page.on("console", (message) => FAULTS.includes(message.type()) && faults.push(message.text()));
+    await page.bringToFront();
+    await page.reload();
+    await page.getByText(KEY, { exact: true }).waitFor();
+    expect(await clickThrough(page)).toContain("has sent the transaction");
+    expect(faults).toEqual([]);
+    expect(await page.innerText("#value")).toBe("0.000000006 ETH");
+    expect(visit.asked).toEqual([
+      { method: "eth_call", params: [{ to: CONTRACT, data: "0x" }, "latest"] },
+      { method: "eth_sendTransaction", params: [{ chainId: "0x88bb0", from: ACCOUNT, to: CONTRACT, value: "0x165a0bc00", data: `0x${KEY}${"0".repeat(16)}` }] },
+    ]);
+    expect(await visit.ended).toEqual([0, expect.stringContaining(HASH)]);
+
+    await second.bringToFront();
+    await second.evaluate(axe.source);
+    for (const colorScheme of ["light", "dark"] as const) {
+      await second.emulateMedia({ colorScheme });
+      expect(await second.evaluate("axe.run({ preload: false }).then((found) => found.violations)"), colorScheme).toEqual([]);
+    }
+    expect(await clickThrough(second)).toContain("already used");
+    expect(methods(visit)).toEqual(["eth_call", "eth_sendTransaction", "eth_call"]);
+  }),
+);
+
+walletTest("the wallet page refuses another chain, another account and a bad fee", () =>
+  visiting(async (visit) => {
+    expect(await clickThrough(await visit.tab([], null))).toContain("has no wallet");
+    expect(await clickThrough(await visit.tab([], { chain: 1n }))).toContain("Switch it to Hoodi");
+    // Without a node, the command does not know the account.
+    const other = await visit.tab([], {}, (data) => {
+      data.call.from = `0x${"11".repeat(20)}`;
+      data.fields.title = "<i>Exit</i>";
+    });
+    expect(await clickThrough(other)).toContain("another account");
+    expect(await other.innerText("h1")).toBe("<i>Exit</i>");
+    expect(visit.asked).toEqual([]);
+
+    const page = await visit.tab([fee(5_000_000_000_000_001n), { result: "0x" }, { error: { code: -32000 } }]);
+    for (const status of ["fee is too high", "could not read the fee", "could not read the fee"]) {
+      expect(await clickThrough(page)).toContain(status);
+    }
+    expect(methods(visit)).toEqual(["eth_call", "eth_call", "eth_call"]);
+    visit.interrupt();
+    expect(await visit.ended).toEqual([1, "Nothing was sent.\n"]);
+  }),
+);
+
+walletTest("the wallet page takes only a rejection as proof that nothing was sent", async () => {
+  for (const [code, status, exit, output] of [
+    [4001, "You rejected", 1, "Nothing was sent"],
+    [-32603, "did not confirm", 0, "may have sent it"],
+  ] as const) {
+    await visiting(async (visit) => {
+      const from = (data: Description): void => {
+        data.call.from = ACCOUNT.toLowerCase();
+      };
+      expect(await clickThrough(await visit.tab([fee(1n), { error: { code } }], {}, from))).toContain(status);
+      expect(visit.asked[1]?.params).toMatchObject([{ value: "0x3b9aca00" }]);
+      expect(await visit.ended).toEqual([exit, expect.stringContaining(output)]);
+    });
+  }
+});
