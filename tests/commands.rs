@@ -339,6 +339,92 @@ fn validators_are_split_for_operators_of_ssv_network() {
 }
 
 #[test]
+fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
+    let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
+    let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
+    let file = ssv_world::split(work.folder.path(), "keyshares.json", (2, 0));
+    let [first, second] = [0, 1].map(|at| file.validators()[at].validator());
+    let register = format!("ssv register keyshares.json {chain}");
+    let shows = |words: &str, lines: &[&str]| {
+        let shown = output_text(&work.hearth(words));
+        assert!(lines.iter().all(|line| shown.contains(line)), "{words}: {shown}");
+    };
+    work.refuses(&register, "--stake ETH");
+    shows(&format!("{register} --stake 32"), &["value  0.0134619 ETH", "stake  64 ETH (as entered)"]);
+
+    let deposit = |key: &dyn ToString| json!({ "pubkey": key.to_string()[2..], "withdrawal_credentials": "02".repeat(32), "amount": 1_024_000_000_000_u64 });
+    fs::write(work.path("deposit_data.json"), json!([deposit(&first), deposit(&second)]).to_string()).unwrap();
+    shows(
+        &register,
+        &["value  0.4307808 ETH", "stake  2048 ETH (deposit file)", "No beacon node has confirmed"],
+    );
+
+    let beacon = ssv_world::beacon::serve(&[(first, 2048), (second, 64)], &[]);
+    shows(&format!("{register} --beacon-node {beacon}"), &["stake  2112 ETH (beacon chain)"]);
+    fs::create_dir(work.path("hearth")).unwrap();
+    fs::write(work.path("hearth/settings.toml"), format!("beacon-nodes = ['{beacon}']")).unwrap();
+    let one = hearth_ssv::KeysharesFile::new(file.validators()[..1].to_vec()).unwrap();
+    fs::write(work.path("one.json"), one.to_json(hearth_types::UnixMillis::new(0))).unwrap();
+    work.succeeds(&format!("ssv register one.json {chain} --output-file sent.json"));
+    let read = |name: &str| serde_json::from_slice::<Value>(&fs::read(work.path(name)).unwrap()).unwrap();
+    let sent = read("sent.json");
+    let digits = |name: &str| &sent[name].as_str().unwrap()[2..];
+    let call = hearth_types::ContractCall {
+        from: Some(sent["from"].as_str().unwrap().parse().unwrap()),
+        to: sent["to"].as_str().unwrap().parse().unwrap(),
+        value_wei: u128::from_str_radix(digits("value"), 16).unwrap(),
+        data: hex::decode(digits("data")).unwrap(),
+    };
+    contract.lock().unwrap().send(&call).unwrap();
+    shows(
+        &format!("ssv status {first} {chain}"),
+        &["stake       2048 ETH", "180 days", "Only the operators know"],
+    );
+    shows(&register, &["value  0.0134619 ETH", "stake  64 ETH (beacon chain), and 2112 ETH"]);
+    work.succeeds(&format!("{register} --safe safe.json"));
+    let safe = read("safe.json");
+    let (rest, data) = (&safe["transactions"][0], safe["transactions"][0]["data"].as_str().unwrap());
+    assert_eq!(
+        (&safe["meta"]["createdFromSafeAddress"], &rest["value"]),
+        (&json!(ADDRESS), &json!("13461900000000000"))
+    );
+    let data = hex::decode(&data[2..]).unwrap();
+    let call = hearth_types::ContractCall { value_wei: 13_461_900_000_000_000, data, ..call };
+    contract.lock().unwrap().send(&call).unwrap();
+    shows(&format!("{register} --browser"), &["All validators of this file are registered"]);
+    shows(&format!("ssv check keyshares.json {chain}"), &["registered with these key shares"]);
+}
+
+#[test]
+fn ssv_commands_name_key_shares_that_cannot_sign() {
+    let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
+    let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
+    work.cluster("--cluster-dir c --num-validators 1");
+    work.succeeds("combine --cluster-dir c --output-dir keys");
+    fs::write(work.path("other"), ssv_world::operator_key(4)).unwrap();
+    let split = format!(
+        "ssv split --keys-dir keys --owner-address {ADDRESS} --never-ran {chain} --operator 220 221 223"
+    );
+    work.refuses(&format!("{split} 12 --owner-nonce 5"), "the next nonce of the owner is 0, not 5");
+    work.refuses(&format!("{split} 12=other"), "operator 12 has another public key");
+    assert!(work.succeeds(&format!("{split} 12")).contains("hearth ssv check keyshares.json"));
+
+    let file = hearth_ssv::KeysharesFile::parse(&fs::read(work.path("keyshares.json")).unwrap()).unwrap();
+    let (validator, mut zeros) = (file.validators()[0].validator(), file.validators()[0].data().to_bytes());
+    zeros[96..].fill(0);
+    let parts = (&ssv_world::IDS[..], &validator.as_bytes()[..], &zeros[..]);
+    let cluster = ClusterSnapshot { validators: 1, is_active: false, ..ClusterSnapshot::NEW };
+    let added = ssv_world::logs::validator_added(ssv_world::owner().account(), parts, &cluster);
+    contract.lock().unwrap().emit(vec![added]);
+    work.refuses(&format!("{split} 12 --output-file again.json"), "is registered by the account");
+    work.refuses(&format!("ssv check keyshares.json {chain}"), "registered with other key shares");
+    contract.lock().unwrap().leave(12);
+    contract.lock().unwrap().leave(220);
+    let status = output_text(&work.hearth(&format!("ssv status {validator} {chain}")));
+    assert!(status.contains("do not match its key") && status.contains("quorum      none"), "{status}");
+}
+
+#[test]
 fn registration_in_ssv_network_is_unknown_with_a_pruned_history() {
     let work = WorkingFolder::new();
     let shares = ssv_world::split(work.folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::UiError;
 use crate::secret::Secret;
+use crate::wallet::Transaction;
 
 /// Requests the current task and the latest results.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -77,8 +78,9 @@ pub enum SsvTask {
 pub struct SsvCoverage {
     /// Days until the operators could stop.
     pub days: u32,
-    /// Stake of each validator, in ETH. The fees are proportional to it.
-    pub stake_eth: u32,
+    /// Stake of each validator, in ETH. The fees are proportional to it. More counts if the beacon chain or the
+    /// deposit file has more. `None`: one of them must show it.
+    pub stake_eth: Option<u32>,
 }
 
 /// Operators and owner of new key shares.
@@ -331,6 +333,13 @@ pub struct SsvTransaction {
     pub days: u32,
     /// Whether the owner's account has less than this.
     pub lacks_ether: bool,
+    /// Stake that the value covers, with its source.
+    pub stake: Option<String>,
+    /// Reasons why there may be more stake.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// The transaction for the owner's wallet.
+    pub transaction: Option<Transaction>,
 }
 
 /// State of registered validators.
@@ -345,8 +354,11 @@ pub struct SsvWatched {
     pub clusters: Vec<SsvCluster>,
     /// Number of further groups.
     pub more_clusters: u32,
-    /// Registrations that the operators ignore, with the reason and the action.
+    /// Registrations that the operators ignore or cannot use, with the reason and the action.
     pub ignored: Vec<String>,
+    /// Warnings about the stake.
+    #[serde(default)]
+    pub warnings: Vec<String>,
     /// Latest duties of the validators, up to a hundred.
     pub validators: Vec<SsvDuties>,
     /// Why the duties are unknown.
@@ -371,6 +383,8 @@ pub struct SsvCluster {
     pub balance: String,
     /// Whether the operators run the validators.
     pub state: SsvClusterState,
+    /// Stake that the runway assumes, in ETH. `None`: there is no runway, or the fees are in SSV tokens.
+    pub stake_eth: Option<u64>,
     /// Days until the operators can stop. `None`: there are no fees, or they do not run the validators.
     pub runway_days: Option<u64>,
     /// Recommended deposit in ETH, and the days that it lasts. `None`: the owner must first migrate from SSV

@@ -5,6 +5,7 @@ mod change;
 mod dkg;
 mod handover;
 mod operator;
+mod register;
 mod registration;
 
 use std::path::{Path, PathBuf};
@@ -63,8 +64,8 @@ pub(crate) enum Command {
     Check(CheckArguments),
     /// Check a file of key shares, and show the transaction that registers its validators.
     ///
-    /// Send it with the wallet of the owner. Hearth has no wallet and sends nothing.
-    Register(chain::RegisterArguments),
+    /// The wallet of the owner sends it. If the file needs several transactions, run the command again for each.
+    Register(register::Arguments),
     /// List operators with their fees and numbers of validators.
     Operators(chain::OperatorsArguments),
     /// Show the registration, balance and runway of a validator or of an owner.
@@ -133,7 +134,7 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Change(arguments) => change::run(&arguments),
         Command::Operator(arguments) => operator::run(&arguments),
         Command::Check(arguments) => check(&arguments),
-        Command::Register(arguments) => chain::register(&arguments),
+        Command::Register(arguments) => register::run(&arguments),
         Command::Operators(arguments) => chain::show_operators(&arguments),
         Command::Status(arguments) => chain::show_status(&arguments),
     }
@@ -148,6 +149,7 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
         KeySplitter::open(Some(&signer_program()), keys_dir, None, output_file, progress)
     })??;
     output::warnings(&opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>());
+    chain.check_terms(&registration, &opened.validators)?;
     handover.check(&opened.validators, chain.url())?;
     let file = work("Encrypting the key shares", |progress| splitter.split(&registration, progress))??;
     output::line(format!("Wrote {} with the key shares of:\n", output_file.display()));
@@ -155,11 +157,14 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
     output::line(format!(
         "\nNext steps\n  \
          1. Never run these keys in another program again. Two signers with one key get it slashed.\n  \
-         2. Register the validators in the web app of SSV Network with this account:\n     \
+         2. Compare the file with the chain, immediately before you register it:\n     \
+         hearth ssv check {file} --execution-client-rpc-endpoint URL\n  \
+         3. Register the validators with hearth ssv register, or in the web app of SSV Network. Use this account:\n     \
          {owner_address}\n     \
          If it registers another validator first, this file is no longer valid. Then make a new one.\n\n\
          The operators keep their key shares. If you choose other operators later, enough of these can still\n\
          sign.",
+        file = output::argument(output_file),
     ));
     Ok(ExitCode::SUCCESS)
 }

@@ -237,7 +237,7 @@ impl StakePlan {
         };
         match step {
             DepositStep::First { amount, .. } => signed(amount).ok_or(step),
-            // The chain has a signed deposit for good, so it checks no later signature.
+            // The chain has a final signed deposit, so it checks no later signature.
             DepositStep::Rest { missing, .. } => {
                 let amount = missing.max(Gwei::new(ETH));
                 Ok(signed(amount).unwrap_or_else(|| unsigned(amount)))
@@ -363,6 +363,7 @@ mod tests {
     fn plan(validators: u8, amounts: &[u64], planned: u64, compounding: bool) -> StakePlan {
         let kind = if compounding { 2 } else { 1 };
         StakePlan {
+            signed: Arc::new([]),
             credentials: (1..=validators).map(|number| (key(number), Some(to(kind, 0xaa)))).collect(),
             amounts: amounts.iter().copied().map(eth).collect(),
             planned: eth(planned),

@@ -9,6 +9,7 @@ mod handover;
 mod registered;
 mod registration;
 mod report;
+mod stake;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -46,8 +47,11 @@ pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_du
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
 pub use registered::RegisteredValidators;
-pub use registration::{ChainCheck, Coverage, RegistrationPlan, check_on_chain, plan_registration};
+pub use registration::{
+    ChainCheck, Coverage, RegistrationPlan, check_on_chain, check_terms, plan_registration,
+};
 pub use report::{ClusterReport, OperatorReport, StatusReport, Subject, look_up, operators, status};
+pub use stake::{AssumedStake, StakeSources, UnknownStake};
 
 /// Size limit of a file with an operator key. A sealed one has 4 KiB.
 const MOST_KEY_BYTES: u64 = 64 << 10;

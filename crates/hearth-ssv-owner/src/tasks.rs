@@ -160,13 +160,14 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 #[cfg(test)]
 mod tests {
     use hearth_api::secret::Secret;
-    use hearth_api::ssv::{SsvCoverage, SsvKeys, SsvTerms};
+    use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvTerms};
     use hearth_cluster::settings::Settings;
     use hearth_crypto::SecretKey;
     use hearth_signer::keystore::{Cost, Password, encrypt};
 
     use super::*;
     use crate::commands::{Operators, OwnerNonce, Registration, parse_operator, split_for_ssv};
+    use crate::ssv_world::{self, Contract, IDS};
 
     const OWNER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
@@ -204,7 +205,7 @@ mod tests {
         assert_eq!(tasks.prepare(request(list.clone())).err().map(|error| error.code), Some(ErrorCode::Busy));
         worker.run(task);
         let failed = tasks.show().failed.unwrap();
-        assert!(failed.error.message.contains("no execution client"), "{failed:?}");
+        assert!(failed.error.message.contains("No execution client"), "{failed:?}");
 
         let (worker, task) = tasks.prepare(request(list)).unwrap();
         tasks.stop();
@@ -243,6 +244,75 @@ mod tests {
         }
     }
 
+    /// Tasks of a node with an execution client.
+    fn tasks_on(contract: &Arc<Mutex<Contract>>, beacon_nodes: Vec<String>, home: &Path) -> SsvTasks {
+        let execution_client = Some(ssv_world::serve(contract));
+        let settings = Settings { execution_client, beacon_nodes, ..Settings::default() };
+        let installation = Arc::new(Installation::at(home.join("state")));
+        SsvTasks::new(home, SettingsHandle::new(home, settings), installation, None)
+    }
+
+    #[test]
+    fn window_gets_the_transaction_and_the_runway_for_the_stake_on_the_beacon_chain() {
+        let (home, contract) = (tempfile::tempdir().unwrap(), Arc::new(Mutex::new(Contract::new())));
+        let validator = ssv_world::split(home.path(), "keyshares.json", (1, 0)).validators()[0].validator();
+        let file = home.path().join("keyshares.json").display().to_string();
+        let check =
+            |stake_eth| SsvTask::Check { file: file.clone(), coverage: SsvCoverage { days: 180, stake_eth } };
+        let failed = perform(&tasks_on(&contract, Vec::new(), home.path()), check(None)).failed.unwrap();
+        assert_eq!(failed.error.remedy, "Enter the stake of each validator.");
+
+        let tasks = tasks_on(&contract, vec![ssv_world::beacon::serve(&[(validator, 2048)], &[])], home.path());
+        // Windows of earlier versions always send 32 ETH.
+        let chain = perform(&tasks, check(Some(32))).checked.unwrap().chain.unwrap();
+        assert_eq!(
+            (chain.value.as_str(), chain.stake.as_deref()),
+            ("0.4307808", Some("2048 ETH (beacon chain)"))
+        );
+        let wallet = chain.transaction.unwrap();
+        assert_eq!((wallet.chain_id, wallet.from.as_deref()), (560_048, Some(OWNER)));
+        let call = hearth_types::ContractCall {
+            from: Some(OWNER.parse().unwrap()),
+            to: wallet.to.parse().unwrap(),
+            value_wei: wallet.value_wei.parse().unwrap(),
+            data: hex::decode(wallet.data().trim_start_matches("0x")).unwrap(),
+        };
+        contract.lock().unwrap().send(&call).unwrap();
+        let watched = perform(&tasks, SsvTask::Watch { subject: OWNER.into() }).watched.unwrap();
+        let cluster = &watched.clusters[0];
+        assert_eq!(
+            (cluster.stake_eth, cluster.runway_days, watched.warnings.len()),
+            (Some(2048), Some(180), 1)
+        );
+    }
+
+    #[test]
+    fn no_key_shares_are_made_for_a_nonce_that_the_chain_contradicts() {
+        let home = tempfile::tempdir().unwrap();
+        let key = SecretKey::generate(&mut rand::rng());
+        let json = encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
+        std::fs::write(home.path().join("keystore-0.json"), json).unwrap();
+        let tasks = tasks_on(&Arc::new(Mutex::new(Contract::new())), Vec::new(), home.path());
+        let (folder, operators) = (home.path().display().to_string(), IDS.map(|id| id.to_string()).to_vec());
+        let registration = SsvTerms { operators, owner: OWNER.into(), nonce: Some(5) };
+        let keys = SsvKeys {
+            keystores: folder.clone(),
+            password: Secret::from("horse"),
+            file: format!("{folder}/keyshares.json"),
+            confirmed: true,
+            ..SsvKeys::default()
+        };
+        let withdrawal_address = OWNER.into();
+        let ceremony =
+            SsvCeremony { validators: 1, withdrawal_address, amount_eth: 32, folder, ..SsvCeremony::default() };
+        for task in [
+            SsvTask::Split { registration: registration.clone(), keys },
+            SsvTask::Create { registration, ceremony },
+        ] {
+            assert_eq!(perform(&tasks, task).failed.unwrap().error.remedy, "Use the nonce 0.");
+        }
+    }
+
     #[test]
     fn file_is_checked_as_far_as_possible_without_an_execution_client() {
         let home = tempfile::tempdir().unwrap();
@@ -255,7 +325,7 @@ mod tests {
         };
         let keys = [SecretKey::generate(&mut rand::rng())];
         split_for_ssv(&keys, &registration, &file, &mut |_, _| true).unwrap();
-        let coverage = SsvCoverage { days: 180, stake_eth: 32 };
+        let coverage = SsvCoverage { days: 180, stake_eth: None };
         let check = SsvTask::Check { file: file.display().to_string(), coverage };
         let SsvChecked { shares, chain, .. } = perform(&tasks(home.path()), check).checked.unwrap();
         assert_eq!((shares.owner.as_str(), shares.needed, chain), (OWNER, 3, None));

@@ -11,14 +11,72 @@ use std::sync::{Arc, Mutex};
 use hearth_home::Installation;
 use hearth_ssv::contract::{ClusterId, ClusterSnapshot, FollowError, OwnerAction, RegistrationProblem};
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, Operators, OwnerNonce,
-    StatusReport, Subject, check_on_chain, follow, look_up, operators, plan_registration,
-    registered_validators, ssv_network, status,
+    ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, KeysharesFile, Operators,
+    OwnerNonce, StakeSources, StatusReport, Subject, check_on_chain, follow, look_up, operators,
+    plan_registration, registered_validators, ssv_network, status,
 };
 use hearth_types::{ExecutionAddress, ForkVersion};
 
 use ssv_world::logs::{network, validator_added, validator_removed};
-use ssv_world::{Contract, FEE, IDS, owner, serve, split};
+use ssv_world::{BLOCKS_A_DAY, Contract, FEE, IDS, THRESHOLD_BLOCKS, beacon, owner, serve, split};
+
+fn entered(days: u32, eth: u32) -> Coverage<'static> {
+    Coverage { days, stake: StakeSources { entered: Some(eth), ..StakeSources::default() } }
+}
+
+/// Fees of five parties for 180 days and for the collateral.
+fn cost_of(eth: u128) -> u128 {
+    5 * FEE * eth / 32 * u128::from(180 * BLOCKS_A_DAY + THRESHOLD_BLOCKS)
+}
+
+#[test]
+fn value_covers_stake_that_the_oracle_has_not_reported() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    let plan = |file: &KeysharesFile, coverage: Coverage<'_>| {
+        plan_registration(file, coverage, source, &mut |_, _| true).unwrap().unwrap()
+    };
+    let both = split(folder.path(), "keyshares.json", (2, 0));
+    let [first, second] = [0, 1].map(|at| KeysharesFile::new(vec![both.validators()[at].clone()]).unwrap());
+    let [large, small] = [0, 1].map(|at| both.validators()[at].validator());
+    let sent = plan(&first, entered(180, 2048)).transaction;
+    assert_eq!(sent.value_wei, cost_of(2048));
+    contract.lock().unwrap().send(&sent).unwrap();
+
+    let rest = plan(&both, entered(180, 2048));
+    assert_eq!((rest.validators.len(), rest.stake.total, rest.transaction.value_wei), (1, 4096, cost_of(2048)));
+    assert_eq!(rest.stake.warnings.len(), 0);
+    let blind = plan(&second, entered(180, 32)).stake;
+    assert_eq!((blind.total, blind.warnings.len()), (64, 1), "nothing shows the stake of the first");
+
+    let beacon_nodes = [beacon::serve(&[(large, 2000)], &[(large, 48), (small, 1), (small, 63)])];
+    let stake = StakeSources { beacon_nodes: &beacon_nodes, ..StakeSources::default() };
+    let next = plan(&second, Coverage { days: 180, stake });
+    assert_eq!((next.stake.added, next.stake.total, next.transaction.value_wei), (64, 2112, cost_of(64)));
+
+    let shown = |beacon_nodes: &[String]| {
+        let report = status(Subject::Owner(owner()), beacon_nodes, source, &mut |_, _| true).unwrap();
+        let cluster = &report.clusters[0];
+        (cluster.stake, cluster.funding.unwrap().1.runway_days(), report.warnings.join(" "))
+    };
+    let (stake, days, warning) = shown(&beacon_nodes);
+    assert_eq!((stake, days), (Some(2048), Some(180)));
+    assert!(warning.contains("2048 ETH") && warning.contains("32 ETH") && !warning.contains("liquidate"));
+    let (stake, days, warning) = shown(&[]);
+    assert!((stake, days) == (Some(32), Some(11_940)) && warning.contains("No beacon node"), "{days:?}");
+
+    // A value for 32 ETH is below the collateral of a large validator.
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let (url, installation) = (serve(&contract), Installation::at(folder.path().join("another state")));
+    let source = ChainSource { execution_client: &url, installation: &installation };
+    let low = plan_registration(&first, entered(180, 32), source, &mut |_, _| true).unwrap().unwrap();
+    contract.lock().unwrap().send(&low.transaction).unwrap();
+    let report = status(Subject::Validator(large), &beacon_nodes, source, &mut |_, _| true).unwrap();
+    assert!(report.warnings[0].contains("can liquidate"), "{:?}", report.warnings);
+}
 
 #[test]
 fn validators_are_registered_followed_liquidated_and_removed() {
@@ -27,7 +85,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let source = ChainSource { execution_client: &url, installation: &installation };
-    let of_owner = || status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap();
+    let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap();
     let runway = |report: &StatusReport| {
         report.clusters[0].funding.map(|(currency, funding)| {
             assert_eq!(currency, Currency::Eth);
@@ -40,7 +98,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let file = split(folder.path(), "keyshares.json", (2, 0));
     let checked = check_on_chain(&file, source, &mut |_, _| true).unwrap();
     assert_eq!((checked.registered, checked.missing.len()), (0, 2));
-    let coverage = Coverage { days: 60, stake: 32 };
+    let coverage = entered(60, 32);
     let plan = plan_registration(&file, coverage, source, &mut |_, _| true).unwrap().unwrap();
     assert_eq!((plan.chain_id, plan.validators.len(), plan.remaining), (560_048, 2, 0));
     assert_eq!((plan.transaction.to, plan.lacks_ether), (network().contract, false));
@@ -49,7 +107,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let report = of_owner();
     assert_eq!((runway(&report), report.owner.unwrap().0), (Some(60), OwnerNonce::after(2)));
     let validator = file.validators()[1].validator();
-    let report = status(Subject::Validator(validator), source, &mut |_, _| true).unwrap();
+    let report = status(Subject::Validator(validator), &[], source, &mut |_, _| true).unwrap();
     assert_eq!(report.registration.unwrap().nonce, OwnerNonce::after(1));
 
     // A second group of keys extends the same account.
@@ -74,7 +132,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     contract.lock().unwrap().send(&removal).unwrap();
     let report = of_owner();
     assert_eq!((report.clusters.len(), report.owner.unwrap().0), (0, OwnerNonce::after(3)));
-    let report = status(Subject::Validator(validator), source, &mut |_, _| true).unwrap();
+    let report = status(Subject::Validator(validator), &[], source, &mut |_, _| true).unwrap();
     assert!(report.registration.is_none() && report.ignored.is_empty());
 }
 
@@ -85,7 +143,7 @@ fn file_that_would_be_ignored_is_not_registered() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let source = ChainSource { execution_client: &url, installation: &installation };
-    let coverage = Coverage { days: 30, stake: 32 };
+    let coverage = entered(30, 32);
     let (first, second) = (split(folder.path(), "a", (1, 0)), split(folder.path(), "b", (1, 0)));
     let plan = plan_registration(&first, coverage, source, &mut |_, _| true).unwrap().unwrap();
     let stale = plan_registration(&second, coverage, source, &mut |_, _| true).unwrap().unwrap();
@@ -148,7 +206,7 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
 
     let source = ChainSource { execution_client: &url, installation: &installation };
-    let plan = plan_registration(&file, Coverage { days: 60, stake: 32 }, source, &mut |_, _| true);
+    let plan = plan_registration(&file, entered(60, 32), source, &mut |_, _| true);
     contract.lock().unwrap().send(&plan.unwrap().unwrap().transaction).unwrap();
     contract.lock().unwrap().leave(IDS[3]);
     contract.lock().unwrap().announced.insert(IDS[0], 2 * FEE);
@@ -197,7 +255,7 @@ fn unusable_execution_client_is_recognized() {
     let url = serve(&contract);
     let of = |execution_client: &str| {
         let source = ChainSource { execution_client, installation: &installation };
-        status(Subject::Owner(owner()), source, &mut |_, _| true).map(drop)
+        status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop)
     };
     of(&url).unwrap();
     contract.lock().unwrap().age_ms = 3_600_000;
@@ -212,13 +270,13 @@ fn unusable_execution_client_is_recognized() {
     let source = ChainSource { execution_client: &url, installation: &installation };
     contract.lock().unwrap().chain_id = 560_048;
     contract.lock().unwrap().age_ms = 0;
-    let stopped = status(Subject::Owner(owner()), source, &mut |_, _| false).unwrap_err();
+    let stopped = status(Subject::Owner(owner()), &[], source, &mut |_, _| false).unwrap_err();
     assert!(matches!(stopped, ChainError::Interrupted));
 
     contract.lock().unwrap().logs.clear();
     let installation = Installation::at(folder.path().join("another state"));
     let source = ChainSource { execution_client: &url, installation: &installation };
-    let pruned = status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap_err();
+    let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
     assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
 }
 
@@ -232,7 +290,7 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         let url = serve(&contract);
         let file = split(folder.path(), "keyshares.json", (2, 0));
         let source = ChainSource { execution_client: &url, installation: &installation };
-        let plan = plan_registration(&file, Coverage { days: 60, stake: 32 }, source, &mut |_, _| true);
+        let plan = plan_registration(&file, entered(60, 32), source, &mut |_, _| true);
         {
             let mut contract = contract.lock().unwrap();
             contract.send(&plan.unwrap().unwrap().transaction).unwrap();
@@ -248,14 +306,14 @@ fn missing_events_are_noticed_until_the_client_has_them() {
 
         let installation = Installation::at(folder.path().join("another state"));
         let source = ChainSource { execution_client: &url, installation: &installation };
-        let of_owner = || status(Subject::Owner(owner()), source, &mut |_, _| true).map(drop);
+        let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop);
         assert!(matches!(of_owner(), Err(ChainError::Gap(_))), "{name}");
         contract.lock().unwrap().lost.clear();
         of_owner().unwrap();
         let installation = Installation::at(folder.path().join("a third state"));
         contract.lock().unwrap().pruned_before = u64::MAX;
         let source = ChainSource { execution_client: &url, installation: &installation };
-        let pruned = status(Subject::Owner(owner()), source, &mut |_, _| true).unwrap_err();
+        let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
         assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
     }
 }

@@ -4,22 +4,50 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use clap::{Args, value_parser};
+use clap::Args;
+use hearth_cluster::settings::Settings;
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, ClusterReport, Coverage, Currency, DepositDue, Funding, KeyShares, KeysharesFile,
-    Operator, OperatorId, OwnerAddress, OwnerNonce, Progress, RegistrationPlan, StatusReport, Subject,
-    USUAL_DAYS, check_on_chain, check_output, choice_warnings, ether, look_up, operators, plan_registration,
-    read_keyshares, short_ether, status, yearly,
+    ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
+    OwnerAddress, OwnerNonce, Progress, Registration, StatusReport, Subject, USUAL_DAYS, check_on_chain,
+    check_terms, choice_warnings, ether, look_up, operators, short_ether, status, yearly,
 };
+use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
 
+use crate::data_folder::data_folder;
 use crate::given::path;
 use crate::installation::installation;
 use crate::output;
 use crate::progress::work;
 
-/// Longest calldata that is printed. Several validators need a file.
-const MOST_SHOWN_BYTES: usize = 8 << 10;
+const UNKNOWN_DECRYPTION: &str = "Only the operators know whether they can decrypt their key shares.";
+
+/// Options for the beacon nodes that show the stake of validators.
+#[derive(Args)]
+pub(super) struct BeaconArguments {
+    /// Beacon node that shows the stake of the validators. Default: those in the settings
+    #[arg(long, value_name = "URL")]
+    beacon_node: Vec<String>,
+    /// Data folder with these settings. Default: hearth, or that of the app if there is none here
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: Option<PathBuf>,
+}
+
+impl BeaconArguments {
+    pub(super) fn urls(&self) -> Vec<String> {
+        if !self.beacon_node.is_empty() {
+            return self.beacon_node.clone();
+        }
+        // These commands need no node, so its settings must not stop them.
+        match Settings::load(&data_folder(self.data_dir.as_deref())) {
+            Ok(settings) => settings.beacon_nodes,
+            Err(error) => {
+                output::warnings(&[error.to_string()]);
+                Vec::new()
+            }
+        }
+    }
+}
 
 /// Option for the execution client that shows the chain.
 #[derive(Args)]
@@ -42,7 +70,7 @@ impl ChainArguments {
     }
 
     /// Reads the chain with a progress bar, and answers a question about it.
-    fn ask<T: Send>(
+    pub(super) fn ask<T: Send>(
         &self,
         question: impl FnOnce(ChainSource<'_>, Progress<'_>) -> Result<T, ChainError> + Send,
     ) -> anyhow::Result<T> {
@@ -64,11 +92,27 @@ impl ChainArguments {
         self.ask(|source, progress| look_up(wanted, owner, source, progress))
     }
 
+    /// Compares the terms of new key shares with the chain, if there is an execution client.
+    pub(super) fn check_terms(
+        &self,
+        terms: &Registration,
+        validators: &[ValidatorPubkey],
+    ) -> anyhow::Result<()> {
+        if !self.is_given() {
+            return Ok(());
+        }
+        self.ask(|source, progress| check_terms(terms, validators, source, progress))
+    }
+
     /// Checks a file against the chain. Returns the result in a sentence.
     pub(super) fn check(&self, file: &KeysharesFile) -> anyhow::Result<String> {
         let checked = self.ask(|source, progress| check_on_chain(file, source, progress))?;
+        let left = checked.left.iter().map(|operator| format!("operator {operator} has left the network"));
+        output::warnings(&left.collect::<Vec<_>>());
         Ok(match (checked.registered, checked.missing.len()) {
-            (_, 0) => "All of these validators are registered, and their operators accept them.".to_owned(),
+            (_, 0) => {
+                format!("All of these validators are registered with these key shares.\n{UNKNOWN_DECRYPTION}")
+            }
             (0, _) => "The operators, the nonces and the contract agree. You can register them.".to_owned(),
             (registered, missing) => {
                 format!("Registered: {registered}. You can register the other {missing}.")
@@ -94,24 +138,7 @@ pub(crate) struct StatusArguments {
     #[arg(value_name = "VALIDATOR|OWNER")]
     subject: Subject,
     #[command(flatten)]
-    chain: ChainArguments,
-}
-
-/// Options of `hearth ssv register`.
-#[derive(Args)]
-pub(crate) struct RegisterArguments {
-    /// The file, usually keyshares.json.
-    #[arg(value_parser = path())]
-    file: PathBuf,
-    /// Days that the deposit must last.
-    #[arg(long, default_value_t = USUAL_DAYS, value_name = "DAYS")]
-    days: u32,
-    /// Stake of each validator in ETH. The fees are proportional to it.
-    #[arg(long, default_value_t = 32, value_name = "ETH", value_parser = value_parser!(u32).range(32..=2048))]
-    stake: u32,
-    /// Write the transaction to a new file.
-    #[arg(long, value_name = "FILE", value_parser = path())]
-    output_file: Option<PathBuf>,
+    beacon: BeaconArguments,
     #[command(flatten)]
     chain: ChainArguments,
 }
@@ -146,18 +173,22 @@ pub(super) fn show_operators(arguments: &OperatorsArguments) -> anyhow::Result<E
 }
 
 pub(super) fn show_status(arguments: &StatusArguments) -> anyhow::Result<ExitCode> {
-    let StatusArguments { subject, chain } = arguments;
-    let report = chain.ask(|source, progress| status(*subject, source, progress));
+    let StatusArguments { subject, beacon, chain } = arguments;
+    let beacon_nodes = beacon.urls();
+    let report = chain.ask(|source, progress| status(*subject, &beacon_nodes, source, progress));
     let report = report.context(match subject {
         Subject::Validator(_) => "the state of this validator in SSV Network is unknown",
         Subject::Owner(_) => "the state of this account in SSV Network is unknown",
     })?;
-    let StatusReport { registration, owner, clusters, more_clusters, ignored, .. } = &report;
+    let StatusReport { registration, owner, clusters, more_clusters, ignored, mismatched, warnings, .. } =
+        &report;
     match (subject, registration) {
-        (Subject::Validator(_), Some(known)) => output::line(format!(
-            "Registered by {} with the nonce {}. Its operators accept it.",
-            known.cluster.owner, known.nonce
-        )),
+        (Subject::Validator(_), Some(known)) => {
+            output::line(format!("Registered by {} with the nonce {}.", known.cluster.owner, known.nonce));
+            if mismatched.is_empty() {
+                output::line(format!("Its key shares match its key. {UNKNOWN_DECRYPTION}"));
+            }
+        }
         (Subject::Validator(_), None) => output::line("No operator of SSV Network runs this validator."),
         (Subject::Owner(_), _) => {}
     }
@@ -175,7 +206,13 @@ pub(super) fn show_status(arguments: &StatusArguments) -> anyhow::Result<ExitCod
              remove it and register it again with a new file"
         )
     });
-    output::warnings(&ignored.collect::<Vec<_>>());
+    let mismatched = mismatched.iter().map(|validator| {
+        format!(
+            "the key shares of {validator} do not match its key, so it may be unable to sign. The owner can remove \
+             it and register it again with a new file"
+        )
+    });
+    output::warnings(&ignored.chain(mismatched).chain(warnings.iter().cloned()).collect::<Vec<_>>());
     Ok(ExitCode::SUCCESS)
 }
 
@@ -188,6 +225,10 @@ fn describe(report: &ClusterReport) -> String {
         let left: Vec<String> = report.left.iter().map(ToString::to_string).collect();
         lines.push(format!("left        {}. Choose other operators for these validators.", left.join(", ")));
     }
+    if !report.has_quorum {
+        lines.push("quorum      none. Too few operators remain, so the validators cannot sign.".to_owned());
+    }
+    lines.extend(report.stake.map(|eth| format!("stake       {eth} ETH, which the runway assumes")));
     lines.push(match report.funding {
         Some((currency, funding)) => describe_funding(currency, &funding),
         None if validators == 0 => format!(
@@ -220,61 +261,5 @@ fn describe_funding(currency: Currency, funding: &Funding) -> String {
     format!(
         "{balance}\nrunway      {days} days. Then the operators can stop.\n\
          next step   {step} Use the web app of SSV Network."
-    )
-}
-
-pub(super) fn register(arguments: &RegisterArguments) -> anyhow::Result<ExitCode> {
-    let RegisterArguments { file, days, stake, output_file, chain } = arguments;
-    output_file.as_deref().map_or(Ok(()), check_output)?;
-    let shares = read_keyshares(file)?;
-    let coverage = Coverage { days: *days, stake: *stake };
-    let plan = chain.ask(|source, progress| plan_registration(&shares, coverage, source, progress))?;
-    let Some(plan) = plan else {
-        output::line("All validators of this file are registered.");
-        return Ok(ExitCode::SUCCESS);
-    };
-    let shown = match output_file {
-        Some(path) => {
-            plan.write(path)?;
-            format!("in {}", path.display())
-        }
-        None if plan.transaction.data.len() > MOST_SHOWN_BYTES => {
-            anyhow::bail!(
-                "the data of {} validators is too long to copy. Add --output-file transaction.json",
-                plan.validators.len()
-            )
-        }
-        None => plan.data(),
-    };
-    output::line(describe_plan(&plan, &shown, *days));
-    if plan.lacks_ether {
-        output::warnings(&["the account has less ETH than the value. Add some first".to_owned()]);
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
-fn describe_plan(plan: &RegistrationPlan, data: &str, days: u32) -> String {
-    let keys = plan.validators.iter().map(KeyShares::validator);
-    let keys: Vec<_> = keys.map(|validator| format!("  {validator}")).collect();
-    let owner = plan.validators.first().map(|shares| shares.owner().to_string()).unwrap_or_default();
-    let rest = match plan.remaining {
-        0 => String::new(),
-        more => format!("\n{more} more validators need another transaction. Run this command again for them."),
-    };
-    format!(
-        "This transaction registers:\n{}\n\n\
-         Before you send it, stop every other program that signs for these validators, permanently. Then wait\n\
-         for two finalized epochs, about 13 minutes. Two signers with one key get it slashed.\n\n\
-         chain  {}\n\
-         from   {owner}\n\
-         to     {}\n\
-         value  {} ETH, which lasts for {days} days\n\
-         data   {data}\n\n\
-         Send it within a few minutes. If the account registers another validator first, or its balance at\n\
-         the network changes, run this command again.{rest}",
-        keys.join("\n"),
-        plan.chain_id,
-        checksum_address(&plan.transaction.to),
-        ether(plan.transaction.value_wei),
     )
 }

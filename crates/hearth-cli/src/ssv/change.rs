@@ -39,9 +39,11 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let terms = registration.terms(proofs.len() as u64)?;
     let validators: Vec<_> = proofs.into_iter().zip(terms).collect();
     let change = if new_operators.is_empty() {
+        registration.check_terms(&operators)?;
         Change::resign(operators, &validators)?
     } else {
         let new = add_servers(parse_servers(new_operators)?, &mut servers)?;
+        registration.check_terms(&new)?;
         Change::reshare(&operators, new, &validators)?
     };
     let Some(signature) = signature else {

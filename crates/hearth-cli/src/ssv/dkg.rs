@@ -26,6 +26,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let mut servers = Servers::new();
     let operators = registration.operators(&mut servers)?;
     let terms = registration.terms(*num_validators)?;
+    registration.check_terms(&operators)?;
     let connections = Connections::new(servers)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (finished, failure) = work("Creating the validator keys", |progress| {
@@ -37,7 +38,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     match failure {
         None => {
             output::line(
-                "  3. Check that the operators accepted the registration. Then make the deposit with\n     \
+                "  3. Run hearth ssv check again, with an execution client. If it succeeds, make the deposit with\n     \
                  deposit_data.json.",
             );
             Ok(ExitCode::SUCCESS)

@@ -9,11 +9,12 @@ use hearth_cluster::Networks;
 use hearth_home::clock;
 use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_ssv_owner::commands::{
-    NewDeposit, Operator, OperatorId, Operators, OwnerAddress, OwnerNonce, Terms, parse_server, read_servers,
-    save_ceremony,
+    NewDeposit, Operator, OperatorId, Operators, OwnerAddress, OwnerNonce, Registration, Terms, parse_server,
+    read_servers, save_ceremony,
 };
 use hearth_types::typed::PayeeAddress;
 
+use super::chain::ChainArguments;
 use crate::given::{path, payee};
 use crate::output;
 
@@ -61,6 +62,8 @@ pub(super) struct RegistrationArguments {
     /// Folder for the new folder with the files.
     #[arg(long, default_value = ".", value_name = "DIR", value_parser = path())]
     pub(super) output_dir: PathBuf,
+    #[command(flatten)]
+    chain: ChainArguments,
 }
 
 impl RegistrationArguments {
@@ -71,6 +74,12 @@ impl RegistrationArguments {
             None => parse_servers(&self.operators)?,
         };
         add_servers(listed, servers)
+    }
+
+    /// Compares the operators of the new key shares and the nonce with the chain, if there is an execution client.
+    pub(super) fn check_terms(&self, operators: &Operators) -> anyhow::Result<()> {
+        let (owner, first_nonce) = (self.owner_address, OwnerNonce::after(self.owner_nonce));
+        self.chain.check_terms(&Registration { operators: operators.clone(), owner, first_nonce }, &[])
     }
 
     /// Content that the operators sign for each of `count` validators.
@@ -100,7 +109,8 @@ impl RegistrationArguments {
             "The files of {} are in {}.\n\n\
              Next steps\n  \
              1. Back up this folder. Without proofs.json you cannot change the operators later.\n  \
-             2. Register keyshares.json in the web app of SSV Network with this account:\n     \
+             2. Run hearth ssv check for keyshares.json. Then register it with hearth ssv register, or in the web\n     \
+             app of SSV Network. Use this account:\n     \
              {}\n     \
              If it registers another validator first, the operators ignore this file. Then run: hearth ssv change",
             output::counted(validators.len(), "validator"),

@@ -22,6 +22,7 @@ use rand::seq::SliceRandom;
 use thiserror::Error;
 
 use super::registered::RegisteredValidators;
+use super::stake::UnknownStake;
 
 /// Most blocks that are read again after a command or check. They take one request.
 const UNSAVED_BLOCKS: u64 = 1_000;
@@ -118,6 +119,9 @@ pub enum ChainError {
     /// The registration would have no effect.
     #[error(transparent)]
     Problem(#[from] RegistrationProblem),
+    /// The fees of a validator are unknown.
+    #[error(transparent)]
+    Stake(#[from] UnknownStake),
     /// The caller stopped the work.
     #[error("stopped. The next command continues from here")]
     Interrupted,

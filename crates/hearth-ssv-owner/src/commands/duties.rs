@@ -88,21 +88,30 @@ pub fn latest_duties(
     beacon_nodes: &[String],
     network: SsvNetwork,
 ) -> Result<DutyReport, DutiesError> {
-    let urls = beacon_nodes.iter().map(|url| url.parse()).collect::<Result<Vec<NodeUrl>, _>>()?;
-    if urls.is_empty() {
-        return Err(DutiesError::Silent);
-    }
     let report = async {
-        let (nodes, spec) = connect_within(&urls, CONNECT).await?.ok_or(DutiesError::Silent)?;
-        let genesis = spec.forks.forks().first().map(|genesis| genesis.version);
-        if genesis.and_then(ssv_network) != Some(network) {
-            return Err(DutiesError::OtherChain(network.name));
-        }
+        let (nodes, spec) = connect(beacon_nodes, network).await?;
         let now = spec.epoch_of(spec.slot_at(clock::now()).unwrap_or_default());
         let validators = read(&nodes, validators, now).await?;
         Ok(DutyReport { spec, now, validators })
     };
     block_on(report).map_err(DutiesError::System)?
+}
+
+/// Connects to beacon nodes that follow the chain of this network.
+pub(super) async fn connect(
+    beacon_nodes: &[String],
+    network: SsvNetwork,
+) -> Result<(BeaconNodes, ChainSpec), DutiesError> {
+    let urls = beacon_nodes.iter().map(|url| url.parse()).collect::<Result<Vec<NodeUrl>, _>>()?;
+    if urls.is_empty() {
+        return Err(DutiesError::Silent);
+    }
+    let (nodes, spec) = connect_within(&urls, CONNECT).await?.ok_or(DutiesError::Silent)?;
+    let genesis = spec.forks.forks().first().map(|genesis| genesis.version);
+    if genesis.and_then(ssv_network) != Some(network) {
+        return Err(DutiesError::OtherChain(network.name));
+    }
+    Ok((nodes, spec))
 }
 
 async fn read(

@@ -1,18 +1,24 @@
 //! Registration of key shares: the last check, and the transaction for the owner's wallet.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
+use hearth_api::wallet::{DataPart, Transaction};
 use hearth_beacon::{BeaconError, CallOutcome, Problem};
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_ssv::contract::{
-    ClusterId, ClusterSnapshot, ContractRefusal, Costs, Currency, Funding, OwnerAction, check_registration,
-    first_transaction,
+    self, ClusterId, ClusterSnapshot, ContractRefusal, Costs, Currency, Funding, OwnerAction,
+    check_registration, first_transaction,
 };
-use hearth_ssv::{KeyShares, KeysharesFile};
-use hearth_types::ContractCall;
+use hearth_ssv::keyshares::Registration;
+use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ContractCall, ValidatorPubkey};
 use serde_json::json;
 
 use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
+use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 
 /// Comparison of a file with the chain.
 #[derive(Clone, Debug)]
@@ -21,15 +27,17 @@ pub struct ChainCheck {
     pub registered: usize,
     /// Validators that can be registered next, in this order.
     pub missing: Vec<KeyShares>,
+    /// Operators of the registered validators that have left. Enough others remain.
+    pub left: BTreeSet<OperatorId>,
 }
 
 /// Time and stake that a deposit must cover.
 #[derive(Clone, Copy, Debug)]
-pub struct Coverage {
+pub struct Coverage<'a> {
     /// Days until the cluster could be liquidated.
     pub days: u32,
-    /// Stake of each new validator, in ETH.
-    pub stake: u32,
+    /// Sources of the stake.
+    pub stake: StakeSources<'a>,
 }
 
 /// Transaction that registers validators.
@@ -45,6 +53,21 @@ pub struct RegistrationPlan {
     pub remaining: usize,
     /// Whether the account has less ether than the transaction sends.
     pub lacks_ether: bool,
+    /// Stake that its value covers.
+    pub stake: AssumedStake,
+}
+
+/// Checks the terms of new key shares against the chain, and that these validators are not registered.
+pub fn check_terms(
+    terms: &Registration,
+    validators: &[ValidatorPubkey],
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<(), ChainError> {
+    ask(async {
+        let chain = Chain::open(source, progress).await?;
+        Ok(contract::check_terms(terms, validators, &chain.state)?)
+    })
 }
 
 /// Checks against the chain that a file can be registered: operators, nonces, earlier registrations, and that
@@ -64,14 +87,14 @@ pub fn check_on_chain(
 /// registered.
 pub fn plan_registration(
     file: &KeysharesFile,
-    coverage: Coverage,
+    coverage: Coverage<'_>,
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<Option<RegistrationPlan>, ChainError> {
     ask(async {
         let chain = Chain::open(source, progress).await?;
         let ChainCheck { missing, .. } = chain.check(file).await?;
-        chain.plan(&missing, coverage).await
+        chain.plan(file, &missing, coverage).await
     })
 }
 
@@ -91,18 +114,26 @@ impl Chain {
                 }
             }
         }
-        Ok(ChainCheck { registered: file.validators().len() - missing.len(), missing })
+        let registered = file.validators().iter().filter_map(|one| self.state.registration(&one.validator()));
+        let left = registered.flat_map(|known| self.state.left(&known.cluster)).collect();
+        Ok(ChainCheck { registered: file.validators().len() - missing.len(), missing, left })
     }
 
     async fn plan(
         &self,
+        file: &KeysharesFile,
         missing: &[KeyShares],
-        coverage: Coverage,
+        coverage: Coverage<'_>,
     ) -> Result<Option<RegistrationPlan>, ChainError> {
         let Some((cluster, validators)) = first_transaction(missing) else { return Ok(None) };
         let snapshot = self.state.cluster(&cluster);
-        let added = validators.iter().map(|_| u128::from(coverage.stake)).sum();
-        let costs = self.costs((&cluster, &snapshot), added).await?;
+        let keys = |shares: &[KeyShares]| shares.iter().map(KeyShares::validator).collect::<Vec<_>>();
+        let accepted = self.members(&cluster);
+        let stakes = Stakes::read(coverage.stake, &keys(file.validators()), &accepted, self.network).await;
+        let reported = self.reported_stake((&cluster, &snapshot)).await?;
+        let members = Members { accepted: &accepted, count: snapshot.validators, reported };
+        let stake = stakes.with_new(members, &keys(validators))?;
+        let costs = self.costs((&cluster, &snapshot), stake.total).await?;
         let value = costs.deposit_for(coverage.days);
         let action = OwnerAction::Register(validators);
         let transaction = self.network.transaction(action, (&cluster, &snapshot), value);
@@ -118,25 +149,39 @@ impl Chain {
             validators: validators.to_vec(),
             remaining: missing.len() - validators.len(),
             lacks_ether,
+            stake,
         }))
     }
 
-    /// Balance of a cluster, and its costs with this additional stake.
-    async fn costs(
+    /// Validators of a cluster that its operators know.
+    pub(super) fn members(&self, cluster: &ClusterId) -> Vec<ValidatorPubkey> {
+        let members = self.state.registrations().filter(|(_, known)| known.cluster == *cluster);
+        members.map(|(validator, _)| *validator).collect()
+    }
+
+    /// Stake that the contract counts for a cluster, in ETH.
+    pub(super) async fn reported_stake(
         &self,
         cluster: (&ClusterId, &ClusterSnapshot),
-        added_stake: u128,
-    ) -> Result<Funding, ChainError> {
+    ) -> Result<u64, ChainError> {
+        if cluster.1.validators == 0 {
+            return Ok(0);
+        }
+        let stake = self.answer(&self.network.effective_balance(cluster)).await?;
+        u64::try_from(stake).map_err(|_| ChainError::NoAnswer)
+    }
+
+    /// Balance of a cluster, and its costs with this stake in ETH.
+    async fn costs(&self, cluster: (&ClusterId, &ClusterSnapshot), stake: u64) -> Result<Funding, ChainError> {
         let (network, (id, snapshot)) = (self.network, cluster);
         let mut fees = self.answer(&network.network_fee()).await?;
         for operator in id.operators.ids() {
             fees = fees.saturating_add(self.answer(&network.operator(*operator)).await?.fee);
         }
-        let (balance, stake) = if snapshot.validators > 0 {
-            let balance = self.answer(&network.balance(cluster, Currency::Eth)).await?;
-            (balance, self.answer(&network.effective_balance(cluster)).await?)
+        let balance = if snapshot.validators > 0 {
+            self.answer(&network.balance(cluster, Currency::Eth)).await?
         } else {
-            (snapshot.balance, 0)
+            snapshot.balance
         };
         let funding = Funding {
             balance,
@@ -144,7 +189,7 @@ impl Chain {
             minimum_collateral: self.answer(&network.minimum_collateral(Currency::Eth)).await?,
             threshold_blocks: self.answer(&network.threshold_blocks(Currency::Eth)).await?,
         };
-        Ok(Costs { fees, stake: stake.saturating_add(added_stake) }.applied_to(funding))
+        Ok(Costs { fees, stake: stake.into() }.applied_to(funding))
     }
 }
 
@@ -158,6 +203,28 @@ impl RegistrationPlan {
     /// Data of the transaction as text.
     pub fn data(&self) -> String {
         format!("0x{}", hex::encode(&self.transaction.data))
+    }
+
+    /// The transaction for the owner's wallet.
+    pub fn for_wallet(&self) -> Transaction {
+        let ContractCall { from, to, value_wei, data } = &self.transaction;
+        let (function, arguments) = data.split_at_checked(4).unwrap_or_default();
+        let part = |bytes: &[u8], meaning| DataPart { digits: hex::encode(bytes), meaning };
+        Transaction {
+            title: match self.validators.as_slice() {
+                [only] => text!("ssv.wallet.single", validator = only.validator().abbreviated()),
+                several => text!("ssv.wallet.several", validators = several.len()),
+            },
+            chain_id: self.chain_id,
+            from: from.as_ref().map(checksum_address),
+            to: checksum_address(to),
+            value_wei: value_wei.to_string(),
+            parts: vec![
+                part(function, text!("ssv.wallet.function")),
+                part(arguments, text!("ssv.wallet.shares")),
+            ],
+            ..Transaction::default()
+        }
     }
 
     /// Writes the transaction to a new file, in the form of `eth_sendTransaction`.

@@ -5,18 +5,22 @@ use std::str::FromStr;
 
 use hearth_ssv::contract::{
     ClusterId, ClusterSnapshot, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
-    RegistrationProblem,
+    RegistrationProblem, USUAL_DAYS, ether,
 };
 use hearth_ssv::{Operator, OperatorId, OperatorPublicKey, OwnerAddress, OwnerNonce};
+use hearth_text::text;
 use hearth_types::typed::{AddressError, bare};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
+use super::stake::{Members, StakeSources, Stakes};
 
 /// Maximum number of operators or clusters in a report. Each takes several requests.
 const MOST_SHOWN: usize = 20;
 /// Maximum number of validators in a report.
 const MOST_VALIDATORS: usize = 100;
+/// Unreported stake gets a warning above this fraction of the reported one. Rewards add less between reports.
+const UNREPORTED_FRACTION: u64 = 20;
 
 /// Operator with its fee and validators.
 #[derive(Clone, Copy, Debug)]
@@ -63,6 +67,10 @@ pub struct ClusterReport {
     pub funding: Option<(Currency, Funding)>,
     /// Operators that have left the network.
     pub left: Vec<OperatorId>,
+    /// Whether enough operators remain to sign.
+    pub has_quorum: bool,
+    /// Stake that the costs assume, in ETH. Only [`status`] reads it, for fees in ETH.
+    pub stake: Option<u64>,
 }
 
 /// State of an owner or a validator.
@@ -80,6 +88,10 @@ pub struct StatusReport {
     pub validators: Vec<ValidatorPubkey>,
     /// Registrations that the operators ignore.
     pub ignored: Vec<(ValidatorPubkey, OwnerAddress, IgnoredBecause)>,
+    /// Registered validators whose key shares do not give their key.
+    pub mismatched: Vec<ValidatorPubkey>,
+    /// Warnings about the stake.
+    pub warnings: Vec<String>,
 }
 
 /// Reports the operators with these numbers, or those with the most validators. Leaves out operators that are
@@ -132,9 +144,10 @@ pub fn look_up(
     })
 }
 
-/// Reports the state of an owner or a validator.
+/// Reports the state of an owner or a validator. Beacon nodes show stake that the contract does not count yet.
 pub fn status(
     subject: Subject,
+    beacon_nodes: &[String],
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<StatusReport, ChainError> {
@@ -163,12 +176,25 @@ pub fn status(
         let ignored = state.ignored().filter(|(validator, owner, _)| is_wanted(validator, owner));
         let ignored = ignored.map(|(validator, owner, because)| (*validator, *owner, because)).collect();
         let accepted = state.registrations().filter(|(key, known)| is_wanted(key, &known.cluster.owner));
-        let validators = accepted.map(|(validator, _)| *validator).take(MOST_VALIDATORS).collect();
+        let accepted: Vec<_> = accepted.map(|(validator, _)| *validator).collect();
+        let is_mismatched = |key: &&ValidatorPubkey| state.shares(key).is_some_and(|shares| !shares.gives_key);
+        let mismatched = accepted.iter().filter(is_mismatched).take(MOST_VALIDATORS).copied().collect();
+        let validators = accepted.into_iter().take(MOST_VALIDATORS).collect();
         let mut reports = Vec::with_capacity(clusters.len());
         for cluster in clusters {
             reports.push(chain.report(cluster).await?);
         }
-        Ok(StatusReport { registration, owner, clusters: reports, more_clusters, validators, ignored })
+        let warnings = chain.add_stake(&mut reports, beacon_nodes).await?;
+        Ok(StatusReport {
+            registration,
+            owner,
+            clusters: reports,
+            more_clusters,
+            validators,
+            ignored,
+            mismatched,
+            warnings,
+        })
     })
 }
 
@@ -177,9 +203,41 @@ impl Chain {
         let snapshot = self.state.cluster(&cluster);
         let is_running = snapshot.is_active && snapshot.validators > 0;
         let funding = if is_running { Some(self.funding((&cluster, &snapshot)).await?) } else { None };
-        let has_left = |operator: &&OperatorId| !self.state.operators().contains_key(*operator);
-        let left = cluster.operators.ids().iter().filter(has_left).copied().collect();
-        Ok(ClusterReport { cluster, snapshot, funding, left })
+        let (left, has_quorum) = (self.state.left(&cluster), self.state.has_quorum(&cluster));
+        Ok(ClusterReport { cluster, snapshot, funding, left, has_quorum, stake: None })
+    }
+
+    /// Raises the costs of clusters to their stake on the beacon chain. Returns warnings.
+    async fn add_stake(
+        &self,
+        reports: &mut [ClusterReport],
+        beacon_nodes: &[String],
+    ) -> Result<Vec<String>, ChainError> {
+        let in_ether = reports.iter().filter(|report| matches!(report.funding, Some((Currency::Eth, _))));
+        let all: Vec<_> = in_ether.flat_map(|report| self.members(&report.cluster)).collect();
+        if all.is_empty() {
+            return Ok(Vec::new());
+        }
+        let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
+        let stakes = Stakes::read(sources, &[], &all, self.network).await;
+        let mut warnings = Vec::from_iter(stakes.unconfirmed());
+        for ClusterReport { cluster, snapshot, funding, stake, .. } in reports {
+            let Some((Currency::Eth, funding)) = funding else { continue };
+            let (accepted, reported) = (self.members(cluster), self.reported_stake((cluster, snapshot)).await?);
+            let eth = stakes.of_cluster(Members { accepted: &accepted, count: snapshot.validators, reported });
+            let raised = funding.burn_rate.saturating_mul(eth.into()).checked_div(reported.into());
+            (funding.burn_rate, *stake) = (raised.unwrap_or(funding.burn_rate), Some(eth));
+            if eth.saturating_sub(reported) > reported / UNREPORTED_FRACTION {
+                let ids: Vec<_> = cluster.operators.ids().iter().map(ToString::to_string).collect();
+                let mut warning = text!("ssv.assumed.unreported", operators = ids.join(", "), eth, reported);
+                if funding.balance < funding.collateral() {
+                    let amount = ether(funding.deposit_for(USUAL_DAYS));
+                    warning = format!("{warning} {}", text!("ssv.assumed.liquidates", amount));
+                }
+                warnings.push(warning);
+            }
+        }
+        Ok(warnings)
     }
 
     async fn funding(

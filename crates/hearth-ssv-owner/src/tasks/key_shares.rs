@@ -14,13 +14,15 @@ use hearth_runtime::{absolute, sentence};
 use hearth_ssv::OperatorId;
 use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};
 use hearth_text::text;
+use hearth_types::ValidatorPubkey;
 use hearth_types::typed::PayeeAddress;
 
 use super::failure::Failure;
 use super::worker::{Worker, numbers};
 use crate::commands::{
     EarlierHistory, Handover, KeyShares, NewDeposit, Operators, OwnerAddress, OwnerNonce, Registration,
-    SsvError, Terms, check_handover, check_output, folder_of_all, look_up, parse_operators, save_ceremony,
+    SsvError, Terms, check_handover, check_output, check_terms, folder_of_all, look_up, parse_operators,
+    save_ceremony,
 };
 use crate::splitter::KeySplitter;
 
@@ -36,7 +38,9 @@ impl Worker {
             return Err(UiError::value_refused(text!("ssv.validators", most = MOST_CREATED)).into());
         }
         let deposit = self.deposit(ceremony)?;
-        let Registration { operators, owner, first_nonce } = self.registration(terms)?;
+        let registration = self.registration(terms)?;
+        self.check_terms(&registration, &[])?;
+        let Registration { operators, owner, first_nonce } = registration;
         let terms = (0..*validators).map(|number| deposit.terms(owner, first_nonce.plus(number.into())));
         let terms: Vec<Terms> = terms.collect::<Result<_, _>>()?;
         let connections = Connections::new(servers)?;
@@ -85,6 +89,7 @@ impl Worker {
         let mut progress = self.progress(SsvStep::Keystores);
         let program = self.resources.program.as_deref();
         let (splitter, opened) = KeySplitter::open(program, &keystores, typed, &output, &mut progress)?;
+        self.check_terms(&registration, &opened.validators)?;
         drop(self.progress(SsvStep::Duties));
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let handover = Handover {
@@ -120,6 +125,12 @@ impl Worker {
         let first_nonce = nonce.ok_or_else(|| UiError::value_refused(text!("ssv.needsNonce")))?;
         let operators = Operators::sorted(operators).map_err(SsvError::from)?;
         Ok(Registration { operators, owner, first_nonce })
+    }
+
+    /// Compares the terms of new key shares with the chain, if there is an execution client.
+    fn check_terms(&self, terms: &Registration, validators: &[ValidatorPubkey]) -> Result<(), Failure> {
+        let Some(client) = self.client()? else { return Ok(()) };
+        Ok(check_terms(terms, validators, self.source(&client), &mut self.progress(SsvStep::Chain))?)
     }
 
     fn deposit(&self, ceremony: &SsvCeremony) -> Result<NewDeposit, Failure> {

@@ -14,9 +14,9 @@ use super::failure::Failure;
 use super::key_shares::describe;
 use super::worker::{Worker, count, numbers};
 use crate::commands::{
-    ChainState, ClusterReport, Coverage, Currency, DepositDue, OperatorReport, Subject, USUAL_DAYS,
-    ValidatorDuties, choice_warnings, ether, latest_duties, operators, plan_registration, read_keyshares,
-    short_ether, status, yearly,
+    ChainState, ClusterReport, Coverage, Currency, DepositDue, OperatorReport, StakeSources, Subject,
+    USUAL_DAYS, ValidatorDuties, choice_warnings, ether, latest_duties, operators, plan_registration,
+    read_keyshares, short_ether, status, yearly,
 };
 
 /// Most operators of a validator.
@@ -53,7 +53,9 @@ impl Worker {
         let Some(client) = self.client()? else {
             return Ok(SsvChecked { file, shares, remaining: 0, chain: None });
         };
-        let SsvCoverage { days, stake_eth: stake } = coverage;
+        let SsvCoverage { days, stake_eth: entered } = coverage;
+        let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
+        let stake = StakeSources { entered, beacon_nodes: &beacon_nodes, keyshares: Some(&path) };
         let (source, mut progress) = (self.source(&client), self.progress(SsvStep::Chain));
         let plan = plan_registration(&content, Coverage { days, stake }, source, &mut progress)?;
         let Some(plan) = plan else {
@@ -65,6 +67,9 @@ impl Worker {
             value: ether(plan.transaction.value_wei),
             days,
             lacks_ether: plan.lacks_ether,
+            stake: Some(plan.stake.to_string()),
+            warnings: plan.stake.warnings.clone(),
+            transaction: Some(plan.for_wallet()),
         };
         let (shares, remaining) = (describe(&plan.validators), count(plan.remaining));
         Ok(SsvChecked { file, shares, remaining, chain: Some(chain) })
@@ -74,22 +79,25 @@ impl Worker {
     pub(super) fn watch(&self, subject: &str) -> Result<SsvWatched, Failure> {
         let wanted: Subject = subject.parse()?;
         let client = self.needed_client()?;
-        let report = status(wanted, self.source(&client), &mut self.progress(SsvStep::Chain))?;
+        let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
+        let report = status(wanted, &beacon_nodes, self.source(&client), &mut self.progress(SsvStep::Chain))?;
         let ignored = report.ignored.iter().map(|(validator, _, because)| {
             text!("ssv.ignored", validator = validator.abbreviated(), reason = because)
         });
+        let mismatched =
+            report.mismatched.iter().map(|key| text!("ssv.mismatched", validator = key.abbreviated()));
         let mut watched = SsvWatched {
             subject: subject.trim().to_owned(),
             at_ms: clock::now().get(),
             clusters: report.clusters.iter().map(cluster).collect(),
             more_clusters: count(report.more_clusters),
-            ignored: ignored.collect(),
+            ignored: ignored.chain(mismatched).collect(),
+            warnings: report.warnings.clone(),
             validators: Vec::new(),
             no_duties: None,
         };
         if !report.validators.is_empty() {
             drop(self.progress(SsvStep::Duties));
-            let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
             match latest_duties(&report.validators, &beacon_nodes, self.network) {
                 Ok(duties) => watched.validators = duties.validators.iter().map(duties_of).collect(),
                 Err(error) => watched.no_duties = Some(sentence(&error.to_string())),
@@ -110,7 +118,7 @@ fn operator(report: &OperatorReport) -> SsvOperator {
 }
 
 fn cluster(report: &ClusterReport) -> SsvCluster {
-    let ClusterReport { cluster, snapshot, funding, left } = report;
+    let ClusterReport { cluster, snapshot, funding, left, stake, .. } = report;
     let (currency, balance) =
         funding.map_or((Currency::Eth, snapshot.balance), |(currency, funding)| (currency, funding.balance));
     let state = match funding.map(|(_, funding)| funding.deposit_due()) {
@@ -129,6 +137,7 @@ fn cluster(report: &ClusterReport) -> SsvCluster {
         validators: snapshot.validators,
         balance: format!("{} {}", short_ether(balance), currency.name()),
         state,
+        stake_eth: *stake,
         runway_days: funding.and_then(|(_, funding)| funding.runway_days()),
         deposit: in_ether.map(|(_, funding)| (ether(funding.deposit_for(USUAL_DAYS)), USUAL_DAYS)),
     }

@@ -1,5 +1,6 @@
 //! SSV Network on a simulated chain: its contract, and an execution client that shows it.
 
+pub(crate) mod beacon;
 #[path = "../../../hearth-ssv/tests/it/logs.rs"]
 pub(crate) mod logs;
 
@@ -375,19 +376,23 @@ fn in_json(log: &ContractLog) -> Value {
 
 /// Starts an execution client in its own thread, and returns its URL.
 pub(crate) fn serve(contract: &Arc<Mutex<Contract>>) -> String {
-    let (sender, address) = std::sync::mpsc::channel();
     let contract = Arc::clone(contract);
     let answer = move |body: String| {
         let request = serde_json::from_str(&body).unwrap();
         let response = contract.lock().unwrap().respond(&request).to_string();
         async move { response }
     };
+    listen(Router::new().route("/", post(answer)))
+}
+
+fn listen(router: Router) -> String {
+    let (sender, address) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             sender.send(listener.local_addr().unwrap()).unwrap();
-            axum::serve(listener, Router::new().route("/", post(answer))).await.unwrap();
+            axum::serve(listener, router).await.unwrap();
         });
     });
     format!("http://{}", address.recv().unwrap())

@@ -4,14 +4,16 @@
 
 use std::collections::BTreeMap;
 
+use hearth_crypto::k1::keccak256;
+use hearth_types::{Root, ValidatorPubkey};
 use thiserror::Error;
 
 use super::cluster::ClusterId;
 use super::funding::Funding;
 use super::state::NetworkState;
 use super::tables::{IgnoredBecause, Registration};
-use crate::keyshares::{KeyShares, KeysharesFile};
-use crate::operators::OperatorId;
+use crate::keyshares::{self, KeyShares, KeysharesFile};
+use crate::operators::{OperatorId, Operators};
 use crate::owner::{OwnerAddress, OwnerNonce};
 
 /// Stake for which fees are stated, in ETH.
@@ -75,6 +77,75 @@ pub enum RegistrationProblem {
         /// Next nonce of the owner.
         next: OwnerNonce,
     },
+    /// The operators of a registered validator had another key than in the file.
+    #[error(
+        "validator {number} in the file is registered, but operator {operator} has another public key, so it \
+         cannot decrypt its key share. Remove the validator in the web app of SSV Network, then make a new file"
+    )]
+    Undecryptable {
+        /// Number of the validator in the file, from one.
+        number: usize,
+        /// The operator.
+        operator: OperatorId,
+    },
+    /// The registration has the nonce and the operators of the file, but other key shares.
+    #[error(
+        "validator {0} in the file is registered with other key shares than these. Check the file that was \
+         registered, or remove the validator in the web app of SSV Network"
+    )]
+    OtherShares(usize),
+    /// The cluster of a registered validator was liquidated.
+    #[error(
+        "validator {0} in the file is registered, but was liquidated, so its operators have stopped. Make a new \
+         deposit for the fees in the web app of SSV Network"
+    )]
+    Liquidated(usize),
+    /// Too many operators of a registered validator have left.
+    #[error(
+        "validator {0} in the file is registered, but cannot sign, because too many of its operators have left. \
+         Remove it in the web app of SSV Network, then choose other operators"
+    )]
+    NoQuorum(usize),
+    /// New key shares would have a wrong nonce.
+    #[error(
+        "the next nonce of the owner is {next}, not {stated}, so operators would ignore the key shares. Use the \
+         nonce {next}"
+    )]
+    NotNext {
+        /// Nonce that the owner entered.
+        stated: OwnerNonce,
+        /// Next nonce of the owner.
+        next: OwnerNonce,
+    },
+    /// A validator that would get new key shares is registered.
+    #[error(
+        "the validator {} is registered by the account {owner}. Remove it in the web app of SSV Network first",
+        .validator.abbreviated()
+    )]
+    Registered {
+        /// The validator.
+        validator: ValidatorPubkey,
+        /// The account.
+        owner: OwnerAddress,
+    },
+}
+
+/// Checks the terms of new key shares for these validators against the state of the network.
+pub fn check_terms(
+    terms: &keyshares::Registration,
+    validators: &[ValidatorPubkey],
+    state: &NetworkState,
+) -> Result<(), RegistrationProblem> {
+    for validator in validators {
+        let accepted = state.registration(validator).map(|known| known.cluster.owner);
+        let is_ignored = || state.ignored().any(|(key, by, _)| (key, by) == (validator, &terms.owner));
+        if let Some(owner) = accepted.or_else(|| is_ignored().then_some(terms.owner)) {
+            return Err(RegistrationProblem::Registered { validator: *validator, owner });
+        }
+    }
+    check_operators(&terms.operators, state)?;
+    let (stated, next) = (terms.first_nonce, state.next_nonce(&terms.owner));
+    if stated == next { Ok(()) } else { Err(RegistrationProblem::NotNext { stated, next }) }
 }
 
 /// Checks a file against the state of the network. Returns the validators that are not registered yet.
@@ -92,13 +163,14 @@ pub fn check_registration(
             if (&cluster.operators, *nonce) != (shares.operators().set(), shares.nonce()) {
                 return Err(RegistrationProblem::OtherFile { number, nonce: *nonce });
             }
+            check_registered(number, shares, cluster, state)?;
             continue;
         }
         let mut ignored = state.ignored();
         if let Some((_, _, because)) = ignored.find(|(key, by, _)| (**key, **by) == (validator, owner)) {
             return Err(RegistrationProblem::Ignored { number, because });
         }
-        check_operators(shares, state)?;
+        check_operators(shares.operators(), state)?;
         let earlier = planned.entry(owner).or_insert(0);
         let (stated, next) = (shares.nonce(), state.next_nonce(&owner).plus(*earlier));
         if stated != next {
@@ -110,8 +182,30 @@ pub fn check_registration(
     Ok(missing)
 }
 
-fn check_operators(shares: &KeyShares, state: &NetworkState) -> Result<(), RegistrationProblem> {
-    for (id, key) in shares.operators().iter() {
+/// Checks that a registered validator can sign, as far as the chain shows it.
+fn check_registered(
+    number: usize,
+    shares: &KeyShares,
+    cluster: &ClusterId,
+    state: &NetworkState,
+) -> Result<(), RegistrationProblem> {
+    let hash = Root::new(keccak256(&shares.data().to_bytes()));
+    if state.shares(&shares.validator()).is_none_or(|registered| registered.hash != hash) {
+        return Err(RegistrationProblem::OtherShares(number));
+    }
+    for (operator, key) in shares.operators().iter() {
+        if state.operators().get(&operator).is_some_and(|known| known.key != key.as_str()) {
+            return Err(RegistrationProblem::Undecryptable { number, operator });
+        }
+    }
+    if !state.has_quorum(cluster) {
+        return Err(RegistrationProblem::NoQuorum(number));
+    }
+    if state.cluster(cluster).is_active { Ok(()) } else { Err(RegistrationProblem::Liquidated(number)) }
+}
+
+fn check_operators(operators: &Operators, state: &NetworkState) -> Result<(), RegistrationProblem> {
+    for (id, key) in operators.iter() {
         match state.operators().get(&id) {
             None => return Err(RegistrationProblem::UnknownOperator(id)),
             Some(known) if known.key != key.as_str() => return Err(RegistrationProblem::OtherKey(id)),

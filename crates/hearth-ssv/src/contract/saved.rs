@@ -9,11 +9,13 @@ use super::cluster::{ClusterId, ClusterSnapshot};
 use super::network::SsvNetwork;
 use super::scope::Scope;
 use super::state::NetworkState;
-use super::tables::{Count, IgnoredBecause, Owner, RegisteredOperator, Registration, Removal, Tables};
+use super::tables::{
+    Count, IgnoredBecause, Owner, RegisteredOperator, RegisteredShares, Registration, Removal, Tables,
+};
 use crate::operators::{OperatorId, OperatorSet};
 use crate::owner::{OwnerAddress, OwnerNonce};
 
-/// Maximum size of a saved state. That of the main network has about 20 MiB.
+/// Maximum size of a saved state. That of the main network has about 35 MiB.
 pub const MOST_STATE_BYTES: u64 = 256 << 20;
 /// Version of the format. A state of another version is not read.
 const VERSION: u32 = 1;
@@ -50,6 +52,9 @@ struct SavedCluster {
     operators: Vec<OperatorId>,
     snapshot: ClusterSnapshot,
     validators: Vec<(ValidatorPubkey, OwnerNonce)>,
+    /// Key shares of these validators, in the same order. Only a state of the whole network has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    shares: Vec<RegisteredShares>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -81,6 +86,7 @@ impl NetworkState {
             owners,
             clusters,
             validators,
+            shares,
             ignored,
             removed,
             operator_count,
@@ -95,11 +101,15 @@ impl NetworkState {
         for (validator, Registration { cluster, nonce }) in validators {
             members.entry(cluster).or_default().push((validator, nonce));
         }
-        let cluster = |(id, snapshot): (ClusterId, ClusterSnapshot)| SavedCluster {
-            validators: members.remove(&id).unwrap_or_default(),
-            owner: *id.owner.account(),
-            operators: id.operators.ids().to_vec(),
-            snapshot,
+        let cluster = |(id, snapshot): (ClusterId, ClusterSnapshot)| {
+            let validators = members.remove(&id).unwrap_or_default();
+            SavedCluster {
+                shares: validators.iter().filter_map(|(validator, _)| shares.get(validator).copied()).collect(),
+                validators,
+                owner: *id.owner.account(),
+                operators: id.operators.ids().to_vec(),
+                snapshot,
+            }
         };
         let saved = Saved {
             version: VERSION,
@@ -144,9 +154,10 @@ impl NetworkState {
         for (owner, registrations, fee_recipient) in saved.owners {
             tables.owners.insert(OwnerAddress::new(owner)?, Owner { registrations, fee_recipient });
         }
-        for SavedCluster { owner, operators, snapshot, validators } in saved.clusters {
+        for SavedCluster { owner, operators, snapshot, validators, shares } in saved.clusters {
             let (owner, operators) = (OwnerAddress::new(owner)?, OperatorSet::new(operators).ok()?);
             let id = ClusterId { owner, operators };
+            tables.shares.extend(validators.iter().map(|(validator, _)| *validator).zip(shares));
             for (validator, nonce) in validators {
                 tables.validators.insert(validator, Registration { cluster: id.clone(), nonce });
             }
@@ -164,6 +175,8 @@ impl NetworkState {
             (None, Some(owners)) => {
                 Scope::Owners(owners.into_iter().map(OwnerAddress::new).collect::<Option<_>>()?)
             }
+            // Earlier versions saved no key shares, so the events are read again.
+            (None, None) if tables.shares.len() != tables.validators.len() => return None,
             (None, None) => Scope::All,
         };
         let mut state = Self::restored(saved.position, tables, scope);

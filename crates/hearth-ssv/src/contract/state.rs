@@ -6,14 +6,17 @@ use std::collections::{BTreeMap, VecDeque};
 
 use hearth_crypto::k1::keccak256;
 use hearth_crypto::{PublicKey, Signature};
-use hearth_types::{BlockRef, ContractLog, ExecutionAddress, ValidatorPubkey};
+use hearth_types::{BlockRef, ContractLog, ExecutionAddress, Root, ValidatorPubkey};
 use rayon::prelude::*;
 use thiserror::Error;
 
 use super::cluster::{ClusterId, ClusterSnapshot};
 use super::event::{ClusterEvent, Event};
 use super::scope::{EventFilter, Scope};
-use super::tables::{Change, Count, IgnoredBecause, Owner, RegisteredOperator, Registration, Removal, Tables};
+use super::tables::{
+    Change, Count, IgnoredBecause, Owner, RegisteredOperator, RegisteredShares, Registration, Removal, Tables,
+};
+use crate::keyshares::gives_key;
 use crate::operators::OperatorId;
 use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::SharesData;
@@ -57,9 +60,11 @@ pub struct TooManyEntries;
 struct CheckedEvent {
     block: BlockRef,
     event: Event,
-    /// Result for the key shares of a registration.
-    content: Result<(), IgnoredBecause>,
+    content: Content,
 }
+
+/// Result for the key shares of a registration. `None`: the state does not store them.
+type Content = Result<Option<RegisteredShares>, IgnoredBecause>;
 
 impl NetworkState {
     /// State before the first event, for all validators.
@@ -166,6 +171,22 @@ impl NetworkState {
         self.tables.validators.get(validator)
     }
 
+    /// Key shares in the registration of a validator. Only a state of the whole network has them.
+    pub fn shares(&self, validator: &ValidatorPubkey) -> Option<&RegisteredShares> {
+        self.tables.shares.get(validator)
+    }
+
+    /// Operators of a cluster that have left the network.
+    pub fn left(&self, cluster: &ClusterId) -> Vec<OperatorId> {
+        let has_left = |operator: &&OperatorId| !self.tables.operators.contains_key(*operator);
+        cluster.operators.ids().iter().filter(has_left).copied().collect()
+    }
+
+    /// Whether enough operators of a cluster are part of the network to sign.
+    pub fn has_quorum(&self, cluster: &ClusterId) -> bool {
+        cluster.operators.ids().len() - self.left(cluster).len() >= cluster.operators.threshold().count()
+    }
+
     /// Accepted registrations of all validators.
     pub fn registrations(&self) -> impl Iterator<Item = (&ValidatorPubkey, &Registration)> {
         self.tables.validators.iter()
@@ -229,9 +250,10 @@ impl NetworkState {
                 (Event::ValidatorAdded { cluster, validator, shares }, Some(nonce))
                     if public_key(validator).is_some_and(|validator| self.stores(&validator)) =>
                 {
-                    check_shares(cluster, nonce, validator, shares)
+                    let stored = || (self.scope == Scope::All).then(|| summary(cluster, validator, shares));
+                    check_shares(cluster, nonce, validator, shares).map(|()| stored())
                 }
-                _ => Ok(()),
+                _ => Ok(None),
             };
             CheckedEvent { block, event, content }
         };
@@ -258,7 +280,7 @@ impl NetworkState {
     }
 
     /// Changes by an event.
-    fn effects(&self, event: Event, content: Result<(), IgnoredBecause>) -> Vec<Change> {
+    fn effects(&self, event: Event, content: Content) -> Vec<Change> {
         match event {
             Event::OperatorAdded { operator, owner, key, .. } => {
                 let (key, known) = (bounded(key), &self.tables.operators);
@@ -281,12 +303,7 @@ impl NetworkState {
     }
 
     /// Changes by a registration. It raises the nonce whatever its content is.
-    fn add(
-        &self,
-        cluster: &ClusterEvent,
-        validator: &[u8],
-        content: Result<(), IgnoredBecause>,
-    ) -> Vec<Change> {
+    fn add(&self, cluster: &ClusterEvent, validator: &[u8], content: Content) -> Vec<Change> {
         let owner = self.owner(&cluster.owner);
         let nonce = OwnerNonce::after(owner.registrations);
         let counted = Owner { registrations: owner.registrations.saturating_add(1), ..owner };
@@ -304,6 +321,7 @@ impl NetworkState {
                     changes.push(Change::Removed(validator, None));
                 }
                 changes.push(Change::Validator(validator, Some(Registration { cluster, nonce })));
+                changes.push(Change::Shares(validator, content.ok().flatten()));
             }
             Err(because) => changes.push(Change::Ignored((validator, cluster.owner), Some(because))),
         }
@@ -315,7 +333,7 @@ impl NetworkState {
         &self,
         validator: &ValidatorPubkey,
         cluster: Option<ClusterId>,
-        content: Result<(), IgnoredBecause>,
+        content: Content,
     ) -> Result<ClusterId, IgnoredBecause> {
         let cluster = cluster.ok_or(IgnoredBecause::Operators)?;
         let unknown = |id: &&OperatorId| !self.tables.operators.contains_key(*id);
@@ -336,7 +354,7 @@ impl NetworkState {
                     let removal = Removal { cluster: known.cluster.clone(), block };
                     changes.push(Change::Removed(validator, Some(removal)));
                 }
-                changes.push(Change::Validator(validator, None));
+                changes.extend([Change::Validator(validator, None), Change::Shares(validator, None)]);
             }
             changes.push(Change::Ignored((validator, cluster.owner), None));
         }
@@ -366,6 +384,15 @@ fn public_key(bytes: &[u8]) -> Option<ValidatorPubkey> {
 /// compared.
 fn bounded(key: String) -> String {
     if key.len() > MOST_KEY_BYTES { hex::encode(keccak256(key.as_bytes())) } else { key }
+}
+
+fn summary(cluster: &ClusterEvent, validator: &[u8], shares: &[u8]) -> RegisteredShares {
+    let is_valid = || {
+        let key = PublicKey::from_bytes(validator.try_into().ok()?).ok()?;
+        let operators = ClusterId::of_event(cluster.owner, &cluster.operators)?.operators;
+        Some(gives_key(&key, &operators, &SharesData::parse(shares, operators.ids().len()).ok()?))
+    };
+    RegisteredShares { hash: Root::new(keccak256(shares)), gives_key: is_valid() == Some(true) }
 }
 
 /// Checks the length of the key shares, and the signature for the owner and this nonce.

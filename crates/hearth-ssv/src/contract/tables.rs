@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Root, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -26,6 +26,15 @@ pub struct Registration {
     pub cluster: ClusterId,
     /// Number of the registration, which the validator key signed.
     pub nonce: OwnerNonce,
+}
+
+/// Key shares in a registration. Only the operators know whether they can decrypt them.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct RegisteredShares {
+    /// Keccak-256 of the payload.
+    pub hash: Root,
+    /// Whether their public keys give the validator key. The operators accept them also if they do not.
+    pub gives_key: bool,
 }
 
 /// Removal of a validator whose operators had accepted it.
@@ -88,6 +97,8 @@ pub(super) struct Tables {
     pub(super) owners: BTreeMap<OwnerAddress, Owner>,
     pub(super) clusters: BTreeMap<ClusterId, ClusterSnapshot>,
     pub(super) validators: BTreeMap<ValidatorPubkey, Registration>,
+    /// Key shares of these validators. Empty unless the state is that of the whole network.
+    pub(super) shares: BTreeMap<ValidatorPubkey, RegisteredShares>,
     pub(super) ignored: BTreeMap<(ValidatorPubkey, OwnerAddress), IgnoredBecause>,
     /// Validators that were removed and not registered again. Empty unless the state is that of some owners.
     pub(super) removed: BTreeMap<ValidatorPubkey, Removal>,
@@ -104,6 +115,7 @@ pub(super) enum Change {
     Owner(OwnerAddress, Option<Owner>),
     Cluster(ClusterId, Option<ClusterSnapshot>),
     Validator(ValidatorPubkey, Option<Registration>),
+    Shares(ValidatorPubkey, Option<RegisteredShares>),
     Ignored((ValidatorPubkey, OwnerAddress), Option<IgnoredBecause>),
     Removed(ValidatorPubkey, Option<Removal>),
     OperatorCount(Count),
@@ -121,6 +133,7 @@ impl Tables {
                 Change::Cluster(id, before)
             }
             Change::Validator(key, entry) => Change::Validator(key, set(&mut self.validators, key, entry)),
+            Change::Shares(key, entry) => Change::Shares(key, set(&mut self.shares, key, entry)),
             Change::Ignored(key, entry) => Change::Ignored(key, set(&mut self.ignored, key, entry)),
             Change::Removed(key, entry) => Change::Removed(key, set(&mut self.removed, key, entry)),
             Change::OperatorCount(count) => {

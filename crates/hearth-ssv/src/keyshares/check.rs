@@ -22,7 +22,7 @@ pub(super) fn check(entry: &Entry, keys: &OperatorKeys<'_>) -> Result<KeyShares,
     let owner: OwnerAddress = entry.data.owner_address.parse().map_err(SharesError::Owner)?;
     let checked = KeyShares { validator, operators, owner, nonce: entry.data.owner_nonce, data };
     check_signature(&checked)?;
-    check_polynomial(&checked, &public_keys)?;
+    check_polynomial(&checked.validator, checked.operators.set(), &public_keys)?;
     Ok(checked)
 }
 
@@ -64,12 +64,12 @@ fn shares(
 ) -> Result<(SharesData, Vec<(OperatorId, PublicKey)>), SharesError> {
     let bytes = hex::decode(digits(&entry.payload.shares_data)).map_err(|_| SharesError::Digits)?;
     let data = SharesData::parse(&bytes, operators.set().ids().len())?;
-    let keys = share_keys(&data, operators)?;
+    let keys = share_keys(&data, operators.set())?;
     Ok((data, keys))
 }
 
-fn share_keys(data: &SharesData, operators: &Operators) -> Result<Vec<(OperatorId, PublicKey)>, SharesError> {
-    let ids = operators.set().ids();
+fn share_keys(data: &SharesData, operators: &OperatorSet) -> Result<Vec<(OperatorId, PublicKey)>, SharesError> {
+    let ids = operators.ids();
     let (mut keys, mut holders) = (Vec::with_capacity(ids.len()), BTreeMap::new());
     for (operator, share) in ids.iter().copied().zip(&data.shares) {
         let key = PublicKey::from_bytes(&share.public_key)
@@ -84,9 +84,14 @@ fn share_keys(data: &SharesData, operators: &Operators) -> Result<Vec<(OperatorI
 
 /// Checks the key shares of a ceremony. There must be one for each operator.
 pub(super) fn check_new(shares: &KeyShares) -> Result<(), SharesError> {
-    let keys = share_keys(&shares.data, &shares.operators)?;
+    let keys = share_keys(&shares.data, shares.operators.set())?;
     check_signature(shares)?;
-    check_polynomial(shares, &keys)
+    check_polynomial(&shares.validator, shares.operators.set(), &keys)
+}
+
+/// Whether the public keys of all key shares in a payload give the validator key.
+pub(crate) fn gives_key(validator: &PublicKey, operators: &OperatorSet, data: &SharesData) -> bool {
+    share_keys(data, operators).and_then(|keys| check_polynomial(validator, operators, &keys)).is_ok()
 }
 
 fn check_signature(shares: &KeyShares) -> Result<(), SharesError> {
@@ -100,11 +105,15 @@ fn check_signature(shares: &KeyShares) -> Result<(), SharesError> {
 }
 
 /// Checks that the key shares are values of one polynomial whose value at zero belongs to the validator key.
-fn check_polynomial(shares: &KeyShares, keys: &[(OperatorId, PublicKey)]) -> Result<(), SharesError> {
-    let threshold = shares.operators.set().threshold().count();
+fn check_polynomial(
+    validator: &PublicKey,
+    operators: &OperatorSet,
+    keys: &[(OperatorId, PublicKey)],
+) -> Result<(), SharesError> {
+    let threshold = operators.threshold().count();
     let (most, rest) = keys.split_at_checked(threshold.saturating_sub(1)).unwrap_or((keys, &[]));
     for (position, last) in rest.iter().enumerate() {
-        if recombine_public(&[most, &[*last]].concat()) == Ok(shares.validator) {
+        if recombine_public(&[most, &[*last]].concat()) == Ok(*validator) {
             continue;
         }
         // If the first set gives the validator key, only the last key share of another set can be wrong.

@@ -14,6 +14,7 @@ use hearth_types::{UnixMillis, ValidatorPubkey};
 use rand::CryptoRng;
 use rayon::prelude::*;
 
+pub(crate) use check::gives_key;
 pub use error::{KeysharesError, OwnShareError, SharesError};
 pub use split::{Registration, SplitError, split_keys};
 

@@ -2,7 +2,7 @@
 
 use hearth_ssv::contract::{
     AnnouncedFee, ClusterId, ClusterSnapshot, ContractRefusal, Currency, Event, IgnoredBecause, NetworkState,
-    OwnerAction, RegistrationProblem, SsvNetwork, check_registration, first_transaction,
+    OwnerAction, RegistrationProblem, SsvNetwork, check_registration, check_terms, first_transaction,
 };
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{KeyShares, OwnerAddress, OwnerNonce};
@@ -557,6 +557,67 @@ fn file_is_checked_against_the_chain() {
         ),
     ] {
         assert_eq!(problem(logs), expected, "{name}");
+    }
+}
+
+#[test]
+fn registered_validator_that_cannot_sign_fails_the_check() {
+    let file = split_keys(&secrets(1, 1), &registration(4, 0), &mut rng(1), &mut |_, _| true).unwrap();
+    let (shares, four) = (&file.validators()[0], four_operators());
+    let (validator, mut zeros) = (shares.validator(), shares.data().to_bytes());
+    zeros[96..].fill(0);
+    let zeros = validator_added(owner().account(), (&IDS[..4], validator.as_bytes(), &zeros), &SNAPSHOT);
+    let keys: Vec<_> = operators(4).iter().map(|(_, key)| key.as_str().to_owned()).collect();
+    let swapped: Vec<_> = [1, 0, 2, 3].iter().zip(IDS).map(|(at, id)| operator_added(id, &keys[*at])).collect();
+    let (good, left) = (added(shares, &SNAPSHOT), |at: usize| operator_removed(IDS[at]));
+    let liquidated = added(shares, &ClusterSnapshot { is_active: false, ..SNAPSHOT });
+    let undecryptable = RegistrationProblem::Undecryptable { number: 1, operator: id(IDS[0]) };
+    for (name, operators, events, gives_key, expected) in [
+        ("one operator left", &four, vec![good.clone(), left(0)], true, Ok(0)),
+        ("two left", &four, vec![good.clone(), left(0), left(1)], true, Err(RegistrationProblem::NoQuorum(1))),
+        ("swapped operator keys", &swapped, vec![good], true, Err(undecryptable)),
+        ("only zeros", &four, vec![zeros], false, Err(RegistrationProblem::OtherShares(1))),
+        ("liquidated", &four, vec![liquidated], true, Err(RegistrationProblem::Liquidated(1))),
+    ] {
+        let state = after(operators.iter().cloned().chain(events));
+        assert_eq!(check_registration(&file, &state).map(|missing| missing.len()), expected, "{name}");
+        assert_eq!(state.shares(&validator).unwrap().gives_key, gives_key, "{name}");
+    }
+}
+
+#[test]
+fn saved_state_without_key_shares_is_kept_only_by_nodes() {
+    let (shares, is_kept) = (shares(1, 0), |json: &Value| {
+        NetworkState::from_json(json.to_string().as_bytes(), &network()).is_some()
+    });
+    for (empty, expected) in [
+        (NetworkState::new(), false),
+        (NetworkState::watching([shares.validator()]), true),
+        (NetworkState::following([owner()]), true),
+    ] {
+        let mut state = continued(empty, four_operators().into_iter().chain([added(&shares, &SNAPSHOT)]));
+        state.apply(block(5_000, 0), &[]).unwrap();
+        let mut json: Value = serde_json::from_str(&state.to_json(&network()).unwrap()).unwrap();
+        assert!(is_kept(&json));
+        json["clusters"][0].as_object_mut().unwrap().remove("shares");
+        assert_eq!(is_kept(&json), expected);
+    }
+}
+
+#[test]
+fn terms_of_new_key_shares_are_checked_against_the_chain() {
+    let (validator, nonce, four) = (shares(1, 0).validator(), OwnerNonce::after, four_operators());
+    let with = |log| [four.clone(), vec![log]].concat();
+    let other_key = [&four[..3], &[operator_added(IDS[3], "LS0t")]].concat();
+    let registered = Err(RegistrationProblem::Registered { validator, owner: owner() });
+    for (name, logs, first, expected) in [
+        ("as on the chain", with(added(&shares(9, 0), &SNAPSHOT)), 1, Ok(())),
+        ("nonce", four.clone(), 5, Err(RegistrationProblem::NotNext { stated: nonce(5), next: nonce(0) })),
+        ("operator key", other_key, 0, Err(RegistrationProblem::OtherKey(id(IDS[3])))),
+        ("registered", with(added(&shares(1, 0), &SNAPSHOT)), 1, registered),
+        ("registered and ignored", with(added(&shares(1, 7), &SNAPSHOT)), 1, registered),
+    ] {
+        assert_eq!(check_terms(&registration(4, first), &[validator], &after(logs)), expected, "{name}");
     }
 }
 

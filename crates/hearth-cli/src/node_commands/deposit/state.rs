@@ -337,7 +337,7 @@ mod tests {
             deposit: DepositView { step, ..DepositView::default() },
             ..cluster_view()
         };
-        Known { cluster, reply, backup_tested: true }
+        Known { cluster, reply, backup_tested: true, prepared: Vec::new() }
     }
 
     fn first() -> DepositStep {

@@ -1,0 +1,125 @@
+//! `hearth ssv register`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::{anyhow, bail};
+use clap::{Args, value_parser};
+use hearth_api::wallet::WalletResult;
+use hearth_ssv_owner::commands::{
+    ChainError, Coverage, KeyShares, RegistrationPlan, StakeSources, USUAL_DAYS, check_output, ether,
+    plan_registration, read_keyshares,
+};
+use hearth_types::typed::checksum_address;
+
+use super::chain::{BeaconArguments, ChainArguments};
+use crate::given::path;
+use crate::output;
+use crate::wallet::WalletArguments;
+
+/// Longest calldata that is printed. Several validators need a file.
+const MOST_SHOWN_BYTES: usize = 8 << 10;
+
+/// Options of `hearth ssv register`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// The file, usually keyshares.json.
+    #[arg(value_parser = path())]
+    file: PathBuf,
+    /// Days that the deposit must last.
+    #[arg(long, default_value_t = USUAL_DAYS, value_name = "DAYS")]
+    days: u32,
+    /// Stake of each validator in ETH. The fees are proportional to it.
+    ///
+    /// Default: 32 or more, as a beacon node or deposit_data.json next to the file shows. If neither shows the
+    /// stake, this option is required. If one shows more than this option, that counts.
+    #[arg(long, value_name = "ETH", value_parser = value_parser!(u32).range(32..=2048))]
+    stake: Option<u32>,
+    #[command(flatten)]
+    wallet: WalletArguments,
+    #[command(flatten)]
+    beacon: BeaconArguments,
+    #[command(flatten)]
+    chain: ChainArguments,
+}
+
+pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let Arguments { days, wallet, .. } = arguments;
+    wallet.output_file.as_deref().map_or(Ok(()), check_output)?;
+    wallet.check()?;
+    let Some(plan) = plan(arguments)? else {
+        output::line("All validators of this file are registered.");
+        return Ok(ExitCode::SUCCESS);
+    };
+    let is_for_wallet = wallet.browser || wallet.safe.is_some();
+    let shown = match &wallet.output_file {
+        Some(path) => {
+            plan.write(path)?;
+            format!("in {}", path.display())
+        }
+        None if plan.transaction.data.len() <= MOST_SHOWN_BYTES => plan.data(),
+        None if is_for_wallet => format!("{} bytes", plan.transaction.data.len()),
+        None => bail!(
+            "the data of {} validators is too long to copy. Add --output-file transaction.json, --browser or \
+             --safe FILE",
+            plan.validators.len()
+        ),
+    };
+    output::line(describe(&plan, &shown, *days));
+    output::warnings(&plan.stake.warnings);
+    if plan.lacks_ether {
+        output::warnings(&["the account has less ETH than the value. Add some first".to_owned()]);
+    }
+    if !is_for_wallet {
+        return Ok(ExitCode::SUCCESS);
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    if runtime.block_on(wallet.hand_over(&plan.for_wallet(), false))? == WalletResult::NotSent {
+        return Ok(ExitCode::FAILURE);
+    }
+    output::line(
+        "Once it is in a block, check the result with hearth ssv check and the same execution client.",
+    );
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Next transaction. `None`: all validators are registered.
+fn plan(arguments: &Arguments) -> anyhow::Result<Option<RegistrationPlan>> {
+    let Arguments { file, days, stake, beacon, chain, .. } = arguments;
+    let (shares, beacon_nodes) = (read_keyshares(file)?, beacon.urls());
+    let stake = StakeSources { entered: *stake, beacon_nodes: &beacon_nodes, keyshares: Some(file) };
+    let coverage = Coverage { days: *days, stake };
+    let plan = chain.ask(|source, progress| plan_registration(&shares, coverage, source, progress));
+    plan.map_err(|error| match error.downcast_ref() {
+        Some(ChainError::Stake(_)) => anyhow!("{error} with --stake ETH, or add --beacon-node URL"),
+        _ => error,
+    })
+}
+
+fn describe(plan: &RegistrationPlan, data: &str, days: u32) -> String {
+    let keys = plan.validators.iter().map(KeyShares::validator);
+    let keys: Vec<_> = keys.map(|validator| format!("  {validator}")).collect();
+    let owner = plan.validators.first().map(|shares| shares.owner().to_string()).unwrap_or_default();
+    let rest = match plan.remaining {
+        0 => String::new(),
+        more => format!("\n{more} more validators need another transaction. Run this command again for them."),
+    };
+    format!(
+        "This transaction registers:\n{}\n\n\
+         Before you send it, stop every other program that signs for these validators, permanently. Then wait\n\
+         for two finalized epochs, about 13 minutes. Two signers with one key get it slashed.\n\n\
+         chain  {}\n\
+         from   {owner}\n\
+         to     {}\n\
+         value  {} ETH, which lasts for {days} days\n\
+         stake  {}\n\
+         data   {data}\n\n\
+         If the account registers another validator first, or its balance at the network changes, this\n\
+         transaction is no longer valid. Then run this command again.{rest}",
+        keys.join("\n"),
+        plan.chain_id,
+        checksum_address(&plan.transaction.to),
+        ether(plan.transaction.value_wei),
+        plan.stake,
+    )
+}

@@ -1,0 +1,288 @@
+//! Stake of validators, to which the fees of SSV Network are proportional.
+//!
+//! The contract counts 32 ETH for a new validator until an oracle reports more. That report can liquidate the
+//! cluster, so Hearth learns the stake from other sources.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::Path;
+
+use hearth_files::read;
+use hearth_ssv::contract::SsvNetwork;
+use hearth_ssv::keyshares::MOST_BYTES;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+use serde::Deserialize;
+
+use super::duties::{DutiesError, connect};
+
+/// Least stake that the contract counts for a validator, in ETH.
+const LEAST: u64 = 32;
+/// Largest effective balance, in ETH.
+const MOST: u64 = 2048;
+const GWEI_PER_ETH: u64 = 1_000_000_000;
+/// The effective balance falls only when the balance is this far below it.
+const HYSTERESIS_GWEI: u64 = GWEI_PER_ETH / 4;
+/// First byte of compounding withdrawal credentials.
+const COMPOUNDING: u8 = 2;
+/// File that a key ceremony writes next to the key shares.
+const DEPOSIT_FILE: &str = "deposit_data.json";
+
+/// Sources of the stake of validators. The one with the most stake counts.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StakeSources<'a> {
+    /// Stake of each validator in the file as the owner entered it, in ETH.
+    pub entered: Option<u32>,
+    /// URLs of beacon nodes.
+    pub beacon_nodes: &'a [String],
+    /// File of key shares. A deposit file may be next to it.
+    pub keyshares: Option<&'a Path>,
+}
+
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+enum Source {
+    Entered,
+    DepositFile,
+    BeaconChain,
+}
+
+/// Balance and deposits of a validator.
+#[derive(Clone, Copy, Debug, Default)]
+struct Funds {
+    gwei: u64,
+    compounds: bool,
+    has_started: bool,
+}
+
+impl Funds {
+    fn add(&mut self, gwei: u64, compounds: bool) {
+        self.gwei = self.gwei.saturating_add(gwei);
+        self.compounds |= compounds;
+    }
+
+    /// Effective balance in ETH. `None`: deposits of an unknown size are missing.
+    fn stake(&self) -> Option<u64> {
+        let eth = self.gwei.saturating_add(HYSTERESIS_GWEI) / GWEI_PER_ETH;
+        if self.compounds {
+            (self.has_started || eth >= LEAST).then(|| eth.clamp(LEAST, MOST))
+        } else {
+            Some(LEAST)
+        }
+    }
+}
+
+type FundsOfAll = BTreeMap<ValidatorPubkey, Funds>;
+
+/// Stake that the value of a registration covers.
+#[derive(Clone, Debug)]
+pub struct AssumedStake {
+    /// Stake of the new validators, in ETH.
+    pub added: u64,
+    /// Stake of all validators with the same owner and operators, in ETH.
+    pub total: u64,
+    /// Reasons why there may be more.
+    pub warnings: Vec<String>,
+    sources: BTreeSet<Source>,
+}
+
+impl fmt::Display for AssumedStake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = |source: &Source| match source {
+            Source::Entered => text!("ssv.source.entered"),
+            Source::DepositFile => text!("ssv.source.depositFile"),
+            Source::BeaconChain => text!("ssv.source.beaconChain"),
+        };
+        let sources = self.sources.iter().map(name).collect::<Vec<_>>().join(", ");
+        f.write_str(&if self.total == self.added {
+            text!("ssv.assumed.new", eth = self.added, sources)
+        } else {
+            text!("ssv.assumed.all", eth = self.added, sources, total = self.total)
+        })
+    }
+}
+
+/// No source shows the stake of a new validator.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{}", text!("ssv.assumed.unknown", validator = .validator.abbreviated(), reason = .reason))]
+pub struct UnknownStake {
+    validator: ValidatorPubkey,
+    reason: String,
+}
+
+/// Registered validators of a cluster.
+#[derive(Clone, Copy)]
+pub(super) struct Members<'a> {
+    /// Those that the operators know.
+    pub(super) accepted: &'a [ValidatorPubkey],
+    /// Number of all, including ignored ones.
+    pub(super) count: u32,
+    /// Stake that the contract counts, in ETH.
+    pub(super) reported: u64,
+}
+
+/// Answers of all sources.
+#[derive(Default)]
+pub(super) struct Stakes {
+    entered: BTreeMap<ValidatorPubkey, u64>,
+    deposits: FundsOfAll,
+    chain: FundsOfAll,
+    /// Reason why the beacon chain was not read.
+    unread: Option<String>,
+}
+
+impl Stakes {
+    /// Reads the stake of the validators in a file, and of others.
+    pub(super) async fn read(
+        sources: StakeSources<'_>,
+        of_file: &[ValidatorPubkey],
+        others: &[ValidatorPubkey],
+        network: SsvNetwork,
+    ) -> Self {
+        let all: BTreeSet<_> = of_file.iter().chain(others).copied().collect();
+        let (chain, unread) = match read_chain(&Vec::from_iter(all), sources.beacon_nodes, network).await {
+            Ok(chain) => (chain, None),
+            Err(DutiesError::Silent) => (FundsOfAll::new(), Some(text!("ssv.assumed.silent"))),
+            Err(DutiesError::Failed(failure)) => (FundsOfAll::new(), Some(failure.to_string())),
+            Err(error) => (FundsOfAll::new(), Some(error.to_string())),
+        };
+        let entered = sources.entered.map(|eth| u64::from(eth).clamp(LEAST, MOST));
+        Self {
+            entered: of_file.iter().filter_map(|validator| Some((*validator, entered?))).collect(),
+            deposits: sources.keyshares.and_then(read_deposits).unwrap_or_default(),
+            chain,
+            unread,
+        }
+    }
+
+    fn of(&self, validator: &ValidatorPubkey) -> Option<(u64, Source)> {
+        let on_chain = self.chain.get(validator);
+        // After the start, the chain has all deposits, and withdrawals may have followed.
+        let deposits = self.deposits.get(validator).filter(|_| !on_chain.is_some_and(|on| on.has_started));
+        let answers = [
+            (self.entered.get(validator).copied(), Source::Entered),
+            (deposits.and_then(Funds::stake), Source::DepositFile),
+            (on_chain.and_then(Funds::stake), Source::BeaconChain),
+        ];
+        answers.into_iter().filter_map(|(eth, source)| Some((eth?, source))).max()
+    }
+
+    /// Stake of a cluster after the next report of the oracle, in ETH.
+    pub(super) fn of_cluster(&self, members: Members<'_>) -> u64 {
+        let known = members.accepted.iter().filter_map(|validator| self.of(validator));
+        let above_least: u64 = known.map(|(eth, _)| eth.saturating_sub(LEAST)).sum();
+        members.reported.max(LEAST * u64::from(members.count) + above_least)
+    }
+
+    /// Stake of a cluster with new validators.
+    pub(super) fn with_new(
+        &self,
+        members: Members<'_>,
+        new: &[ValidatorPubkey],
+    ) -> Result<AssumedStake, UnknownStake> {
+        let (mut added, mut sources) = (0, BTreeSet::new());
+        for validator in new {
+            let (eth, source) = self.of(validator).ok_or_else(|| UnknownStake {
+                validator: *validator,
+                reason: self.unread.clone().unwrap_or_else(|| text!("ssv.assumed.noDeposit")),
+            })?;
+            added += eth;
+            sources.insert(source);
+        }
+        let mut warnings = Vec::new();
+        if sources.contains(&Source::DepositFile) {
+            warnings.extend(self.unconfirmed());
+        }
+        if members.accepted.iter().any(|validator| self.of(validator).is_none()) {
+            warnings.push(text!("ssv.assumed.others"));
+        }
+        Ok(AssumedStake { added, total: self.of_cluster(members).saturating_add(added), warnings, sources })
+    }
+
+    /// Warning if the beacon chain was not read.
+    pub(super) fn unconfirmed(&self) -> Option<String> {
+        self.unread.as_ref().map(|reason| text!("ssv.assumed.unconfirmed", reason))
+    }
+}
+
+async fn read_chain(
+    validators: &[ValidatorPubkey],
+    beacon_nodes: &[String],
+    network: SsvNetwork,
+) -> Result<FundsOfAll, DutiesError> {
+    let (nodes, _) = connect(beacon_nodes, network).await?;
+    // The queue is read first, so a deposit that leaves it meanwhile is not missed.
+    let pending = nodes.pending_deposits(validators).await?.unwrap_or_default();
+    let mut all = FundsOfAll::new();
+    for stake in nodes.stakes(validators).await? {
+        let compounds = stake.withdrawal_credentials.as_bytes().first() == Some(&COMPOUNDING);
+        all.insert(stake.pubkey, Funds { gwei: stake.balance.get(), compounds, has_started: !stake.waiting });
+    }
+    let known: BTreeSet<_> = all.keys().copied().collect();
+    for deposit in pending.requested {
+        // The chain ignores the credentials in a deposit for a validator that it knows.
+        let compounds = deposit.withdrawal_credentials.as_bytes().first() == Some(&COMPOUNDING)
+            && !known.contains(&deposit.pubkey);
+        all.entry(deposit.pubkey).or_default().add(deposit.amount.get(), compounds);
+    }
+    Ok(all)
+}
+
+/// Deposits in the file next to the key shares. `None`: there is no usable one.
+fn read_deposits(keyshares: &Path) -> Option<FundsOfAll> {
+    #[derive(Deserialize)]
+    struct Entry {
+        pubkey: String,
+        withdrawal_credentials: String,
+        amount: u64,
+    }
+    let json = read(&keyshares.with_file_name(DEPOSIT_FILE), MOST_BYTES).ok()?;
+    let mut all = FundsOfAll::new();
+    for Entry { pubkey, withdrawal_credentials, amount } in serde_json::from_slice::<Vec<Entry>>(&json).ok()? {
+        let validator = format!("0x{}", pubkey.trim_start_matches("0x")).parse().ok()?;
+        let credentials = hex::decode(withdrawal_credentials.trim_start_matches("0x")).ok()?;
+        all.entry(validator).or_default().add(amount, *credentials.first()? == COMPOUNDING);
+    }
+    Some(all)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
+
+    #[test]
+    fn source_with_the_most_stake_counts() {
+        let funds =
+            |eth: u64, compounds, has_started| Some(Funds { gwei: eth * GWEI_PER_ETH, compounds, has_started });
+        let (large, first) = (funds(2048, true, false), funds(1, true, false));
+        for (name, entered, deposit, chain, expected) in [
+            ("no source", None, None, None, None),
+            ("rewards that are paid out", None, None, funds(40, false, true), Some(32)),
+            ("above the largest stake", None, None, funds(2100, true, true), Some(2048)),
+            ("after penalties", None, None, funds(30, true, true), Some(32)),
+            ("only the first deposit", None, None, first, None),
+            ("the file has the second deposit", None, large, first, Some(2048)),
+            ("withdrawn since the deposit", None, large, funds(100, true, true), Some(100)),
+            ("added since the deposit", None, funds(32, false, false), funds(900, true, true), Some(900)),
+            ("entered too little", Some(32), None, funds(900, true, true), Some(900)),
+            ("entered for a later deposit", Some(1000), None, funds(900, true, true), Some(1000)),
+        ] {
+            let stakes = Stakes {
+                entered: entered.map(|eth| (VALIDATOR, eth)).into_iter().collect(),
+                deposits: deposit.map(|funds| (VALIDATOR, funds)).into_iter().collect(),
+                chain: chain.map(|funds| (VALIDATOR, funds)).into_iter().collect(),
+                unread: None,
+            };
+            assert_eq!(stakes.of(&VALIDATOR).map(|(eth, _)| eth), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn stake_counts_once_before_and_after_the_report_of_the_oracle() {
+        let stakes = Stakes { entered: [(VALIDATOR, 2048)].into(), ..Stakes::default() };
+        for (reported, expected) in [(64, 2080), (2080, 2080), (3000, 3000)] {
+            assert_eq!(stakes.of_cluster(Members { accepted: &[VALIDATOR], count: 2, reported }), expected);
+        }
+    }
+}
