@@ -37,7 +37,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     // Starts other programs, so it knows neither keys nor clusters.
     ("hearth-clients", &["api", "files", "status", "text", "types", "update"]),
     // Has neither a wallet nor a key.
-    ("hearth-stake", &["api", "beacon", "cluster", "files", "home", "runtime", "text", "types"]),
+    ("hearth-stake", &["api", "beacon", "cluster", "crypto", "files", "home", "runtime", "text", "types"]),
     ("hearth-history", &["types", "text", "beacon", "api", "status"]),
     // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
     ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),

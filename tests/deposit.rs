@@ -1,6 +1,8 @@
 //! Deposits from the first ether to the activation, on a simulated chain and on that of a real consensus
 //! client, and a deposit with another withdrawal address.
 
+mod stake;
+
 use std::path::Path;
 
 use hearth_api::alerts::AlertKind;

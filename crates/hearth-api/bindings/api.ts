@@ -81,6 +81,7 @@ export type Commands = {
   stake: { request: StakeRequest; reply: StakeReply; acts: true };
   prepare_stake: { request: PrepareStakeRequest; reply: PrepareStakeReply; acts: true };
   report_stake: { request: ReportStakeRequest; reply: StakeView; acts: true };
+  stake_address: { request: StakeAddressRequest; reply: StakeAddressReply; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
   plan_cluster: { request: PlanClusterRequest; reply: FormingReply; acts: true };
   plan_change: { request: PlanChangeRequest; reply: FormingReply; acts: true };
@@ -1015,6 +1016,8 @@ export type ContactView = {
   goes_to: string,
   /** Decision of the owner, if there is one. */
   allowed: boolean | null, };
+
+export type ControllerKind = "unknown" | "account" | "delegated_account" | "safe" | "validator_manager" | "split" | "lido_vault" | "unknown_contract";
 
 export type CreateEnrRequest = {
   /** Name and addresses of this operator. */
@@ -2467,7 +2470,7 @@ export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
 export type PrepareStakeReply = {
   /** Its purpose in a few words. */
   title: string,
-  /** What moves, when, what is permanent, and which account must send it. */
+  /** Its amounts, times and permanence, and the account that must send it. */
   effects: Array<string>,
   /** Reasons to think again. */
   warnings: Array<string>,
@@ -2936,6 +2939,8 @@ export type SsvCluster = {
   balance: string,
   /** Whether the operators run the validators. */
   state: SsvClusterState,
+  /** Stake that the runway assumes, in ETH. `None`: there is no runway, or the fees are in SSV tokens. */
+  stake_eth: number | null,
   /** Days until the operators can stop. `None`: there are no fees, or they do not run the validators. */
   runway_days: number | null,
   /** Recommended deposit in ETH, and the days that it lasts. `None`: the owner must first migrate from SSV
@@ -2947,8 +2952,9 @@ export type SsvClusterState = "funded" | "low" | "critical" | "liquidated" | "em
 export type SsvCoverage = {
   /** Days until the operators could stop. */
   days: number,
-  /** Stake of each validator, in ETH. The fees are proportional to it. */
-  stake_eth: number, };
+  /** Stake of each validator, in ETH. The fees are proportional to it. More counts if the beacon chain or the
+ * deposit file has more. `None`: one of them must show it. */
+  stake_eth: number | null, };
 
 export type SsvDuties = {
   /** Its public key. */
@@ -3105,7 +3111,13 @@ export type SsvTransaction = {
   /** Days that this value lasts. */
   days: number,
   /** Whether the owner's account has less than this. */
-  lacks_ether: boolean, };
+  lacks_ether: boolean,
+  /** Stake that the value covers, with its source. */
+  stake: string | null,
+  /** Reasons why there may be more stake. */
+  warnings: Array<string>,
+  /** The transaction for the owner's wallet. */
+  transaction: Transaction | null, };
 
 export type SsvValidator = {
   /** Its public key. */
@@ -3124,12 +3136,30 @@ export type SsvWatched = {
   clusters: Array<SsvCluster>,
   /** Number of further groups. */
   more_clusters: number,
-  /** Registrations that the operators ignore, with the reason and the action. */
+  /** Registrations that the operators ignore or cannot use, with the reason and the action. */
   ignored: Array<string>,
+  /** Warnings about the stake. */
+  warnings: Array<string>,
   /** Latest duties of the validators, up to a hundred. */
   validators: Array<SsvDuties>,
   /** Why the duties are unknown. */
   no_duties: string | null, };
+
+export type StakeAddressReply = {
+  /** Kind of the address. */
+  kind: ControllerKind,
+  /** The accounts that can take the stake, and the reason for a warning, in whole sentences. */
+  summary: string,
+  /** Owners, roles, recipients and advice, one to a line. */
+  details: Array<string>,
+  /** Whether the summary is a reason to think again. */
+  warning: boolean, };
+
+export type StakeAddressRequest = {
+  /** The address. */
+  address: string,
+  /** Name of its network. `None`: that of the node. */
+  network: string | null, };
 
 export type StakeKind = "deposit" | "add" | "compound" | "withdraw" | "force_exit" | "move";
 
@@ -3150,7 +3180,7 @@ export type StakeReply = {
   summary: string,
   /** Its withdrawal address, by the chain or else by the plan. */
   withdrawal_address: string | null,
-  /** Changes that wait in the queues of the chain, whoever has requested them. */
+  /** Changes that wait in the queues of the chain, also those that Hearth has not prepared. */
   pending: Array<PendingChange>,
   /** All kinds of transactions but the deposit. */
   actions: Array<StakeOffer>,

@@ -24,6 +24,7 @@ use crate::clients::{
 };
 use crate::cluster::{ClusterReply, ClusterRequest};
 use crate::contact::{AllowContactReply, AllowContactRequest};
+use crate::controller::{StakeAddressReply, StakeAddressRequest};
 use crate::deposit::{
     AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositReply,
     DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest,
@@ -258,6 +259,8 @@ commands! {
     ACTS prepare_stake: PrepareStake(PrepareStakeRequest) -> PrepareStakeReply;
     /// Tells whether such a transaction was sent.
     ACTS report_stake: ReportStake(ReportStakeRequest) -> StakeView;
+    /// Accounts that can take the stake of a withdrawal address. Asks the execution client.
+    ACTS stake_address: StakeAddress(StakeAddressRequest) -> StakeAddressReply;
 
 /// Cluster that is being formed.
     ACTS forming: Forming(FormingRequest) -> FormingReply;

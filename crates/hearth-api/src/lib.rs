@@ -81,6 +81,7 @@ pub mod clients;
 pub mod cluster;
 pub mod commands;
 pub mod contact;
+pub mod controller;
 pub mod deposit;
 pub mod disclosure;
 pub mod display;

@@ -55,7 +55,7 @@ pub struct StakeReply {
     pub summary: String,
     /// Its withdrawal address, by the chain or else by the plan.
     pub withdrawal_address: Option<String>,
-    /// Changes that wait in the queues of the chain, whoever has requested them.
+    /// Changes that wait in the queues of the chain, also those that Hearth has not prepared.
     pub pending: Vec<PendingChange>,
     /// All kinds of transactions but the deposit.
     pub actions: Vec<StakeOffer>,
@@ -120,7 +120,7 @@ pub struct PrepareStakeRequest {
 pub struct PrepareStakeReply {
     /// Its purpose in a few words.
     pub title: String,
-    /// What moves, when, what is permanent, and which account must send it.
+    /// Its amounts, times and permanence, and the account that must send it.
     pub effects: Vec<String>,
     /// Reasons to think again.
     pub warnings: Vec<String>,
@@ -133,7 +133,7 @@ pub struct PrepareStakeReply {
     pub transaction: Option<Transaction>,
 }
 
-/// Tells the node what became of a transaction. One that was not sent no longer blocks another one.
+/// Tells the node whether a transaction was sent. One that was not sent no longer blocks another one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]

@@ -1,6 +1,7 @@
 //! Execution client over JSON-RPC, for contract calls and the events of a contract.
 //!
-//! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getStorageAt`, `eth_getBlockByNumber` and `eth_getLogs`.
+//! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getCode`, `eth_getStorageAt`, `eth_getBlockByNumber` and
+//! `eth_getLogs`.
 
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ use crate::url::{NodeUrl, RedactedUrl};
 
 const CHAIN_ID: Route = Route { name: "eth_chainId", limit_bytes: 64 << 10 };
 const CALL: Route = Route { name: "eth_call", limit_bytes: 64 << 10 };
+const CODE: Route = Route { name: "eth_getCode", limit_bytes: 256 << 10 };
 const STORAGE: Route = Route { name: "eth_getStorageAt", limit_bytes: 64 << 10 };
 /// A block lists the hashes of its transactions.
 const BLOCK: Route = Route { name: "eth_getBlockByNumber", limit_bytes: 4 << 20 };
@@ -97,6 +99,12 @@ impl ExecutionClient {
             Err(refusal) if refusal.is_revert() => Ok(CallOutcome::Reverted(refusal.revert_reason())),
             Err(refusal) => Err(self.refused(CALL, &refusal)),
         }
+    }
+
+    /// Returns the code of an address, at the block with this number or at the latest one.
+    pub async fn code(&self, of: &ExecutionAddress, block: Option<u64>) -> Result<Vec<u8>, BeaconError> {
+        let code = self.request::<String>(CODE, &json!([of, tag(block)]), TIMEOUT).await?;
+        code.and_then(|code| bytes(&code)).ok_or_else(|| self.malformed(CODE, "the code is not hex"))
     }
 
     /// Returns a slot of a contract's storage, at the block with this number or at the latest one.

@@ -24,6 +24,7 @@ use hearth_api::commands::{
     StatusRequest, StopReply, StopRequest,
 };
 use hearth_api::contact::{AllowContactReply, AllowContactRequest};
+use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::deposit::{
     AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositReply,
     DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest,
@@ -460,6 +461,10 @@ impl Handler for ApiHandler {
 
     async fn report_stake(&self, request: ReportStakeRequest) -> Result<StakeView, UiError> {
         self.stake.report(request).await
+    }
+
+    async fn stake_address(&self, request: StakeAddressRequest) -> Result<StakeAddressReply, UiError> {
+        Box::pin(self.stake.address(request)).await
     }
 
     async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {

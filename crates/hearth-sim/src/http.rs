@@ -3,7 +3,9 @@
 
 pub mod balances;
 mod constants;
+mod contracts;
 pub mod deposits;
+pub mod execution;
 mod service;
 mod version;
 
@@ -31,8 +33,9 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use crate::chain::{Chain, Rejection, bytes_of};
-use balances::{Account, Balances, Rates};
-use deposits::{Deposits, Stake};
+use crate::requests::Validator;
+use balances::{Balances, Rates};
+use deposits::Deposits;
 
 /// Largest request body: attestations of a few thousand validators.
 const LARGEST_BODY: usize = 8 << 20;
@@ -77,6 +80,11 @@ impl SharedChain {
     /// Balances of the validators.
     pub fn balances(&self) -> Balances {
         self.2.clone()
+    }
+
+    /// Validator at the head, if the chain knows it.
+    pub fn validator(&self, index: ValidatorIndex) -> Option<Validator> {
+        self.2.validator(index, None, &self.lock(), &self.1).map(|(validator, _)| validator)
     }
 
     /// Locks the chain. Never hold the lock across an await.
@@ -143,6 +151,11 @@ impl Server {
     pub fn url(&self) -> String {
         format!("http://{}", self.address)
     }
+
+    /// Address of an execution client on the same chain.
+    pub fn execution_url(&self) -> String {
+        self.url() + execution::PATH
+    }
 }
 
 impl Drop for Server {
@@ -184,7 +197,10 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .route("/eth/v1/node/health", get(|| async { StatusCode::OK }))
         .route("/eth/v1/node/syncing", get(syncing))
         .route("/eth/v1/beacon/states/head/validators", get(validators_by_query).post(validators_by_body))
+        .route("/eth/v1/beacon/states/finalized/validators", post(finalized_validators))
         .route("/eth/v1/beacon/states/{slot}/validators", post(validators_at))
+        .route("/eth/v1/beacon/states/head/pending_partial_withdrawals", get(pending_withdrawals))
+        .route("/eth/v1/beacon/states/head/pending_consolidations", get(pending_consolidations))
         .route("/eth/v1/validator/duties/attester/{epoch}", post(attester_duties))
         .route("/eth/v1/beacon/rewards/attestations/{epoch}", post(attestation_rewards))
         .route("/eth/v1/validator/liveness/{epoch}", post(liveness))
@@ -196,6 +212,7 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .merge(version::router(clients))
         .merge(service::router())
         .merge(deposits::router())
+        .merge(execution::router())
         .route("/eth/v2/beacon/blocks/{slot}", get(block))
         .route("/eth/v1/beacon/states/{slot}/committees", get(committees))
         .route("/eth/v1/events", get(events))
@@ -254,6 +271,7 @@ async fn genesis(State(chain): State<SharedChain>) -> Response {
 }
 
 async fn spec(State(chain): State<SharedChain>) -> Response {
+    let mut of_requests = chain.balances().with_state(|state| state.constants);
     let chain = chain.lock();
     let spec = chain.spec();
     let mut entries = serde_json::Map::from_iter([
@@ -261,7 +279,10 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         ("SLOTS_PER_EPOCH".to_owned(), json!(spec.slots_per_epoch().to_string())),
         ("SLOT_DURATION_MS".to_owned(), json!(spec.slot_ms().to_string())),
         ("SECONDS_PER_SLOT".to_owned(), json!(spec.slot_ms().div_ceil(1_000).to_string())),
+        ("DEPOSIT_CHAIN_ID".to_owned(), json!(execution::chain_id(spec).to_string())),
+        ("DEPOSIT_CONTRACT_ADDRESS".to_owned(), json!(execution::DEPOSIT_CONTRACT)),
     ]);
+    entries.extend(of_requests.named().map(|(name, value)| (name.to_owned(), json!(value.to_string()))));
     let preset = &spec.preset;
     for (name, size) in [
         ("MAX_COMMITTEES_PER_SLOT", preset.committees_per_slot),
@@ -332,6 +353,21 @@ async fn validators_at(
     validators(&chain, &asked.ids, Some(slot))
 }
 
+async fn finalized_validators(State(chain): State<SharedChain>, Json(asked): Json<ValidatorIds>) -> Response {
+    let head = chain.own_head();
+    let slot = deposits::final_slot(chain.lock().spec(), head);
+    // The state of genesis is not stored. While it is the finalized one, the head has the same validators.
+    validators(&chain, &asked.ids, Some(slot).filter(|slot| slot.get() > 0))
+}
+
+async fn pending_withdrawals(State(chain): State<SharedChain>) -> Response {
+    data(chain.balances().with_state(|state| json!(state.withdrawals)))
+}
+
+async fn pending_consolidations(State(chain): State<SharedChain>) -> Response {
+    data(chain.balances().with_state(|state| json!(state.consolidations)))
+}
+
 async fn validators_by_query(
     State(chain): State<SharedChain>,
     Query(asked): Query<ValidatorIdsInQuery>,
@@ -340,12 +376,11 @@ async fn validators_by_query(
     validators(&chain, &ids, None)
 }
 
-/// Validators in the state of a slot. `None`: at the head. Only the balances depend on the slot.
+/// Validators in the state of a slot. `None`: at the head.
 fn validators(shared: &SharedChain, ids: &[String], slot: Option<Slot>) -> Response {
     let (chain, deposits, balances) = (shared.lock(), shared.deposits(), shared.balances());
     balances.advance(&chain, &deposits);
-    let state = slot.and_then(|slot| balances.at(slot));
-    if slot.is_some() && state.is_none() {
+    if slot.is_some_and(|slot| balances.at(slot).is_none()) {
         return refuse(StatusCode::NOT_FOUND, "the simulated beacon node has only the first state of an epoch");
     }
     let named = |id: &String| match id.parse::<ValidatorPubkey>() {
@@ -354,34 +389,14 @@ fn validators(shared: &SharedChain, ids: &[String], slot: Option<Slot>) -> Respo
     };
     let indexes: Vec<ValidatorIndex> =
         if ids.is_empty() { chain.validators().collect() } else { ids.iter().filter_map(named).collect() };
-    let records: Vec<Value> = indexes
-        .into_iter()
-        .filter_map(|index| {
-            let pubkey = chain.pubkey_of(index)?;
-            let stake = deposits.stake(&pubkey, chain.spec(), chain.head())?;
-            let Stake { credentials, balance, active_from, status } = stake;
-            let account = match &state {
-                Some(state) => *state.get(&index)?,
-                None => Account { deposited: balance.get(), ..balances.newest(index).unwrap_or_default() },
-            };
-            Some(json!({
-                "index": index,
-                "balance": Gwei::new(account.balance()),
-                "status": if chain.leaves(index).is_some() { "active_exiting" } else { status },
-                "validator": {
-                    "pubkey": pubkey,
-                    "withdrawal_credentials": credentials,
-                    "effective_balance": "32000000000",
-                    "slashed": false,
-                    "activation_eligibility_epoch": "0",
-                    "activation_epoch": active_from,
-                    "exit_epoch": chain.leaves(index).unwrap_or(Epoch::FAR_FUTURE),
-                    "withdrawable_epoch": Epoch::FAR_FUTURE,
-                },
-            }))
-        })
-        .collect();
-    data(json!(chain.with_slashed(records)))
+    let records = indexes.into_iter().filter_map(|index| {
+        let (validator, status) = balances.validator(index, slot, &chain, &deposits)?;
+        let mut fields = json!(validator);
+        fields.as_object_mut()?.insert("activation_eligibility_epoch".to_owned(), json!("0"));
+        let balance = Gwei::new(validator.balance);
+        Some(json!({ "index": index, "balance": balance, "status": status, "validator": fields }))
+    });
+    data(records.collect())
 }
 
 async fn attester_duties(
@@ -401,12 +416,16 @@ async fn attester_duties(
         .into_response()
 }
 
-/// Rewards are known after the end of the next epoch. Every validator has 32 ether.
+/// Rewards are known after the end of the next epoch. They are the same for every effective balance.
 async fn attestation_rewards(
     State(chain): State<SharedChain>,
     Path(epoch): Path<Epoch>,
     Json(asked): Json<Vec<ValidatorIndex>>,
 ) -> Response {
+    let mut stakes = BTreeSet::from([Gwei::new(32_000_000_000)]);
+    chain
+        .balances()
+        .with_state(|state| stakes.extend(state.validators.values().map(|it| it.effective_balance)));
     let chain = chain.lock();
     let spec = chain.spec();
     if spec.epoch_of(chain.head()) < epoch.next().next() {
@@ -424,8 +443,9 @@ async fn attestation_rewards(
         let parts = if has_vote { [source, target, head] } else { [-source, -target, 0] };
         Some(row("validator_index", validator.to_string(), parts))
     });
-    let ideal = row("effective_balance", "32000000000".into(), [source, target, head]);
-    data(json!({ "ideal_rewards": [ideal], "total_rewards": of_each.collect::<Vec<_>>() }))
+    let ideal =
+        stakes.iter().map(|stake| row("effective_balance", stake.get().to_string(), [source, target, head]));
+    data(json!({ "ideal_rewards": ideal.collect::<Vec<_>>(), "total_rewards": of_each.collect::<Vec<_>>() }))
 }
 
 async fn liveness(

@@ -12,7 +12,6 @@ use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Gwei, ValidatorIndex, ValidatorPubkey};
 
-use crate::explain::about;
 use crate::limits::ETH;
 use crate::rules::{Rule, accepts};
 use crate::state::ChainState;
@@ -21,7 +20,7 @@ use crate::transaction::{Action, Call, Checked};
 /// Epochs for which a cluster must have run a validator before it gets more stake: with real money, and without.
 const PROBATION: (u64, u64) = (225, 2);
 
-/// What the owner asks for.
+/// Transaction that the owner asks for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Order {
     pub(crate) kind: StakeKind,
@@ -137,7 +136,7 @@ fn may_take(
     require(state.is_settled(target), || text!("stake.refusal.notFinal"))?;
     let probation = if state.limits.is_real { PROBATION.0 } else { PROBATION.1 };
     let wait = target.activation_epoch.saturating_add(probation).get().saturating_sub(state.epoch().get());
-    require(wait == 0, || text!("stake.refusal.probation", wait = about(state, wait)))?;
+    require(wait == 0, || text!("stake.refusal.probation", wait = state.about(wait)))?;
     require(own.is_served, || text!("stake.refusal.notServed"))
 }
 
@@ -175,7 +174,7 @@ fn top_up(
         amount,
         signature: vec![0; 96],
     };
-    // A mistyped index must not give the money to a stranger.
+    // A mistyped index must not give the money to another person.
     let sender = own.is_none().then_some(address);
     paying(validator.pubkey, Action::Add(amount), &deposit, state).map(|checked| Checked { sender, ..checked })
 }

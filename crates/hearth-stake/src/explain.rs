@@ -22,17 +22,6 @@ pub(crate) struct Explanation {
     pub(crate) warnings: Vec<String>,
 }
 
-/// Length of some epochs, such as `about 27 hours`.
-pub(crate) fn about(state: &ChainState, epochs: u64) -> String {
-    let minutes = epochs.saturating_mul(state.epoch_ms()).div_ceil(60_000);
-    let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;
-    match minutes {
-        ..120 => text!("stake.about.minutes", n = minutes),
-        120..2_880 => text!("stake.about.hours", n = rounded(60)),
-        _ => text!("stake.about.days", n = rounded(1_440)),
-    }
-}
-
 /// Index of a validator, or else the ends of its key.
 fn called(state: &ChainState, key: ValidatorPubkey) -> String {
     state.validator(key).map_or_else(|| key.abbreviated(), |validator| validator.index.to_string())
@@ -43,12 +32,12 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
     let (validator, known) = (called(state, key), state.validator(key));
     let balance = state.coin().amount(known.map_or(0, |validator| validator.balance.get()));
     let address = known.and_then(ChainValidator::address).as_ref().map(checksum_address).unwrap_or_default();
-    let (exits, delay) = (about(state, limits.exit_delay), about(state, limits.payout_delay));
+    let (exits, delay) = (state.about(limits.exit_delay), state.about(limits.payout_delay));
     let queue = || {
         let epoch = state.processes(usize::MAX)?;
         Some(text!(
             "stake.effect.depositQueue",
-            wait = about(state, epoch.get().saturating_sub(state.epoch().get()))
+            wait = state.about(epoch.get().saturating_sub(state.epoch().get()))
         ))
     };
     let (mut effects, mut warnings) = (Vec::new(), Vec::new());
@@ -95,7 +84,7 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
                 text!("stake.effect.withdraw", amount, validator, address),
                 text!(
                     "stake.effect.withdrawalQueue",
-                    wait = about(state, limits.exit_delay.saturating_add(limits.payout_delay))
+                    wait = state.about(limits.exit_delay.saturating_add(limits.payout_delay))
                 ),
                 text!("stake.effect.noExit"),
             ]);

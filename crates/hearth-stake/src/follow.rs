@@ -121,15 +121,57 @@ impl Request {
         }
     }
 
+    /// Adds what the other beacon nodes show at the preparation of a deposit. One that hides an earlier deposit must not
+    /// make it look like this one.
+    pub(crate) fn with_answers<'a>(mut self, states: impl Iterator<Item = &'a ChainState>) -> Self {
+        let Some(amount) = self.action.deposited() else { return self };
+        for state in states {
+            let earlier =
+                state.deposits_of(self.validator).filter(|it| it.amount == amount && it.slot <= state.now);
+            let unknown =
+                Vec::from_iter(new_among(earlier.map(|it| it.slot), self.before.deposits.clone(), |it| *it));
+            self.before.deposits.extend(unknown);
+            self.before.prepared = self.before.prepared.min(state.finalized);
+            self.before.stake = self.before.stake.max(state.stake_of(self.validator));
+        }
+        self
+    }
+
+    /// The request after a look at these beacon nodes. `None`: they disagree.
+    ///
+    /// A single beacon node that lies must not free a deposit for a duplicate, so that needs the answers of all.
+    pub(crate) fn next_by_all(
+        &self,
+        states: &[&ChainState],
+        are_all: bool,
+        logged: Option<Logged>,
+    ) -> Option<Self> {
+        let each = Vec::from_iter(states.iter().map(|state| self.next(state, logged)));
+        let (mut next, is_deposit) = (each.first()?.clone(), self.action.deposited().is_some());
+        if each.iter().all(|it| it.stage == next.stage) && (are_all || !is_deposit) {
+            next.before.stake = each.iter().map(|it| it.before.stake).max()?;
+            return Some(next);
+        }
+        // Otherwise the owner would read that it must still be sent.
+        let is_shown =
+            self.stage == RequestStage::Prepared && each.iter().any(|it| it.stage == RequestStage::Accepted);
+        is_shown.then(|| Self { stage: RequestStage::Sent, ..self.clone() })
+    }
+
     /// The request after a look at the chain. `logged`: its event, if an execution client has one.
-    pub(crate) fn next(&self, state: &ChainState, logged: Option<Logged>) -> Self {
+    fn next(&self, state: &ChainState, logged: Option<Logged>) -> Self {
         use RequestStage::{Accepted, Done, Ignored, InBlock, Prepared, Queued, Sent};
         let (mut next, validator) = (self.clone(), state.validator(self.validator));
         let is_final = self.seen.is_some_and(|seen| seen < state.finalized);
-        let is_certain = self.stage == Queued || (self.stage == Accepted && is_final);
+        let effect = self.effect(state);
+        // Between two looks, a deposit can leave the chain or move to a later block.
+        let may_be_gone = matches!(self.action, Action::Deposit(_))
+            && (matches!(effect, Effect::None)
+                || state.deposits_of(self.validator).any(|it| it.slot > state.finalized));
+        let is_certain = self.stage == Queued || (self.stage == Accepted && is_final && !may_be_gone);
         next.index = validator.map(|validator| validator.index).or(self.index);
         next.duties_left = validator.is_some_and(|it| it.is_leaving() && it.exit_epoch > state.epoch());
-        next.stage = match self.effect(state) {
+        next.stage = match effect {
             Effect::Waiting(until) => {
                 // The owner must run the source until its exit.
                 let until = validator
@@ -183,7 +225,9 @@ impl Request {
                 let least = stake
                     .saturating_add(epochs.saturating_mul(stake / REWARD_PART))
                     .saturating_add(amount.get() / 2);
-                if epochs >= 2 && state.stake_of(self.validator) >= least {
+                if (epochs >= 2 || self.stage == RequestStage::Accepted)
+                    && state.stake_of(self.validator) >= least
+                {
                     Effect::Complete
                 } else {
                     Effect::None
@@ -288,5 +332,7 @@ fn new_among<T, K: PartialEq>(
     })
 }
 
+#[cfg(test)]
+mod deposit_once;
 #[cfg(test)]
 mod tests;

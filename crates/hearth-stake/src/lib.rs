@@ -12,6 +12,7 @@
 //!         watch           requests that no operator has announced
 //! IO      read            beacon nodes
 //!         contracts       execution client
+//!         controller      who controls a withdrawal address, and the form of its requests
 //!         service         commands, and the task that follows
 //! ```
 //!
@@ -24,6 +25,7 @@
 mod book;
 mod check;
 mod contracts;
+mod controller;
 mod explain;
 mod follow;
 mod limits;

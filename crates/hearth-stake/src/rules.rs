@@ -7,7 +7,6 @@ use hearth_beacon::ChainValidator;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 
-use crate::explain::about;
 use crate::state::ChainState;
 use crate::transaction::Action;
 
@@ -90,7 +89,7 @@ impl Rule {
             Self::NotActive => text!("stake.rule.notActive"),
             Self::Exiting => text!("stake.rule.exiting"),
             Self::TooYoung(wait) => {
-                text!("stake.rule.tooYoung", all = about(state, state.limits.youth), wait = about(state, wait))
+                text!("stake.rule.tooYoung", all = state.about(state.limits.youth), wait = state.about(wait))
             }
             Self::WithdrawalPending => text!("stake.rule.withdrawalPending"),
             Self::NotCompounding => text!("stake.rule.notCompounding", least),

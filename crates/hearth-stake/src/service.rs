@@ -1,5 +1,6 @@
 //! Commands about the stake, and the task that follows their transactions.
 
+mod address;
 mod prepare;
 mod show;
 mod task;

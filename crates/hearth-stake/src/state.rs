@@ -5,6 +5,7 @@ use hearth_beacon::{
     ChainValidator, PendingConsolidation, PendingDeposit, PendingDeposits, PendingWithdrawal, QueuePace,
     ValidatorName,
 };
+use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, Slot, ValidatorPubkey};
 
 use crate::limits::Limits;
@@ -41,6 +42,17 @@ impl ChainState {
     pub(crate) fn start_ms(&self, epoch: Epoch) -> Option<u64> {
         let ahead_ms = epoch.get().saturating_sub(self.epoch().get()).saturating_mul(self.epoch_ms());
         (ahead_ms < 3_650 * 86_400_000).then(|| self.spec.slot_start(self.spec.first_slot(epoch)).get())
+    }
+
+    /// Length of some epochs, such as `about 27 hours`.
+    pub(crate) fn about(&self, epochs: u64) -> String {
+        let minutes = epochs.saturating_mul(self.epoch_ms()).div_ceil(60_000);
+        let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;
+        match minutes {
+            ..120 => text!("stake.about.minutes", n = minutes),
+            120..2_880 => text!("stake.about.hours", n = rounded(60)),
+            _ => text!("stake.about.days", n = rounded(1_440)),
+        }
     }
 
     /// Amount for people, with all its decimals.

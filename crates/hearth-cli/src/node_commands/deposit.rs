@@ -22,6 +22,7 @@ use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey};
 use serde_json::{Value, json};
 
+use super::stake::address::mention;
 use super::which::ClusterArguments;
 use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
@@ -111,6 +112,11 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let mut node = arguments.node.connect().await?;
         let known = ask(&mut node, &arguments.which).await?;
         warn_of_upgrade(&mut node).await?;
+        if matches!(arguments.command, None | Some(Command::Start { .. })) {
+            let deposits = known.reply.files.iter().flat_map(|file| &file.deposits);
+            let addresses = Vec::from_iter(deposits.map(|deposit| deposit.withdrawal_address.as_str()));
+            mention(&arguments.node, &addresses, None).await;
+        }
         let Some((answer, text)) = perform(arguments.command.as_ref(), &known, &mut node).await? else {
             output::stderr_line("Nothing was announced. If the address is wrong, call the other operators.");
             return Ok(ExitCode::FAILURE);
@@ -230,6 +236,7 @@ fn ready(known: &Known) -> anyhow::Result<()> {
 /// Returns the validator whose deposit is next, if the deposit can start. Without `yes`, the owner confirms its address.
 pub(super) async fn next_validator(
     node: &mut Client,
+    arguments: &NodeArguments,
     which: &ClusterArguments,
     yes: bool,
 ) -> anyhow::Result<ValidatorPubkey> {
@@ -241,6 +248,7 @@ pub(super) async fn next_validator(
     let Some(next) = details.iter().find(|validator| is_next(&validator.pubkey)) else {
         bail!("the next deposits are on their way. To see them: hearth stake");
     };
+    mention(arguments, &[&next.withdrawal_address], None).await;
     if !yes && !is_right_address(&next.withdrawal_address) {
         bail!("nothing was prepared. If the address is wrong, call the other operators");
     }

@@ -14,6 +14,7 @@ use hearth_api::forming::{
 use hearth_api::view::NodeView;
 
 use super::key_change::{self, Change, Options};
+use super::stake::address::mention;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
 use crate::plan_text::plan_text;
@@ -91,6 +92,7 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
             return key_change::run(&mut node, Change::Continue, options, arguments.node.json).await;
         };
         other_network(&node.status(StatusRequest {}).await?, network).into_iter().for_each(output::stderr_line);
+        mention(&arguments.node, &[withdrawal], Some(network)).await;
         let plan = PlanClusterRequest {
             name: name.clone(),
             network: network.clone(),
@@ -128,6 +130,8 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
         if let Some(obstacle) = &invite.obstacle {
             bail!("you cannot use this invitation: {}", output::plain(obstacle));
         }
+        let addresses = Vec::from_iter(invite.plan.withdrawals.iter().map(|share| share.address.as_str()));
+        mention(&arguments.node, &addresses, Some(&invite.plan.network)).await;
         if !arguments.yes
             && !agreed("Do you know the organizer, and want this seat? Type yes to continue:", "yes")
         {

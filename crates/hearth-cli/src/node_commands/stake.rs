@@ -1,5 +1,6 @@
 //! `hearth stake`.
 
+pub(super) mod address;
 mod text;
 
 use std::process::ExitCode;
@@ -8,6 +9,7 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
+use hearth_api::controller::StakeAddressRequest;
 use hearth_api::error::ErrorCode;
 use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeKind, StakeRequest};
 use hearth_api::wallet::WalletResult;
@@ -111,6 +113,16 @@ enum Command {
         #[command(flatten)]
         signing: Signing,
     },
+    /// Show who can take the stake of a withdrawal address.
+    ///
+    /// The node asks the execution client of its settings.
+    Address {
+        /// Any address, such as that of a wallet or a Safe.
+        address: String,
+        /// Its network, such as mainnet or hoodi. Default: that of the node
+        #[arg(long, value_name = "NAME")]
+        network: Option<String>,
+    },
     /// Print all that a forced exit needs, to keep it for emergencies.
     Sheet(Subject),
     /// Tell the node that a transaction was not sent and never will be, so that it allows another one.
@@ -158,9 +170,13 @@ pub(crate) fn run(Arguments { command, validator, node }: &Arguments) -> anyhow:
                 );
                 return Ok(ExitCode::SUCCESS);
             }
+            Some(Command::Address { address, network }) => {
+                let request = StakeAddressRequest { address: address.clone(), network: network.clone() };
+                return address::show(&mut client, request, node.json).await;
+            }
             Some(Command::Cancel { number, yes }) => return cancel(&mut client, *number, *yes).await,
             Some(Command::Deposit { anyway, which, signing }) => {
-                let validator = next_validator(&mut client, which, signing.yes).await?.to_string();
+                let validator = next_validator(&mut client, node, which, signing.yes).await?.to_string();
                 (
                     PrepareStakeRequest { anyway: *anyway, ..order(StakeKind::Deposit, &validator, None) },
                     signing,

@@ -71,7 +71,7 @@ fn signs(seat: &OperatorStatus) -> bool {
         && seat.managed_clients.iter().all(|client| client.ready)
 }
 
-/// Operators without whom the others cannot sign alone. Empty if they can, or never could.
+/// Operators that the others lack to sign alone. Empty if they can, or never could.
 pub(super) fn missing_operators(view: &NodeView) -> Vec<String> {
     let missing = |cluster: &ClusterView| {
         let (signing, missing): (Vec<_>, Vec<_>) =

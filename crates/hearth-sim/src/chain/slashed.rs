@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use hearth_types::{Epoch, ValidatorIndex};
-use serde_json::{Value, json};
 
 use super::Chain;
 
@@ -28,21 +27,8 @@ impl Chain {
             || self.slashable_pairs().iter().any(|it| it.validator == validator)
     }
 
-    /// Adds the effects of a slashing to validator records of the beacon API.
-    pub(crate) fn with_slashed(&self, mut records: Vec<Value>) -> Vec<Value> {
-        for record in &mut records {
-            let index = record.get("index").and_then(Value::as_str).and_then(|index| index.parse().ok());
-            let Some(exit_epoch) = index.and_then(|index| self.slashed.0.get(&index)) else { continue };
-            for (field, value) in [
-                ("/status", json!("active_slashed")),
-                ("/validator/slashed", json!(true)),
-                ("/validator/exit_epoch", json!(exit_epoch)),
-            ] {
-                if let Some(field) = record.pointer_mut(field) {
-                    *field = value;
-                }
-            }
-        }
-        records
+    /// First epoch without duties, if a block has slashed the validator.
+    pub(crate) fn slashed_exit(&self, validator: ValidatorIndex) -> Option<Epoch> {
+        self.slashed.0.get(&validator).copied()
     }
 }

@@ -1,8 +1,8 @@
-//! Balances of the validators: rewards, penalties, withdrawals and deposits.
+//! Balances of the validators: rewards, penalties, withdrawals, deposits and the effects of requests.
 //!
-//! Amounts follow the rules of a real chain. A block pays out one validator at most, so that withdrawals
-//! happen in all parts of an epoch. The balances follow the chain one slot later, when its block is complete.
-//! A reorg does not change them.
+//! Amounts follow the rules of a real chain, but each validator earns as with 32 ether. The sweep of a block reaches
+//! one validator, so that withdrawals happen in all parts of an epoch. The balances follow the chain one slot later,
+//! when its block is complete. A reorg does not change them.
 //!
 //! Source: consensus-specs, altair/beacon-chain.md, "Rewards and penalties"; capella/beacon-chain.md,
 //! `get_expected_withdrawals`.
@@ -10,17 +10,22 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_types::{Epoch, Gwei, Slot, ValidatorIndex};
+use hearth_types::{Epoch, Gwei, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
 
+use super::contracts::Contracts;
 use super::deposits::{Deposits, Stake};
 use crate::chain::Chain;
+use crate::requests::{Constants, Effect, State, Validator};
 
 const ETHER: u64 = 1_000_000_000;
 const STAKE: u64 = 32 * ETHER;
-const COMPOUNDING_STAKE: u64 = 2_048 * ETHER;
 /// Number of stored states and withdrawals.
 const MOST_KEPT: usize = 256;
+/// Number of states with more than the balances.
+const MOST_RECORDS: usize = 16;
+/// Epochs between the exit of a slashed validator and its payout.
+const SLASHED_DELAY: u64 = 8_187;
 
 /// Sums of a validator since genesis, in Gwei.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -31,12 +36,16 @@ pub struct Account {
     pub withdrawn: u64,
     /// Deposits, including the first stake.
     pub deposited: u64,
+    /// Stake that came minus stake that left, by consolidations and the switch to compounding.
+    pub moved: i64,
 }
 
 impl Account {
     /// Balance that results from the sums.
     pub fn balance(&self) -> u64 {
-        self.deposited.saturating_add_signed(self.earned).saturating_sub(self.withdrawn)
+        self.deposited
+            .saturating_add_signed(self.earned.saturating_add(self.moved))
+            .saturating_sub(self.withdrawn)
     }
 }
 
@@ -50,7 +59,11 @@ struct Ledger {
     staked: Option<(Epoch, u64)>,
     /// State of the first slot of each epoch.
     states: BTreeMap<Slot, BTreeMap<ValidatorIndex, Account>>,
-    withdrawals: BTreeMap<Slot, (ValidatorIndex, u64)>,
+    records: BTreeMap<Slot, BTreeMap<ValidatorIndex, Validator>>,
+    withdrawals: BTreeMap<Slot, Vec<(ValidatorIndex, u64)>>,
+    /// Its balances are copies. [`Self::update_records`] renews them before each use.
+    state: State,
+    contracts: Contracts,
 }
 
 /// Balances of a chain. Cheap to clone.
@@ -63,15 +76,56 @@ impl Balances {
         self.lock().states.get(&slot).cloned()
     }
 
-    /// Newest sums of a validator.
-    pub(super) fn newest(&self, validator: ValidatorIndex) -> Option<Account> {
-        self.lock().accounts.get(&validator).copied()
+    /// Changes the constants for all later requests.
+    pub fn set_constants(&self, constants: Constants) {
+        self.lock().state.constants = constants;
+    }
+
+    pub(super) fn with_state<T>(&self, read: impl FnOnce(&State) -> T) -> T {
+        read(&self.lock().state)
+    }
+
+    /// `work` gets the request contracts, and the slot of their newest block.
+    pub(super) fn with_contracts<T>(&self, work: impl FnOnce(&mut Contracts, Slot) -> T) -> T {
+        let mut ledger = self.lock();
+        let slot = ledger.slot;
+        work(&mut ledger.contracts, slot)
+    }
+
+    /// Validator with its status, in the state of a slot or at the head. Old states keep only the balances.
+    pub(super) fn validator(
+        &self,
+        index: ValidatorIndex,
+        slot: Option<Slot>,
+        chain: &Chain,
+        deposits: &Deposits,
+    ) -> Option<(Validator, &'static str)> {
+        let pubkey = chain.pubkey_of(index)?;
+        let stake = deposits.stake(&pubkey, chain.spec(), chain.head())?;
+        let ledger = self.lock();
+        let mut validator = ledger.record(index, pubkey, &stake, chain);
+        if let Some(slot) = slot {
+            let past = ledger.records.get(&slot).and_then(|records| records.get(&index));
+            let balance = ledger.states.get(&slot)?.get(&index)?.balance();
+            validator = Validator { balance, ..past.copied().unwrap_or(validator) };
+        }
+        let is_withdrawable =
+            validator.withdrawable_epoch <= chain.spec().epoch_of(slot.unwrap_or(ledger.slot));
+        let status = match validator.balance {
+            0 if is_withdrawable => "withdrawal_done",
+            _ if is_withdrawable => "withdrawal_possible",
+            _ if validator.slashed => "active_slashed",
+            // It keeps its duties until then.
+            _ if validator.exit_epoch != Epoch::FAR_FUTURE => "active_exiting",
+            _ => stake.status,
+        };
+        Some((validator, status))
     }
 
     /// Withdrawals in the block of a slot, as in the beacon API.
     pub(super) fn withdrawals(&self, slot: Slot) -> Value {
         let ledger = self.lock();
-        let paid = ledger.withdrawals.get(&slot).map(|(validator, amount)| {
+        let paid = ledger.withdrawals.get(&slot).into_iter().flatten().map(|(validator, amount)| {
             json!({
                 "index": slot,
                 "validator_index": validator,
@@ -79,7 +133,7 @@ impl Balances {
                 "amount": Gwei::new(*amount),
             })
         });
-        json!(paid.into_iter().collect::<Vec<_>>())
+        paid.collect()
     }
 
     /// Adds all slots before the newest one.
@@ -104,7 +158,8 @@ impl Ledger {
         let is_first = spec.first_slot(epoch) == slot;
         let staked = Some((epoch, deposits.changes()));
         let mut stakes = std::mem::take(&mut self.stakes);
-        if std::mem::replace(&mut self.staked, staked) != staked {
+        let has_new_stakes = std::mem::replace(&mut self.staked, staked) != staked;
+        if has_new_stakes {
             stakes.clear();
             for validator in chain.validators() {
                 let stake = chain.pubkey_of(validator).and_then(|key| deposits.stake(&key, spec, slot));
@@ -117,13 +172,31 @@ impl Ledger {
             let rewarded = epoch.saturating_sub(2);
             let slots = spec.first_slot(rewarded)..=spec.first_slot(rewarded.next()).saturating_sub(1);
             for (validator, _) in stakes.iter().filter(|(_, stake)| stake.active_from <= rewarded) {
+                if self.state.validators.get(validator).is_some_and(|it| it.exit_epoch <= rewarded) {
+                    continue;
+                }
                 let votes = chain.inclusions(*validator, slots.clone());
                 let attested = votes.iter().any(|vote| vote.included_in.is_some());
                 self.earn(*validator, if attested { rates.attestation } else { -rates.penalty });
             }
         }
+        (self.state.epoch, self.state.total_active_balance) = (epoch, STAKE.saturating_mul(chain.active()));
+        if has_new_stakes || !self.state.withdrawals.is_empty() {
+            self.update_records(&stakes, chain);
+        }
+        if is_first {
+            for (source, target, gwei) in self.state.process_pending_consolidations() {
+                self.add_moved(source, -gwei.cast_signed());
+                self.add_moved(target, gwei.cast_signed());
+            }
+            self.state.process_effective_balance_updates();
+        }
         if chain.has_block(slot) {
-            self.withdraw(slot, &stakes);
+            for (validator, gwei) in self.state.pay_partial_withdrawals() {
+                self.withdraw(slot, validator, gwei);
+            }
+            self.sweep(slot, &stakes);
+            self.process_requests(slot, &stakes, chain, deposits);
             if chain.paid_in(slot).is_some() {
                 self.earn(chain.proposer_of(slot), rates.block);
             }
@@ -141,6 +214,10 @@ impl Ledger {
             if self.states.len() > MOST_KEPT {
                 self.states.pop_first();
             }
+            self.records.insert(slot, self.state.validators.clone());
+            if self.records.len() > MOST_RECORDS {
+                self.records.pop_first();
+            }
         }
         self.stakes = stakes;
     }
@@ -151,20 +228,88 @@ impl Ledger {
         }
     }
 
-    /// Pays out everything above the stake of the validator whose turn it is.
-    fn withdraw(&mut self, slot: Slot, stakes: &BTreeMap<ValidatorIndex, Stake>) {
+    fn add_moved(&mut self, validator: ValidatorIndex, gwei: i64) {
+        self.accounts.entry(validator).and_modify(|account| account.moved = account.moved.saturating_add(gwei));
+    }
+
+    /// Validator with its newest stake, and with an exit that the chain has got in another way than by a request.
+    fn record(
+        &self,
+        index: ValidatorIndex,
+        pubkey: ValidatorPubkey,
+        stake: &Stake,
+        chain: &Chain,
+    ) -> Validator {
+        let account = self.accounts.get(&index).copied().unwrap_or_default();
+        let balance = Account { deposited: stake.balance.get(), ..account }.balance();
+        let known = self.state.validators.get(&index).copied();
+        let mut validator = Validator {
+            withdrawal_credentials: stake.credentials,
+            balance,
+            activation_epoch: stake.active_from,
+            ..known.unwrap_or_else(|| Validator::new(pubkey, stake.credentials, balance))
+        };
+        if let Some(epoch) = chain.leaves(index).or(chain.slashed_exit(index)) {
+            validator.exit(epoch, &self.state.constants);
+        }
+        if let Some(epoch) = chain.slashed_exit(index) {
+            (validator.slashed, validator.withdrawable_epoch) = (true, epoch.saturating_add(SLASHED_DELAY));
+        }
+        validator
+    }
+
+    fn update_records(&mut self, stakes: &BTreeMap<ValidatorIndex, Stake>, chain: &Chain) {
+        let records = stakes.iter().filter_map(|(index, stake)| {
+            Some((*index, self.record(*index, chain.pubkey_of(*index)?, stake, chain)))
+        });
+        self.state.validators = records.collect();
+    }
+
+    fn process_requests(
+        &mut self,
+        slot: Slot,
+        stakes: &BTreeMap<ValidatorIndex, Stake>,
+        chain: &Chain,
+        deposits: &Deposits,
+    ) {
+        let requests = self.contracts.pass(slot);
+        if !requests.is_empty() {
+            self.update_records(stakes, chain);
+        }
+        for (sender, request) in requests {
+            if let Some(Effect::Switched(index, excess)) = self.state.process(sender, request)
+                && let Some(validator) = self.state.validators.get(&index)
+            {
+                deposits.switch(validator.pubkey, validator.withdrawal_credentials, excess, self.state.epoch);
+                self.add_moved(index, -excess.cast_signed());
+            }
+        }
+    }
+
+    /// Pays out everything above the stake of the validator whose turn it is, or all after its exit.
+    fn sweep(&mut self, slot: Slot, stakes: &BTreeMap<ValidatorIndex, Stake>) {
         let count = u64::try_from(stakes.len()).unwrap_or(u64::MAX);
         let turn = slot.get().checked_rem(count).and_then(|turn| usize::try_from(turn).ok());
-        let Some((validator, stake)) = turn.and_then(|turn| stakes.iter().nth(turn)) else { return };
-        let Some(account) = self.accounts.get_mut(validator) else { return };
-        let remains = if stake.credentials.as_bytes().starts_with(&[2]) { COMPOUNDING_STAKE } else { STAKE };
+        let Some(index) = turn.and_then(|turn| stakes.keys().nth(turn)) else { return };
+        let Some((account, validator)) = self.accounts.get(index).zip(self.state.validators.get(index)) else {
+            return;
+        };
+        let remains = match validator.max_effective_balance() {
+            _ if validator.withdrawable_epoch <= self.state.epoch => 0,
+            most if most == validator.effective_balance.get() => most,
+            _ => return,
+        };
         let above = account.balance().saturating_sub(remains);
         if above > 0 {
-            account.withdrawn = account.withdrawn.saturating_add(above);
-            self.withdrawals.insert(slot, (*validator, above));
-            if self.withdrawals.len() > MOST_KEPT {
-                self.withdrawals.pop_first();
-            }
+            self.withdraw(slot, *index, above);
+        }
+    }
+
+    fn withdraw(&mut self, slot: Slot, validator: ValidatorIndex, gwei: u64) {
+        self.accounts.entry(validator).and_modify(|it| it.withdrawn = it.withdrawn.saturating_add(gwei));
+        self.withdrawals.entry(slot).or_default().push((validator, gwei));
+        if self.withdrawals.len() > MOST_KEPT {
+            self.withdrawals.pop_first();
         }
     }
 }
@@ -204,10 +349,11 @@ impl Rates {
 mod tests {
     use hearth_crypto::SecretKey;
     use hearth_testkit::chain_spec;
-    use hearth_types::{ForkName, ValidatorPubkey};
+    use hearth_types::{ExecutionAddress, ForkName};
 
     use super::super::deposits::DEFAULT_CREDENTIALS;
     use super::*;
+    use crate::requests::CONSOLIDATION_CONTRACT;
 
     #[test]
     fn deposit_above_the_stake_is_paid_out() {
@@ -226,5 +372,24 @@ mod tests {
         assert_eq!([first, second].map(|it| it.deposited), [33 * ETHER, 32 * ETHER]);
         assert!(first.withdrawn > 0 && second.withdrawn == 0);
         assert!(first.balance() <= STAKE && second.balance() < STAKE);
+    }
+
+    #[test]
+    fn switch_to_compounding_sends_the_excess_through_the_deposit_queue() {
+        let keys = [1, 2, 3].map(|n| SecretKey::from_bytes(&[n; 32]).unwrap().public_key());
+        let key = ValidatorPubkey::new(keys[0].to_bytes());
+        let mut chain = Chain::new(chain_spec(ForkName::Fulu, 4), keys.into());
+        let (balances, deposits) = (Balances::default(), Deposits::default());
+        deposits.set_stake(key, DEFAULT_CREDENTIALS, Gwei::new(34 * ETHER));
+        let owner = ExecutionAddress::new(*DEFAULT_CREDENTIALS.as_bytes().last_chunk().unwrap());
+        let data = key.as_bytes().repeat(2);
+        balances.with_contracts(|it, _| it.add(owner, CONSOLIDATION_CONTRACT, 1, &data, Slot::new(1))).unwrap();
+        let seen = [1, 2, 5].map(|head| {
+            chain.advance(Slot::new(head));
+            balances.advance(&chain, &deposits);
+            let (it, _) = balances.validator(ValidatorIndex::new(0), None, &chain, &deposits).unwrap();
+            (it.withdrawal_credentials.as_bytes()[0], it.balance / ETHER, it.effective_balance.get() / ETHER)
+        });
+        assert_eq!(seen, [(1, 34, 32), (2, 32, 32), (2, 34, 34)]);
     }
 }

@@ -42,13 +42,31 @@ struct Entry {
 
 /// Deposit in the queue.
 #[derive(Clone, Debug)]
-struct PendingDeposit {
+pub(super) struct PendingDeposit {
     pubkey: ValidatorPubkey,
     credentials: Root,
     amount: u64,
     signature: SignatureBytes,
     slot: Slot,
+    /// First epoch in which the chain can apply it, whatever its slot.
+    from: Epoch,
 }
+
+impl PendingDeposit {
+    pub(super) const fn new(
+        pubkey: ValidatorPubkey,
+        credentials: Root,
+        amount: u64,
+        signature: SignatureBytes,
+        slot: Slot,
+    ) -> Self {
+        Self { pubkey, credentials, amount, signature, slot, from: Epoch::new(0) }
+    }
+}
+
+/// Validator without a setting.
+const FROM_THE_START: StakedValidator =
+    StakedValidator { credentials: DEFAULT_CREDENTIALS, balance: ACTIVATES, active_from: Some(Epoch::new(0)) };
 
 /// Validator with a deposit, or with its own credentials.
 #[derive(Clone, Copy, Debug)]
@@ -85,13 +103,9 @@ impl Deposits {
     pub fn take_file(&self, file: &[u8], slot: Slot) -> Result<(), String> {
         let entries: Vec<Entry> = serde_json::from_slice(file).map_err(|error| error.to_string())?;
         let read = |Entry { pubkey, withdrawal_credentials, amount, signature }: Entry| {
-            Some(PendingDeposit {
-                pubkey: format!("0x{pubkey}").parse().ok()?,
-                credentials: format!("0x{withdrawal_credentials}").parse().ok()?,
-                amount,
-                signature: format!("0x{signature}").parse().ok()?,
-                slot,
-            })
+            let pubkey = format!("0x{pubkey}").parse().ok()?;
+            let credentials = format!("0x{withdrawal_credentials}").parse().ok()?;
+            Some(PendingDeposit::new(pubkey, credentials, amount, format!("0x{signature}").parse().ok()?, slot))
         };
         let entries: Option<Vec<PendingDeposit>> = entries.into_iter().map(read).collect();
         self.change().waiting.extend(entries.ok_or("not a deposit file")?);
@@ -101,19 +115,33 @@ impl Deposits {
     /// Adds an unsigned deposit to the block of `slot`, as for a top-up of a validator.
     pub fn top_up(&self, pubkey: ValidatorPubkey, amount: Gwei, slot: Slot) {
         let (credentials, signature) = (Root::new([0; 32]), SignatureBytes::new([0; 96]));
-        self.change().waiting.push(PendingDeposit {
-            pubkey,
-            credentials,
-            amount: amount.get(),
-            signature,
-            slot,
-        });
+        self.add(PendingDeposit::new(pubkey, credentials, amount.get(), signature, slot));
+    }
+
+    pub(super) fn add(&self, deposit: PendingDeposit) {
+        self.change().waiting.push(deposit);
     }
 
     /// Gives a validator other withdrawal credentials than its plan.
     pub fn set_credentials(&self, pubkey: ValidatorPubkey, credentials: Root) {
-        let staked = StakedValidator { credentials, balance: ACTIVATES, active_from: Some(Epoch::new(0)) };
+        self.set_stake(pubkey, credentials, Gwei::new(ACTIVATES));
+    }
+
+    /// Same as [`Self::set_credentials`], with this stake from the start.
+    pub fn set_stake(&self, pubkey: ValidatorPubkey, credentials: Root, stake: Gwei) {
+        let staked = StakedValidator { credentials, balance: stake.get(), ..FROM_THE_START };
         self.change().validators.insert(pubkey, Some(staked));
+    }
+
+    /// Takes a switch to compounding in this epoch. Source: `queue_excess_active_balance`.
+    pub(super) fn switch(&self, pubkey: ValidatorPubkey, credentials: Root, excess: u64, epoch: Epoch) {
+        let mut queue = self.change();
+        if let Some(staked) = queue.validators.entry(pubkey).or_insert(Some(FROM_THE_START)) {
+            staked.credentials = credentials;
+        }
+        let infinity = SignatureBytes::new(std::array::from_fn(|at| if at == 0 { 0xc0 } else { 0 }));
+        let deposit = PendingDeposit::new(pubkey, credentials, excess, infinity, Slot::new(0));
+        queue.waiting.extend((excess > 0).then_some(PendingDeposit { from: epoch.next(), ..deposit }));
     }
 
     /// Hides pending deposits from the beacon API, as before Electra.
@@ -140,12 +168,7 @@ impl Deposits {
     pub(super) fn stake(&self, pubkey: &ValidatorPubkey, spec: &ChainSpec, head: Slot) -> Option<Stake> {
         let mut queue = self.lock();
         queue.advance(spec, head);
-        let always = StakedValidator {
-            credentials: DEFAULT_CREDENTIALS,
-            balance: ACTIVATES,
-            active_from: Some(Epoch::new(0)),
-        };
-        let staked = queue.validators.get(pubkey).copied().unwrap_or(Some(always))?;
+        let staked = queue.validators.get(pubkey).copied().unwrap_or(Some(FROM_THE_START))?;
         let status = match staked.active_from {
             None => "pending_initialized",
             Some(from) if from > spec.epoch_of(head) => "pending_queued",
@@ -170,10 +193,10 @@ impl Queue {
     fn advance(&mut self, spec: &ChainSpec, head: Slot) {
         let (final_until, now) = (final_slot(spec, head), spec.epoch_of(head));
         let (due, waiting): (Vec<PendingDeposit>, Vec<PendingDeposit>) =
-            self.waiting.drain(..).partition(|deposit| deposit.slot <= final_until);
+            self.waiting.drain(..).partition(|deposit| deposit.slot <= final_until && deposit.from <= now);
         self.waiting = waiting;
         for deposit in due {
-            let Some(validator) = self.validators.get_mut(&deposit.pubkey) else { continue };
+            let validator = self.validators.entry(deposit.pubkey).or_insert(Some(FROM_THE_START));
             let staked = match validator {
                 Some(staked) => staked,
                 None if is_signed(&deposit, spec) => validator.insert(StakedValidator {
@@ -192,7 +215,7 @@ impl Queue {
     }
 }
 
-fn final_slot(spec: &ChainSpec, head: Slot) -> Slot {
+pub(super) fn final_slot(spec: &ChainSpec, head: Slot) -> Slot {
     spec.first_slot(spec.epoch_of(head).saturating_sub(FINAL_AFTER))
 }
 
@@ -215,7 +238,7 @@ pub(super) fn router() -> Router<SharedChain> {
 }
 
 async fn pending(State(chain): State<SharedChain>) -> Response {
-    let deposits = chain.deposits();
+    let (deposits, stalled) = (chain.deposits(), *chain.stalled_at());
     let (spec, head) = {
         let chain = chain.lock();
         (chain.spec().clone(), chain.head())
@@ -234,17 +257,19 @@ async fn pending(State(chain): State<SharedChain>) -> Response {
             "slot": deposit.slot,
         })
     };
-    data(Value::Array(queue.waiting.iter().map(entry).collect()))
+    let known = queue.waiting.iter().filter(|deposit| stalled.is_none_or(|head| deposit.slot <= head));
+    data(known.map(entry).collect::<Value>())
 }
 
 async fn header(
     State(chain): State<SharedChain>,
     axum::extract::Path(id): axum::extract::Path<String>,
 ) -> Response {
+    let head = chain.own_head();
     let chain = chain.lock();
     let slot = match id.parse().map(Slot::new) {
         Ok(slot) if slot.get() == 0 || (slot <= chain.head() && chain.has_block(slot)) => slot,
-        Err(_) if id == "finalized" => final_slot(chain.spec(), chain.head()),
+        Err(_) if id == "finalized" => final_slot(chain.spec(), head),
         _ => return refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such block"),
     };
     let message = json!({ "slot": slot, "parent_root": chain.root_at(slot.saturating_sub(1)) });

@@ -14,6 +14,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{SharedChain, data, outcome, refuse};
+use crate::chain::Rejection;
 
 pub(super) fn router() -> Router<SharedChain> {
     Router::new()
@@ -134,6 +135,10 @@ async fn submit_exit(
     State(chain): State<SharedChain>,
     Json(exit): Json<SignedObject<VoluntaryExit>>,
 ) -> Response {
+    let validator = exit.message.validator_index;
+    if chain.balances().with_state(|state| state.withdrawals.iter().any(|it| it.validator_index == validator)) {
+        return refuse(StatusCode::BAD_REQUEST, &Rejection::PendingWithdrawal(validator).to_string());
+    }
     match chain.lock().submit_exit(&exit) {
         Ok(()) => StatusCode::OK.into_response(),
         Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),

@@ -9,9 +9,11 @@ use hearth_home::clock;
 use hearth_text::text;
 use hearth_types::LockHash;
 
+use super::address::sender;
 use super::{Host, StakeService, parse, refused};
 use crate::check::{Order, Refusal, blind_exit, by_all, check};
 use crate::contracts::Contracts;
+use crate::controller::Form;
 use crate::explain::{Explanation, explain, explain_blind};
 use crate::follow::Request;
 use crate::read::{Wanted, of_each};
@@ -68,21 +70,28 @@ impl<H: Host> StakeService<H> {
             passed.map(|(checked, state)| (checked, Some(state))).map_err(refused)?
         };
         book.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind)).map_err(refused)?;
-        let Explanation { title, effects, mut warnings } =
-            state.map_or_else(|| explain_blind(&checked), |state| explain(&checked, state));
+        let url = self.host.execution_client().filter(|_| !deposits || checked.sender.is_some());
+        let contracts = Contracts::connect(url, checked.chain_id).await;
+        let requests = contracts.as_ref().filter(|_| !deposits);
+        let (sender, fee) = tokio::join!(sender(checked.sender, checked.chain_id, contracts.as_ref()), async {
+            requests?.fee(&checked.call.to).await
+        });
+        let mut explanation = state.map_or_else(|| explain_blind(&checked), |state| explain(&checked, state));
+        let form = Form::choose(&sender, &checked, &mut explanation).map_err(refused)?;
+        let Explanation { title, effects, mut warnings } = explanation;
         let depositing = cluster.map(|cluster| cluster.cluster).filter(|_| kind == StakeKind::Deposit);
         if let Some(cluster) = depositing {
             warnings.extend(self.other_deposits(cluster, anyway).map_err(refused)?);
         }
 
-        let (mut request_wei, mut from_block) = (None, None);
-        if !deposits
-            && let Some(contracts) = Contracts::connect(self.host.execution_client(), checked.chain_id).await
-        {
-            let value = contracts.fee(&checked.call.to).await.map(request_value);
-            request_wei =
-                value.map(|value| value.ok_or_else(|| refused(text!("stake.refusal.fee")))).transpose()?;
-            from_block = Some(contracts.head.saturating_add(1));
+        let from_block = requests.map(|contracts| contracts.head.saturating_add(1));
+        let request_wei = fee.and_then(request_value);
+        if fee.is_some() && request_wei.is_none() {
+            // The client may lie about the fee.
+            if !is_exit {
+                return Err(refused(text!("stake.refusal.fee")));
+            }
+            warnings.push(text!("controller.request.fee"));
         }
         let dear =
             request_wei.filter(|wei| *wei > DEAR_WEI).and_then(|wei| u64::try_from(wei / 1_000_000_000).ok());
@@ -92,7 +101,7 @@ impl<H: Host> StakeService<H> {
             title,
             effects,
             warnings,
-            hash: checked.hash(),
+            hash: form.hash(&checked),
             request: None,
             transaction: None,
         };
@@ -103,7 +112,7 @@ impl<H: Host> StakeService<H> {
         if let Some(mut book) = book {
             let new = |id| Request::new(id, reply.title.clone(), &checked, state, clock::now().get());
             let id = book.add(|id| {
-                let mut request = new(id);
+                let mut request = new(id).with_answers(states.iter().flatten());
                 request.from_block = from_block;
                 request
             });
@@ -118,7 +127,7 @@ impl<H: Host> StakeService<H> {
         }
         self.changed.notify_one();
         Ok(PrepareStakeReply {
-            transaction: Some(checked.transaction(reply.title.clone(), request_wei)),
+            transaction: Some(form.transaction(&checked, reply.title.clone(), request_wei)),
             ..reply
         })
     }

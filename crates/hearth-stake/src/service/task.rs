@@ -78,10 +78,9 @@ impl<H: Host> StakeService<H> {
         let url = self.host.execution_client().filter(|_| book.open().any(|it| it.stage.blocks_another()));
         let contracts = Contracts::connect(url, state.limits.chain_id).await;
         let mut steps = Vec::new();
-        // A single beacon node that lies must not free a deposit for a duplicate.
-        for request in book.open().filter(|it| states.len() == answers.len() || it.action.deposited().is_none())
-        {
-            steps.extend(step(request, &states, contracts.as_ref()).await.map(|next| (request, next)));
+        for request in book.open() {
+            let next = step(request, &states, states.len() == answers.len(), contracts.as_ref()).await;
+            steps.extend(next.map(|next| (request, next)));
         }
 
         let (mut memory, now_ms) = (self.memory.lock().await, clock::now().get());
@@ -131,7 +130,12 @@ impl<H: Host> StakeService<H> {
 }
 
 /// The request after this look. `None`: the beacon nodes disagree, or the execution client has failed.
-async fn step(request: &Request, states: &[&ChainState], contracts: Option<&Contracts>) -> Option<Request> {
+async fn step(
+    request: &Request,
+    states: &[&ChainState],
+    are_all: bool,
+    contracts: Option<&Contracts>,
+) -> Option<Request> {
     let (first, mut logged, mut from_block) = (states.first()?, None, request.from_block);
     let call = request.action.request(request.validator).filter(|_| request.stage.blocks_another());
     let mut is_searched = false;
@@ -142,10 +146,10 @@ async fn step(request: &Request, states: &[&ChainState], contracts: Option<&Cont
             (logged, from_block, is_searched) = (found, Some(from), true);
         }
     }
-    let mut next = request.next(first, logged);
+    let mut next = request.next_by_all(states, are_all, logged)?;
     next.from_block = from_block;
     let is_lost = request.stage == RequestStage::InBlock && next.stage.is_unseen() && !is_searched;
-    (!is_lost && states.iter().all(|state| request.next(state, logged).stage == next.stage)).then_some(next)
+    (!is_lost).then_some(next)
 }
 
 fn pause_after(book: &Book, spec: &ChainSpec) -> Duration {

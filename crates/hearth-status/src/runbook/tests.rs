@@ -64,8 +64,8 @@ fn steps_tick_themselves_as_far_as_the_node_sees_them() {
     let offset = Machine { clock_offset_ms: Some(900), ..fine() };
     let no_time = Machine { clock_offset_ms: None, ..fine() };
     for (name, kind, view, expected) in [
-        ("offline", &alone, view(ready, &no_time, &[2, 3, 4]), vec![no, unseen, unseen, no]),
-        ("others are missing", &alone, view(ready, &fine(), &[2, 3, 4]), vec![yes, unseen, unseen, no]),
+        ("offline", &alone, view(ready, &no_time, &[2, 3, 4]), vec![no, unseen, unseen, unseen, no]),
+        ("others are missing", &alone, view(ready, &fine(), &[2, 3, 4]), vec![yes, unseen, unseen, unseen, no]),
         ("this node refuses", &refuses, view(ready, &offset, &[]), vec![unseen, no, no]),
         (
             "no answer",

@@ -1,0 +1,62 @@
+//! `hearth stake address`, and its summary before a plan, a seat or a deposit.
+
+use std::collections::BTreeSet;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use hearth_api::client::Client;
+use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
+use tokio::time::timeout;
+
+use crate::node_commands::{NodeArguments, print_json};
+use crate::output;
+
+/// Time for which another command waits for the summaries.
+const PATIENCE: Duration = Duration::from_secs(2);
+/// Addresses for which it shows one.
+const MOST_ADDRESSES: usize = 4;
+
+pub(super) async fn show(
+    client: &mut Client,
+    request: StakeAddressRequest,
+    json: bool,
+) -> anyhow::Result<ExitCode> {
+    let reply = client.stake_address(request).await?;
+    if json {
+        print_json(&reply);
+    } else {
+        let details = reply.details.iter().map(|detail| format!("\n  {detail}"));
+        output::line(summary("", &reply) + &details.collect::<String>());
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints who controls these withdrawal addresses. It never fails, and has its own connection that it can abandon.
+///
+/// It prints no complete address, because the owner may have to type its end from another source.
+pub(in crate::node_commands) async fn mention(node: &NodeArguments, addresses: &[&str], network: Option<&str>) {
+    let (addresses, mut shown) = (BTreeSet::from_iter(addresses.iter().copied()), 0);
+    let ask = async {
+        let mut client = node.connect().await.ok()?;
+        for address in addresses.iter().take(MOST_ADDRESSES) {
+            let request =
+                StakeAddressRequest { address: (*address).to_owned(), network: network.map(str::to_owned) };
+            if let Ok(reply) = client.stake_address(request).await {
+                let start = output::plain(address.get(..10).unwrap_or_default());
+                output::stderr_line(summary(&format!("Withdrawal address {start}…: "), &reply));
+            }
+            shown += 1;
+        }
+        Some(())
+    };
+    let _finished = timeout(PATIENCE, Box::pin(ask)).await;
+    if shown < addresses.len() {
+        let network = network.map(|name| format!(" --network {}", output::plain(name))).unwrap_or_default();
+        let command = node.command(&format!("hearth stake address ADDRESS{network}"));
+        output::stderr_line(format!("To see who controls a withdrawal address: {command}"));
+    }
+}
+
+fn summary(subject: &str, reply: &StakeAddressReply) -> String {
+    format!("{}{subject}{}", if reply.warning { "Warning: " } else { "" }, reply.summary)
+}

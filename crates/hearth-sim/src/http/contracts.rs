@@ -1,0 +1,122 @@
+//! The two request contracts: their fees, queues and events.
+//!
+//! Source: EIP-7002, EIP-7251.
+
+use hearth_types::{ExecutionAddress, Slot};
+
+use crate::requests::{CONSOLIDATION_CONTRACT, Request, WITHDRAWAL_CONTRACT};
+
+const FEE_UPDATE_FRACTION: u128 = 17;
+
+#[derive(Debug)]
+struct Entry {
+    sender: ExecutionAddress,
+    request: Request,
+    data: Vec<u8>,
+    /// Slot of its block, and the one in which the beacon chain got it.
+    slot: Slot,
+    passed: Option<Slot>,
+}
+
+#[derive(Debug)]
+struct Contract {
+    address: ExecutionAddress,
+    /// Requests of a block that leave the fee as it is, and the most that a block passes on.
+    target: usize,
+    most: usize,
+    excess: usize,
+    entries: Vec<Entry>,
+}
+
+/// State of both contracts.
+#[derive(Debug)]
+pub(super) struct Contracts([Contract; 2]);
+
+impl Default for Contracts {
+    fn default() -> Self {
+        let contract =
+            |address, target, most| Contract { address, target, most, excess: 0, entries: Vec::new() };
+        Self([contract(WITHDRAWAL_CONTRACT, 2, 16), contract(CONSOLIDATION_CONTRACT, 1, 2)])
+    }
+}
+
+impl Contracts {
+    /// Takes a transaction in the block of `slot`.
+    ///
+    /// Errors: the contract reverts.
+    pub(super) fn add(
+        &mut self,
+        sender: ExecutionAddress,
+        to: ExecutionAddress,
+        value_wei: u128,
+        data: &[u8],
+        slot: Slot,
+    ) -> Result<(), &'static str> {
+        let request = Request::read(to, data).ok_or("it is no request")?;
+        let contract = self.0.iter_mut().find(|it| it.address == to && it.fee() <= value_wei);
+        let entries = &mut contract.ok_or("the value is below the fee")?.entries;
+        entries.push(Entry { sender, request, data: data.to_vec(), slot, passed: None });
+        Ok(())
+    }
+
+    /// Ends the block of a slot. Returns its requests for the beacon chain, with their senders.
+    pub(super) fn pass(&mut self, slot: Slot) -> Vec<(ExecutionAddress, Request)> {
+        let mut passed = Vec::new();
+        for Contract { target, most, excess, entries, .. } in &mut self.0 {
+            *excess = (*excess + entries.iter().filter(|it| it.slot == slot).count()).saturating_sub(*target);
+            for entry in entries.iter_mut().filter(|it| it.slot <= slot && it.passed.is_none()).take(*most) {
+                entry.passed = Some(slot);
+                passed.push((entry.sender, entry.request));
+            }
+        }
+        passed
+    }
+
+    /// Fee of a request, in wei.
+    pub(super) fn fee(&self, address: ExecutionAddress) -> Option<u128> {
+        self.0.iter().find(|it| it.address == address).map(Contract::fee)
+    }
+
+    /// Requests in the queue after the block of a slot.
+    pub(super) fn waiting(&self, address: ExecutionAddress, slot: Slot) -> usize {
+        self.entries(address).filter(|it| it.slot <= slot && it.passed.is_none_or(|at| at > slot)).count()
+    }
+
+    /// Slot and data of each event.
+    pub(super) fn events(&self, address: ExecutionAddress) -> impl Iterator<Item = (Slot, Vec<u8>)> {
+        self.entries(address).map(|it| (it.slot, [&it.sender.as_bytes()[..], &it.data].concat()))
+    }
+
+    fn entries(&self, address: ExecutionAddress) -> impl Iterator<Item = &Entry> {
+        self.0.iter().filter(move |it| it.address == address).flat_map(|it| &it.entries)
+    }
+}
+
+impl Contract {
+    /// Source: `fake_exponential`.
+    fn fee(&self) -> u128 {
+        let (mut sum, mut term, mut step) = (0_u128, FEE_UPDATE_FRACTION, 1);
+        while term > 0 {
+            sum = sum.saturating_add(term);
+            let Some(product) = term.checked_mul(self.excess as u128) else { return u128::MAX };
+            (term, step) = (product / (FEE_UPDATE_FRACTION * step), step + 1);
+        }
+        sum / FEE_UPDATE_FRACTION
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn backlog_waits_for_later_blocks_and_raises_the_fee() {
+        let (mut contracts, to, slot) = (Contracts::default(), CONSOLIDATION_CONTRACT, Slot::new(1));
+        assert!(contracts.add(to, to, 0, &[1; 96], slot).is_err(), "no fee");
+        assert!(contracts.add(to, to, 1, &[1; 56], slot).is_err(), "the data of a withdrawal");
+        (0..18).for_each(|_| contracts.add(to, to, 1, &[1; 96], slot).unwrap());
+        assert_eq!([slot, slot.next()].map(|slot| contracts.pass(slot).len()), [2, 2]);
+        assert_eq!([0, 1, 2].map(|slot| contracts.waiting(to, Slot::new(slot))), [0, 16, 14]);
+        assert_eq!([to, WITHDRAWAL_CONTRACT].map(|contract| contracts.fee(contract)), [Some(2), Some(1)]);
+    }
+}

@@ -1,0 +1,134 @@
+//! Execution layer with the deposit contract and the two request contracts, and its JSON-RPC client.
+//!
+//! The number of a block is its slot. Like the balances, the client follows the chain one slot later.
+//!
+//! Source: EIP-7002, EIP-7251; consensus-specs, solidity_deposit_contract/deposit_contract.sol.
+
+use axum::extract::State;
+use axum::routing::post;
+use axum::{Json, Router};
+use hearth_types::{ChainSpec, ExecutionAddress, Network, Root, SignatureBytes, Slot, ValidatorPubkey};
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use super::SharedChain;
+use super::contracts::Contracts;
+use super::deposits::PendingDeposit;
+
+/// Deposit contract of every simulated chain. It is that of mainnet and Hoodi.
+pub const DEPOSIT_CONTRACT: ExecutionAddress =
+    ExecutionAddress::new(*b"\x00\x00\x00\x00\x21\x9a\xb5\x40\x35\x6c\xbb\x83\x9c\xbe\x05\x30\x3d\x77\x05\xfa");
+/// Id of a chain that imitates no public network.
+const CHAIN_ID: u64 = 3_735_928;
+pub(super) const PATH: &str = "/execution";
+const GWEI: u128 = 1_000_000_000;
+
+pub(super) fn chain_id(spec: &ChainSpec) -> u64 {
+    let genesis = spec.forks.forks().first().map(|fork| fork.version);
+    Network::public().find(|network| Some(network.fork_version) == genesis).map_or(CHAIN_ID, |it| it.chain_id)
+}
+
+impl SharedChain {
+    /// Puts a transaction for one of the three contracts into the next block. Returns its slot.
+    ///
+    /// Errors: the contract reverts.
+    pub fn send(
+        &self,
+        from: ExecutionAddress,
+        to: ExecutionAddress,
+        value_wei: u128,
+        data: &[u8],
+    ) -> Result<Slot, &'static str> {
+        let chain = self.lock();
+        let slot = chain.head().next();
+        if to == DEPOSIT_CONTRACT {
+            self.deposits().add(deposit(value_wei, data, slot).ok_or("the deposit is not valid")?);
+        } else {
+            self.balances().with_contracts(|contracts, _| contracts.add(from, to, value_wei, data, slot))?;
+        }
+        Ok(slot)
+    }
+}
+
+/// Reads a call of `deposit(bytes,bytes,bytes,bytes32)`, with the checks of the contract.
+fn deposit(value_wei: u128, data: &[u8], slot: Slot) -> Option<PendingDeposit> {
+    let arguments = data.strip_prefix(&[0x22, 0x89, 0x51, 0x18])?;
+    let number = |at: usize| {
+        let low = arguments.get(at..)?.first_chunk::<32>()?.strip_prefix(&[0; 30])?;
+        Some(usize::from(u16::from_be_bytes(low.try_into().ok()?)))
+    };
+    let bytes = |position: usize| {
+        let at = number(32 * position)?;
+        arguments.get(at + 32..)?.get(..number(at)?)
+    };
+    let (pubkey, credentials, signature) = (bytes(0)?, bytes(1)?, bytes(2)?);
+    let amount = u64::try_from(value_wei / GWEI).ok()?;
+    let hash = |parts: &[&[u8]]| Sha256::digest(parts.concat()).to_vec();
+    let (first, last) = signature.split_at_checked(64)?;
+    let signature_root = hash(&[&hash(&[first]), &hash(&[last, &[0; 32]])]);
+    let root = hash(&[
+        &hash(&[&hash(&[pubkey, &[0; 16]]), credentials]),
+        &hash(&[&amount.to_le_bytes(), &[0; 24], &signature_root]),
+    ]);
+    let deposit = PendingDeposit::new(
+        ValidatorPubkey::new(pubkey.try_into().ok()?),
+        Root::new(credentials.try_into().ok()?),
+        amount,
+        SignatureBytes::new(signature.try_into().ok()?),
+        slot,
+    );
+    let is_paid = value_wei >= GWEI * GWEI && value_wei.is_multiple_of(GWEI);
+    (is_paid && arguments.get(96..128)? == root).then_some(deposit)
+}
+
+pub(super) fn router() -> Router<SharedChain> {
+    Router::new().route(PATH, post(call))
+}
+
+async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> Json<Value> {
+    let spec = shared.lock().spec().clone();
+    let result = shared.balances().with_contracts(|contracts, head| answer(&request, &spec, contracts, head));
+    let (name, value) = match result {
+        Some(result) => ("result", result),
+        None => ("error", json!({ "code": -32_601, "message": "the simulated client has no such call" })),
+    };
+    Json(json!({ "jsonrpc": "2.0", "id": request.get("id"), name: value }))
+}
+
+fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) -> Option<Value> {
+    let text = |pointer: &str| request.pointer(pointer)?.as_str();
+    let address = |pointer: &str| text(pointer)?.parse::<ExecutionAddress>().ok();
+    let block = |pointer: &str| match text(pointer)? {
+        "latest" => Some(head),
+        number => u64::from_str_radix(number.strip_prefix("0x")?, 16).ok().map(Slot::new),
+    };
+    let (quantity, word) = (|number: u64| format!("{number:#x}"), |number: u128| format!("{number:#066x}"));
+    Some(match text("/method")? {
+        "eth_chainId" => json!(quantity(chain_id(spec))),
+        "eth_getCode" => json!("0x"),
+        "eth_call" if text("/params/0/data")? == "0x" => json!(word(contracts.fee(address("/params/0/to")?)?)),
+        "eth_getStorageAt" if text("/params/1")? == "0x3" => {
+            json!(word(contracts.waiting(address("/params/0")?, block("/params/2")?) as u128))
+        }
+        "eth_getBlockByNumber" => json!(Some(block("/params/0")?).filter(|slot| *slot <= head).map(|slot| {
+            let time = quantity(spec.slot_start(slot).get().div_ceil(1_000));
+            json!({ "number": quantity(slot.get()), "hash": word(slot.get().into()), "timestamp": time })
+        })),
+        "eth_getLogs" => {
+            let contract = address("/params/0/address")?;
+            let blocks = block("/params/0/fromBlock")?..=block("/params/0/toBlock")?.min(head);
+            let logs = (0..).zip(contracts.events(contract)).filter(|(_, (slot, _))| blocks.contains(slot));
+            Value::from_iter(logs.map(|(index, (slot, data))| {
+                json!({
+                    "address": contract,
+                    "topics": [],
+                    "data": format!("0x{}", hex::encode(data)),
+                    "blockNumber": quantity(slot.get()),
+                    "blockHash": word(slot.get().into()),
+                    "logIndex": quantity(index),
+                })
+            }))
+        }
+        _ => return None,
+    })
+}

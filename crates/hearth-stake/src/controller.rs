@@ -1,0 +1,101 @@
+//! Finds out who controls a withdrawal address.
+//!
+//! Any contract can imitate the functions of another one. So only its address or its code identifies a contract.
+
+mod form;
+mod known;
+mod manager;
+mod reader;
+mod words;
+
+use hearth_types::ExecutionAddress;
+
+pub(crate) use form::Form;
+use manager::Manager;
+use reader::{Code, Reader, address_in, number_word, view};
+
+/// Owners of a Safe that are listed. One with more is an unknown contract.
+const MOST_OWNERS: usize = 100;
+/// Modules of a Safe that are listed.
+const MOST_MODULES: u128 = 20;
+
+/// Withdrawal address, by the accounts that can take its stake.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Controller {
+    Unknown(Gap),
+    Account,
+    /// With the contract whose code it runs.
+    Delegated(ExecutionAddress),
+    Safe {
+        owners: Vec<ExecutionAddress>,
+        threshold: usize,
+        modules: Vec<ExecutionAddress>,
+    },
+    Manager(Manager),
+    /// With its owner.
+    Split(Option<ExecutionAddress>),
+    Lido,
+    /// Lido's vault of another network.
+    LidoElsewhere,
+    Contract,
+}
+
+/// Reason why an address was not read.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Gap {
+    Network,
+    Client,
+    Answer,
+}
+
+impl Controller {
+    /// Controller that the address alone shows. No execution client can change this result.
+    pub(crate) async fn by_address(address: ExecutionAddress, chain_id: u64) -> Option<Self> {
+        if let Some(home) = known::lido_chain(address) {
+            return Some(if home == chain_id { Self::Lido } else { Self::LidoElsewhere });
+        }
+        manager::is_created(known::manager_factory(chain_id)?, address)
+            .await
+            .then_some(Self::Manager(Manager::Unread))
+    }
+
+    /// Controller that the code of the address shows.
+    pub(crate) async fn by_code(address: ExecutionAddress, reader: &impl Reader) -> Self {
+        let contract = match reader.code(address).await {
+            None => return Self::Unknown(Gap::Answer),
+            Some(Code::Empty) => return Self::Account,
+            Some(Code::Delegation(delegate)) => return Self::Delegated(delegate),
+            Some(Code::Hash(hash)) if known::has(&known::SAFE_PROXIES, hash) => safe(address, reader).await,
+            Some(Code::Hash(hash)) if known::has(&known::SPLITS, hash) => {
+                reader::owner(reader, address).await.map(Self::Split)
+            }
+            Some(Code::Hash(_)) => None,
+        };
+        contract.unwrap_or(Self::Contract)
+    }
+
+    /// Adds the owner, the roles and the recipients of a Validator Manager.
+    pub(crate) async fn detailed(self, address: ExecutionAddress, chain_id: u64, reader: &impl Reader) -> Self {
+        match (self, known::manager_factory(chain_id)) {
+            (Self::Manager(_), Some(factory)) => Self::Manager(Manager::read(factory, address, reader).await),
+            (other, _) => other,
+        }
+    }
+}
+
+/// Source: safe-smart-account, `SafeProxy.sol`, `OwnerManager.sol` and `ModuleManager.sol`.
+async fn safe(proxy: ExecutionAddress, reader: &impl Reader) -> Option<Controller> {
+    let singleton = address_in(&reader.first_slot(proxy).await?)?;
+    let Code::Hash(hash) = reader.code(singleton).await? else { return None };
+    known::has(&known::SAFE_SINGLETONS, hash).then_some(())?;
+    let owners = view(reader, proxy, "getOwners()", &[]).await?.addresses()?;
+    let threshold = view(reader, proxy, "getThreshold()", &[]).await?.number(0)?;
+    // The list of modules starts at the address 1.
+    let page = [number_word(1), number_word(MOST_MODULES)];
+    let modules = view(reader, proxy, "getModulesPaginated(address,uint256)", &page).await?.addresses()?;
+    let is_set_up = (1..=owners.len()).contains(&threshold) && owners.len() <= MOST_OWNERS;
+    is_set_up.then_some(Controller::Safe { owners, threshold, modules })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,268 @@
+//! No order of events yields a deposit twice, even if one of two beacon nodes is behind or lies.
+
+use std::sync::LazyLock;
+
+use hearth_api::stake::StakeKind;
+use hearth_api::wallet::WalletResult;
+use hearth_beacon::{PendingDeposit, PendingDeposits, ValidatorName};
+use hearth_cluster::{Blueprint, ClusterMember, Creation, Keys, StakePlan, VerifyOptions, create_cluster};
+use hearth_home::folder::DataFolder;
+use hearth_types::{Gwei, SignatureBytes};
+use proptest::prelude::*;
+
+use super::*;
+use crate::book::Book;
+use crate::check::{Order, by_all, check};
+use crate::limits::ETH;
+use crate::testing::chain;
+
+/// Plans with 1 and 31 ETH, and with 16 ETH twice.
+static PLANS: LazyLock<[StakePlan; 2]> = LazyLock::new(|| {
+    [vec![], vec![16, 16]].map(|amounts| {
+        let folder = tempfile::tempdir().unwrap();
+        let mut creation = Creation::for_tests(
+            folder.path(),
+            3,
+            hearth_types::Network::public().find(|it| it.name == "hoodi").unwrap().fork_version,
+        );
+        if let Blueprint::Options { options, .. } = &mut creation.blueprint {
+            options.deposit_amounts_eth = amounts;
+        }
+        let created = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap();
+        let folder = DataFolder::open(&created.folders[0]).unwrap();
+        ClusterMember::without_shares(&folder, &VerifyOptions::default(), |_| {}).unwrap().stake
+    })
+});
+
+/// Answer of the faulty beacon node.
+#[derive(Clone, Copy, Debug)]
+enum Answer {
+    True,
+    Offline,
+    /// The chain as it was this many slots ago.
+    Old(u64),
+    /// No deposit was ever made, and no block is final.
+    Nothing,
+    /// Each deposit that the owner has got is in a final block.
+    Everything,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Event {
+    Prepare(Answer),
+    Look(Answer),
+    /// The newest deposit gets into a block, unless one has it.
+    Include,
+    ReportSent,
+    /// The owner discards the newest deposit, unless it was sent.
+    Cancel,
+    /// Deposits leave the blocks that are not final. They can come again.
+    Reorg,
+    Restart,
+    Slots(u64),
+}
+
+/// Deposit that the owner has got.
+#[derive(Debug)]
+struct Handed {
+    id: u32,
+    deposit: PendingDeposit,
+    is_sent: bool,
+    block: Option<Slot>,
+}
+
+struct World {
+    plan: &'static StakePlan,
+    is_faulty_first: bool,
+    /// Slots that the honest beacon node is behind, and epochs that a final deposit waits.
+    lag: u64,
+    queue: u64,
+    now: Slot,
+    book: Book,
+    handed: Vec<Handed>,
+}
+
+fn finalized(head: Slot) -> Slot {
+    Slot::new(head.get() / 32 * 32).saturating_sub(64)
+}
+
+impl World {
+    fn new(plan: usize, is_faulty_first: bool, lag: u64, queue: u64) -> Self {
+        let (now, book) = (chain().now, Book::default());
+        Self { plan: &PLANS[plan], is_faulty_first, lag, queue, now, book, handed: Vec::new() }
+    }
+
+    fn state(&self, head: Slot, block_of: impl Fn(&Handed) -> Option<Slot>) -> ChainState {
+        let made =
+            self.handed.iter().filter_map(|it| Some(PendingDeposit { slot: block_of(it)?, ..it.deposit }));
+        let (applied, requested): (Vec<_>, Vec<_>) = made
+            .filter(|it| it.slot <= head)
+            .partition(|it| it.slot.saturating_add(32 * self.queue) <= finalized(head));
+        let validator = applied.first().map(|first| ChainValidator {
+            pubkey: first.pubkey,
+            withdrawal_credentials: first.withdrawal_credentials,
+            balance: Gwei::new(applied.iter().map(|it| it.amount.get()).sum()),
+            activation_epoch: Epoch::FAR_FUTURE,
+            ..chain().validators[0]
+        });
+        ChainState {
+            now: self.now,
+            finalized: finalized(head),
+            validators: Vec::from_iter(validator),
+            deposits: PendingDeposits { amounts: requested.iter().map(|it| it.amount).collect(), requested },
+            ..chain()
+        }
+    }
+
+    fn answers(&self, answer: Answer) -> [Result<ChainState, String>; 2] {
+        let behind = |slots| self.state(self.now.saturating_sub(slots), |it| it.block);
+        let faulty = match answer {
+            Answer::True => Ok(behind(0)),
+            Answer::Offline => Err("offline".to_owned()),
+            Answer::Old(slots) => Ok(behind(slots)),
+            Answer::Nothing => Ok(self.state(Slot::new(0), |_| None)),
+            Answer::Everything => Ok(self.state(self.now, |_| Some(finalized(self.now)))),
+        };
+        let mut both = [Ok(behind(self.lag)), faulty];
+        both.rotate_left(self.is_faulty_first.into());
+        both
+    }
+
+    fn prepare(&mut self, answer: Answer) -> Result<(), String> {
+        let (key, kind) = (self.plan.validators()[0], StakeKind::Deposit);
+        self.book.allows(key, kind)?;
+        let order = Order { kind, validator: ValidatorName::Key(key), amount: None, target: None };
+        let answers = self.answers(answer);
+        let (checked, state) = by_all(&answers, kind, |state| check(&order, state, &[], Some(self.plan)))?;
+        let is_final = |it: &Handed| it.block.is_some_and(|slot| slot <= finalized(self.now));
+        assert!(self.handed.iter().all(is_final), "a deposit follows one that is not final");
+        let id = self.book.add(|id| {
+            Request::new(id, String::new(), &checked, Some(state), 0).with_answers(answers.iter().flatten())
+        });
+        let data = checked.call.data();
+        let deposit = PendingDeposit {
+            pubkey: key,
+            withdrawal_credentials: self.plan.withdrawal_credentials(&key).unwrap(),
+            amount: checked.action.deposited().unwrap(),
+            signature: SignatureBytes::new(*data.last_chunk().unwrap()),
+            slot: self.now,
+            place: 1,
+        };
+        self.handed.push(Handed { id, deposit, is_sent: false, block: None });
+        assert!(self.amounts().iter().sum::<u64>() <= 32, "more than the plan: {:?}", self.amounts());
+        Ok(())
+    }
+
+    fn amounts(&self) -> Vec<u64> {
+        self.handed.iter().map(|it| it.deposit.amount.get() / ETH).collect()
+    }
+
+    fn stages(&self) -> Vec<RequestStage> {
+        self.book.requests.iter().map(|it| it.stage).collect()
+    }
+
+    fn run(&mut self, events: &[Event]) {
+        for event in events {
+            match (*event, self.handed.last_mut()) {
+                (Event::Prepare(answer), _) => drop(self.prepare(answer)),
+                (Event::Look(answer), _) => {
+                    let answers = self.answers(answer);
+                    let states = Vec::from_iter(answers.iter().flatten());
+                    for request in self.book.requests.iter_mut().filter(|it| it.stage.is_open()) {
+                        if let Some(next) = request.next_by_all(&states, states.len() == answers.len(), None) {
+                            *request = next;
+                        }
+                    }
+                }
+                (Event::Include, Some(last)) => {
+                    self.now = self.now.next();
+                    (last.is_sent, last.block) = (true, last.block.or(Some(self.now)));
+                }
+                (Event::ReportSent, Some(last)) => {
+                    self.book.report(last.id, WalletResult::Sent { hash: None }, 0).unwrap();
+                }
+                (Event::Cancel, Some(last)) if !last.is_sent => {
+                    let is_forgotten = self.book.report(last.id, WalletResult::NotSent, 0).is_ok();
+                    self.handed.pop_if(|_| is_forgotten);
+                }
+                (Event::Reorg, Some(last)) => last.block = last.block.filter(|it| *it <= finalized(self.now)),
+                (Event::Restart, _) => {
+                    self.book = serde_json::from_value(serde_json::json!(self.book)).unwrap()
+                }
+                (Event::Slots(slots), _) => self.now = self.now.saturating_add(slots),
+                _ => {}
+            }
+        }
+    }
+}
+
+const PREPARE: Event = Event::Prepare(Answer::True);
+const LOOK: Event = Event::Look(Answer::True);
+const FINALITY: Event = Event::Slots(128);
+const DEPOSIT: [Event; 5] = [PREPARE, Event::Include, LOOK, FINALITY, LOOK];
+
+#[test]
+fn honest_beacon_nodes_lead_through_both_deposits() {
+    for (plan, amounts) in [(0, [1, 31]), (1, [16, 16])] {
+        let mut world = World::new(plan, true, 0, 0);
+        world.run(&DEPOSIT.repeat(3));
+        assert_eq!((world.amounts(), world.stages()), (amounts.to_vec(), vec![RequestStage::Done; 2]));
+    }
+}
+
+#[test]
+fn beacon_node_that_hides_the_first_deposit_cannot_make_it_count_as_the_second() {
+    let mut world = World::new(1, true, 0, 0);
+    world.run(&DEPOSIT);
+    world.run(&[PREPARE, Event::Look(Answer::Nothing), FINALITY, LOOK, FINALITY, LOOK, PREPARE]);
+    assert_eq!(world.stages(), [RequestStage::Done, RequestStage::Prepared]);
+}
+
+#[test]
+fn deposit_whose_block_leaves_the_chain_between_two_looks_is_not_done() {
+    let mut world = World::new(0, true, 0, 0);
+    world.run(&[PREPARE, Event::Include, LOOK, Event::Reorg, FINALITY, LOOK, PREPARE]);
+    assert_eq!(world.stages(), [RequestStage::Sent]);
+    world.run(&[Event::Include, LOOK, Event::Reorg, FINALITY, Event::Include, LOOK, Event::Reorg, PREPARE]);
+    assert_eq!(world.stages(), [RequestStage::Accepted], "its new block was not final");
+}
+
+#[test]
+fn owner_is_not_asked_to_send_a_deposit_that_one_beacon_node_shows() {
+    for answer in [Answer::Offline, Answer::Nothing] {
+        let mut world = World::new(0, true, 0, 0);
+        world.run(&[PREPARE, Event::Include, Event::Look(answer), FINALITY, Event::Look(answer)]);
+        assert_eq!(world.stages(), [RequestStage::Sent], "{answer:?}");
+    }
+}
+
+fn any_event() -> impl Strategy<Value = Event> {
+    let answer = || {
+        prop_oneof![
+            6 => Just(Answer::True),
+            1 => Just(Answer::Offline),
+            1 => (1..300_u64).prop_map(Answer::Old),
+            2 => Just(Answer::Nothing),
+            2 => Just(Answer::Everything),
+        ]
+    };
+    prop_oneof![
+        3 => answer().prop_map(Event::Prepare),
+        6 => answer().prop_map(Event::Look),
+        2 => Just(Event::Include),
+        3 => prop::sample::select(vec![Event::ReportSent, Event::Cancel, Event::Reorg, Event::Restart]),
+        4 => (1..140_u64).prop_map(Event::Slots),
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(256))]
+
+    #[test]
+    fn deposit_follows_only_final_ones_and_stays_within_the_plan(
+        (plan, is_faulty_first, lag, queue) in (0..2_usize, any::<bool>(), 0..=8_u64, 0..6_u64),
+        events in prop::collection::vec(any_event(), 60),
+    ) {
+        World::new(plan, is_faulty_first, lag, queue).run(&events);
+    }
+}

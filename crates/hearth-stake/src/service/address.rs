@@ -1,0 +1,66 @@
+//! Shows who controls a withdrawal address.
+
+use std::time::Duration;
+
+use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
+use hearth_api::error::UiError;
+use hearth_home::clock;
+use hearth_types::typed::PayeeAddress;
+use hearth_types::{ExecutionAddress, Network};
+use tokio::time::timeout;
+
+use super::{Host, StakeService};
+use crate::contracts::Contracts;
+use crate::controller::{Controller, Gap};
+
+/// Time for all questions to the execution client about an address, and about the sender of a transaction.
+const TIME: Duration = Duration::from_secs(17);
+const SENDER_TIME: Duration = Duration::from_secs(3);
+/// Age of its newest block above which a client is not synced. It would show an earlier owner, or no contract.
+const BEHIND_MS: u64 = 3_600_000;
+
+impl<H: Host> StakeService<H> {
+    /// Asks the execution client. Without its answer, the reply says what is unknown.
+    ///
+    /// Errors: it is no address.
+    pub async fn address(&self, request: StakeAddressRequest) -> Result<StakeAddressReply, UiError> {
+        let address = request.address.parse().and_then(PayeeAddress::owned);
+        let address = address.map_err(|error| UiError::value_refused(format!("{error}.")))?;
+        let chain_id = match request.network {
+            Some(name) => Network::public()
+                .chain(self.host.test_network())
+                .find(|network| network.name.eq_ignore_ascii_case(name.trim()))
+                .map(|network| network.chain_id),
+            None => self.chain_id(self.host.clusters().await.first()),
+        };
+        let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
+        let (known, url) = (Controller::by_address(address, chain_id).await, self.host.execution_client());
+        let gap = if url.is_some() { Gap::Answer } else { Gap::Client };
+        let read = async {
+            let contracts = Contracts::connect(url, chain_id).await?;
+            let newest = contracts.client.block(Some(contracts.head)).await.ok()??.time;
+            (clock::now().get().saturating_sub(newest.get()) < BEHIND_MS).then_some(())?;
+            Some(match known.clone() {
+                Some(known) => known.detailed(address, chain_id, &contracts).await,
+                None => Controller::by_code(address, &contracts).await,
+            })
+        };
+        let read = timeout(TIME, Box::pin(read)).await.ok().flatten();
+        Ok(read.or(known).unwrap_or(Controller::Unknown(gap)).shown())
+    }
+}
+
+/// Kind of the account that must send a transaction.
+pub(super) async fn sender(
+    address: Option<ExecutionAddress>,
+    chain_id: u64,
+    contracts: Option<&Contracts>,
+) -> Controller {
+    let read = async {
+        match Controller::by_address(address?, chain_id).await {
+            Some(known) => Some(known),
+            None => timeout(SENDER_TIME, Box::pin(Controller::by_code(address?, contracts?))).await.ok(),
+        }
+    };
+    read.await.unwrap_or(Controller::Unknown(Gap::Answer))
+}
