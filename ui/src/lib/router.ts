@@ -16,6 +16,7 @@ export type Route =
   | { name: "glossary" }
   | { name: "key-shares" }
   | ValidatorsRoute
+  | { name: "stake"; validator: string }
   | { name: "join"; link: string | null }
   | { name: "plan" }
   | { name: "definition" }
@@ -134,6 +135,9 @@ export function parseRoute(hash: string): Route {
     case "validators":
       if (second === undefined) return { name: "validators", cluster: null, find: asked.get("find") ?? "" };
       break;
+    case "stake":
+      if (second !== undefined && third === undefined && /^(\d{1,19}|0x[\da-f]{96})$/i.test(second)) return { name: "stake", validator: second };
+      break;
     case "alerts":
       return { name: "health", cluster: null };
     case "setup":
@@ -227,6 +231,8 @@ export function href(route: Route): string {
       const query = route.find === "" ? "" : `?find=${at(route.find)}`;
       return route.cluster === null ? `#/validators${query}` : `#/clusters/${at(route.cluster)}/validators${query}`;
     }
+    case "stake":
+      return `#/stake/${at(route.validator)}`;
     case "setup":
       return `#/setup/${at(route.step)}`;
     case "settings":

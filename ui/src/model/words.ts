@@ -85,7 +85,7 @@ export function modeWord(mode: Mode): string {
 }
 
 /** Place with more about an alert. */
-export type Fix = "misses" | "charter" | "cluster" | "request" | "manage" | "beacons" | "clients" | "channels" | "here";
+export type Fix = "misses" | "charter" | "cluster" | "request" | "manage" | "validators" | "beacons" | "clients" | "channels" | "here";
 
 export function fixOf(kind: AlertKind): Fix {
   switch (kind.code) {
@@ -109,6 +109,8 @@ export function fixOf(kind: AlertKind): Fix {
       return "request";
     case "fees_wanted":
       return "manage";
+    case "unannounced_request":
+      return "validators";
     case "no_beacon_node":
     case "beacon_node_down":
     case "beacon_node_slow":

@@ -36,6 +36,7 @@
   import Setup from "./setup/Setup.svelte";
   import Slashing from "./slashing/Slashing.svelte";
   import Ssv from "./ssv/Ssv.svelte";
+  import Stake from "./stake/Stake.svelte";
   import Earnings from "./validators/Earnings.svelte";
   import Validators from "./validators/Validators.svelte";
 
@@ -123,6 +124,8 @@
   <Custody />
 {:else if route.name === "validators"}
   {#key route}<Validators cluster={route.cluster} find={route.find} />{/key}
+{:else if route.name === "stake"}
+  {#key route.validator}<Stake validator={route.validator} />{/key}
 {:else}
   <NotFound path={route.path} />
 {/if}

@@ -26,7 +26,7 @@ export function sections(cluster: string | null): Section[] {
       label: t("validator.title"),
       icon: Coins,
       pages: [
-        { label: t("validator.title"), route: { name: "validators", cluster, find: "" } },
+        { label: t("validator.title"), route: { name: "validators", cluster, find: "" }, also: ["stake"] },
         of("earnings", t("nav.earnings")),
         of("deposit", t("steps.deposit")),
         of("manage", t("feeRecipient.title")),

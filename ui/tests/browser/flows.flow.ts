@@ -1004,7 +1004,7 @@ describe("a user of the window", () => {
       await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
       await page.waitForSelector("text=You can deposit when the checklist is done.");
       await page.getByLabel("Type the last 6 characters").fill("1BeAed");
-      const mine = page.locator("button:has-text('I will make this deposit')");
+      const mine = page.locator("button:has-text('Use the launchpad')");
       expect(await mine.count(), "no backup was tested").toBe(0);
       await page.click("a:has-text('Back up and test')");
       await page.getByLabel("Save as", { exact: true }).fill("/media/stick/sam.hearthbackup");

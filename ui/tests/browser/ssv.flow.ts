@@ -64,6 +64,23 @@ describe("a staker without friends", () => {
       await page.getByText("7 of 8 attestations in the last hour").waitFor();
     }));
 
+  test("registers with a wallet after a new check, for the entered stake", () =>
+    within({ scenario: "ssv", at: "/ssv/register" }, async (window) => {
+      const { page } = window;
+      const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
+      await page.getByText("64 ETH (deposit file)").waitFor();
+      expect(await button("Sign in the browser").count(), "the stored check may be old").toBe(0);
+      await field(page, "Stake of each validator in ETH").fill("3000");
+      expect(await button("Check the file").getAttribute("aria-disabled")).toBe("true");
+      await field(page, "Stake of each validator in ETH").fill("2048");
+      await button("Register with your wallet").click();
+      await finishTask(window);
+      await page.getByText("4096 ETH (as entered)").waitFor();
+      await button("Save a file for a Safe").click();
+      await button("I have sent it").click();
+      await page.getByText("check the file again. That shows the result").waitFor();
+    }));
+
   test("splits existing keys only after the old program was silent for long enough", () =>
     within({ scenario: "ssv", at: "/ssv/keys" }, async (window) => {
       const { page } = window;

@@ -141,7 +141,7 @@ test.runIf(program !== undefined)("friends form a cluster, back it up, deposit, 
     await sees(sam, "Maya has no tested backup.");
     await sees(sam, "You can deposit when the checklist is done.");
     await backUp(maya);
-    await press(sam, "I will make this deposit");
+    await press(sam, "Use the launchpad");
     await sees(sam, "deposit-data-1eth.json");
     await sees(priya, "Sam is making this deposit");
 

@@ -43,6 +43,11 @@ test.each([
   ["mainnet", "1.000,5", null],
   ["mainnet", "1,000.5", null],
   ["mainnet", "-1", null],
+  ["mainnet", "1,1", "1100000000"],
+  ["mainnet", "2015.000000007", "2015000000007"],
+  ["mainnet", "0.0000000001", null],
+  ["mainnet", "0,0", null],
+  ["mainnet", "1e3", null],
 ])("on %s, a typed amount of %j is %s Gwei", (network, typed, gwei) => {
   expect(gweiIn(network, typed)).toBe(gwei);
   if (gwei !== null) expect(amountIn(network, gwei)).toBe(`${typed.trim().replace(",", ".")} ${unitOf(network)}`);

@@ -29,6 +29,7 @@ const ROUTES: Record<Route["name"], true> = {
   glossary: true,
   "key-shares": true,
   validators: true,
+  stake: true,
   join: true,
   plan: true,
   definition: true,

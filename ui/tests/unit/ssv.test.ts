@@ -51,6 +51,8 @@ test("each state of registered validators has its own sentence", () => {
   expect(words({ runway_days: 1 })).toContain("lasts for one day");
   expect(words({ runway_days: null })).toContain("without fees");
   expect(words({ state: "liquidated", runway_days: null })).toContain("have stopped");
+  expect(words({ left: [12] })).toContain("lasts for");
+  expect(words({ left: [12, 220] })).toContain("cannot sign");
   expect(words({ state: "empty", runway_days: null })).toContain("only a balance");
   const duties = { pubkey: "0x", attested: 7, due: 8 };
   const states = ["unknown", "waiting", "active", "exited"] as const;

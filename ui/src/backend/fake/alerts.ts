@@ -110,6 +110,12 @@ function words(kind: AlertKind): [string, string, string | null] {
           "decides this, and nothing can change it.",
         "Do not deposit anything else. Call the other operators: a threshold of them signed that deposit, or the plan has the wrong address.",
       ];
+    case "unannounced_request":
+      return [
+        "The withdrawal address has sent an unannounced request",
+        kind.reason,
+        "Ask the owner of the withdrawal address. If none of you sent it, another person has that wallet.",
+      ];
     default:
       return [`An alert of kind ${kind.code}`, "What it means for the stake.", null];
   }

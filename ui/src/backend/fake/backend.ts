@@ -20,6 +20,8 @@ import {
   type FormedCluster,
   type NewClusterReply,
   type SetCauseRequest,
+  type Transaction,
+  type WalletResult,
 } from "$api";
 
 import type { Clock } from "../../lib/clock";
@@ -35,6 +37,7 @@ import { allowContact, announceAbsence, drill, restart } from "./absences";
 import { FakeChannels } from "./channels";
 import { find, searchHome } from "./checks";
 import { changeClients, clientLog, suggest } from "./clients";
+import { controller } from "./controller";
 import { announce, confirm, depositFiles } from "./deposits";
 import { FakeDisclosure } from "./disclosure";
 import { describe, judged, whatIf } from "./diversity";
@@ -47,6 +50,7 @@ import { logs, REPORT } from "./logs";
 import { FakeWatchList, performance } from "./performance";
 import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
+import { FakeStake, FakeWallet } from "./stake";
 import { trends } from "./trends";
 import { decide } from "./updates";
 import { beacon, CLUSTER_WORDS, facts, friends, pubkeyOf, type FakeCluster, type World } from "./world";
@@ -66,6 +70,8 @@ export class FakeBackend implements Backend {
   readonly #forming: FakeForming;
   readonly #exits: FakeExits;
   readonly #ssv: FakeSsv;
+  readonly #stake: FakeStake;
+  readonly #wallet: FakeWallet;
   readonly #watched = new FakeWatchList();
   readonly #asked = new Map<CommandName, number>();
   #atLogin = false;
@@ -81,6 +87,8 @@ export class FakeBackend implements Backend {
   ) {
     this.#channels = new FakeChannels(world.telling, () => this.clock.now());
     this.#exits = new FakeExits(clock);
+    this.#stake = new FakeStake(world, clock, () => { this.#publish(); });
+    this.#wallet = new FakeWallet(clock);
     this.#ssv = new FakeSsv(() => this.clock.now(), () => this.world.settings.execution_client !== null, world.ssv);
     this.#forming = new FakeForming(() => this.clock.now(), () => this.#form(), world.forming);
     this.app = {
@@ -228,6 +236,7 @@ export class FakeBackend implements Backend {
     }),
     sign_deposits: ({ cluster, amounts }) => ({ deposits: amounts.length * this.#cluster({ cluster }).validators.length }),
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
+    stake_address: controller,
     forming: ({ code_of }) => this.#forming.show(code_of),
     plan_cluster: (request) => this.#forming.plan(request),
     plan_change: (request) => {
@@ -254,6 +263,9 @@ export class FakeBackend implements Backend {
     slashing_export: (request) => this.#signingHistory(request.cluster).write(request),
     slashing_import: (request) => this.#signingHistory(request.cluster).add(request),
     exit: (request) => this.#exits.exit(this.#find(request.cluster), request),
+    stake: ({ validator }) => this.#stake.show(validator),
+    prepare_stake: (request) => this.#stake.prepare(request),
+    report_stake: (request) => this.#stake.report(request),
     resume: () => ({}),
     set_fee_recipient: (request) => {
       const cluster = this.#find(request.cluster);
@@ -314,6 +326,23 @@ export class FakeBackend implements Backend {
     queueMicrotask(() => {
       this.#begin();
     });
+  }
+
+  signInBrowser(): Promise<WalletResult> {
+    return this.#wallet.sign();
+  }
+
+  cancelSigning(): Promise<void> {
+    this.#wallet.cancel();
+    return Promise.resolve();
+  }
+
+  saveTransaction(_transaction: Transaction, form: "safe" | "plain"): Promise<string | null> {
+    return Promise.resolve(`/home/sam/transaction-${form}.json`);
+  }
+
+  saveText(name: string): Promise<string | null> {
+    return Promise.resolve(`/home/sam/${name}`);
   }
 
   /** Number of calls of a command. */

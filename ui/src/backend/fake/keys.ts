@@ -77,7 +77,7 @@ export class FakeKeys {
   backUp({ path, passphrase }: BackUpRequest): BackupReply {
     if (path.includes("taken")) throw refusal("unwritable", "The file could not be written.", "Choose another place.");
     this.#made = { path, passphrase, ms: this.now() };
-    return this.#reply(this.#made);
+    return { ...this.#reply(this.#made), sheet: `${path}.emergency.txt` };
   }
 
   testBackup({ path, passphrase }: BackUpRequest): BackupReply {
@@ -99,6 +99,7 @@ export class FakeKeys {
       operator: 2,
       validators: cluster?.validators.length ?? 0,
       made_ms: ms,
+      sheet: null,
     };
   }
 }

@@ -7,7 +7,8 @@ import { advanceClients, runClients } from "./clients";
 import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
-import { created, operatorsOf, watchedFor } from "./ssv";
+import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
+import { advanceRequests, followed, SOLO } from "./stake";
 import { INSTALLED, RELEASE } from "./updates";
 import { beacon, guild, MAINNET, type World } from "./world";
 
@@ -285,6 +286,28 @@ export const SCENARIOS = {
       cluster.exits.set("1284313", { operators: [1, 2, 3], stage: "on_chain", refusal: null });
     }
   },
+  withdrawing: (world: World) => {
+    world.stake.requests = [followed(1, { kind: "withdraw", validator: "1284310", amount: "500000000", target: null }, "queued", START_MS - 95 * MINUTE)];
+  },
+  moving: (world: World) => {
+    world.stake.requests = [followed(1, { kind: "move", validator: SOLO, amount: null, target: "1284310" }, "queued", START_MS - 95 * MINUTE)];
+  },
+  safe: (world: World) => {
+    world.hasSafe = true;
+  },
+  unannounced: (world: World) => {
+    const reason = "The stake of validator 1284311 moves to validator 77, which has another withdrawal address.";
+    world.stake.unannounced = [{ severity: "critical", reason }];
+    world.alerts.push(alert({ code: "unannounced_request", reason }, "critical", null, START_MS - 9 * MINUTE));
+  },
+  abandoned: (world: World) => {
+    ACTS["maya-dark"](world, START_MS - 40 * 60 * MINUTE);
+    ACTS["tomas-dark"](world, START_MS - 26 * 60 * MINUTE);
+  },
+  "deposit-ready": (world: World) => {
+    queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
+    for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
+  },
   fees: (world: World) => {
     past(world);
     const feeProposal = { fee_recipient: "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359", operators: [1, 3] };
@@ -306,7 +329,7 @@ export const SCENARIOS = {
   ssv: (world: World) => {
     const terms = { operators: ["12", "220", "221", "223"], owner: "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed", nonce: null };
     const made = created(terms, 2);
-    const chain = { contract: "0x58410Bef803ECd7E63B23664C586A6DB72DAf59c", value: "0.0842", days: 180, lacks_ether: false };
+    const chain = registrationOf(made.shares, { days: 180, stake_eth: null });
     const checked = { file: made.file, shares: made.shares, remaining: 0, chain };
     usesSsv(world, { operators: operatorsOf([12, 13, 220, 221]), made, checked, watched: watchedFor(terms.owner, START_MS - 4 * MINUTE) });
   },
@@ -391,6 +414,9 @@ export const ACTS = {
   },
   "clients-step": (world: World) => {
     advanceClients(world);
+  },
+  "stake-step": (world: World) => {
+    advanceRequests(world);
   },
   lose: (world: World) => {
     world.connected = false;

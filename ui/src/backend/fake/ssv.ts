@@ -1,4 +1,5 @@
 import type {
+  SsvCoverage,
   SsvKeys,
   SsvMade,
   SsvOperator,
@@ -10,6 +11,7 @@ import type {
   SsvTask,
   SsvTaskKind,
   SsvTerms,
+  SsvTransaction,
   SsvWatched,
   UiError,
 } from "$api";
@@ -97,8 +99,7 @@ export class FakeSsv {
       }
       case "check": {
         const shares = this.#reply.made?.shares ?? sharesOf([12, 220, 221, 223], OWNER, 1);
-        const { days } = task.coverage;
-        const chain = this.hasClient() ? { contract: "0x58410Bef803ECd7E63B23664C586A6DB72DAf59c", value: "0.0842", days, lacks_ether: false } : null;
+        const chain = this.hasClient() ? registrationOf(shares, task.coverage) : null;
         return { checked: { file: task.file, shares, remaining: 0, chain } };
       }
       case "watch":
@@ -127,6 +128,19 @@ function sharesOf(operators: number[], owner: string, validators: number): SsvSh
   return { owner, operators, needed: Math.ceil((operators.length * 2) / 3), validators: keys };
 }
 
+/** Transaction that registers these validators. */
+export function registrationOf({ owner, validators }: SsvShares, { days, stake_eth }: SsvCoverage): SsvTransaction {
+  const contract = "0x58410Bef803ECd7E63B23664C586A6DB72DAf59c";
+  const stake = `${(stake_eth ?? 32) * validators.length} ETH (${stake_eth === null ? "deposit file" : "as entered"})`;
+  const parts = [
+    { digits: "b84319fd", meaning: "Function that registers validators" },
+    { digits: "5e".repeat(1_824), meaning: "Validator keys, operators, encrypted key shares and the current balance" },
+  ];
+  const title = "Register validators in SSV Network";
+  const transaction = { title, chain_id: 560_048, from: owner, from_safe: false, to: contract, value_wei: "84200000000000000", fee_unread: false, parts };
+  return { contract, value: "0.0842", days, lacks_ether: false, stake, warnings: [], transaction };
+}
+
 function operatorsIn({ operators }: SsvTerms): number[] {
   return operators.map((operator) => Number(operator.split("=")[0]));
 }
@@ -153,16 +167,17 @@ function hindrance({ history, ran_in_ssv_network = false }: SsvKeys, nowMs: numb
 
 /** State of two validators: one attests, and one waits. */
 export function watchedFor(subject: string, nowMs: number): SsvWatched {
-  const cluster = { owner: OWNER, operators: [12, 220, 221, 223], left: [], needed: 3, validators: 2 };
+  const cluster = { owner: OWNER, operators: [12, 220, 221, 223], left: [], needed: 3, validators: 2, stake_eth: 64 };
   return {
     subject,
     at_ms: nowMs,
     clusters: [
       { ...cluster, balance: "0.0213 ETH", state: "low", runway_days: 19, deposit: ["0.0629", 180] },
-      { ...cluster, operators: [12, 13, 220, 230], left: [230], validators: 1, balance: "0.0842 ETH", state: "funded", runway_days: 164, deposit: ["0.0071", 180] },
+      { ...cluster, operators: [12, 13, 220, 230], left: [230], validators: 1, stake_eth: 32, balance: "0.0842 ETH", state: "funded", runway_days: 164, deposit: ["0.0071", 180] },
     ],
     more_clusters: 0,
     ignored: [],
+    warnings: [],
     validators: [
       { pubkey: pubkeyOf("770"), state: "active", attested: 8, due: 8 },
       { pubkey: pubkeyOf("771"), state: "active", attested: 7, due: 8 },

@@ -23,6 +23,7 @@ import type {
   OperatorStatus,
   SnoozeRequest,
   SsvReply,
+  StakeView,
   NotificationSettings,
   UpdatesView,
 } from "$api";
@@ -147,6 +148,9 @@ export class World {
   oldShares: OldSharesStart = null;
   /** Results of tasks for SSV Network when the window opens. */
   ssv: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
+  stake: StakeView = { requests: [], unannounced: [] };
+  /** Whether the withdrawal address is a Safe. */
+  hasSafe = false;
   alerts: Alert[] = [];
   past: Alert[] = [];
   connected = true;
@@ -167,7 +171,7 @@ export class World {
       seq: this.seq,
       at_ms: nowMs,
       slot: this.network === null ? null : slotAt(this.network, nowMs),
-      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates, clients: this.clients },
+      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates, clients: this.clients, stake: this.stake },
       network: this.network,
       beacons: this.beacons.map((one) => ({
         ...one,

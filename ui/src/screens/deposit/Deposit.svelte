@@ -17,8 +17,10 @@
   import { Query } from "../../model/query.svelte";
   import { operatorTitle } from "../../model/words";
   import RealMoney from "../RealMoney.svelte";
+  import Controller from "../controller/Controller.svelte";
   import { lastSix } from "../forming/plan";
   import Words from "../forming/Words.svelte";
+  import StakeDialog from "../stake/StakeDialog.svelte";
   import { fileFor, hasBackup, isSame, needsConfirmation, neededDeposits, totalOf } from "./deposit";
   import ValidatorName from "../validators/ValidatorName.svelte";
   import MakeDeposit from "./MakeDeposit.svelte";
@@ -51,6 +53,8 @@
   });
 
   let typed = $state("");
+  /** Deposit by wallet. Its dialog stays open when the chain shows the deposit. */
+  let order = $state.raw<{ validator: string; anyway: boolean } | null>(null);
   const reply = $derived(deposit.latest);
   const money = (gwei: string): string => amountIn(reply?.network ?? "", gwei);
   const step = $derived.by((): DepositStep => {
@@ -141,6 +145,7 @@
               <strong>{t("deposit.address")}</strong>
               {#if addresses.length === 1}
                 <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={typed} />
+                <Controller address={addresses[0] ?? ""} network={reply.network} />
               {:else}
                 <p class="muted">{t("deposit.several")}</p>
               {/if}
@@ -171,7 +176,7 @@
             <RealMoney test={!reply.real_money} />
           </div>
         </Card>
-        <MakeDeposit {cluster} {reply} {file} ready={backups && same && able && compared} />
+        <MakeDeposit {cluster} {reply} {file} ready={backups && same && able && compared} onwallet={(validator, anyway) => (order = { validator, anyway })} />
       </div>
     </div>
   {/if}
@@ -179,6 +184,7 @@
     <MoreDeposits {cluster} network={reply.network} onstored={ask} />
   {/if}
 </div>
+{#if order !== null}<StakeDialog kind="deposit" {...order} onclose={() => (order = null)} />{/if}
 
 {#snippet mark(done: boolean)}
   {#if done}<Check size={22} color="var(--ok)" aria-label={t("ceremony.done")} />{:else}<Circle size={22} aria-label={t("deposit.open")} />{/if}

@@ -10,22 +10,41 @@
   import { when } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { amountIn } from "../../model/currency";
+  import { amountIn, unitOf } from "../../model/currency";
   import { Query } from "../../model/query.svelte";
-  import { announcements, hasOthers } from "./deposit";
+  import { stakeOf } from "../../model/stake";
+  import Requests from "../stake/Requests.svelte";
+  import { announcements, hasOthers, walletDeposits } from "./deposit";
 
-  /** Steps of the depositing operator: announce the deposit, get the file, confirm that it is sent. */
-  let { cluster, reply, file, ready }: { cluster: ClusterView; reply: DepositReply; file: DepositFile; ready: boolean } = $props();
+  /** The two ways to deposit, which exclude each other: with the wallet, or with the file on the launchpad. */
+  let { cluster, reply, file, ready, onwallet }: {
+    cluster: ClusterView;
+    reply: DepositReply;
+    file: DepositFile;
+    ready: boolean;
+    /** Starts the deposit for a validator. `anyway`: the owner has called the operator who announced it. */
+    onwallet: (validator: string, anyway: boolean) => void;
+  } = $props();
   const app = useApp();
   const announce = new Query(app.backend, "announce_deposit");
   const words = $derived(announcements(cluster));
   const step = $derived(cluster.deposit.step);
   let confirmed = $state(false);
+  let choseFile = $state(false);
+  const mustCall = $derived(words.others.length > 0 && !confirmed);
+  const wallet = $derived(walletDeposits(cluster.deposit, file, stakeOf(app.node.view).requests, words.mine));
+  const next = $derived(unitOf(reply.network) === "ETH" ? wallet.next : undefined);
+  const isBlocked = $derived(wallet.blocking.length > 0);
+  const usesFile = $derived(words.mine !== null && !isBlocked && (choseFile || !wallet.areAnnounced));
 
   const money = (gwei: string): string => amountIn(reply.network, gwei);
   const opens = (url: string): string => t("deposit.openLaunchpad", { host: new URL(url).host });
   const at = (ms: number): string => when(ms, app.node.nowMs);
-  const send = (progress: DepositProgress): void => void announce.ask({ cluster: cluster.id, progress });
+
+  function send(progress: DepositProgress): void {
+    choseFile = progress === "making";
+    void announce.ask({ cluster: cluster.id, progress });
+  }
 </script>
 
 <Card>
@@ -38,14 +57,15 @@
         <p>{t("deposit.call")}</p>
       </div>
     {/if}
+    {#if isBlocked}<Requests requests={wallet.blocking} />{/if}
     {#if words.mine?.made === true}
       <p role="status">{t("deposit.sent", { at: at(words.mine.at_ms) })}</p>
       <div><Button onclick={() => { send("not_made"); }}>{t("deposit.notSent")}</Button></div>
     {:else if !ready}
       <p role="status">{t("deposit.locked")}</p>
       <!-- The deposit may be sent already, and the others wait for the answer. -->
-      {#if words.mine !== null}{@render answer()}{/if}
-    {:else if words.mine !== null}
+      {#if usesFile}{@render answer()}{/if}
+    {:else if usesFile}
       {#if step.kind === "rest" && reply.top_up !== null}
         <p>{t("deposit.topUp", { amount: money(step.missing) })}</p>
         <WebLink url={reply.top_up} label={opens(reply.top_up)} />
@@ -60,11 +80,17 @@
       <p><strong>{t("deposit.never")}</strong></p>
       {@render answer()}
     {:else}
-      <p>{t("deposit.start")}</p>
+      {#if !isBlocked}<p>{next === undefined ? t("deposit.startFile") : t("deposit.start")}</p>{/if}
       {#if words.others.length > 0}<Confirmation text={t("deposit.called")} bind:checked={confirmed} />{/if}
-      <div>
-        <Button kind="first" disabled={words.others.length > 0 && !confirmed} onclick={() => { send("making"); }}>{t("deposit.mine")}</Button>
+      <div class="buttons">
+        {#if next !== undefined}
+          <Button kind="first" disabled={mustCall} onclick={() => { onwallet(next, words.others.length > 0); }}>{isBlocked ? t("deposit.next") : t("stake.action.deposit")}</Button>
+        {/if}
+        {#if !isBlocked}
+          <Button kind={next === undefined ? "first" : "plain"} disabled={mustCall} onclick={() => { send("making"); }}>{t("deposit.mine")}</Button>
+        {/if}
       </div>
+      {#if isBlocked}<p class="small muted">{t("deposit.noFiles")}</p>{/if}
     {/if}
     <ErrorCard error={announce.error} />
   </div>

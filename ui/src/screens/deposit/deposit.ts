@@ -1,6 +1,7 @@
-import type { BackupCheck, ClusterView, DepositDetail, DepositFile, DepositStep, DepositView, DepositWord, OperatorStatus } from "$api";
+import type { BackupCheck, ClusterView, DepositDetail, DepositFile, DepositStep, DepositView, DepositWord, FollowedRequest, OperatorStatus } from "$api";
 
 import { t } from "../../lib/messages";
+import { blocksAnother } from "../../model/stake";
 import { operatorName, operatorTitle } from "../../model/words";
 
 /** Next deposit for each validator in Gwei; `null` if none is due. */
@@ -32,6 +33,36 @@ export function neededDeposits(
 /** Whether a tool that uses the whole file would add stake to validators that need none. */
 export function hasOthers(step: DepositStep, { deposits }: Pick<DepositFile, "deposits">): boolean {
   return step.kind === "rest" && step.validators < deposits.length;
+}
+
+/** The node announces a deposit by wallet within this time after it has prepared it. */
+const ANNOUNCED_WITHIN_MS = 60_000;
+
+/** State of the deposits by wallet. */
+export type WalletDeposits = {
+  /** Those that the chain can still drop or never get. Another payment for their validators could be a duplicate. */
+  blocking: FollowedRequest[];
+  /** Public key of the validator for the next one. */
+  next: string | undefined;
+  /** Whether this operator's announcement is for one of them, and not for the launchpad. */
+  areAnnounced: boolean;
+};
+
+/** `file`: the deposit file, which has all validators of the cluster. `mine`: this operator's announcement. */
+export function walletDeposits(
+  { validators = [] }: Partial<Pick<DepositView, "validators">>,
+  file: Pick<DepositFile, "deposits">,
+  requests: readonly FollowedRequest[],
+  mine: DepositWord | null,
+): WalletDeposits {
+  const keys = new Set([...validators, ...file.deposits.map(({ pubkey }) => pubkey)]);
+  const payments = requests.filter(({ kind, validator }) => (kind === "deposit" || kind === "add") && keys.has(validator));
+  const blocking = payments.filter(blocksAnother);
+  return {
+    blocking,
+    next: validators.find((key) => !blocking.some(({ validator }) => validator === key)),
+    areAnnounced: mine !== null && payments.some(({ kind, at_ms: atMs }) => kind === "deposit" && atMs > mine.at_ms - ANNOUNCED_WITHIN_MS),
+  };
 }
 
 /** Whether an operator is known to have the same cluster. */

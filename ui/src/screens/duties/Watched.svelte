@@ -8,6 +8,7 @@
   import TextField from "../../components/TextField.svelte";
   import { when } from "../../lib/format";
   import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { indexesIn } from "../../model/compared";
   import { Query } from "../../model/query.svelte";
@@ -43,7 +44,7 @@
       <Table label={t("watch.list")} columns={[t("watch.validator"), t("watch.since"), t("watch.votes"), t("watch.change")]}>
         {#each watched as { index, since_ms, slashed, result } (index)}
           <tr>
-            <th scope="row" class="number">{index}</th>
+            <th scope="row" class="number"><a href={href({ name: "stake", validator: index })} aria-label={t("stake.title", { name: index })}>{index}</a></th>
             <td>{when(since_ms, node.minuteMs)}</td>
             <td><p>{slashed ? `${t("watch.slashed")} ${result}` : result}</p></td>
             <td>

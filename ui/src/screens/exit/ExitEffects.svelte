@@ -7,6 +7,7 @@
   import { href } from "../../lib/router";
   import { signaturesNeeded } from "../../model/share";
   import { operatorName } from "../../model/words";
+  import ForcedExit from "../stake/ForcedExit.svelte";
 
   /** Consequences of an exit. */
   let { validators, cluster }: { validators: readonly ValidatorDetail[]; cluster: ClusterView } = $props();
@@ -23,6 +24,7 @@
         <span class="muted">{t("exit.charon", { names: charon.join(", ") })}</span>
         <a href={href({ name: "settings", tab: "privacy" })}>{t("obolApi.title")}</a>.
       {/if}
+      <ForcedExit cluster={cluster.id} />
     </li>
     <li><strong>{t("exit.duties")}</strong> {t("exit.dutiesText")}</li>
     <li>

@@ -12,6 +12,7 @@
   import { stakesIn } from "../../model/currency";
   import { keepDraft } from "../../model/draft.svelte";
   import StepRow from "../cluster/StepRow.svelte";
+  import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
   import Busy from "./Busy.svelte";
   import NetworkChoice from "./NetworkChoice.svelte";
@@ -130,6 +131,8 @@
           <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
           {@render problem("forming.feeRecipient")}
           <p class="small muted">{t("plan.moneyText")}</p>
+          <!-- Last, so that its reply moves no field while the organizer types. -->
+          {#if address !== null}<Controller {address} {network} />{/if}
         </div>
       </Card>
       <Card title={t("plan.you")}>

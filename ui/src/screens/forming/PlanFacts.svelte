@@ -5,11 +5,14 @@
   import Facts from "../../components/Facts.svelte";
   import { count, t } from "../../lib/messages";
   import { amountIn, stakesIn } from "../../model/currency";
+  import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
   import { needed, severalAddresses } from "./plan";
 
   /** Plan of a cluster, for an operator who is about to agree to it. */
   let { plan, isChange = false }: { plan: ClusterPlan; isChange?: boolean } = $props();
+  /** Addresses whose controller is shown. Each needs several requests to the execution client. */
+  const MOST_CONTROLLERS = 4;
   // Consensus can need more operators than the threshold of the key.
   const online = $derived(Math.max(plan.threshold, needed(plan.operators)));
   const several = $derived(severalAddresses(plan));
@@ -37,11 +40,16 @@
     <div>
       <p class="warning" role="note">{t("forming.withdrawals", { n: several.length })}</p>
       <ul>
-        {#each several as { address, validators } (address)}
-          <li><span class="number">{address}</span><Copy text={address} what={t("forming.withdrawal")} /> {count("validators", validators)}</li>
+        {#each several as { address, validators }, position (address)}
+          <li>
+            <span class="number">{address}</span><Copy text={address} what={t("forming.withdrawal")} /> {count("validators", validators)}
+            {#if position < MOST_CONTROLLERS}<Controller {address} network={plan.network} />{/if}
+          </li>
         {/each}
       </ul>
     </div>
+  {:else}
+    <Controller address={plan.withdrawal_address} network={plan.network} />
   {/if}
 </div>
 

@@ -17,6 +17,7 @@
   import { CLIENTS_TAB } from "../../model/clients";
   import type { AlertNote } from "../../model/share";
   import { fixOf, severityWord } from "../../model/words";
+  import ForcedExit from "../stake/ForcedExit.svelte";
   import { settingsAgainst } from "./fix";
   import Runbook from "./Runbook.svelte";
 
@@ -49,6 +50,7 @@
     if (note !== null) return count("alert.ask", note.operators, { names: note.names });
     return alert.steps.length === 0 ? t("alert.nothingToDo") : null;
   });
+  const offersExit = $derived(alert.kind.code === "not_signing" && alert.kind.reason === null && nowMs - alert.since_ms >= 24 * HOUR_MS);
   const settings = $derived(settingsAgainst(alert.kind));
   const link = $derived.by((): { to: string; label: string } | null => {
     const { cluster } = alert;
@@ -64,6 +66,8 @@
         return "seat" in alert.kind ? { to: href({ name: "request", cluster, operator: alert.kind.seat }), label: t("verdict.read") } : null;
       case "manage":
         return { to: href({ name: "manage", cluster }), label: t("alert.openManage") };
+      case "validators":
+        return { to: href({ name: "validators", cluster, find: "" }), label: t("alert.openValidators") };
       case "beacons":
         return { to: href({ name: "settings", tab: "node" }), label: t("alert.openBeacons") };
       case "clients":
@@ -93,6 +97,7 @@
     <h3>{title}</h3>
     <p>{alert.text}</p>
     {#if action !== null}<p class="act">{action}</p>{/if}
+    {#if offersExit}<ForcedExit cluster={alert.cluster} />{/if}
     {#if alert.steps.length > 0}
       <Disclosure title={t("runbook.title")} bind:open>
         {#if open}

@@ -52,9 +52,10 @@
       {#if made.busy}
         <p>{t("backup.writing")}</p>
       {:else if made.answer.kind === "done"}
-        {@const { path: at, bytes: size, validators } = made.answer.reply}
+        {@const { path: at, bytes: size, validators, sheet } = made.answer.reply}
         <p><strong>{count("backup.done", validators, { path: at, size: bytes(size) })}</strong> <ShowFile path={at} /></p>
         <p>{t("backup.keep")}</p>
+        {#if typeof sheet === "string"}<p>{t("backup.sheet", { path: sheet })}</p>{/if}
         {#if ontest !== null}<p><strong>{t("backup.testNow")}</strong> <Button small onclick={ontest}>{t("backup.test")}</Button></p>{/if}
       {/if}
     </div>

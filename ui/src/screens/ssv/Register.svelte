@@ -1,6 +1,7 @@
 <script lang="ts">
   import { SSV_PAGES } from "$api";
 
+  import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Facts, { type Fact } from "../../components/Facts.svelte";
   import Form from "../../components/Form.svelte";
@@ -11,15 +12,21 @@
   import WebLink from "../../components/WebLink.svelte";
   import { count, t } from "../../lib/messages";
   import type { SsvModel } from "../../model/ssv.svelte";
+  import SignTransaction from "../stake/SignTransaction.svelte";
   import type { SsvPlan } from "./plan.svelte";
   import TaskStatus from "./TaskStatus.svelte";
 
-  /** Last check of the key shares, and the values to compare in the web app and the wallet. */
+  /** Last check of the key shares, and their registration with a wallet or in the web app. */
   let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
   const DAYS = ["90", "180", "365"] as const;
   const file = $derived(plan.input.registered === "" ? (model.reply?.made?.file ?? "") : plan.input.registered);
   const checked = $derived(model.reply?.checked ?? null);
   const rest = $derived(checked?.shares.validators.length ?? 0);
+  const typed = $derived(plan.input.stake.trim());
+  const stake = $derived(/^\d{2,4}$/.test(typed) && Number(typed) >= 32 && Number(typed) <= 2048 ? Number(typed) : null);
+  const missing = $derived(file.trim() === "" ? t("ssv.needsShares") : typed !== "" && stake === null ? t("ssv.needsStake") : null);
+  /** The node keeps old checks, whose nonce may be used by now. So only a check for this purpose reaches the wallet. */
+  let signing = $state<"no" | "open" | "sent">("no");
 
   const facts = $derived.by((): Fact[] => {
     if (checked === null) return [];
@@ -35,19 +42,27 @@
       ...own,
       { term: t("ssv.contract"), value: chain.contract, mono: true, copy: chain.contract },
       { term: t("ssv.value", { days: chain.days }), value: `${chain.value} ETH`, mono: true },
+      ...(chain.stake === null ? [] : [{ term: t("ssv.assumedStake"), value: chain.stake }]),
     ];
   });
 
-  function check(): void {
-    const coverage = { days: Number(plan.input.days), stake_eth: 32 };
-    void model.start(plan.network, { kind: "check", file: file.trim(), coverage });
+  async function check(path: string): Promise<void> {
+    signing = "no";
+    const coverage = { days: Number(plan.input.days), stake_eth: stake };
+    await model.start(plan.network, { kind: "check", file: path, coverage });
+  }
+
+  async function sign(path: string): Promise<void> {
+    await check(path);
+    if (model.error === null) signing = "open";
   }
 </script>
 
 <Card title={t("ssv.check.title")}>
   <Form>
     <p>{t("ssv.check.text")}</p>
-    <TextField mono choose={{ what: "file" }} label={t("ssv.file")} bind:value={() => file, (typed) => { plan.input.registered = typed; }} />
+    <TextField mono choose={{ what: "file" }} label={t("ssv.file")} bind:value={() => file, (path) => { plan.input.registered = path; }} />
+    <TextField label={t("ssv.stakeOfEach")} hint={t("ssv.stakeOfEachHint")} bind:value={() => plan.input.stake, (eth) => { plan.input.stake = eth; }} />
     <div class="row">
       <strong>{t("ssv.days")}</strong>
       <Segmented
@@ -57,7 +72,7 @@
         onchange={(days) => { plan.input.days = days; }}
       />
     </div>
-    <SubmitButton kind="first" busy={model.busy} missing={file.trim() === "" ? t("ssv.needsShares") : null} onclick={check}>{t("ssv.check")}</SubmitButton>
+    <SubmitButton kind="first" busy={model.busy} {missing} onclick={() => void check(file.trim())}>{t("ssv.check")}</SubmitButton>
   </Form>
 </Card>
 <TaskStatus {model} task="check" />
@@ -69,13 +84,11 @@
   {:else if checked.chain.lacks_ether}
     <Notice tone="warning"><p>{t("ssv.lacksEther")}</p></Notice>
   {/if}
+  {#each checked.chain?.warnings ?? [] as warning (warning)}<Notice tone="warning"><p>{warning}</p></Notice>{/each}
+  {@const transaction = checked.chain?.transaction ?? null}
+  {@const path = checked.file}
   <Card title={t("ssv.register.title")}>
     <div class="stack gap-4">
-      <ol class="stack">
-        <li>{t("ssv.register.open")} <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} /></li>
-        <li>{t("ssv.register.upload")}</li>
-        <li>{t("ssv.register.compare")}</li>
-      </ol>
       <Facts {facts} />
       <h3>{count("validators", rest)}</h3>
       <ul class="stack">
@@ -84,7 +97,24 @@
         {/each}
       </ul>
       {#if checked.remaining > 0}<p>{count("ssv.remaining", checked.remaining)}</p>{/if}
-      <p><strong>{t("ssv.register.never")}</strong></p>
+      {#if transaction !== null}
+        <p><strong>{t("ssv.register.stopped")}</strong></p>
+        {#if signing === "no"}
+          <div><Button kind="first" disabled={model.busy || missing !== null} onclick={() => void sign(path)}>{t("ssv.register.wallet")}</Button></div>
+        {:else}
+          <SignTransaction {transaction} onresult={({ kind }) => { if (kind === "sent" && signing === "open") signing = "sent"; }} />
+          {#if signing === "sent"}<p role="status">{t("ssv.register.sent")}</p>{/if}
+        {/if}
+      {/if}
+      {#if signing === "no"}
+        {#if transaction !== null}<h3>{t("ssv.register.other")}</h3>{/if}
+        <ol class="stack">
+          <li>{t("ssv.register.open")} <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} /></li>
+          <li>{t("ssv.register.upload")}</li>
+          <li>{t("ssv.register.compare")}</li>
+        </ol>
+        <p><strong>{t("ssv.register.never")}</strong></p>
+      {/if}
     </div>
   </Card>
 {/if}

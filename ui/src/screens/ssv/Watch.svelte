@@ -16,7 +16,7 @@
   import type { SsvModel } from "../../model/ssv.svelte";
   import type { SsvPlan } from "./plan.svelte";
   import TaskStatus from "./TaskStatus.svelte";
-  import { clusterWords, dutyWords } from "./words";
+  import { clusterWords, dutyWords, hasQuorum } from "./words";
 
   /** Registered validators: their latest duties, their operators and their balance. */
   let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
@@ -48,11 +48,16 @@
       <ul class="stack gap-2">{#each watched.ignored as reason (reason)}<li>{reason}</li>{/each}</ul>
     </Notice>
   {/if}
+  {#if watched.warnings.length > 0}
+    <Notice tone="warning">
+      <ul class="stack gap-2">{#each watched.warnings as warning (warning)}<li>{warning}</li>{/each}</ul>
+    </Notice>
+  {/if}
   {#if watched.clusters.length === 0 && watched.ignored.length === 0}<p role="status">{t("ssv.watch.none")}</p>{/if}
   {#each watched.clusters as cluster (`${cluster.owner} ${cluster.operators.join()}`)}
     <Card title={t("ssv.watch.cluster", { operators: cluster.operators.join(", ") })}>
       <div class="stack gap-4">
-        <p class="lead"><Shape shape={SHAPES[cluster.state]} /> {clusterWords(cluster)}</p>
+        <p class="lead"><Shape shape={hasQuorum(cluster) ? SHAPES[cluster.state] : "crossed"} /> {clusterWords(cluster)}</p>
         {#if cluster.left.length > 0}<p><strong>{t("ssv.watch.left", { operators: cluster.left.join(", ") })}</strong></p>{/if}
         {#if cluster.state === "low" || cluster.state === "critical"}
           <p>{cluster.deposit === null ? t("ssv.watch.migrate") : t("ssv.watch.deposit", { amount: cluster.deposit[0], days: cluster.deposit[1] })}</p>
@@ -62,6 +67,7 @@
         <Facts
           facts={[
             { term: t("ssv.watch.balance"), value: cluster.balance, mono: true },
+            ...(cluster.stake_eth === null ? [] : [{ term: t("ssv.assumedStake"), value: `${cluster.stake_eth} ETH`, mono: true }]),
             { term: t("ssv.operators.validators"), value: String(cluster.validators), mono: true },
             { term: t("ssv.watch.needed"), value: t("ssv.watch.neededOf", { needed: cluster.needed, all: cluster.operators.length }) },
           ]}
@@ -69,6 +75,7 @@
       </div>
     </Card>
   {/each}
+  {#if watched.clusters.length > 0}<p class="muted">{t("ssv.watch.decrypt")}</p>{/if}
   {#if watched.more_clusters > 0}<p>{count("ssv.watch.more", watched.more_clusters)}</p>{/if}
   {#if watched.no_duties !== null}<p role="status">{watched.no_duties}</p>{/if}
   {#if watched.validators.length > 0}

@@ -31,6 +31,8 @@ const EMPTY = {
   /** File to register, if it is not the latest one. */
   registered: "",
   days: "180",
+  /** Stake of each validator in ETH, if the node cannot find it. */
+  stake: "",
   subject: "",
 };
 

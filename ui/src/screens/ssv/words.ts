@@ -13,10 +13,17 @@ export function stepWords(step: SsvStep): { title: string; text: string } {
   return { title: t(`ssv.step.${step}`), text: t(`ssv.step.${step}Text`) };
 }
 
+/** Whether enough operators remain to sign. */
+export function hasQuorum({ operators, left, needed }: SsvCluster): boolean {
+  return operators.length - left.length >= needed;
+}
+
 /** State of a group of validators as a sentence. */
-export function clusterWords({ state, runway_days: days }: SsvCluster): string {
+export function clusterWords(cluster: SsvCluster): string {
+  const { state, runway_days: days } = cluster;
   if (state === "liquidated") return t("ssv.state.liquidated");
   if (state === "empty") return t("ssv.state.empty");
+  if (!hasQuorum(cluster)) return t("ssv.state.noQuorum");
   return days === null ? t("ssv.state.free") : count("ssv.state.runs", days);
 }
 

@@ -9,11 +9,14 @@
   import { grouped, when } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { amount, change } from "../../lib/money";
+  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { percent, permille } from "../../model/chart";
   import { validatorsCsv } from "../../model/csv";
+  import { Query } from "../../model/query.svelte";
   import { sorted, validatorRows, type Column, type Order } from "../../model/validator-table";
   import { matchingValidators } from "../../model/validators.svelte";
+  import OpenRequests from "./OpenRequests.svelte";
   import ValidatorName from "./ValidatorName.svelte";
 
   /** Validators of a cluster, or of all. `find`: text to search for at first. */
@@ -35,6 +38,12 @@
     void Promise.all(replies).then((all) => (trends = all.flat()));
   });
 
+  const watch = new Query(backend, "watch");
+  $effect(() => {
+    if (!node.stale) void watch.ask({ add: [], remove: [] });
+  });
+  const watched = $derived(watch.latest?.validators ?? []);
+
   const coin = $derived(node.view?.network?.coin ?? null);
   const all = $derived(sorted(validatorRows(validators.all.filter((one) => cluster === null || one.cluster === cluster), trends), order));
   const found = $derived(matchingValidators(all, typed ?? find));
@@ -47,6 +56,7 @@
 </Head>
 <Card>
   <div class="stack">
+    <OpenRequests />
     {#if found.length === 0}
       <p role="status">{t("validator.none")}</p>
     {:else}
@@ -60,6 +70,7 @@
               </button>
             </th>
           {/each}
+          <th scope="col"><span class="aside">{t("stake.link")}</span></th>
         {/snippet}
         {#each found.slice(skipped, skipped + PAGE) as { pubkey, index, stage, figures, cluster: of } (pubkey)}
           <tr>
@@ -69,6 +80,7 @@
             <td class="number">{figures === null || coin === null ? "–" : amount(figures.balance, coin)}</td>
             <td class="number">{figures === null || figures.earned === null || coin === null ? "–" : change(figures.earned, coin)}</td>
             <td class="number">{percent(figures === null ? null : permille(figures))}</td>
+            <td><a href={href({ name: "stake", validator: pubkey })} aria-label={t("stake.title", { name: validators.nameOf(pubkey) })}>{t("stake.link")}</a></td>
           </tr>
         {/each}
       </Table>
@@ -79,6 +91,12 @@
         <span role="status">{t("validator.page", { first: grouped(skipped + 1), last: grouped(Math.min(skipped + PAGE, found.length)), all: grouped(found.length) })}</span>
         <Button small disabled={skipped + PAGE >= found.length} onclick={() => (skipped += PAGE)}>{t("setup.next")}</Button>
       </div>
+    {/if}
+    {#if watched.length > 0}
+      <p class="row">
+        {t("stake.watched")}
+        {#each watched as { index } (index)}<a class="number" href={href({ name: "stake", validator: index })}>{index}</a>{/each}
+      </p>
     {/if}
     {#if since !== Infinity}<p class="small muted">{t("validator.figures", { since: when(since, node.minuteMs) })}</p>{/if}
   </div>
@@ -91,6 +109,9 @@
     border: 0;
     background: none;
     text-align: start;
+  }
+  th:has(.aside) {
+    position: relative;
   }
   td.number {
     white-space: nowrap;

@@ -1,0 +1,20 @@
+import type { StakeAddressReply, StakeAddressRequest } from "$api";
+
+const LIDO_VAULT = "0x4473dcddbf77679a643bdb654dbd86d67f8d32f2";
+
+/** Controller of an address: Lido's vault on Hoodi, or else an ordinary account. */
+export function controller({ address }: StakeAddressRequest): StakeAddressReply {
+  if (address.toLowerCase() === LIDO_VAULT) {
+    const summary = "This is Lido's withdrawal vault. The stake belongs to Lido, and you cannot get your own deposit back from it.";
+    return { kind: "lido_vault", summary, details: ["Use it only for validators that Lido funds."], warning: true };
+  }
+  return {
+    kind: "account",
+    summary: "This is an ordinary account. Anyone with its key can take the stake.",
+    details: [
+      "An address without code can also be a contract that is missing on this network, such as a Safe of another chain. " +
+        "Check that your wallet can send from it here.",
+    ],
+    warning: false,
+  };
+}

@@ -1,0 +1,234 @@
+import type {
+  FollowedRequest,
+  PendingChange,
+  PrepareStakeReply,
+  PrepareStakeRequest,
+  ReportStakeRequest,
+  RequestStage,
+  StakeKind,
+  StakeReply,
+  StakeView,
+  Transaction,
+  WalletResult,
+} from "$api";
+
+import type { Clock } from "../../lib/clock";
+import { amountIn } from "../../model/currency";
+import { blocksAnother } from "../../model/stake";
+import { Failure } from "../backend";
+import { announce } from "./deposits";
+import { pubkeyOf, type World } from "./world";
+
+/** Index of the watched validator. */
+export const SOLO = "1234567";
+/** Index of the only validator whose rewards compound. */
+const COMPOUNDING = "1284310";
+const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+const [DEPOSITS, WITHDRAWALS, CONSOLIDATIONS] = [
+  "0x00000000219ab540356cBB839Cbe05303d7705Fa",
+  "0x00000961Ef480Eb55e80D19ad83579A64c007002",
+  "0x0000BBdDc7CE488642fb579F8B00f3a590007251",
+];
+const ETH = "1000000000";
+const HOUR_MS = 3_600_000;
+const STAGES: RequestStage[] = ["prepared", "sent", "in_block", "accepted", "queued", "done"];
+const STAGE_TEXTS: Record<RequestStage, string> = {
+  prepared: "Hearth has not seen it on the chain. Send it once, or cancel it.",
+  sent: "It was sent. Hearth waits until the chain shows it.",
+  in_block: "It is in a block. The beacon chain has not accepted it.",
+  accepted: "The beacon chain has accepted it. That is final in about 15 minutes.",
+  queued: "It waits in the queue of the beacon chain.",
+  done: "It is done.",
+  ignored: "The beacon chain has ignored it.",
+  unknown: "The node was off while the beacon chain would have shown it. Look at the balance.",
+};
+
+/** Its validator is an index. */
+type Order = Pick<PrepareStakeRequest, "kind" | "validator" | "amount" | "target">;
+
+/** Stake of the fake validators, with the node's texts; see hearth-stake. */
+export class FakeStake {
+  #lastId = 100;
+
+  constructor(
+    readonly world: World,
+    readonly clock: Clock,
+    readonly publish: () => void,
+  ) {}
+
+  show(validator: string): StakeReply {
+    const index = this.#indexOf(validator);
+    const most = { add: "2013750000000", withdraw: "2250000000" };
+    const actions = (["add", "compound", "withdraw", "move", "force_exit"] as const).map((kind) => {
+      const refusal = this.#refusal(kind, index);
+      return { kind, refusal, most: refusal === null && (kind === "add" || kind === "withdraw") ? most[kind] : null };
+    });
+    return {
+      pubkey: pubkeyOf(index),
+      index,
+      summary: index === COMPOUNDING ? "34.25 ETH. Its rewards compound." : "32.0041 ETH. Everything above 32 ETH is paid out to the withdrawal address.",
+      withdrawal_address: ADDRESS,
+      pending: this.#requestsOf(index).flatMap(pendingOf),
+      actions,
+      targets: this.#refusal("move", index) === null ? [COMPOUNDING] : [],
+      emergency_sheet: `Emergency sheet: get the stake back without Hearth\n\nValidator: ${pubkeyOf(index)}`,
+    };
+  }
+
+  prepare({ seen, anyway, ...request }: PrepareStakeRequest): PrepareStakeReply {
+    const order = { ...request, validator: this.#indexOf(request.validator) };
+    const cluster = order.kind === "deposit" ? this.world.clusters[0] : undefined;
+    const others = (cluster?.said ?? []).filter((word) => cluster?.seats.find(({ me }) => me)?.number !== word.seat);
+    const warnings = others.map(() => "Maya has announced this deposit. Call them first, because a second deposit cannot be taken back.");
+    const refusal = this.#refusal(order.kind, order.validator) ?? (anyway ? undefined : warnings[0]);
+    if (refusal !== undefined) throw refused(refusal);
+    const reply = { title: titleOf(order), effects: effectsOf(order), warnings, hash: JSON.stringify(order), request: null, transaction: null };
+    if (seen === null) return reply;
+    if (seen !== reply.hash) throw refused("The transaction has changed since you read its explanation. Start again.");
+    this.#lastId += 1;
+    if (cluster !== undefined) announce(cluster, { cluster: cluster.id, progress: "making" }, this.clock.now());
+    this.#store([followed(this.#lastId, order, "prepared", this.clock.now()), ...this.world.stake.requests]);
+    return { ...reply, request: this.#lastId, transaction: transactionOf(order, this.world.hasSafe) };
+  }
+
+  report({ request: id, result }: ReportStakeRequest): StakeView {
+    const { stake, clusters: [cluster] } = this.world;
+    const found = stake.requests.find((one) => one.id === id);
+    if (found === undefined) throw refused("The node follows no transaction with this number.");
+    if (result.kind === "sent") this.#store(stake.requests.map((one) => (one === found ? { ...at(one, "sent"), hash: result.hash } : one)));
+    if (result.kind === "not_sent") {
+      const left = stake.requests.filter((one) => one !== found);
+      if (cluster !== undefined && found.kind === "deposit" && !left.some(blocksAnother)) announce(cluster, { cluster: cluster.id, progress: "not_made" }, 0);
+      this.#store(left);
+    }
+    return this.world.stake;
+  }
+
+  #store(requests: FollowedRequest[]): void {
+    this.world.stake = { ...this.world.stake, requests };
+    this.publish();
+  }
+
+  #indexOf(validator: string): string {
+    const known = [SOLO, ...this.world.clusters.flatMap(({ validators }) => validators)];
+    const index = known.find((one) => one === validator || pubkeyOf(one) === validator);
+    if (index === undefined) throw refused("The beacon chain does not have this validator.");
+    return index;
+  }
+
+  #requestsOf(index: string): FollowedRequest[] {
+    return this.world.stake.requests.filter(({ validator }) => validator === pubkeyOf(index));
+  }
+
+  #refusal(kind: StakeKind, index: string): string | null {
+    const requests = this.#requestsOf(index);
+    const earlier = requests.find((one) => one.kind === kind && blocksAnother(one));
+    if (earlier !== undefined) return `An earlier transaction is on its way: ${earlier.title}. ${earlier.text}`;
+    if (requests.some((one) => one.kind === "move" && !blocksAnother(one))) return "This validator exits or has exited.";
+    const withdraws = requests.some((one) => one.kind === "withdraw" && one.stage === "queued");
+    if (withdraws && kind === "force_exit") return "A partial withdrawal of this validator is waiting. Try again when it is paid.";
+    const reasons: Partial<Record<StakeKind, string>> =
+      index === COMPOUNDING
+        ? { compound: "The rewards of this validator already compound.", move: "The rewards of the target validator do not compound. Switch it to compounding first." }
+        : {
+            add: "This validator has its full stake, so the chain would pay it out again. Switch to compounding first.",
+            withdraw: "The rewards of this validator do not compound. The chain pays out everything above 32 ETH by itself.",
+          };
+    return reasons[kind] ?? null;
+  }
+}
+
+/** Wallet in the browser, whose owner confirms after five seconds. */
+export class FakeWallet {
+  #cancel: (() => void) | null = null;
+
+  constructor(readonly clock: Clock) {}
+
+  sign(): Promise<WalletResult> {
+    return new Promise((end) => {
+      const stop = this.clock.after(5_000, () => { end({ kind: "sent", hash: `0x${"7c1e40b9".repeat(8)}` }); });
+      this.#cancel = () => {
+        stop();
+        end({ kind: "not_sent" });
+      };
+    });
+  }
+
+  cancel(): void {
+    this.#cancel?.();
+  }
+}
+
+export function followed(id: number, order: Order, stage: RequestStage, atMs: number): FollowedRequest {
+  return at({ id, kind: order.kind, validator: pubkeyOf(order.validator), title: titleOf(order), at_ms: atMs, stage, text: "", until_ms: null, hash: null }, stage);
+}
+
+/** Moves every request to its next stage. */
+export function advanceRequests(world: World): void {
+  world.stake = { ...world.stake, requests: world.stake.requests.map((one) => at(one, STAGES[STAGES.indexOf(one.stage) + 1] ?? one.stage)) };
+}
+
+function at(request: FollowedRequest, stage: RequestStage): FollowedRequest {
+  const waits = stage === "accepted" || stage === "queued";
+  const ofMove = waits
+    ? "The beacon chain has accepted it. Keep the old validator running until its duties end."
+    : "The stake has moved. You can withdraw what the target has above 32 ETH.";
+  const text = request.kind === "move" && (waits || stage === "done") ? ofMove : STAGE_TEXTS[stage];
+  return { ...request, stage, text, until_ms: waits ? request.at_ms + 76 * HOUR_MS : null };
+}
+
+function pendingOf({ kind, until_ms: untilMs }: FollowedRequest): PendingChange[] {
+  if (untilMs === null) return [];
+  if (kind === "withdraw") return [{ text: "A withdrawal of 0.5 ETH waits in the queue.", until_ms: untilMs }];
+  const moves = [{ text: "Its duties end.", until_ms: untilMs }, { text: `Its stake moves to validator ${COMPOUNDING}.`, until_ms: untilMs + 27 * HOUR_MS }];
+  return kind === "move" ? moves : [];
+}
+
+function titleOf({ kind, validator, amount, target }: Order): string {
+  const money = amountIn("hoodi", amount ?? ETH);
+  return {
+    deposit: `Deposit ${money} for validator ${validator}`,
+    add: `Add ${money} to validator ${validator}`,
+    compound: `Switch validator ${validator} to compounding`,
+    withdraw: `Withdraw ${money} from validator ${validator}`,
+    force_exit: `Exit validator ${validator}`,
+    move: `Move validator ${validator} into validator ${target ?? ""}`,
+  }[kind];
+}
+
+function effectsOf({ kind, validator, amount, target }: Order): string[] {
+  const money = amountIn("hoodi", amount ?? ETH);
+  const [sender, permanent] = [`The account ${ADDRESS} must send this transaction.`, "This is permanent."];
+  const pays = [`${money} go from your wallet to validator ${validator}. You cannot take a deposit back.`, "Any account can send this transaction."];
+  return {
+    deposit: pays,
+    add: pays,
+    compound: ["Rewards stay in the validator and earn too. Nothing is paid out below 2048 ETH, unless you withdraw it.", permanent, sender],
+    withdraw: [`${money} go from validator ${validator} to its withdrawal address ${ADDRESS}.`, "Until then, the validator cannot exit.", sender],
+    force_exit: [`Validator ${validator} ends. Its 32.0041 ETH go to its withdrawal address ${ADDRESS}.`, "Until its duties end, each missed one still costs a little.", permanent, sender],
+    move: [`Validator ${validator} ends, and 32 ETH move to validator ${target ?? ""}.`, permanent, sender],
+  }[kind];
+}
+
+function transactionOf(order: Order, hasSafe: boolean): Transaction {
+  const { kind, validator, amount, target } = order;
+  const [pays, consolidates] = [kind === "deposit" || kind === "add", kind === "move" || kind === "compound"];
+  const key = { digits: pubkeyOf(validator).slice(2), meaning: "Public key of the validator" };
+  const last = consolidates
+    ? { digits: pubkeyOf(target ?? validator).slice(2), meaning: "Public key of the validator that gets the stake" }
+    : { digits: BigInt(amount ?? 0).toString(16).padStart(16, "0"), meaning: `Amount: ${amount ?? 0} Gwei` };
+  return {
+    title: titleOf(order),
+    chain_id: 560_048,
+    from: pays ? null : ADDRESS,
+    from_safe: hasSafe && !pays,
+    to: pays ? DEPOSITS : consolidates ? CONSOLIDATIONS : WITHDRAWALS,
+    value_wei: pays ? `${amount ?? ETH}000000000` : "1000000000",
+    fee_unread: false,
+    parts: pays ? [{ digits: "22895118", meaning: "Function: deposit" }, key] : [key, last],
+  };
+}
+
+function refused(remedy: string): Failure {
+  return new Failure({ code: "value_refused", message: "Hearth does not prepare this transaction.", stake: "Nothing was sent. Your stake is unchanged.", remedy, details: null });
+}

@@ -1,0 +1,47 @@
+<script lang="ts">
+  import Disclosure from "../../components/Disclosure.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
+
+  /** Accounts that can take the stake of a withdrawal address. Without a reply it shows nothing, so no page waits for it. */
+  let { address, network = null }: {
+    address: string;
+    /** Default: that of the node. */
+    network?: string | null;
+  } = $props();
+  const query = new Query(useApp().backend, "stake_address");
+  // A new plan with the same values causes no new request.
+  const asked = $derived(address);
+  const on = $derived(network);
+  $effect(() => {
+    void query.ask({ address: asked, network: on });
+  });
+  // An earlier reply is about another address.
+  const reply = $derived(query.answer.kind === "done" ? query.answer.reply : null);
+</script>
+
+{#if reply !== null}
+  <div class="stack gap-2 controller">
+    {#if reply.warning}
+      <Notice tone="warning"><p>{reply.summary}</p></Notice>
+    {:else}
+      <p class="small muted">{reply.summary}</p>
+    {/if}
+    {#if reply.details.length > 0}
+      <div class="small">
+        <Disclosure title={t("controller.details")}>
+          {#each reply.details as detail, position (position)}<p>{detail}</p>{/each}
+        </Disclosure>
+      </div>
+    {/if}
+  </div>
+{/if}
+
+<style>
+  .controller {
+    max-width: 46rem;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,29 @@
+<script lang="ts">
+  import type { WalletResult } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import { t } from "../../lib/messages";
+  import { focused } from "./focus";
+
+  /** Asks the owner about a transaction that the chain has not shown. `isSent`: they or their wallet have said that it was sent. */
+  let { isSent = false, onanswer }: { isSent?: boolean; onanswer: (result: WalletResult) => void } = $props();
+  let warns = $state(false);
+</script>
+
+{#if warns}
+  <Notice tone="warning" announced={false}>
+    <div class="stack gap-2">
+      <p tabindex="-1" {@attach focused}>{t("sign.neverWarning")}</p>
+      <div class="buttons">
+        <Button small onclick={() => (warns = false)}>{t("sign.keep")}</Button>
+        <Button small kind="danger" onclick={() => { onanswer({ kind: "not_sent" }); }}>{t("sign.forget")}</Button>
+      </div>
+    </div>
+  </Notice>
+{:else}
+  <div class="buttons">
+    {#if !isSent}<Button small onclick={() => { onanswer({ kind: "sent", hash: null }); }}>{t("sign.isSent")}</Button>{/if}
+    <Button small kind="quiet" onclick={() => (warns = true)}>{isSent ? t("sign.failed") : t("sign.never")}</Button>
+  </div>
+{/if}

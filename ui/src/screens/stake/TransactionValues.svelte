@@ -1,0 +1,54 @@
+<script lang="ts">
+  import type { Transaction } from "$api";
+
+  import Copy from "../../components/Copy.svelte";
+  import { t } from "../../lib/messages";
+  import { dataOf, groupsOf, valueOf } from "./transaction";
+
+  /** Values of a transaction as a wallet shows them, with the meaning of its digits. `copies`: whether they have buttons to copy them. */
+  let { transaction, copies = false }: { transaction: Transaction; copies?: boolean } = $props();
+  const value = $derived(valueOf(transaction));
+</script>
+
+{#snippet line(what: string, text: string, unit = "")}
+  <dt>{what}</dt>
+  <dd class="number">{text} {unit}{#if copies}<Copy {text} {what} />{/if}</dd>
+{/snippet}
+
+<dl>
+  <dt>{t("sign.chain")}</dt>
+  <dd class="number">{transaction.chain_id}</dd>
+  {#if transaction.from !== null}{@render line(t("sign.from"), transaction.from)}{/if}
+  {@render line(t("sign.to"), transaction.to)}
+  {@render line(t("sign.value"), value.amount, value.symbol)}
+  <dt>{t("sign.data")}</dt>
+  <dd>
+    {t("sign.digits")}{#if copies}<Copy text={dataOf(transaction)} what={t("sign.data")} />{/if}
+    {#each transaction.parts as { digits, meaning }, position (position)}
+      <p class="small muted">{meaning}</p>
+      <code class="box">{#each groupsOf(digits) as group, at (at)}<span>{group}</span>{/each}</code>
+    {/each}
+  </dd>
+</dl>
+{#if transaction.fee_unread && copies}<p class="small muted">{t("sign.feeUnread")}</p>{/if}
+
+<style>
+  dl {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    gap: var(--space-1) var(--space-3);
+    align-items: baseline;
+  }
+  dt {
+    color: var(--text-muted);
+    font-size: var(--size-1);
+  }
+  dd {
+    overflow-wrap: anywhere;
+  }
+  /* No spaces between the groups, so that selected digits can be pasted. */
+  code span {
+    display: inline-block;
+    margin-inline-end: 1ch;
+  }
+</style>

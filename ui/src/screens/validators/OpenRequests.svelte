@@ -1,0 +1,19 @@
+<script lang="ts">
+  import Notice from "../../components/Notice.svelte";
+  import Tag from "../../components/Tag.svelte";
+  import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import { isUnderWay, stakeOf } from "../../model/stake";
+
+  /** Requests that no operator has announced, and transactions of this node that are on their way. */
+  const { node } = useApp();
+  const stake = $derived(stakeOf(node.view));
+</script>
+
+{#each stake.unannounced as { severity, reason }, position (position)}
+  <Notice tone={severity === "critical" ? "error" : "warning"}><p><strong>{t("stake.unannounced")}</strong> {reason}</p></Notice>
+{/each}
+{#each stake.requests.filter(isUnderWay) as { id, validator, title, stage } (id)}
+  <p><a href={href({ name: "stake", validator })}>{title}</a> <Tag tone={stage === "prepared" ? "warning" : "info"}>{t(`stake.stage.${stage}`)}</Tag></p>
+{/each}

@@ -1,0 +1,121 @@
+import { describe, expect, test } from "vitest";
+
+import { faultsAt } from "./controls";
+import { eventually, SMALLEST, within, type Window } from "./window";
+
+/** Opens the ways to the wallet for a withdrawal of 1.5 ETH. */
+async function prepareWithdrawal({ page }: Window): Promise<void> {
+  await page.getByRole("button", { name: "Withdraw…" }).click();
+  await page.getByLabel("Amount in ETH").fill("1,5");
+  await page.keyboard.press("Enter");
+  await page.getByText("1.5 ETH go from validator 1284310").waitFor();
+  await page.getByRole("button", { name: "Get the transaction" }).click();
+  await page.getByText("Choose one way").waitFor();
+}
+
+async function closeDialog(window: Window): Promise<void> {
+  await window.page.keyboard.press("Escape");
+  await window.page.getByRole("dialog").waitFor({ state: "detached" });
+  await window.advance(1_000);
+}
+
+describe("the owner of the stake", () => {
+  test("withdraws 1.5 ETH with the wallet, and sees each stage", () =>
+    within({ at: "/validators" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("link", { name: "Stake of validator 1284310" }).click();
+      await page.getByText("34.25 ETH").waitFor();
+      for (let beat = 0; beat < 14; beat += 1) await window.advance(5_000);
+      expect(await window.asked("stake"), "the chain is read once").toBe(1);
+      await prepareWithdrawal(window);
+      await page.getByRole("button", { name: "Sign in the browser" }).click();
+      await page.getByText("0000000059682f00").waitFor();
+      await window.advance(5_000);
+      await page.getByText("Do not send it again.").waitFor();
+      await closeDialog(window);
+      await page.getByText("Sent", { exact: true }).waitFor();
+      for (const stage of ["In a block", "Accepted", /^Queued until \w+/, "Done"]) {
+        await window.act("stake-step");
+        await page.getByText(stage, { exact: true }).waitFor();
+      }
+    }));
+
+  test("reads why an action is impossible", () =>
+    within({ at: "/stake/1284311" }, async ({ page }) => {
+      const withdraw = page.getByRole("button", { name: "Withdraw…" });
+      await withdraw.click({ force: true });
+      expect(await page.getByRole("dialog").count()).toBe(0);
+      expect(await page.innerText(`[id="${(await withdraw.getAttribute("aria-describedby")) ?? ""}"]`)).toContain("do not compound");
+    }));
+
+  test("gets no duplicate of a transaction that has left the window", () =>
+    within({ at: "/stake/1284310" }, async (window) => {
+      const { page } = window;
+      await prepareWithdrawal(window);
+      await closeDialog(window);
+      expect(await window.asked("report_stake"), "this one has not left").toBe(1);
+      await prepareWithdrawal(window);
+      await page.getByRole("button", { name: "Show the values" }).click();
+      await page.getByRole("button", { name: "Copy: Data" }).click();
+      await eventually(async () => {
+        expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^0x[\da-f]{96}0000000059682f00$/);
+      });
+      expect(await page.getByRole("button", { name: /Sign in the browser|for a Safe/ }).count()).toBe(0);
+      expect(await faultsAt(window, { width: SMALLEST.width / 2, height: SMALLEST.height / 2 })).toEqual([]);
+      await closeDialog(window);
+      await page.getByText("An earlier transaction is on its way").waitFor();
+      await page.getByRole("button", { name: "It will never be sent" }).click();
+      await page.getByText("This does not stop a transaction").waitFor();
+      expect(await window.asked("report_stake")).toBe(1);
+      await page.getByRole("button", { name: "Forget this transaction" }).click();
+      await window.advance(1_000);
+      await page.getByText("Send a part of the stake").waitFor();
+    }));
+
+  test("moves a watched validator with a Safe, after a typed phrase", () =>
+    within({ scenario: "safe", at: "/validators" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("link", { name: "1234567" }).click();
+      await page.getByRole("button", { name: "Move into the cluster" }).click();
+      await page.getByLabel("Validator that gets the stake").selectOption("1284310");
+      await page.getByRole("dialog").getByRole("button", { name: "Next" }).click();
+      const confirm = page.getByRole("button", { name: "Get the transaction" });
+      await confirm.waitFor();
+      await window.advance(11_000);
+      expect(await confirm.getAttribute("aria-disabled")).toBe("true");
+      await page.getByLabel("move permanently").fill("move permanently");
+      await confirm.click();
+      await page.locator("dialog button.first", { hasText: "file for a Safe" }).click();
+      await page.getByRole("dialog").getByRole("button", { name: "I have sent it" }).click();
+      await closeDialog(window);
+      for (let stage = 0; stage < 2; stage += 1) await window.act("stake-step");
+      await page.getByRole("alert").getByText(/Keep the old validator running until \w+/).waitFor();
+      for (let stage = 0; stage < 2; stage += 1) await window.act("stake-step");
+      await page.getByRole("link", { name: "Withdraw from the target validator" }).waitFor();
+    }));
+
+  test("deposits by wallet for one validator after the other, and gets no file meanwhile", () =>
+    within({ scenario: "deposit-ready", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      await page.getByLabel("Type the last 6 characters").fill("1BeAed");
+      for (const [button, validator] of [["Deposit with your wallet", "1284310"], ["Deposit for the next validator", "1284311"]] as const) {
+        await page.getByRole("button", { name: button }).click();
+        await page.getByRole("heading", { name: `Deposit 1 ETH for validator ${validator}` }).waitFor();
+        await page.getByRole("button", { name: "Get the transaction" }).click();
+        await page.getByRole("button", { name: "Sign in the browser" }).click();
+        await window.advance(5_000);
+        await page.getByText("Do not send it again.").waitFor();
+        await closeDialog(window);
+        await page.getByText("It would pay twice.").waitFor();
+        expect(await page.innerText("main")).not.toMatch(/Use the launchpad|\.json/);
+      }
+      expect(await page.locator("main button.first").count(), "both are on their way").toBe(0);
+      expect(await window.asked("announce_deposit"), "the node announces them").toBe(0);
+    }));
+
+  test.each([["not-signing", 0], ["abandoned", 1]])("is offered the forced exit only after a day: %s", (scenario, offers) =>
+    within({ scenario, at: "/alerts" }, async ({ page }) => {
+      await page.getByRole("heading", { name: "Not enough operators to sign" }).waitFor();
+      expect(await page.getByRole("link", { name: "To force an exit" }).count()).toBe(offers);
+    }));
+});

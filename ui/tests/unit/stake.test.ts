@@ -1,0 +1,61 @@
+import type { PrepareStakeReply, ReportStakeRequest, Transaction } from "$api";
+import { expect, test } from "vitest";
+
+import type { Backend } from "../../src/backend/backend";
+import { followed } from "../../src/backend/fake/stake";
+import { pubkeyOf } from "../../src/backend/fake/world";
+import { dutiesEndMs, stakeOf } from "../../src/model/stake";
+import { walletDeposits } from "../../src/screens/deposit/deposit";
+import { StakeOrder } from "../../src/screens/stake/order.svelte";
+import { valueOf } from "../../src/screens/stake/transaction";
+
+test.each([
+  ["0", "0"],
+  ["1", "0.000000000000000001"],
+  ["1000000000", "0.000000001"],
+  ["100000000000000000000", "100"],
+  ["2015000000007000000000", "2015.000000007"],
+])("%s wei are %s ETH", (wei, amount) => {
+  expect(valueOf({ value_wei: wei, chain_id: 1 })).toEqual({ amount, symbol: "ETH" });
+});
+
+test("a node of an earlier version follows no transactions", () => {
+  expect(stakeOf({ node: {} }).requests).toEqual([]);
+});
+
+test("the source of a consolidation runs until its duties end, and also if the queues are unknown", () => {
+  const pending = [100, 200].map((ms) => ({ text: "", until_ms: ms }));
+  const move = (ms: number) => ({ kind: "move" as const, until_ms: ms });
+  expect([dutiesEndMs(move(100), pending), dutiesEndMs(move(200), pending), dutiesEndMs(move(200), [])]).toEqual([100, null, 200]);
+  expect(dutiesEndMs({ kind: "withdraw", until_ms: 100 }, pending)).toBeNull();
+});
+
+test("a deposit blocks its validator until it is queued, and only in its cluster", () => {
+  const validators = ["1", "2"].map(pubkeyOf);
+  const state = (validator: string, stage: "accepted" | "queued", announcedMs: number) => {
+    const request = followed(1, { kind: "deposit", validator, amount: null, target: null }, stage, 0);
+    const { blocking, next, areAnnounced } = walletDeposits({ validators }, { deposits: [] }, [request], { seat: 1, made: false, at_ms: announcedMs });
+    return [blocking.length, next, areAnnounced];
+  };
+  expect(state("1", "accepted", 5)).toEqual([1, pubkeyOf("2"), true]);
+  expect(state("1", "queued", 3_600_000)).toEqual([0, pubkeyOf("1"), false]);
+  expect(state("3", "accepted", 5)).toEqual([0, pubkeyOf("1"), false]);
+});
+
+test.each<[string, (order: StakeOrder, prepared: Promise<void>) => Promise<void>, string[]]>([
+  ["closed while the node prepares it", async (order, prepared) => { order.close(); await prepared; }, ["not_sent"]],
+  ["closed after it has left", async (order, prepared) => { await prepared; order.leave(true); order.close(); }, []],
+  ["closed before its file fails", async (order, prepared) => { await prepared; order.leave(true); order.close(); order.leave(false); }, ["not_sent"]],
+  ["closed before the wallet sends it", async (order, prepared) => { await prepared; order.leave(true); order.close(); await order.report({ kind: "sent", hash: null }); }, ["sent"]],
+  ["rejected and then closed", async (order, prepared) => { await prepared; await order.report({ kind: "not_sent" }); order.close(); }, ["not_sent"]],
+])("the node learns the truth about a transaction that is %s", async (_name, act, expected) => {
+  const reports: string[] = [];
+  const reply: PrepareStakeReply = { title: "", effects: [], warnings: [], hash: "", request: 7, transaction: {} as Transaction };
+  const call = (command: string, request: ReportStakeRequest) => {
+    if (command === "report_stake") reports.push(request.result.kind);
+    return Promise.resolve(reply);
+  };
+  const order = new StakeOrder({ call } as unknown as Backend, ({ message }) => reports.push(message));
+  await act(order, order.confirm({ request: { kind: "compound", validator: "1", amount: null, target: null, anyway: false }, reply }));
+  expect(reports).toEqual(expected);
+});
