@@ -24,6 +24,24 @@ async fn offered(life: &mut Life, ether: u64) -> Vec<Value> {
     serde_json::from_slice(&std::fs::read(&file.path).expect("the node wrote it")).expect("a list of deposits")
 }
 
+/// Each operator tests a backup, and tells the others.
+pub(crate) fn test_backups(life: &mut Life) {
+    let words = life.folder.path().join("words");
+    std::fs::write(&words, "correct horse battery staple and five more words").expect("the folder is ours");
+    for (operator, step) in (0..OPERATORS).flat_map(|operator| [(operator, "create"), (operator, "test")]) {
+        let told = life.ask(
+            operator,
+            &format!("backup {step} {0}{operator}.backup --passphrase-file {0}", words.display()),
+        );
+        life.row(&format!("hearth backup {step}"), told.starts_with("exit status: 0"), &told);
+    }
+    // Without an invitation that has announced it, a node reports nothing unasked.
+    for operator in 0..OPERATORS {
+        let told = life.ask(operator, "tell backup");
+        life.row("hearth tell backup", told.starts_with("exit status: 0"), &told);
+    }
+}
+
 #[tokio::test]
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn deposit_to_activation() {
@@ -49,20 +67,7 @@ async fn deposit_to_activation() {
     .await;
     let found = life.ask(0, &format!("beacons http://127.0.0.1:{BEACON}"));
     life.row("hearth beacons", found.contains("Prysm"), &found);
-    let words = life.folder.path().join("words");
-    std::fs::write(&words, "correct horse battery staple and five more words").expect("the folder is ours");
-    for (operator, step) in (0..OPERATORS).flat_map(|operator| [(operator, "create"), (operator, "test")]) {
-        let told = life.ask(
-            operator,
-            &format!("backup {step} {0}{operator}.backup --passphrase-file {0}", words.display()),
-        );
-        life.row(&format!("hearth backup {step}"), told.starts_with("exit status: 0"), &told);
-    }
-    // Without an invitation that has announced it, a node reports nothing unasked.
-    for operator in 0..OPERATORS {
-        let told = life.ask(operator, "tell backup");
-        life.row("hearth tell backup", told.starts_with("exit status: 0"), &told);
-    }
+    test_backups(&mut life);
     life.expect("the rest is 31 ETH", 6 * SLOTS, async |life| {
         let step = step(life).await;
         (matches!(step, DepositStep::Rest { validators: 2, missing, .. } if missing.get() == 31 * ETHER), step)

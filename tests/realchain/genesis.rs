@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use hearth_types::ValidatorPubkey;
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use crate::chain::{CHAIN_ID, FILLERS};
@@ -18,12 +18,14 @@ const VALIDATOR_BYTES: usize = 121;
 const PLANNED_PROPOSERS: usize = 64;
 const LARGE_GWEI: u64 = 2_048_000_000_000;
 
-/// Stake of the validators that are not ours.
+/// The validators that are not ours.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Fillers {
     Usual,
     /// Ours then rarely propose, as on a public network. No operator restarts shortly before a block.
     Large,
+    /// The last one has this withdrawal address.
+    LastPaysTo(ExecutionAddress),
 }
 
 /// Adds Geth's system contracts from `development`, and the ether of the test account.
@@ -62,6 +64,9 @@ pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fi
         put(record(index) + 48, &[2]);
         put(record(index) + 80, &LARGE_GWEI.to_le_bytes());
         put(balances + 8 * index, &LARGE_GWEI.to_le_bytes());
+    }
+    if let Fillers::LastPaysTo(address) = fillers {
+        put(record(FILLERS - 1) + 60, address.as_bytes());
     }
     put(record(active) + 80, &[&[0; 9][..], &[0xff; 16]].concat());
     put(balances + 8 * active, &[0; 8]);

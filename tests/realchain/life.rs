@@ -102,10 +102,14 @@ impl Life {
 
     /// Output of a command for the node of an operator.
     pub(crate) fn ask(&self, operator: usize, line: &str) -> String {
+        output_text(&self.command(operator, line).output().expect("hearth starts"))
+    }
+
+    pub(crate) fn command(&self, operator: usize, line: &str) -> Command {
         let mut command = Command::new(hearth_tests::hearth());
         command.args(line.split(' ')).arg("--data-dir").arg(self.home(operator));
         command.env("HEARTH_STATE_DIR", self.folder.path().join(format!("state{operator}")));
-        output_text(&command.output().expect("hearth starts"))
+        command
     }
 
     /// Waits for the next slot. Notes our duties, because the beacon node forgets them.

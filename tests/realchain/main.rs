@@ -8,6 +8,7 @@
     reason = "helpers of a test fail and print as tests do"
 )]
 
+mod browser;
 mod chain;
 mod clients;
 mod compare;
@@ -21,6 +22,9 @@ mod link;
 mod managed;
 #[path = "../clients/publisher.rs"]
 mod publisher;
+mod refusals;
 mod renewal;
+mod safe;
+mod stake;
 mod stalled;
 mod wallet;

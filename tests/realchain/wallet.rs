@@ -1,6 +1,9 @@
 //! Transactions of the test account, whose private key is the number 1.
 
+use std::time::Instant;
+
 use hearth_crypto::k1::{NodeKey, keccak256};
+use hearth_tests::{PAUSE, TIMEOUT};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -50,7 +53,7 @@ fn send(to: &str, wei: u128, data: &[u8], blobs: usize) -> Value {
     let nonce = call(EXECUTION, "eth_getTransactionCount", &json!([from, "pending"]));
     let nonce =
         u128::from_str_radix(&nonce["result"].as_str().expect("Geth responds")[2..], 16).expect("a number");
-    let mut fields = [CHAIN_ID.into(), nonce, GWEI, 100 * GWEI, 1_000_000].map(amount).to_vec();
+    let mut fields = [CHAIN_ID.into(), nonce, GWEI, 100 * GWEI, 8_000_000].map(amount).to_vec();
     fields.extend([text(&bytes(&to.into())), amount(wei), text(data), list(&[])]);
     // The commitment to a blob of zeros, and all its proofs, are the point at infinity.
     let infinity = [&[0xc0][..], &[0; 47]].concat();
@@ -73,6 +76,20 @@ fn send(to: &str, wei: u128, data: &[u8], blobs: usize) -> Value {
 fn pay(to: &str, wei: u128, data: &[u8]) {
     let response = send(to, wei, data, 0);
     assert!(response["result"].is_string(), "{response}");
+}
+
+/// Sends a transaction, and returns its receipt. Without a receiver, it creates a contract.
+pub(crate) fn transact(to: Option<&str>, wei: u128, data: &[u8]) -> Value {
+    let (response, deadline) = (send(to.unwrap_or("0x"), wei, data, 0), Instant::now() + TIMEOUT);
+    loop {
+        let receipt =
+            call(EXECUTION, "eth_getTransactionReceipt", &json!([response["result"]]))["result"].take();
+        if receipt.is_object() {
+            return receipt;
+        }
+        assert!(response["result"].is_string() && Instant::now() < deadline, "{response}");
+        std::thread::sleep(PAUSE);
+    }
 }
 
 /// Gives the account for blobs its ether.

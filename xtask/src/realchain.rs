@@ -34,6 +34,8 @@ enum Part {
     Clients,
     /// Those clients meet bad downloads, a lying provider, a bad version and a full disk.
     Guards,
+    /// The owner's wallet changes the stake. HEARTH_SAFE_CONTRACTS adds a Safe: see tests/README.md.
+    Stake,
 }
 
 impl Part {
@@ -44,6 +46,7 @@ impl Part {
             Self::Stalled => "stalled::",
             Self::Clients => "clients::",
             Self::Guards => "guards::",
+            Self::Stake => "stake::",
         }
     }
 }
