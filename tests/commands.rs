@@ -350,7 +350,8 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
         assert!(lines.iter().all(|line| shown.contains(line)), "{words}: {shown}");
     };
     work.refuses(&register, "--stake ETH");
-    shows(&format!("{register} --stake 32"), &["value  0.0134619 ETH", "stake  64 ETH (as entered)"]);
+    // Fees of 0.01296 ETH, and the smallest collateral of the contract.
+    shows(&format!("{register} --stake 32"), &["value  0.0139 ETH", "stake  64 ETH (as entered)"]);
 
     let deposit = |key: &dyn ToString| json!({ "pubkey": key.to_string()[2..], "withdrawal_credentials": "02".repeat(32), "amount": 1_024_000_000_000_u64 });
     fs::write(work.path("deposit_data.json"), json!([deposit(&first), deposit(&second)]).to_string()).unwrap();

@@ -18,8 +18,10 @@ use hearth_tests::{
 use hearth_types::{Epoch, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot};
 
 const OPERATORS: usize = 3;
-/// First epoch of the fork, late enough that every operator knows its date before.
+/// First epoch of a fork that the nodes know from their start.
 const FORK: Epoch = Epoch::new(30);
+/// Epochs between the announcement of a fork and its start, so that every operator knows its date before.
+const NOTICE: u64 = 20;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test` runs it"]
@@ -29,17 +31,11 @@ async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
     let keys = pubkeys(folder.path());
     let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
 
-    let later = new_chain(1_000, 1);
-    let at = |fork: &ScheduledFork| match fork.name {
-        ForkName::Fulu => ScheduledFork { epoch: FORK, ..*fork },
-        _ => *fork,
-    };
-    let all: Vec<ScheduledFork> = later.forks.forks().iter().map(at).collect();
-    let mut known = all.clone();
-    known.retain(|fork| fork.epoch != FORK);
+    let mut before = new_chain(1_000, 1);
+    let mut forks = before.forks.forks().to_vec();
+    let fulu = forks.pop().filter(|fork| fork.name == ForkName::Fulu).expect("the last fork");
     let schedule = |forks| ForkSchedule::new(forks, Epoch::FAR_FUTURE).expect("in order");
-    let mut before = later;
-    before.forks = schedule(known);
+    before.forks = schedule(forks.clone());
     let chain = SharedChain::new(Chain::new(before, keys));
     let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
@@ -65,8 +61,11 @@ async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
     };
     wait_for_view(&mut window, "a duty that is done", done(Epoch::new(0))).await;
 
-    chain.lock().plan(schedule(all));
-    let view = wait_for_view(&mut window, "a duty that is done after the fork", done(FORK)).await;
+    // An epoch has one slot.
+    let epoch = Epoch::new(chain.lock().head().get() + NOTICE);
+    forks.push(ScheduledFork { epoch, ..fulu });
+    chain.lock().plan(schedule(forks));
+    let view = wait_for_view(&mut window, "a duty that is done after the fork", done(epoch)).await;
     assert_eq!(view.network.and_then(|network| network.unknown_from_ms), None, "no update is needed");
     for node in &nodes {
         assert!(node.log().contains("restarting clusters for new fork"), "{}", node.log());

@@ -416,6 +416,8 @@ mod tests {
         fs::write(world.node.join("slashing.sqlite"), "never in a backup").unwrap();
         let made = world.back_up(PASSPHRASE).unwrap();
         assert_eq!((made.validators, made.operator.share().get(), made.made_ms), (2, 3, 7));
+        assert!(made.sheet.as_ref().is_some_and(|sheet| sheet.is_file()), "{made:?}");
+        let made = BackupFacts { sheet: None, ..made };
         let before: Vec<_> =
             fs::read_dir(world.home.path()).unwrap().map(|entry| entry.unwrap().path()).collect();
         assert_eq!(world.test(PASSPHRASE).unwrap(), made);
