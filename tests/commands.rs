@@ -368,14 +368,7 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
     fs::write(work.path("one.json"), one.to_json(hearth_types::UnixMillis::new(0))).unwrap();
     work.succeeds(&format!("ssv register one.json {chain} --output-file sent.json"));
     let read = |name: &str| serde_json::from_slice::<Value>(&fs::read(work.path(name)).unwrap()).unwrap();
-    let sent = read("sent.json");
-    let digits = |name: &str| &sent[name].as_str().unwrap()[2..];
-    let call = hearth_types::ContractCall {
-        from: Some(sent["from"].as_str().unwrap().parse().unwrap()),
-        to: sent["to"].as_str().unwrap().parse().unwrap(),
-        value_wei: u128::from_str_radix(digits("value"), 16).unwrap(),
-        data: hex::decode(digits("data")).unwrap(),
-    };
+    let call = call_in(&work.path("sent.json"));
     contract.lock().unwrap().send(&call).unwrap();
     shows(
         &format!("ssv status {first} {chain}"),
@@ -394,6 +387,31 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
     contract.lock().unwrap().send(&call).unwrap();
     shows(&format!("{register} --browser"), &["All validators of this file are registered"]);
     shows(&format!("ssv check keyshares.json {chain}"), &["registered with these key shares"]);
+}
+
+#[test]
+fn check_refuses_a_registration_that_has_paid_for_less_stake() {
+    let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
+    let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
+    let key = ssv_world::split(work.folder.path(), "keyshares.json", (1, 0)).validators()[0].validator();
+    work.succeeds(&format!("ssv register keyshares.json {chain} --stake 32 --output-file sent.json"));
+    contract.lock().unwrap().send(&call_in(&work.path("sent.json"))).unwrap();
+    work.succeeds(&format!("ssv check keyshares.json {chain}"));
+    let deposit = json!([{ "pubkey": key.to_string()[2..], "withdrawal_credentials": "02".repeat(32), "amount": 2_048_000_000_000_u64 }]);
+    fs::write(work.path("deposit_data.json"), deposit.to_string()).unwrap();
+    work.refuses(&format!("ssv check keyshares.json {chain}"), "does not cover the stake");
+}
+
+/// Transaction in a file of `--output-file`.
+fn call_in(file: &std::path::Path) -> hearth_types::ContractCall {
+    let sent = serde_json::from_slice::<Value>(&fs::read(file).unwrap()).unwrap();
+    let digits = |name: &str| &sent[name].as_str().unwrap()[2..];
+    hearth_types::ContractCall {
+        from: Some(sent["from"].as_str().unwrap().parse().unwrap()),
+        to: sent["to"].as_str().unwrap().parse().unwrap(),
+        value_wei: u128::from_str_radix(digits("value"), 16).unwrap(),
+        data: hex::decode(digits("data")).unwrap(),
+    }
 }
 
 #[test]

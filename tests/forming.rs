@@ -16,13 +16,15 @@ use hearth_api::forming::{
     SaveInviteRequest, SeatCheckKind, SetDefinitionRequest, SetReadyRequest, TakeSeatRequest,
 };
 use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
-use hearth_crypto::bls::PublicKey;
+use hearth_api::split::OpenKeystoresRequest;
+use hearth_crypto::bls::{PublicKey, SecretKey};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, free_ports, hearth, new_chain,
-    open_window, output_text, run, wait_for_view,
+    open_window, output_text, run, wait_for_view, write_keystores,
 };
+use hearth_types::ValidatorPubkey;
 
 const NAMES: [&str; 4] = ["Sam", "Maya", "Priya", "Tomás"];
 /// Operator with a node and a connection as the app has it.
@@ -72,6 +74,10 @@ impl Friends {
     /// Sam creates the plan, and the others join. Returns when all have the same definition.
     pub(crate) async fn seated(&mut self, validators: u32) -> Vec<Forming> {
         let links = self.all[0].plans(validators).await;
+        self.take_seats(links).await
+    }
+
+    async fn take_seats(&mut self, links: Vec<String>) -> Vec<Forming> {
         for (owner, link) in self.all.iter_mut().skip(1).zip(links) {
             owner.takes(&link).await.expect("the seat is free");
         }
@@ -192,7 +198,11 @@ impl Owner {
     }
 
     async fn plans(&mut self, validators: u32) -> Vec<String> {
-        let plan = PlanClusterRequest {
+        self.invites(self.plan(validators)).await
+    }
+
+    fn plan(&self, validators: u32) -> PlanClusterRequest {
+        PlanClusterRequest {
             name: "friends".into(),
             network: "devnet".into(),
             operators: 4,
@@ -201,7 +211,10 @@ impl Owner {
             fee_recipient: BURN_ADDRESS.into(),
             seat: self.seat(),
             ..PlanClusterRequest::default()
-        };
+        }
+    }
+
+    async fn invites(&mut self, plan: PlanClusterRequest) -> Vec<String> {
         let reply = self.window.plan_cluster(plan).await.expect("a plan");
         let seats = reply.forming.expect("it is being formed").seats;
         seats.into_iter().filter_map(|seat| seat.link).collect()
@@ -229,6 +242,70 @@ impl Owner {
         self.node = node(&self.folder);
         self.window = open_window(&self.folder, &mut self.node).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn organizer_splits_an_existing_key_also_after_a_restart() {
+    let mut friends = Friends::new().await;
+    let (keys, folder) = (
+        [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key")),
+        friends.place.path().join("solo"),
+    );
+    write_keystores(&folder, &keys, "the password");
+    let [known, unknown] = keys.each_ref().map(|key| ValidatorPubkey::new(key.public_key().to_bytes()));
+    let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), vec![keys[0].public_key()]));
+    let (_watch, beacon) =
+        (SlashingWatch::of(&chain), Server::start(chain.clone()).await.expect("a port is free"));
+    friends.follow(&beacon).await;
+    let open = |password: &str| OpenKeystoresRequest {
+        folder: folder.display().to_string(),
+        password: Some(password.into()),
+        validator: None,
+    };
+    let (sam, deadline) = (&mut friends.all[0], Instant::now() + TIMEOUT);
+    let wrong = sam.window.open_keystores(open("another one")).await.expect_err("it opens nothing");
+    assert!(wrong.remedy.starts_with("No password opens"), "{wrong:?}");
+    let opened = loop {
+        let opened = sam.window.open_keystores(open("the password")).await.expect("they open");
+        if !opened.validators.is_empty() {
+            break opened;
+        }
+        sam.node.assert_in_time(deadline, format_args!("the node reads the chain: {opened:?}"));
+        tokio::time::sleep(PAUSE).await;
+    };
+    assert_eq!(Vec::from_iter(opened.validators.iter().map(|it| it.pubkey)), [known]);
+    assert!(opened.left_out.concat().contains(&unknown.abbreviated()), "{opened:?}");
+
+    let plan = PlanClusterRequest { split: Some(vec![known]), ..sam.plan(1) };
+    let other_address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".to_owned();
+    for (wrong, reason) in [
+        (PlanClusterRequest { split: Some(vec![unknown]), ..plan.clone() }, "does not have this validator"),
+        (PlanClusterRequest { withdrawal_address: other_address, ..plan.clone() }, "their withdrawal address"),
+    ] {
+        let refused = sam.window.plan_cluster(wrong).await.expect_err(reason);
+        assert!(refused.remedy.contains(reason), "{refused:?}");
+    }
+    let links = sam.invites(plan).await;
+    let seen = friends.take_seats(links).await;
+    assert!(seen.iter().all(|one| one.plan.split == [known] && !one.needs_keystores), "{seen:#?}");
+    friends.agree().await;
+    let sam = &mut friends.all[0];
+    sam.restart().await;
+    sam.sees("that the key is forgotten", |forming| forming.needs_keystores).await;
+    let early = sam.window.begin_ceremony(BeginCeremonyRequest {}).await.expect_err("there is no key");
+    assert!(early.remedy.contains("Open them again"), "{early:?}");
+    sam.window.open_keystores(open("the password")).await.expect("they open");
+    friends.start_ceremony().await;
+    assert_eq!(friends.formed().await.validators, [known.to_string()]);
+    wait_for_view(&mut friends.all[3].window, "an attestation on the chain", |view| {
+        let mut strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);
+        strips.any(|duty| duty.mark == Mark::Done && duty.delay.is_some())
+    })
+    .await;
+    let lock = std::fs::read(PathBuf::from(&seen[3].folder).join("cluster-lock.json")).expect("it was written");
+    let lock: serde_json::Value = serde_json::from_slice(&lock).expect("a lock is JSON");
+    let registered = lock["distributed_validators"][0]["builder_registration"]["message"]["timestamp"].as_u64();
+    assert!(registered >= Some(chain.lock().spec().genesis_time.get() / 1_000), "older ones stay in force");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -470,7 +547,7 @@ async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
         let refused = friends.all[1].window.read_invite(preview(wrong)).await.expect_err(wrong);
         assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
     }
-    let newer = friends.all[1].window.read_invite(preview("hearth://join/3/abc")).await.expect_err("newer");
+    let newer = friends.all[1].window.read_invite(preview("hearth://join/4/abc")).await.expect_err("newer");
     assert!(newer.remedy.contains("update"), "{newer:?}");
 
     let path = friends.place.path().join("seat-2.hearthinvite");

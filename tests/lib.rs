@@ -127,6 +127,17 @@ pub fn new_chain(slot_ms: u64, slots_per_epoch: u64) -> ChainSpec {
     ChainSpec::new(genesis, Root::new([7; 32]), slot_ms, slots_per_epoch, schedule).expect("a chain")
 }
 
+/// Writes a fast keystore for each key into a new folder, without its password.
+pub fn write_keystores(folder: &Path, keys: &[hearth_crypto::SecretKey], password: &str) {
+    use hearth_signer::keystore::{Cost, Password, encrypt};
+    std::fs::create_dir_all(folder).expect("the folder is ours");
+    for (number, key) in keys.iter().enumerate() {
+        let keystore =
+            encrypt(key, &Password::new(password), Cost::Insecure, &mut rand::rng()).expect("a password");
+        std::fs::write(folder.join(format!("keystore-{number}.json")), keystore).expect("the folder is ours");
+    }
+}
+
 /// Withdrawal address and fee recipient of test clusters.
 pub const BURN_ADDRESS: &str = "0x000000000000000000000000000000000000dEaD";
 

@@ -182,7 +182,11 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
 /// Enters the operator's name, and an address that peers reach only through a relay.
 async fn enter_own_data(operator: &AppSession, name: &str, relay: &str) {
     operator.fill("Your name", name).await;
-    let summary = operator.client.find(Locator::Css("main details summary")).await.expect("network options");
+    let summary = operator
+        .client
+        .find(Locator::XPath("//summary[contains(., 'How the others reach this computer')]"))
+        .await
+        .expect("network options");
     // The bar with the main button can cover it.
     summary.send_keys(&char::from(Key::Enter).to_string()).await.expect("it opens");
     operator.fill("Public address", "127.0.0.1:1").await;

@@ -548,6 +548,7 @@ fn lobby(recorded: &All, all: &mut All) {
         withdrawal: [0xa3; 20],
         fee_recipient: [0xa4; 20],
         compounding: true,
+        split: None,
     };
     let secret = SeatSecret::generate(&mut ChaCha20Rng::seed_from_u64(1));
     let (organizer, addresses) = (node_key(0), vec!["192.0.2.1:3610".to_owned()]);

@@ -18,6 +18,11 @@ export const SSV_PAGES = {
   hoodi: { app: "https://app.hoodi.ssv.network", explorer: "https://explorer.ssv.network/hoodi" },
 };
 
+export const LIDO = [
+  { network: "mainnet", vault: "0xB9D7934878B5FB9610B3fE8A5e441e8fad7E293f", feeRecipient: "0x388C818CA8B9251b393131C08a736A67ccB19297" },
+  { network: "hoodi", vault: "0x4473dCDDbf77679A643BdB654dbd86D67F8d32f2", feeRecipient: "0x9b108015fe433F173696Af3Aa0CF7CDb3E104258" },
+];
+
 export const TYPED_FACTS: readonly NodeFact[] = ["provider", "country", "connection", "wake"];
 export const CONDITION_FACTS: readonly NodeFact[] = ["program", "alerts", "checks", "beacon_nodes", "disk", "backup", "unseen"];
 export const JUDGED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "connection"];
@@ -82,6 +87,8 @@ export type Commands = {
   prepare_stake: { request: PrepareStakeRequest; reply: PrepareStakeReply; acts: true };
   report_stake: { request: ReportStakeRequest; reply: StakeView; acts: true };
   stake_address: { request: StakeAddressRequest; reply: StakeAddressReply; acts: true };
+  find_keystores: { request: FindKeystoresRequest; reply: FindKeystoresReply; acts: true };
+  open_keystores: { request: OpenKeystoresRequest; reply: OpenKeystoresReply; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
   plan_cluster: { request: PlanClusterRequest; reply: FormingReply; acts: true };
   plan_change: { request: PlanChangeRequest; reply: FormingReply; acts: true };
@@ -285,7 +292,9 @@ export type AlertKind = { "code": "not_signing",
   /** Whole days until the last of them has no more duties. */
   days: number,
   /** Those of them whose exit no operator is known to have signed. */
-  unsigned: number, } | { "code": "unannounced_request",
+  unsigned: number, } | { "code": "lido_exit",
+  /** The requests or the obstacle, in whole sentences. */
+  reason: string, } | { "code": "unannounced_request",
   /** The requests in whole sentences. */
   reason: string, } | { "code": "fees_wanted",
   /** The proposed address. */
@@ -878,7 +887,9 @@ export type ClusterPlan = {
   /** Why the threshold protects the operators less than it could, as a text for people. */
   threshold_warning: string | null,
   /** Why a typing error in a withdrawal address would not show, as a text for people. */
-  address_warning: string | null, };
+  address_warning: string | null,
+  /** Existing validators whose keys the organizer has and splits. Empty: the keys are new. */
+  split: string[], };
 
 export type ClusterReply = {
   /** Hash of its lock. */
@@ -1072,6 +1083,8 @@ export type DepositReply = {
   launchpad: string | null,
   /** Web page that adds stake to an existing validator, if known. */
   top_up: string | null,
+  /** Web page of Lido, if it brings the stake. No operator may deposit then, and the files are those for that page. */
+  lido: string | null,
   /** The files. There are none if they were not kept, for example on a restored node. */
   files: Array<DepositFile>, };
 
@@ -1541,6 +1554,12 @@ export type FindBeaconsRequest = {
  * checked. */
   urls: Array<string>, };
 
+export type FindKeystoresReply = {
+  /** Those on the node's computer that its user can read. */
+  places: Array<KeystorePlace>, };
+
+export type FindKeystoresRequest = Record<symbol, never>;
+
 export type Fit = "works" | "too_old" | "unknown";
 
 export type FollowedRequest = {
@@ -1605,6 +1624,8 @@ export type Forming = {
   /** Numbers of the operators that did not respond in the last key ceremony. Empty if it failed for another
  * reason. */
   silent: Array<number>,
+  /** Whether the organizer must open the keystores again. A node that restarts forgets the keys to split. */
+  needs_keystores: boolean,
   /** Current step of the ceremony, from 0 (connecting) to 7 (done). */
   step: number | null,
   /** Written and total key shares, while they are saved. */
@@ -1847,6 +1868,16 @@ export type KeysReply = {
 export type KeysRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null, };
+
+export type KeystorePlace = {
+  /** Program that uses it. */
+  program: string,
+  /** Its path. */
+  folder: string,
+  /** Path of the signing history of that program, if it is at its usual place. */
+  history: string | null,
+  /** Command that exports that history to a file (EIP-3076). */
+  export: string | null, };
 
 export type KnownDependency = {
   /** The part. */
@@ -2216,6 +2247,24 @@ export type OnChain = {
   /** Attestations of the whole network in the same slot, if they are known. */
   network: NetworkVotes | null, };
 
+export type OpenKeystoresReply = {
+  /** Those that can be split. */
+  validators: Array<SplitValidator>,
+  /** Their withdrawal address, with checksum. */
+  withdrawal_address: string | null,
+  /** Whether the rewards of all compound. */
+  compounding: boolean,
+  /** A sentence for each other validator, and for each file that may be a key and was not used. */
+  left_out: Array<string>, };
+
+export type OpenKeystoresRequest = {
+  /** Folder with the keystores, and possibly their passwords. */
+  folder: string,
+  /** Password to try besides those in the folder. */
+  password: Secret | null,
+  /** Validator whose withdrawal address the cluster gets. Default: the first one that can be split. */
+  validator: string | null, };
+
 export type OperatorAbsence = {
   /** Number of the operator. */
   operator: number,
@@ -2448,6 +2497,8 @@ export type PlanClusterRequest = {
   fee_recipient: string,
   /** Whether rewards are added to the stake. */
   compounding: boolean,
+  /** Validators of `open_keystores` whose keys are split. Default: the keys are new. */
+  split?: Array<string>,
   /** Name and addresses of the organizer. */
   seat: OwnSeat, };
 
@@ -2705,6 +2756,8 @@ export type SeatCheck = {
 
 export type SeatCheckKind = "clock" | "disk" | "folder" | "version" | "reach";
 
+export type Secret = string;
+
 export type ServerMessage = { "hello": Hello } | { "reply": {
   /** Number of the call. */
   id: number,
@@ -2893,6 +2946,12 @@ export type SnoozeRequest = {
   cluster: string | null,
   /** End of the snooze; `None` ends it at once. */
   until_ms: number | null, };
+
+export type SplitValidator = {
+  /** Its public key. */
+  pubkey: string,
+  /** Its index. */
+  index: string, };
 
 export type SsvCeremony = {
   /** Address of each operator's server for ceremonies. */
@@ -3197,7 +3256,9 @@ export type StakeView = {
   /** Open ones and those of the last weeks, newest first. */
   requests: Array<FollowedRequest>,
   /** Requests that no operator has announced, the most severe first. */
-  unannounced: Array<UnannouncedRequest>, };
+  unannounced: Array<UnannouncedRequest>,
+  /** Lido's requests to exit validators, or the reason why the node cannot see them. */
+  lido: UnannouncedRequest | null, };
 
 export type StatusRequest = Record<symbol, never>;
 

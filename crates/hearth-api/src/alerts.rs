@@ -290,6 +290,11 @@ pub enum AlertKind {
         #[serde(default)]
         unsigned: u32,
     },
+    /// Lido asks validators to exit, or the node cannot see its requests.
+    LidoExit {
+        /// The requests or the obstacle, in whole sentences.
+        reason: String,
+    },
     /// The withdrawal address has sent a request that no operator has announced.
     UnannouncedRequest {
         /// The requests in whole sentences.

@@ -63,6 +63,7 @@ use crate::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
     SlashingRequest,
 };
+use crate::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
 use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
 use crate::stake::{
     PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
@@ -261,8 +262,11 @@ commands! {
     ACTS report_stake: ReportStake(ReportStakeRequest) -> StakeView;
     /// Accounts that can take the stake of a withdrawal address. Asks the execution client.
     ACTS stake_address: StakeAddress(StakeAddressRequest) -> StakeAddressReply;
-
-/// Cluster that is being formed.
+    /// Folders of this computer in which validator clients and deposit tools keep keystores.
+    ACTS find_keystores: FindKeystores(FindKeystoresRequest) -> FindKeystoresReply;
+    /// Opens keystores, so that a new cluster can split their keys.
+    ACTS open_keystores: OpenKeystores(OpenKeystoresRequest) -> OpenKeystoresReply;
+    /// Cluster that is being formed.
     ACTS forming: Forming(FormingRequest) -> FormingReply;
     /// Plans a cluster and creates its invitations.
     ACTS plan_cluster: PlanCluster(PlanClusterRequest) -> FormingReply;

@@ -32,6 +32,9 @@ pub struct DepositReply {
     pub launchpad: Option<String>,
     /// Web page that adds stake to an existing validator, if known.
     pub top_up: Option<String>,
+    /// Web page of Lido, if it brings the stake. No operator may deposit then, and the files are those for that page.
+    #[serde(default)]
+    pub lido: Option<String>,
     /// The files. There are none if they were not kept, for example on a restored node.
     pub files: Vec<DepositFile>,
 }

@@ -1,6 +1,6 @@
 //! A cluster that is being formed: planned, joined, confirmed, and created in a key ceremony.
 
-use hearth_types::LockHash;
+use hearth_types::{LockHash, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::reach::Reachability;
@@ -61,6 +61,9 @@ pub struct Forming {
     /// reason.
     #[serde(default)]
     pub silent: Vec<u8>,
+    /// Whether the organizer must open the keystores again. A node that restarts forgets the keys to split.
+    #[serde(default)]
+    pub needs_keystores: bool,
     /// Current step of the ceremony, from 0 (connecting) to 7 (done).
     pub step: Option<u8>,
     /// Written and total key shares, while they are saved.
@@ -150,6 +153,10 @@ pub struct ClusterPlan {
     /// Why a typing error in a withdrawal address would not show, as a text for people.
     #[serde(default)]
     pub address_warning: Option<String>,
+    /// Existing validators whose keys the organizer has and splits. Empty: the keys are new.
+    #[serde(default)]
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub split: Vec<ValidatorPubkey>,
 }
 
 /// Address with the number of validators that use it.
@@ -279,6 +286,11 @@ pub struct PlanClusterRequest {
     pub fee_recipient: String,
     /// Whether rewards are added to the stake.
     pub compounding: bool,
+    /// Validators of `open_keystores` whose keys are split. Default: the keys are new.
+    // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    pub split: Option<Vec<ValidatorPubkey>>,
     /// Name and addresses of the organizer.
     pub seat: OwnSeat,
 }

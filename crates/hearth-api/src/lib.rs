@@ -25,6 +25,8 @@
 //! contact.rs        messages to operators whose nodes are offline
 //! cluster.rs        details of a cluster
 //! forming.rs        a cluster that is being formed
+//! split.rs          keystores of existing validators for it
+//! lido.rs           addresses of Lido's staking module
 //! ssv.rs            validators that operators of SSV Network run
 //! reach.rs          how the other operators reach the node meanwhile
 //! deposit.rs        deposits for its validators
@@ -101,6 +103,7 @@ pub mod history;
 pub mod host;
 pub mod incidents;
 pub mod keys;
+pub mod lido;
 pub mod local;
 pub mod logs;
 pub mod message;
@@ -117,6 +120,7 @@ mod severity;
 pub mod slashing;
 pub mod slashings;
 pub mod socket_path;
+pub mod split;
 pub mod ssv;
 pub mod stake;
 pub mod text;

@@ -12,7 +12,7 @@ const STATES: [(&str, &str); 4] =
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 27] = [
+const ALERTS: [&str; 28] = [
     "alerts_not_sent",
     "budget",
     "change_requested",
@@ -21,6 +21,7 @@ const ALERTS: [&str; 27] = [
     "client_version",
     "clients_disk",
     "connection_flood",
+    "lido_exit",
     "local_socket_failed",
     "no_builders",
     "node_away",

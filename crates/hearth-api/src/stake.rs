@@ -153,6 +153,8 @@ pub struct StakeView {
     pub requests: Vec<FollowedRequest>,
     /// Requests that no operator has announced, the most severe first.
     pub unannounced: Vec<UnannouncedRequest>,
+    /// Lido's requests to exit validators, or the reason why the node cannot see them.
+    pub lido: Option<UnannouncedRequest>,
 }
 
 /// Transaction that the node has prepared.

@@ -14,6 +14,7 @@ use crate::commands::{TypeScriptList, for_typescript};
 use crate::disclosure::NodeFact;
 use crate::diversity::Dependency;
 use crate::earnings::REAL_MONEY_WARNING;
+use crate::lido::{LIDO, Lido};
 use crate::message::{ClientMessage, PROTOCOL, ServerMessage};
 use crate::older::LEVEL;
 use crate::view::{HEARTBEAT_MS, STALE_MS};
@@ -87,6 +88,10 @@ fn bindings() -> String {
         format!("  {network}: {{ app: \"{app}\", explorer: \"{explorer}\" }},\n")
     });
     writeln!(text, "\nexport const SSV_PAGES = {{\n{}}};\n", pages.concat()).unwrap();
+    let lido = LIDO.map(|Lido { network, vault, fee_recipient, .. }| {
+        format!("  {{ network: \"{network}\", vault: \"{vault}\", feeRecipient: \"{fee_recipient}\" }},\n")
+    });
+    writeln!(text, "export const LIDO = [\n{}];\n", lido.concat()).unwrap();
     let facts = |is_wanted: fn(NodeFact) -> bool| {
         NodeFact::ALL.into_iter().filter(|fact| is_wanted(*fact)).map(NodeFact::name).collect::<Vec<_>>()
     };

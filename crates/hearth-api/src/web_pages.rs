@@ -1,5 +1,6 @@
 //! Web pages of others that Hearth links to. The desktop app opens no other pages.
 
+use crate::lido::LIDO;
 use crate::slashings::known_slashings;
 
 /// Launchpad of a network.
@@ -96,7 +97,7 @@ pub const SSV_PAGES: [SsvPages; 2] = [
     },
 ];
 
-/// Whether `url` is a launchpad, a guide, a page of SSV Network, or the report of a slashing.
+/// Whether `url` is a launchpad, a guide, a page of SSV Network or Lido, or the report of a slashing.
 pub fn is_linked_page(url: &str) -> bool {
     let is_launchpad = |launchpad: &Launchpad| launchpad.deposit == url || launchpad.top_up == Some(url);
     let is_of_ssv = |pages: &SsvPages| pages.app == url || pages.explorer == url;
@@ -104,6 +105,7 @@ pub fn is_linked_page(url: &str) -> bool {
         || GUIDES.iter().any(|(_, guide)| *guide == url)
         || url == PRYSM_TERMS
         || SSV_PAGES.iter().any(is_of_ssv)
+        || LIDO.iter().any(|lido| lido.page == url)
         || known_slashings().iter().any(|slashing| slashing.source == url)
 }
 

@@ -66,8 +66,13 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let resumes = folder.join(CEREMONY_FILE).exists();
     let asks = !arguments.ceremony.yes && !resumes && std::io::stdin().is_terminal();
     let definition = approve(definition, &options.verify, asks)?;
-    let mut config =
-        DkgConfig { folder, definition, accepts_weak_threshold: arguments.accept_weak_threshold, options };
+    let mut config = DkgConfig {
+        folder,
+        definition,
+        split: None,
+        accepts_weak_threshold: arguments.accept_weak_threshold,
+        options,
+    };
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let operators = config.definition.operators.len();
     runtime.block_on(find_way(&config.folder, &mut config.options, operators, asks))?;

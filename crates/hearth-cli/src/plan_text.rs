@@ -17,6 +17,9 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> String {
     if plan.withdrawals.len() > 1 {
         lines.push(format!("  these are {} different withdrawal addresses", plan.withdrawals.len()));
     }
+    for validator in &plan.split {
+        lines.push(format!("  the organizer has the full key of {validator}, and splits it. Make no deposit"));
+    }
     if effect.is_empty() {
         // A change keeps the fee recipient in force, which may not be that of its lock.
         lines.push(format!("  fees of blocks go to {}", plain(&plan.fee_recipient)));

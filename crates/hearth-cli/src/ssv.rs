@@ -207,7 +207,7 @@ fn check(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {
         ]);
     }
     if chain.is_given() {
-        output::line(format!("\n{}", chain.check(&shares)?));
+        output::line(format!("\n{}", chain.check(&shares, file)?));
     } else {
         output::line(
             "\nNot checked, because only the chain shows it: whether these are the keys of the operators,\n\

@@ -90,11 +90,12 @@ async fn in_browser(transaction: &Transaction) -> anyhow::Result<WalletResult> {
         }
         page => page?,
     };
+    let opens = may_open_browser(std::env::consts::OS, |name| std::env::var_os(name));
+    let page = if opens { page } else { page.for_any_user() };
     let (url, port) = (page.url(), page.port());
     let announce = async {
         output::stderr_line(format!("\nOpen this page in the browser that has your wallet:\n\n  {url}\n"));
-        let is_opened = may_open_browser(std::env::consts::OS, |name| std::env::var_os(name))
-            && open::that_detached(&url).is_ok();
+        let is_opened = opens && open::that_detached(&url).is_ok();
         if !is_opened {
             output::stderr_line(format!(
                 "From another computer, forward its port first: ssh -L {port}:127.0.0.1:{port} THIS_COMPUTER"

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::deposit::{DepositDetail, DepositFile, DepositReply};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::lido::Lido;
 use hearth_api::web_pages::LAUNCHPADS;
 use hearth_files::write::replace_private;
 use hearth_files::{names, read_json};
@@ -16,6 +17,7 @@ use hearth_types::{Gwei, Network, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
+use crate::activation::ACTIVATES;
 use crate::charon::{file_names, is_deposit_file};
 use crate::stake_plan::{Credentials, StakePlan, credentials_of};
 use crate::verify::VerifyOptions;
@@ -89,12 +91,21 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
         let deposits = deposits.iter().filter_map(detail).collect();
         files.push(DepositFile { path: path.display().to_string(), hash: hex::encode(hash), deposits });
     }
-    let launchpad = LAUNCHPADS.iter().find(|launchpad| launchpad.network == network.name);
+    let withdrawals = (0..lock.validators().len()).filter_map(|position| plan.addresses_of(position));
+    let lido = withdrawals.filter_map(|it| it.withdrawal.parse().ok()).find_map(Lido::of_vault);
+    if let Some(lido) = lido {
+        // On another network, no deposit could ever return.
+        let is_taken =
+            |deposit: &DepositDetail| deposit.amount.get() == ACTIVATES && lido.network == network.name;
+        files.retain(|file| file.deposits.iter().all(is_taken));
+    }
+    let launchpad = LAUNCHPADS.iter().find(|launchpad| launchpad.network == network.name && lido.is_none());
     Ok(DepositReply {
         network: network.name.clone(),
         real_money: network.holds_real_money(),
         launchpad: launchpad.map(|launchpad| launchpad.deposit.to_owned()),
         top_up: launchpad.and_then(|launchpad| launchpad.top_up).map(str::to_owned),
+        lido: lido.map(|lido| lido.page.to_owned()),
         files,
     })
 }

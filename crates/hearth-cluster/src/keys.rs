@@ -3,6 +3,7 @@
 mod encrypted;
 mod found;
 mod passwords;
+mod places;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use thiserror::Error;
 use encrypted::Encrypted;
 use found::{File, Found};
 use passwords::Passwords;
+pub use places::keystore_places;
 
 /// Size limit of a file. Keystores are much smaller.
 const LARGEST_FILE: u64 = 1 << 20;

@@ -102,7 +102,7 @@ pub use generation::{
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};
-pub use keys::{ExistingKeys, KeyOrder, KeysError, read_keys, read_keys_with};
+pub use keys::{ExistingKeys, KeyOrder, KeysError, keystore_places, read_keys, read_keys_with};
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_shares::{
     DestroyError, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,

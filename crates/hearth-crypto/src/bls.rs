@@ -69,6 +69,11 @@ impl SecretKey {
         Self::from_scalar(&sum)
     }
 
+    /// This key less another one. `None` if they are equal.
+    pub fn minus(&self, other: &Self) -> Option<Self> {
+        Self::from_scalar(&self.scalar().plus(&other.scalar().negated()))
+    }
+
     /// Copy of the key.
     pub(crate) fn copy(&self) -> Self {
         Self(self.0.clone())

@@ -9,11 +9,14 @@
 //!                   finish ─► MadeKey for each validator
 //! ```
 //!
+//! [`RoundOne::split`] makes shares of existing keys with the same messages.
+//!
 //! Only the first message of each kind from an operator counts. The caller has checked the sender of each
 //! message. It has also checked that the message has one entry per validator, in order.
 
 mod round1;
 mod round2;
+mod split;
 
 use hearth_crypto::{Commitments, Proof, PublicKey, SecretKey};
 use hearth_types::{OperatorIndex, Threshold};

@@ -51,6 +51,9 @@ pub enum Rule {
     /// The validator key differs from ours.
     #[error("computed a different validator key")]
     GroupKey,
+    /// In a split, the part does not add up to the existing key.
+    #[error("does not split the key that the invitation of this node names")]
+    OtherKey,
     /// The public share does not follow from the commitments.
     #[error("sent a wrong public share")]
     PublicShare,

@@ -25,6 +25,8 @@ use crate::{MOST_OPERATORS, NAME_BYTES};
 pub const LINK: &str = "hearth://join/1/";
 /// Prefix of invitations to a change of a cluster.
 pub const CHANGE_LINK: &str = "hearth://join/2/";
+/// Prefix of invitations to a cluster of existing validators. Earlier versions would make new keys.
+const SPLIT_LINK: &str = "hearth://join/3/";
 /// Prefix of all links.
 const ANY_LINK: &str = "hearth://join/";
 /// Longest text that is searched for an invitation, in bytes. Invitations are much shorter.
@@ -159,7 +161,11 @@ impl Invite {
     }
 
     const fn prefix(&self) -> &'static str {
-        if self.change.is_some() { CHANGE_LINK } else { LINK }
+        match (&self.change, &self.terms.split) {
+            (Some(_), _) => CHANGE_LINK,
+            (None, Some(_)) => SPLIT_LINK,
+            (None, None) => LINK,
+        }
     }
 
     /// Public key of the organizer's node.
@@ -221,18 +227,19 @@ impl Invite {
     }
 
     fn decode(version: &str, data: &str) -> Result<Self, InviteError> {
-        let changes = match version.parse::<u32>() {
-            Ok(1) => false,
-            Ok(2) => true,
-            Ok(3..) => return Err(InviteError::Newer),
+        let kind = match version.parse::<u32>() {
+            Ok(1) => (false, false),
+            Ok(2) => (true, false),
+            Ok(3) => (false, true),
+            Ok(4..) => return Err(InviteError::Newer),
             _ => return Err(InviteError::Foreign),
         };
         let bytes = URL_SAFE_NO_PAD.decode(data).map_err(|_| InviteError::Damaged)?;
         let (body, signature) = bytes.split_last_chunk::<SIGNATURE>().ok_or(InviteError::Damaged)?;
         let invite: Self = minicbor::decode(body).map_err(|_| InviteError::Damaged)?;
         let organizer = invite.organizer().ok_or(InviteError::Damaged)?;
-        let genuine =
-            verify_compact(&organizer, &digest(body), signature) && changes == invite.change.is_some();
+        let genuine = verify_compact(&organizer, &digest(body), signature)
+            && kind == (invite.change.is_some(), invite.terms.split.is_some());
         if genuine && invite.is_well_formed() { Ok(invite) } else { Err(InviteError::Damaged) }
     }
 

@@ -39,9 +39,11 @@ pub use message::{
 pub use organizer::{CannotStart, Organizer};
 pub use participant::{JoinError, Participant, ReplyEffect};
 pub use seat::{Seat, SeatAccess};
-pub use terms::{ClusterTerms, Difference, Field};
+pub use terms::{ClusterTerms, Difference, Field, SplitTerms};
 
 /// Longest name of a cluster or operator, in bytes.
 pub const NAME_BYTES: usize = 40;
 /// Most operators of a cluster that is formed in a lobby.
 pub const MOST_OPERATORS: u8 = 16;
+/// Most existing validators of such a cluster. An invitation has their keys.
+pub const MOST_SPLIT: usize = 16;

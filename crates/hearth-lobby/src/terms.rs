@@ -1,14 +1,18 @@
 //! Parameters of the future cluster.
 
+use std::collections::BTreeSet;
+
+use hearth_crypto::PublicKey;
 use hearth_crypto::k1::{NodePublicKey, checksum_address};
 use hearth_obol::cluster::{Addresses, Creator, Definition, DkgAlgorithm, Plan, PlanError, Version};
 use hearth_obol::enr::Enr;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, ForkVersion, Network};
+use minicbor::bytes::ByteArray;
 use minicbor::{Decode, Encode};
 use thiserror::Error;
 
-use crate::{MOST_OPERATORS, NAME_BYTES};
+use crate::{MOST_OPERATORS, MOST_SPLIT, NAME_BYTES};
 
 /// Gas limit that validators register with.
 const GAS_LIMIT: u64 = 60_000_000;
@@ -42,6 +46,40 @@ pub struct ClusterTerms {
     /// Whether rewards are added to the stake.
     #[n(7)]
     pub compounding: bool,
+    /// Existing validators whose keys the organizer splits. `None`: the keys are new.
+    #[n(8)]
+    pub split: Option<SplitTerms>,
+}
+
+/// Existing validators of a new cluster. A definition cannot name them, so the key ceremony compares them.
+#[derive(Clone, Debug, Eq, PartialEq, Encode, Decode)]
+#[cbor(map)]
+pub struct SplitTerms {
+    #[n(0)]
+    validators: Vec<ByteArray<48>>,
+    /// Time of the plan, in Unix seconds.
+    #[n(1)]
+    pub planned_s: u64,
+}
+
+impl SplitTerms {
+    /// Terms for the validators with these public keys.
+    pub fn new(validators: impl IntoIterator<Item = [u8; 48]>, planned_s: u64) -> Self {
+        Self { validators: validators.into_iter().map(ByteArray::from).collect(), planned_s }
+    }
+
+    /// Their public keys, without invalid ones.
+    pub fn validators(&self) -> Vec<PublicKey> {
+        self.validators.iter().filter_map(|key| PublicKey::from_bytes(key).ok()).collect()
+    }
+
+    /// Whether it has this many different keys, and nothing else.
+    fn has(&self, validators: u32) -> bool {
+        let count = self.validators.len();
+        count <= MOST_SPLIT
+            && u32::try_from(count) == Ok(validators)
+            && BTreeSet::from_iter(self.validators()).len() == count
+    }
 }
 
 /// A parameter that is compared.
@@ -127,6 +165,7 @@ impl ClusterTerms {
             && (2..=*operators).contains(threshold)
             && *validators > 0
             && *validators <= 1_000
+            && self.split.as_ref().is_none_or(|split| split.has(*validators))
     }
 
     /// Creates the definition with these operators, given by their records.

@@ -98,6 +98,7 @@ fn terms() -> ClusterTerms {
         withdrawal: [0xab; 20],
         fee_recipient: [0xcd; 20],
         compounding: false,
+        split: None,
     }
 }
 

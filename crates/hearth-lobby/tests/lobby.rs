@@ -6,7 +6,7 @@ use hearth_crypto::k1::NodeKey;
 use hearth_lobby::{
     CHANGE_LINK, CannotStart, Check, CheckKind, ClusterChange, ClusterTerms, ExpectedOperator, FRAME_BYTES,
     Field, Invite, InviteError, JoinError, LINK, Organizer, OrganizerReply, Participant, ParticipantStatus,
-    Refusal, ReplyEffect, Report,
+    Refusal, ReplyEffect, Report, SplitTerms,
 };
 use hearth_obol::cluster::{Definition, Networks, Version};
 use hearth_obol::enr::Enr;
@@ -32,6 +32,7 @@ fn terms() -> ClusterTerms {
         withdrawal: [0xab; 20],
         fee_recipient: [0xcd; 20],
         compounding: false,
+        split: None,
     }
 }
 
@@ -145,6 +146,24 @@ impl Lobby {
 }
 
 #[test]
+fn invitation_to_a_split_has_its_own_version_and_one_valid_key_for_each_validator() {
+    let public =
+        |number: u8| hearth_crypto::SecretKey::from_bytes(&[number; 32]).unwrap().public_key().to_bytes();
+    let link = |keys: &[[u8; 48]]| {
+        let mut invite = Lobby::new().invite(2);
+        invite.terms.split = Some(SplitTerms::new(keys.iter().copied(), 5));
+        invite.link(&key(1))
+    };
+    let valid = link(&[public(1), public(2)]);
+    assert!(valid.starts_with("hearth://join/3/"));
+    assert_eq!(Invite::read(&valid).unwrap().terms.split, Some(SplitTerms::new([public(1), public(2)], 5)));
+    let wrong = [&[public(1)][..], &[public(1); 2], &[public(1), [1; 48]]].map(link);
+    for link in wrong.into_iter().chain([valid.replace("join/3/", "join/1/")]) {
+        assert_eq!(Invite::read(&link), Err(InviteError::Damaged));
+    }
+}
+
+#[test]
 fn link_is_read_even_if_a_messenger_changed_it() {
     let invite = Lobby::new().invite(3);
     let link = invite.link(&key(1));
@@ -191,7 +210,7 @@ fn foreign_damaged_and_newer_invitations_are_told_apart() {
         ("hearth://join/", InviteError::Damaged),
         ("hearth://join/1/", InviteError::Damaged),
         ("hearth://join/1/@@@", InviteError::Damaged),
-        ("hearth://join/3/abcd", InviteError::Newer),
+        ("hearth://join/4/abcd", InviteError::Newer),
         (&link[..link.len() - 20], InviteError::Damaged),
         (&changed, InviteError::Damaged),
         (&other_key, InviteError::Damaged),

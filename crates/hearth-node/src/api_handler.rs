@@ -54,6 +54,7 @@ use hearth_api::keys::{
     DestroyOldSharesRequest, ImportCharonRequest, KeysReply, KeysRequest, NewClusterReply,
     RestoreBackupRequest, TestBackupRequest,
 };
+use hearth_api::lido::Lido;
 use hearth_api::logs::{LogsReply, LogsRequest};
 use hearth_api::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
 use hearth_api::reach::SetReachRequest;
@@ -62,6 +63,7 @@ use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
     SlashingRequest,
 };
+use hearth_api::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
 use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
 use hearth_api::stake::{
     PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
@@ -467,12 +469,28 @@ impl Handler for ApiHandler {
         Box::pin(self.stake.address(request)).await
     }
 
+    async fn find_keystores(&self, _: FindKeystoresRequest) -> Result<FindKeystoresReply, UiError> {
+        let network = self.publisher.current().network.as_ref().map(|network| network.name.clone());
+        let (home, network) = (std::env::home_dir(), network.unwrap_or_else(|| "mainnet".into()));
+        let find =
+            move || home.map(|home| hearth_cluster::keystore_places(&home, &network)).unwrap_or_default();
+        hearth_runtime::run_blocking(move || Ok::<_, UiError>(FindKeystoresReply { places: find() })).await
+    }
+
+    async fn open_keystores(&self, request: OpenKeystoresRequest) -> Result<OpenKeystoresReply, UiError> {
+        let (keys, unused) = self.forming.open_keystores(&request).await?;
+        let mut reply = Box::pin(self.stake.splittable(keys, request.validator)).await;
+        reply.left_out.extend(unused.iter().map(|file| hearth_runtime::sentence(file)));
+        Ok(reply)
+    }
+
     async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {
         self.forming.order(Order::Show(request.code_of)).await
     }
 
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Plan(request)).await
+        Box::pin(self.stake.check_split(&request)).await?;
+        self.forming.plan(request).await
     }
 
     async fn plan_change(&self, request: PlanChangeRequest) -> Result<FormingReply, UiError> {
@@ -579,6 +597,14 @@ impl Handler for ApiHandler {
         if request.withdraw {
             handles.obol_api.allow_withdrawal()?;
             return handles.peer_protocols.set_fee_recipient(None).await;
+        }
+        let validators = self.cluster(ClusterRequest { cluster: request.cluster }).await?.validators;
+        let mut addresses = validators.iter().filter_map(|it| it.withdrawal_address.parse().ok());
+        if let Some(lido) = addresses
+            .find_map(Lido::of_vault)
+            .filter(|it| !it.fee_recipient.eq_ignore_ascii_case(request.fee_recipient.trim()))
+        {
+            return Err(UiError::value_refused(text!("lido.feeRecipient", address = lido.fee_recipient)));
         }
         let address = typed_fee_recipient(&request.fee_recipient)?;
         let reply = handles.peer_protocols.set_fee_recipient(Some(address)).await?;

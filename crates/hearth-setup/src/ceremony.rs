@@ -28,8 +28,8 @@ use std::time::Duration;
 use hearth_cluster::{KeyGuard, VerifyOptions, check_room};
 use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
-use hearth_obol::ceremony::Ceremony;
 pub use hearth_obol::ceremony::Release;
+use hearth_obol::ceremony::{Ceremony, Split};
 use hearth_obol::cluster::{Definition, Networks, check_all_addresses, weak_threshold};
 use hearth_signer::identity;
 use hearth_text::text;
@@ -66,6 +66,8 @@ pub struct DkgConfig {
     pub folder: PathBuf,
     /// Cluster definition that all operators use.
     pub definition: Approved<Planned<Definition>>,
+    /// Existing validators whose keys are split. `None`: the keys are new.
+    pub split: Option<Split>,
     /// Whether the operator accepts a threshold that is too low for real money.
     pub accepts_weak_threshold: bool,
     /// All other options.
@@ -163,8 +165,11 @@ async fn run(
         blocking(move || check(&config)).await??
     };
     let draw = |seed: &[u8; 32], release: Release| {
-        let definition = Definition::clone(&config.definition);
-        Ceremony::new(definition, &networks, release, &key, &mut StdRng::from_seed(*seed))
+        let (definition, rng) = (Definition::clone(&config.definition), &mut StdRng::from_seed(*seed));
+        match &config.split {
+            Some(split) => Ceremony::split(definition, &networks, split, &key, rng),
+            None => Ceremony::new(definition, &networks, release, &key, rng),
+        }
     };
     let (mut release, mut past) = interrupted(&config, installation).unzip();
     if past.is_none() {

@@ -8,6 +8,7 @@
 mod dkg_task;
 mod input;
 mod kept;
+mod keystores;
 mod lobby;
 mod lobby_connection;
 mod named;
@@ -31,12 +32,13 @@ use hearth_api::forming::{
     TakeSeatRequest,
 };
 use hearth_api::reach::SetReachRequest;
+use hearth_api::split::OpenKeystoresRequest;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
 use hearth_obol::cluster::Networks;
 use hearth_runtime::{Mailbox, absolute, run_blocking, sentence};
 use hearth_text::text;
-use hearth_types::Root;
+use hearth_types::{Root, ValidatorPubkey};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -44,6 +46,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cluster_import::ClusterImporter;
 use crate::obol_relays::relay_learns;
 use crate::settings_handle::SettingsHandle;
+use keystores::{Keys, OpenedKeys, pick};
 use lobby::Lobby;
 
 pub use requests::{ChangeRequests, requests_change};
@@ -70,6 +73,7 @@ pub struct FormingHandle {
     orders: Mailbox<PendingOrder>,
     requests: watch::Receiver<ChangeRequests>,
     settings: SettingsHandle,
+    opened: OpenedKeys,
 }
 
 /// An order with the channel for its reply.
@@ -80,8 +84,10 @@ type PendingOrder = (Order, oneshot::Sender<Result<FormingReply, UiError>>);
 pub enum Order {
     /// Returns the state, optionally with the QR code of a seat's invitation.
     Show(Option<u8>),
-    /// Starts a new cluster as its organizer.
-    Plan(PlanClusterRequest),
+    /// Starts a new cluster as its organizer, with the keys that it may split.
+    Plan(PlanClusterRequest, Keys),
+    /// Gives a lobby the keys that it lacks after a restart.
+    Keys(Keys),
     /// Starts the change of a cluster as its organizer, with the names of the operators by number.
     Change(PlanChangeRequest, BTreeMap<u8, String>),
     /// Chooses how the other operators reach this node.
@@ -120,7 +126,8 @@ impl FormingHandle {
         let (orders, taken) = Mailbox::new(WAITING);
         let settings = resources.settings.clone();
         let (open, requests) = watch::channel(ChangeRequests::default());
-        (Self { orders, requests, settings }, tokio::spawn(run_lobby(resources, taken, open, stop)))
+        let opened = OpenedKeys::default();
+        (Self { orders, requests, settings, opened }, tokio::spawn(run_lobby(resources, taken, open, stop)))
     }
 
     /// Follows the invitations for the operators of a cluster that this node changes.
@@ -131,6 +138,24 @@ impl FormingHandle {
     /// Executes a request and returns the new state.
     pub async fn order(&self, order: Order) -> Result<FormingReply, UiError> {
         self.orders.request(|reply| (order, reply)).await?
+    }
+
+    /// Opens keystores for the next plan, or for the present one. Returns their validators, and sentences about the
+    /// files that were not used.
+    pub async fn open_keystores(
+        &self,
+        request: &OpenKeystoresRequest,
+    ) -> Result<(Vec<ValidatorPubkey>, Vec<String>), UiError> {
+        let opened = keystores::open(request).await?;
+        let (validators, keys) = (opened.validators(), Keys::from(opened.keys));
+        let forming = self.order(Order::Keys(Arc::clone(&keys))).await?.forming;
+        self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(keys));
+        Ok((validators, opened.left_out))
+    }
+
+    /// Plans a cluster. Opened keys that it does not split are wiped.
+    pub async fn plan(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
+        self.order(Order::Plan(request, self.opened.get())).await.inspect(|_| self.opened.set(None))
     }
 
     /// Reads an invitation without contacting the organizer.
@@ -208,15 +233,20 @@ async fn run_lobby(
 async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order: Order) -> Result<(), UiError> {
     match order {
         Order::Show(_) => Ok(()),
-        Order::Plan(request) => {
+        Order::Plan(request, keys) => {
             free(current)?;
             let networks = resources.settings.in_effect().verify_options().networks();
             let terms = input::terms(&request, &networks)?;
             if let Some(weak) = weak(&terms, &networks) {
                 return Err(UiError::value_refused(sentence(&weak)));
             }
-            follow(current, Lobby::plan(resources, terms, &request.seat).await?).await
+            let split = terms.split.as_ref().map(|split| split.validators()).unwrap_or_default();
+            let keys = pick(&keys, &split).ok_or_else(|| UiError::value_refused(text!("split.notOpen")))?;
+            let mut lobby = Lobby::plan(resources, terms, &request.seat).await?;
+            lobby.offer_keys(&keys)?;
+            follow(current, lobby).await
         }
+        Order::Keys(keys) => current.as_mut().map_or(Ok(()), |lobby| lobby.offer_keys(&keys)),
         Order::Change(request, names) => {
             free(current)?;
             follow(current, Lobby::plan_change(resources, &request, &names).await?).await

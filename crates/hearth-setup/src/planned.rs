@@ -128,6 +128,7 @@ fn summary(definition: &Definition, network: Option<&Network>) -> ClusterPlan {
         compounding: definition.compounding,
         threshold_warning: warning(operators, definition.threshold),
         address_warning: address_warning(&withdrawals),
+        split: Vec::new(),
     }
 }
 

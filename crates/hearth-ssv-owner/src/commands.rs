@@ -50,7 +50,9 @@ pub use registered::RegisteredValidators;
 pub use registration::{
     ChainCheck, Coverage, RegistrationPlan, check_on_chain, check_terms, plan_registration,
 };
-pub use report::{ClusterReport, OperatorReport, StatusReport, Subject, look_up, operators, status};
+pub use report::{
+    ClusterReport, OperatorReport, StatusReport, Subject, look_up, missing_funds, operators, status,
+};
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 
 /// Size limit of a file with an operator key. A sealed one has 4 KiB.

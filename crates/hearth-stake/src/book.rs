@@ -13,6 +13,8 @@ use crate::follow::Request;
 
 /// Time for which an ended request is shown.
 const KEPT_MS: u64 = 30 * 86_400_000;
+/// Longest time between a deposit by wallet and its announcement.
+const ANNOUNCED_WITHIN_MS: u64 = 60_000;
 /// Most requests. Each view has all of them.
 const MOST_REQUESTS: usize = 200;
 
@@ -49,6 +51,15 @@ impl Book {
             }
             None => Ok(()),
         }
+    }
+
+    /// Whether an announcement of this time is for a deposit by wallet. Otherwise it is for the launchpad.
+    pub(crate) fn has_announced(&self, validators: &[ValidatorPubkey], at_ms: u64) -> bool {
+        let deposits = self.requests.iter().filter(|it| it.action.kind() == StakeKind::Deposit);
+        let is_recent = |it: &Request| it.shown().at_ms.saturating_add(ANNOUNCED_WITHIN_MS) > at_ms;
+        deposits
+            .filter(|it| validators.contains(&it.validator))
+            .any(|it| it.stage.blocks_another() || is_recent(it))
     }
 
     pub(crate) fn open(&self) -> impl Iterator<Item = &Request> {
@@ -103,6 +114,9 @@ mod tests {
         let checked = Checked { action: Action::Deposit(Gwei::new(1)), ..blind_exit(1, key(1), None).unwrap() };
         let mut book = Book::default();
         let id = book.add(|id| Request::new(id, String::new(), &checked, None, 0));
+        assert!(book.has_announced(&[key(1)], u64::MAX) && !book.has_announced(&[key(2)], 0));
+        book.requests[0].stage = RequestStage::Done;
+        assert!(book.has_announced(&[key(1)], 5) && !book.has_announced(&[key(1)], ANNOUNCED_WITHIN_MS));
         let allowed = |book: &Book| {
             [(1, StakeKind::Deposit), (1, StakeKind::Add), (1, StakeKind::ForceExit), (2, StakeKind::Deposit)]
                 .map(|(number, kind)| book.allows(key(number), kind).is_ok())

@@ -5,6 +5,7 @@
 use std::num::NonZeroU64;
 
 use hearth_api::deposit::DepositStep;
+use hearth_api::lido::Lido;
 use hearth_api::stake::StakeKind;
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_cluster::{ChainStake, Deposit, StakePlan};
@@ -70,6 +71,14 @@ pub(crate) fn by_all(
     refusal.map_or(Ok(()), Err)?;
     let first = passed.first().cloned().ok_or_else(|| text!("stake.refusal.noBeaconNode"))?;
     require(passed.iter().all(|(checked, _)| *checked == first.0), disagree).map(|()| first)
+}
+
+/// Whether every beacon node has answered and refuses. Only that prevents a forced exit.
+pub(crate) fn all_refuse(
+    states: &[Result<ChainState, Refusal>],
+    check: impl Fn(&ChainState) -> Result<Checked, Refusal>,
+) -> bool {
+    !states.is_empty() && states.iter().all(|state| state.as_ref().is_ok_and(|state| check(state).is_err()))
 }
 
 /// Checks an order with the answers of one beacon node. `plan`: that of the validator's cluster.
@@ -162,6 +171,10 @@ fn top_up(
     let elsewhere = || text!("stake.refusal.elsewhere", found = checksum_address(&address));
     require(own.is_none_or(|own| own.address == Some(address)), elsewhere)?;
     require(!validator.is_leaving(), || Rule::Exiting.words(state))?;
+    // The operators tell each other only about the deposits of the plan.
+    let has_started = validator.activation_epoch <= state.epoch();
+    let is_funded = has_started || state.stake_of(validator.pubkey) >= state.limits.least_balance;
+    require(own.is_none() || is_funded, || text!("stake.refusal.depositFirst"))?;
     let room = room_of(validator, state);
     require(room >= ETH, || {
         if validator.compounds() { text!("stake.refusal.full") } else { text!("stake.refusal.paidOut") }
@@ -203,6 +216,8 @@ fn paying(
     deposit: &Deposit,
     state: &ChainState,
 ) -> Result<Checked, Refusal> {
+    let address = deposit.withdrawal_credentials.last_chunk().map(|address| ExecutionAddress::new(*address));
+    require(address.and_then(Lido::of_vault).is_none(), || text!("stake.refusal.lido"))?;
     let contract = state.limits.deposit_contract.ok_or_else(|| text!("stake.refusal.noDeposits"))?;
     let call = Call::deposit(contract, deposit).ok_or_else(|| text!("stake.refusal.unsigned"))?;
     let (chain_id, index) = (state.limits.chain_id, state.validator(key).map(|validator| validator.index));

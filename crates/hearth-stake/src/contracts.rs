@@ -14,9 +14,9 @@ use crate::transaction::Call;
 /// Time for a question that a command waits for.
 const TIME: Duration = Duration::from_secs(3);
 /// Blocks in one request for events. Some clients refuse more.
-const BLOCKS: u64 = 1_000;
+pub(crate) const BLOCKS: u64 = 1_000;
 /// Blocks that can still leave the chain.
-const UNSETTLED: u64 = 128;
+pub(crate) const UNSETTLED: u64 = 128;
 
 /// Execution client on the right chain.
 pub(crate) struct Contracts {

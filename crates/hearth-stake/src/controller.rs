@@ -8,11 +8,13 @@ mod manager;
 mod reader;
 mod words;
 
+use hearth_api::lido::Lido;
 use hearth_types::ExecutionAddress;
 
 pub(crate) use form::Form;
 use manager::Manager;
-use reader::{Code, Reader, address_in, number_word, view};
+pub(crate) use reader::Reader;
+use reader::{Code, address_in, number_word, view};
 
 /// Owners of a Safe that are listed. One with more is an unknown contract.
 const MOST_OWNERS: usize = 100;
@@ -32,6 +34,8 @@ pub(crate) enum Controller {
         modules: Vec<ExecutionAddress>,
     },
     Manager(Manager),
+    /// Manager of another network.
+    ManagerElsewhere,
     /// With its owner.
     Split(Option<ExecutionAddress>),
     Lido,
@@ -51,12 +55,20 @@ pub(crate) enum Gap {
 impl Controller {
     /// Controller that the address alone shows. No execution client can change this result.
     pub(crate) async fn by_address(address: ExecutionAddress, chain_id: u64) -> Option<Self> {
-        if let Some(home) = known::lido_chain(address) {
-            return Some(if home == chain_id { Self::Lido } else { Self::LidoElsewhere });
+        if let Some(lido) = Lido::of_vault(address) {
+            return Some(if lido.chain_id == chain_id { Self::Lido } else { Self::LidoElsewhere });
         }
-        manager::is_created(known::manager_factory(chain_id)?, address)
-            .await
-            .then_some(Self::Manager(Manager::Unread))
+        known::manager_factory(chain_id)?;
+        for (home, _) in known::MANAGER_FACTORIES {
+            if manager::is_created(known::manager_factory(home)?, address).await {
+                return Some(if home == chain_id {
+                    Self::Manager(Manager::Unread)
+                } else {
+                    Self::ManagerElsewhere
+                });
+            }
+        }
+        None
     }
 
     /// Controller that the code of the address shows.
@@ -98,4 +110,4 @@ async fn safe(proxy: ExecutionAddress, reader: &impl Reader) -> Option<Controlle
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -63,6 +63,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
                 text!("stake.title.deposit", amount, validator)
             } else {
                 effects.push(text!("stake.effect.belongs", address));
+                // Only the page for the wallet can enforce the sender.
+                warnings.extend(checked.sender.map(|_| text!("stake.warning.notOwn", validator, address)));
                 warnings.extend((waiting > 0).then(|| text!("stake.warning.depositWaits", n = waiting)));
                 text!("stake.title.add", amount, validator)
             }

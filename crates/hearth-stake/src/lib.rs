@@ -10,9 +10,11 @@
 //!         explain         its effects, for people
 //!         follow, book    its progress
 //!         watch           requests that no operator has announced
+//!         split           existing validators whose keys a new cluster can split
 //! IO      read            beacon nodes
 //!         contracts       execution client
 //!         controller      who controls a withdrawal address, and the form of its requests
+//!         lido            Lido's requests to exit validators
 //!         service         commands, and the task that follows
 //! ```
 //!
@@ -28,10 +30,12 @@ mod contracts;
 mod controller;
 mod explain;
 mod follow;
+mod lido;
 mod limits;
 mod read;
 mod rules;
 mod service;
+mod split;
 mod state;
 #[cfg(test)]
 mod testing;

@@ -3,6 +3,7 @@
 mod address;
 mod prepare;
 mod show;
+mod split;
 mod task;
 
 use std::path::Path;
@@ -72,6 +73,7 @@ struct Memory {
     /// `None`: the file was not read.
     book: Option<Book>,
     unannounced: Vec<UnannouncedRequest>,
+    lido: Option<UnannouncedRequest>,
 }
 
 /// The node's clusters.
@@ -167,6 +169,12 @@ impl<H: Host> StakeService<H> {
         public.or_else(|| self.host.test_network()).map(|network| network.chain_id)
     }
 
+    /// Id of the chain of the network with this name.
+    fn id_of(&self, name: &str) -> Option<u64> {
+        let mut networks = Network::public().chain(self.host.test_network());
+        networks.find(|network| network.name.eq_ignore_ascii_case(name.trim())).map(|network| network.chain_id)
+    }
+
     /// Errors: the file cannot be read. It then never counts as empty, which would allow a duplicate.
     async fn book(&self, memory: &mut Memory) -> Result<Book, UiError> {
         if let Some(book) = &memory.book {
@@ -197,6 +205,6 @@ impl<H: Host> StakeService<H> {
 impl Memory {
     fn view(&self) -> StakeView {
         let requests = self.book.iter().flat_map(|book| &book.requests).rev().map(Request::shown).collect();
-        StakeView { requests, unannounced: self.unannounced.clone() }
+        StakeView { requests, unannounced: self.unannounced.clone(), lido: self.lido.clone() }
     }
 }

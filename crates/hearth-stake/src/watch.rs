@@ -33,8 +33,26 @@ pub(crate) fn note_switches(kinds: &mut Kinds, state: &ChainState, own: &[OwnVal
     }
 }
 
-/// `announced`: requests of all operators. Each one explains one entry of a queue.
+/// Requests that any beacon node shows, the most severe first. `announced`: those of all operators.
 pub(crate) fn unannounced(
+    states: &[&ChainState],
+    own: &[OwnValidator],
+    kinds: &Kinds,
+    announced: &[StakeAnnouncement],
+) -> Vec<UnannouncedRequest> {
+    let mut found = Vec::new();
+    for state in states {
+        let mut new = in_state(state, own, kinds, announced.to_vec());
+        new.retain(|request| !found.contains(request));
+        found.extend(new);
+    }
+    found.sort_by_key(|request| request.severity != Severity::Critical);
+    found.truncate(MOST_SHOWN);
+    found
+}
+
+/// Each announcement explains one entry of a queue.
+fn in_state(
     state: &ChainState,
     own: &[OwnValidator],
     kinds: &Kinds,
@@ -74,8 +92,6 @@ pub(crate) fn unannounced(
             add(Severity::Warning, text!("stake.unannounced.switch", validator));
         }
     }
-    found.sort_by_key(|request| request.severity != Severity::Critical);
-    found.truncate(MOST_SHOWN);
     found
 }
 
@@ -102,7 +118,11 @@ mod tests {
     }
 
     fn severities(state: &ChainState, ours: &[u8], notes: &[StakeAnnouncement]) -> Vec<Severity> {
-        unannounced(state, &own(ours), &Kinds::default(), notes.to_vec()).iter().map(|it| it.severity).collect()
+        // The first beacon node hides the requests, and two others show them.
+        unannounced(&[&chain(), state, state], &own(ours), &Kinds::default(), notes)
+            .iter()
+            .map(|it| it.severity)
+            .collect()
     }
 
     #[test]
@@ -134,9 +154,9 @@ mod tests {
     #[test]
     fn switch_to_compounding_is_reported_for_a_day() {
         let (mut state, own, mut kinds) = (chain(), own(&[PLAIN, SOURCE]), Kinds::default());
-        let mut look = |state: &ChainState, now_ms, notes| {
+        let mut look = |state: &ChainState, now_ms, notes: Vec<StakeAnnouncement>| {
             note_switches(&mut kinds, state, &own, now_ms);
-            unannounced(state, &own, &kinds, notes).len()
+            unannounced(&[state], &own, &kinds, &notes).len()
         };
         assert_eq!(look(&state, 0, vec![]), 0);
         state.validators[0].withdrawal_credentials = credentials(2, OWNER);

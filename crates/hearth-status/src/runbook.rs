@@ -73,6 +73,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::IncompatibleVersion { .. }
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }
+        | AlertKind::LidoExit { .. }
         | AlertKind::UnannouncedRequest { .. }
         | AlertKind::FeesWanted { .. }
         | AlertKind::ChangeRequested { .. }
@@ -141,6 +142,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::ChannelFails { .. }
         | AlertKind::OtherWithdrawalAddress { .. }
         | AlertKind::Leaving { .. }
+        | AlertKind::LidoExit { .. }
         | AlertKind::UnannouncedRequest { .. }
         | AlertKind::FeesWanted { .. }
         | AlertKind::ChangeRequested { .. }

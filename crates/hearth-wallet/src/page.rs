@@ -2,6 +2,7 @@
 
 mod claim;
 mod content;
+mod peer;
 mod secret;
 mod site;
 #[cfg(test)]
@@ -41,6 +42,7 @@ pub struct WalletPage {
     listener: TcpListener,
     port: u16,
     site: Arc<Site>,
+    serves_others: bool,
 }
 
 impl WalletPage {
@@ -55,7 +57,14 @@ impl WalletPage {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(WalletError::Listen)?;
         let address = listener.local_addr().map_err(WalletError::Listen)?;
         let site = Site::new(address, call).map_err(WalletError::Listen)?;
-        Ok(Self { listener, port: address.port(), site: Arc::new(site) })
+        Ok(Self { listener, port: address.port(), site: Arc::new(site), serves_others: false })
+    }
+
+    /// The same page, also for other users of this computer, such as that of a tunnel. Its address must then never
+    /// be the argument of a program.
+    #[must_use]
+    pub fn for_any_user(self) -> Self {
+        Self { serves_others: true, ..self }
     }
 
     /// Address of the page. It contains the token, so it must not be logged.
@@ -83,6 +92,7 @@ impl WalletPage {
                     }
                 }
                 accepted = self.listener.accept(), if connections.len() < MOST_CONNECTIONS => match accepted {
+                    Ok((_, from)) if !self.serves_others && peer::is_other_user(self.port, from) => {}
                     Ok((stream, _)) => drop(connections.spawn(serve(stream, Arc::clone(&self.site)))),
                     Err(_) => sleep(REST).await,
                 },

@@ -19,6 +19,7 @@ export type Route =
   | { name: "stake"; validator: string }
   | { name: "join"; link: string | null }
   | { name: "plan" }
+  | ExistingRoute
   | { name: "definition" }
   | { name: "forming" }
   | { name: "bring-back" }
@@ -70,6 +71,9 @@ export type DutiesRoute = {
 
 /** List of validators. `find`: text to search for. */
 export type ValidatorsRoute = { name: "validators"; cluster: string | null; find: string };
+
+/** Ways into a cluster for a validator that runs elsewhere. `way`: the chosen one, if it continues with a plan. */
+export type ExistingRoute = { name: "existing"; validator: string | null; way: "consolidate" | "split" | null };
 
 /** Start of every invitation link. */
 export const INVITATION = "hearth://join/";
@@ -137,6 +141,10 @@ export function parseRoute(hash: string): Route {
       break;
     case "stake":
       if (second !== undefined && third === undefined && /^(\d{1,19}|0x[\da-f]{96})$/i.test(second)) return { name: "stake", validator: second };
+      break;
+    case "existing":
+      if (second === undefined) return { name: first, validator: null, way: null };
+      if (/^\d{1,19}$/.test(second) && (third === undefined || third === "consolidate" || third === "split")) return { name: first, validator: second, way: third ?? null };
       break;
     case "alerts":
       return { name: "health", cluster: null };
@@ -233,6 +241,8 @@ export function href(route: Route): string {
     }
     case "stake":
       return `#/stake/${at(route.validator)}`;
+    case "existing":
+      return ["#/existing", route.validator, route.way].filter((part) => part !== null).join("/");
     case "setup":
       return `#/setup/${at(route.step)}`;
     case "settings":

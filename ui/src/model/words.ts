@@ -109,6 +109,7 @@ export function fixOf(kind: AlertKind): Fix {
       return "request";
     case "fees_wanted":
       return "manage";
+    case "lido_exit":
     case "unannounced_request":
       return "validators";
     case "no_beacon_node":

@@ -15,6 +15,7 @@
   import Drills from "./drills/Drills.svelte";
   import Compared from "./duties/Compared.svelte";
   import Duties from "./duties/Duties.svelte";
+  import Existing from "./existing/Existing.svelte";
   import Exit from "./exit/Exit.svelte";
   import Definition from "./forming/Definition.svelte";
   import Forming from "./forming/Forming.svelte";
@@ -106,6 +107,8 @@
   {#key route.link}<Join link={route.link} />{/key}
 {:else if route.name === "plan"}
   <Plan />
+{:else if route.name === "existing"}
+  {#key route.validator}<Existing {route} />{/key}
 {:else if route.name === "definition"}
   <Definition />
 {:else if route.name === "forming"}

@@ -30,6 +30,7 @@ export function commands(app: App): PaletteCommand[] {
     opens("join", t("clusters.join"), { name: "join", link: null }),
     opens("ssv", t("ssv.title"), { name: "ssv", page: null }),
     opens("bring-back", t("restoreBackup.title"), { name: "bring-back" }),
+    opens("existing", t("existing.title"), { name: "existing", validator: null, way: null }),
     opens("move-in", t("importCharon.title"), { name: "move-in" }),
     opens("change-keys", t("palette.replace"), { name: "change-keys", cluster }),
     opens("exit", t("exit.open"), { name: "exit", cluster }),

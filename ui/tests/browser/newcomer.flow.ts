@@ -10,7 +10,7 @@ describe("a user without experience", () => {
     within({ scenario: "new" }, async ({ page }) => {
       await page.waitForSelector("h1:has-text('Welcome to Hearth')");
       const ways = page.locator("main li h2");
-      expect(await ways.allInnerTexts()).toEqual(["I have an invitation", "Start with friends", "With operators of SSV Network", "Look around"]);
+      expect(await ways.allInnerTexts()).toEqual(["I have an invitation", "Start with friends", "I have a validator", "With operators of SSV Network", "Look around"]);
       expect(await page.getByRole("navigation").count(), "there is no menu without a cluster").toBe(0);
       await page.getByRole("button", { name: "Set up this node" }).click();
       await page.waitForSelector("h1:has-text('How it works')");

@@ -40,6 +40,14 @@ describe("the owner of the stake", () => {
       }
     }));
 
+  test("gets a new check for a transaction that has waited in the window", () =>
+    within({ at: "/stake/1284310" }, async (window) => {
+      await prepareWithdrawal(window);
+      await window.advance(300_000);
+      await window.page.getByText("Nothing was sent.").waitFor();
+      expect(await window.asked("report_stake")).toBe(1);
+    }));
+
   test("reads why an action is impossible", () =>
     within({ at: "/stake/1284311" }, async ({ page }) => {
       const withdraw = page.getByRole("button", { name: "Withdraw…" });

@@ -69,6 +69,8 @@ describe("an address", () => {
     [{ name: "join", link: null }],
     [{ name: "join", link: "hearth://join/1/aB-_9" }],
     [{ name: "plan" }],
+    [{ name: "existing", validator: null, way: null }],
+    [{ name: "existing", validator: "7", way: "split" }],
     [{ name: "charter", cluster }],
     [{ name: "deposit", cluster }],
     [{ name: "forming" }],

@@ -37,6 +37,7 @@ const ROUTES: Record<Route["name"], true> = {
   forming: true,
   "bring-back": true,
   "move-in": true,
+  existing: true,
   ssv: true,
   addresses: true,
   earnings: true,

@@ -102,6 +102,7 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
             withdrawal_address: withdrawal.clone(),
             fee_recipient: fee_recipient.as_ref().unwrap_or(withdrawal).clone(),
             compounding: arguments.compounding,
+            split: None,
             seat: OwnSeat::default(),
         };
         key_change::run(&mut node, Change::NewCluster(Box::new(plan)), options, arguments.node.json).await

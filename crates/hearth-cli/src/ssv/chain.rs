@@ -8,8 +8,9 @@ use clap::Args;
 use hearth_cluster::settings::Settings;
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
-    OwnerAddress, OwnerNonce, Progress, Registration, StatusReport, Subject, USUAL_DAYS, check_on_chain,
-    check_terms, choice_warnings, ether, look_up, operators, short_ether, status, yearly,
+    OwnerAddress, OwnerNonce, Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS,
+    check_on_chain, check_terms, choice_warnings, ether, look_up, missing_funds, operators, short_ether,
+    status, yearly,
 };
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
@@ -105,8 +106,17 @@ impl ChainArguments {
     }
 
     /// Checks a file against the chain. Returns the result in a sentence.
-    pub(super) fn check(&self, file: &KeysharesFile) -> anyhow::Result<String> {
+    pub(super) fn check(&self, file: &KeysharesFile, path: &std::path::Path) -> anyhow::Result<String> {
         let checked = self.ask(|source, progress| check_on_chain(file, source, progress))?;
+        let stake = StakeSources { keyshares: Some(path), ..StakeSources::default() };
+        if checked.registered > 0
+            && let Some(amount) = self.ask(|source, progress| missing_funds(file, stake, source, progress))?
+        {
+            anyhow::bail!(
+                "the balance at SSV Network does not cover the stake of these validators, so the operators would stop. \
+                 Add {amount} ETH in its web app before you deposit"
+            );
+        }
         let left = checked.left.iter().map(|operator| format!("operator {operator} has left the network"));
         output::warnings(&left.collect::<Vec<_>>());
         Ok(match (checked.registered, checked.missing.len()) {

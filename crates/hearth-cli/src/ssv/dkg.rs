@@ -38,8 +38,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     match failure {
         None => {
             output::line(
-                "  3. Run hearth ssv check again, with an execution client. If it succeeds, make the deposit with\n     \
-                 deposit_data.json.",
+                "  3. Run hearth ssv check again, with an execution client. Only if it says that all are\n     \
+                 registered, make the deposit with deposit_data.json.",
             );
             Ok(ExitCode::SUCCESS)
         }

@@ -8,7 +8,7 @@ use rand::CryptoRng;
 use rayon::prelude::*;
 
 use super::round2::{ComputedKey, RoundTwo};
-use super::{FrostParams, Round1Broadcast};
+use super::{FrostParams, Round1Broadcast, split};
 use crate::{Abort, Rule, RuleViolation};
 
 /// First round of an operator, until all messages have arrived.
@@ -21,6 +21,8 @@ pub struct RoundOne {
     made: BTreeMap<OperatorIndex, Vec<SecretKey>>,
     /// Shares from the other operators.
     received: BTreeMap<OperatorIndex, Vec<SecretKey>>,
+    /// Public keys of the validators that are split. Empty: the keys are new.
+    existing: Vec<PublicKey>,
 }
 
 /// Random values of one operator for one validator.
@@ -33,14 +35,30 @@ impl RoundOne {
     /// Draws our part of every key.
     pub fn begin(params: FrostParams, rng: &mut impl CryptoRng) -> Self {
         // Drawn in sequence, so that a seeded source gives the same ceremony on any number of cores.
-        let values: Vec<RandomValues> =
-            (0..params.validators).map(|_| RandomValues::new(&params, rng)).collect();
+        let values = (0..params.validators).map(|_| RandomValues::new(SecretKey::generate(rng), &params, rng));
+        // A share or secret is zero with probability 2^-255. Then new polynomials are drawn.
+        Self::of(params, values.collect()).unwrap_or_else(|| Self::begin(params, rng))
+    }
+
+    /// Draws our part in the shares of these validators' keys. Only the first operator needs the `keys`.
+    ///
+    /// `None`: it lacks one, or the ceremony has another number of validators.
+    pub fn split(
+        params: FrostParams,
+        validators: &[PublicKey],
+        keys: &[SecretKey],
+        rng: &mut impl CryptoRng,
+    ) -> Option<Self> {
+        let values = validators
+            .iter()
+            .map(|validator| Some(RandomValues::new(split::own_part(&params, validator, keys)?, &params, rng)));
+        let values = values.collect::<Option<Vec<_>>>().filter(|values| values.len() == params.validators)?;
+        Some(Self { existing: validators.to_vec(), ..Self::of(params, values)? })
+    }
+
+    fn of(params: FrostParams, values: Vec<RandomValues>) -> Option<Self> {
         let parts: Vec<(Round1Broadcast, Vec<SecretKey>)> =
-            values.into_par_iter().filter_map(|values| values.part(&params)).collect();
-        if parts.len() < params.validators {
-            // A share or secret is zero with probability 2^-255. Then new polynomials are drawn.
-            return Self::begin(params, rng);
-        }
+            values.into_par_iter().map(|values| values.part(&params)).collect::<Option<_>>()?;
         let mut broadcasts = Vec::with_capacity(parts.len());
         let mut made: BTreeMap<OperatorIndex, Vec<SecretKey>> = BTreeMap::new();
         for (broadcast, shares) in parts {
@@ -49,7 +67,7 @@ impl RoundOne {
                 made.entry(operator).or_default().push(share);
             }
         }
-        Self::resume(params, broadcasts, made)
+        Some(Self::resume(params, broadcasts, made))
     }
 
     /// Resumes with a stored part: our broadcasts, and every operator's shares by validator.
@@ -58,7 +76,8 @@ impl RoundOne {
         broadcasts: Vec<Round1Broadcast>,
         made: BTreeMap<OperatorIndex, Vec<SecretKey>>,
     ) -> Self {
-        Self { params, broadcasts: [(params.me, broadcasts)].into(), made, received: BTreeMap::new() }
+        let broadcasts = [(params.me, broadcasts)].into();
+        Self { params, broadcasts, made, received: BTreeMap::new(), existing: Vec::new() }
     }
 
     /// Our broadcasts, by validator.
@@ -98,19 +117,19 @@ impl RoundOne {
         if failed.is_some() {
             return violation(failed, Rule::Proof);
         }
-        // The proof is bound to its owner but not to the ceremony or the validator. So a repeated secret may
-        // belong to a replayed message.
-        let mut known: BTreeSet<PublicKey> = self
-            .broadcasts
-            .values()
-            .flatten()
-            .filter_map(|broadcast| broadcast.commitments.of_secret())
-            .copied()
-            .collect();
-        let secrets = broadcasts.iter().map(|broadcast| broadcast.commitments.of_secret());
-        let repeated = secrets.flatten().position(|secret| !known.insert(*secret));
-        if repeated.is_some() {
-            return violation(repeated, Rule::Repeated);
+        let mut secrets = broadcasts.iter().filter_map(|broadcast| broadcast.commitments.of_secret()).copied();
+        let (wrong, rule) = if self.existing.is_empty() {
+            // The proof is bound to its owner but not to the ceremony or the validator. So a repeated secret may
+            // belong to a replayed message.
+            let known = self.broadcasts.values().flatten().filter_map(|it| it.commitments.of_secret());
+            let mut known: BTreeSet<PublicKey> = known.copied().collect();
+            (secrets.position(|secret| !known.insert(secret)), Rule::Repeated)
+        } else {
+            let part = split::one().map(|one| one.public_key());
+            (secrets.position(|secret| !split::is_dealer(from) && Some(secret) != part), Rule::OtherKey)
+        };
+        if wrong.is_some() {
+            return violation(wrong, rule);
         }
         self.broadcasts.insert(from, broadcasts);
         Ok(())
@@ -175,6 +194,14 @@ impl RoundOne {
         let broadcasts = self.broadcasts.values().filter_map(|broadcasts| broadcasts.get(validator));
         let joint =
             JointCommitments::of(&broadcasts.map(|broadcast| &broadcast.commitments).collect::<Vec<_>>());
+        if let Some(existing) = self.existing.get(validator)
+            && let Some(dealer) = OperatorIndex::all(operators).find(|operator| split::is_dealer(*operator))
+            && joint.as_ref().is_some_and(|joint| joint.group_key() != Some(*existing))
+        {
+            return Err(
+                RuleViolation { culprit: dealer, validator: Some(validator), rule: Rule::OtherKey }.into()
+            );
+        }
         let joint = joint.ok_or(degenerate)?;
         let own = self.made.get(&me);
         let parts = own.into_iter().chain(self.received.values()).filter_map(|shares| shares.get(validator));
@@ -188,8 +215,11 @@ impl RoundOne {
 }
 
 impl RandomValues {
-    fn new(params: &FrostParams, rng: &mut impl CryptoRng) -> Self {
-        Self { polynomial: Polynomial::random(params.threshold, rng), nonce: SecretKey::generate(rng) }
+    fn new(secret: SecretKey, params: &FrostParams, rng: &mut impl CryptoRng) -> Self {
+        Self {
+            polynomial: Polynomial::of_secret(secret, params.threshold, rng),
+            nonce: SecretKey::generate(rng),
+        }
     }
 
     fn part(self, params: &FrostParams) -> Option<(Round1Broadcast, Vec<SecretKey>)> {

@@ -6,6 +6,7 @@ mod hostile;
 mod pedersen;
 mod reshare;
 mod runs;
+mod split;
 mod vectors;
 
 use hearth_dkg::frost::{FrostParams, MadeKey, Round1Broadcast, Round2Broadcast, RoundOne, RoundTwo};

@@ -68,12 +68,19 @@ impl Drafts {
         signers: Vec<OperatorIndex>,
         existing: &[DistributedValidator],
         keys: Vec<PublicKeys>,
+        registered_at_s: Option<u64>,
     ) -> Result<Self, Reason> {
         let entry = |(position, keys): (usize, &PublicKeys)| match existing.get(position) {
             Some(entry) => Ok(DistributedValidator { public_shares: keys.encoded_shares(), ..entry.clone() }),
             None => {
                 let keys = (keys.group.to_bytes().to_vec(), keys.encoded_shares());
-                unsigned(&definition, position, &network, keys, network.genesis_time_s)
+                unsigned(
+                    &definition,
+                    position,
+                    &network,
+                    keys,
+                    registered_at_s.unwrap_or(network.genesis_time_s),
+                )
             }
         };
         let validators = keys.iter().enumerate().map(entry).collect::<Result<_, PlanError>>()?;

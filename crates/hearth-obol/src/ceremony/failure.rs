@@ -105,6 +105,9 @@ pub enum Reason {
     /// The definition requires an unknown key generation.
     #[error("this version does not support the key generation \"{0}\" of the definition")]
     Algorithm(String),
+    /// The first operator lacks a key to split.
+    #[error("the keystores of the validators are not open")]
+    NoKeys,
     /// The finished lock fails the usual checks.
     #[error("the finished cluster lock is invalid: {0}")]
     Lock(#[from] VerifyError),

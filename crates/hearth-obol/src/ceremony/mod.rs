@@ -25,6 +25,7 @@ pub mod sync;
 
 pub use failure::{Failure, Reason};
 pub use hearth_dkg::pedersen::reshare::Exposure;
+pub use setup::Split;
 pub use signer::{BroadcastSigner, SignedBroadcast};
 pub use state_machine::{Ceremony, CeremonyOutput, Message, Output};
 

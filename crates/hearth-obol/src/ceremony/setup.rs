@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hearth_crypto::SecretKey;
 use hearth_crypto::k1::NodePublicKey;
+use hearth_crypto::{PublicKey, SecretKey};
 use hearth_dkg::frost::{FrostParams, RoundOne};
 use hearth_types::{OperatorIndex, Root, Threshold};
 use rand::CryptoRng;
@@ -20,6 +20,17 @@ use super::signer::{BroadcastSigner, Kind};
 use crate::change::{ChangeMember, ChangePlan};
 use crate::cluster::{Definition, MAX_VALIDATORS, PlanError};
 use crate::enr::Enr;
+
+/// Existing validators whose keys a ceremony splits. The first operator has these keys.
+#[derive(Clone, Debug)]
+pub struct Split {
+    /// Their public keys, in the order of the lock.
+    pub validators: Vec<PublicKey>,
+    /// Time of their registrations, in Unix seconds. Only a newer one replaces that of their old signer.
+    pub registered_at_s: u64,
+    /// Their keys. Empty for the other operators.
+    pub keys: Arc<[SecretKey]>,
+}
 
 /// Start of one operator. It contains the secrets of the first round.
 pub(super) struct Setup {
@@ -65,6 +76,15 @@ impl Setup {
         let params = FrostParams { me: *me, operators: count, threshold, validators };
         let definition_hash = definition.compute_definition_hash()?;
         Self::of_new_keys(definition, definition_hash, params, operators, release, rng)
+    }
+
+    /// The same start for existing keys.
+    pub(super) fn splitting(self, split: &Split, rng: &mut impl CryptoRng) -> Result<Self, Reason> {
+        if self.round_one.is_none() {
+            return Err(Reason::Algorithm(self.definition.dkg_algorithm));
+        }
+        let round = RoundOne::split(self.params, &split.validators, &split.keys, rng).ok_or(Reason::NoKeys)?;
+        Ok(Self { round_one: Some(round), ..self })
     }
 
     /// Start of a change.

@@ -4,8 +4,9 @@
 //! The caller connects the operators, delivers messages and writes the files. It also reports the step to the
 //! others ten times per second and aborts after a timeout.
 //!
-//! A ceremony creates a cluster ([`Ceremony::new`]) or changes an existing one ([`Ceremony::change`]). A change
-//! that renews key shares has no deposits and registrations to sign, and so two steps less.
+//! A ceremony creates a cluster ([`Ceremony::new`], [`Ceremony::split`]) or changes an existing one
+//! ([`Ceremony::change`]). A change that renews key shares has no deposits and registrations to sign, and so two steps
+//! less.
 //!
 //! Source: obol-dkg.md 4 to 11; obol-changes.md 4 to 9.
 
@@ -30,7 +31,7 @@ use super::failure::{Failure, Reason, of_abort};
 use super::frost;
 use super::pedersen;
 use super::runs::{FailureCause, KeyRuns};
-use super::setup::Setup;
+use super::setup::{Setup, Split};
 use super::signatures::{self, Purpose};
 use super::signer::{BroadcastContent, BroadcastSigner, SignedBroadcast};
 use super::sync::{Report, Steps, SyncRejection, has_definition, versions_agree};
@@ -121,6 +122,8 @@ pub struct Ceremony {
     /// Change of an existing cluster; `None` if the cluster is new.
     plan: Option<Arc<ChangePlan>>,
     networks: Networks,
+    /// Time of the registrations in Unix seconds. `None`: that of the genesis.
+    registered_at_s: Option<u64>,
     params: FrostParams,
     state: CeremonyStep,
     step: i64,
@@ -169,6 +172,19 @@ impl Ceremony {
         Self::with(setup, networks)
     }
 
+    /// The same for a cluster of existing validators. Charon has no such ceremony.
+    pub fn split(
+        definition: Definition,
+        networks: &Networks,
+        split: &Split,
+        key: &NodeKey,
+        rng: &mut impl CryptoRng,
+    ) -> Result<Self, Failure> {
+        let setup = Setup::of_definition(definition, Release::V1_11, &key.public(), rng);
+        let ceremony = Self::with(setup.and_then(|setup| setup.splitting(split, rng)), networks)?;
+        Ok(Self { registered_at_s: Some(split.registered_at_s), ..ceremony })
+    }
+
     /// Starts the part of an operator in a change of its cluster, like [`Ceremony::new`].
     pub fn change(
         member: &ChangeMember,
@@ -190,6 +206,7 @@ impl Ceremony {
             definition,
             plan,
             networks: networks.clone(),
+            registered_at_s: None,
             params,
             state: CeremonyStep::Connecting,
             step: 0,

@@ -9,6 +9,7 @@ use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
 use hearth_cluster::SaveError;
 use hearth_cluster::settings::Settings;
 use hearth_home::folder::LOCK;
+use hearth_obol::ceremony::Split;
 use hearth_obol::cluster::Definition;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
@@ -44,6 +45,7 @@ pub(super) struct Part<'a> {
     pub(super) folder: &'a Path,
     pub(super) me: u8,
     pub(super) definition: Approved<Planned<Definition>>,
+    pub(super) split: Option<Split>,
     /// Peer addresses by operator number.
     pub(super) peers: BTreeMap<u8, Vec<String>>,
     /// Release of the protocol. `None`: the node finds it out, because operators with Charon take part.
@@ -124,7 +126,7 @@ impl DkgTask {
         local: &LocalNode,
         part: Part<'_>,
     ) -> Result<Self, String> {
-        let Part { folder, me, definition, peers, release, waits } = part;
+        let Part { folder, me, definition, split, peers, release, waits } = part;
         let place = folder.to_owned();
         let moved = run_blocking(move || archive_old_files(&place)).await;
         moved.map_err(|error| error.details.unwrap_or(error.message))?;
@@ -132,6 +134,7 @@ impl DkgTask {
         let config = DkgConfig {
             folder: folder.to_owned(),
             definition,
+            split,
             accepts_weak_threshold: false,
             options: options(resources, local, peers, release),
         };

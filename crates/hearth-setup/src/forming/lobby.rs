@@ -7,6 +7,7 @@ mod facts;
 mod found;
 mod reach_checks;
 mod route_search;
+mod split;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -35,6 +36,7 @@ use super::LobbyResources;
 use super::dkg_task::DkgTask;
 use super::input::{LocalNode, local_node};
 use super::kept::{Kept, Side};
+use super::keystores::Keys;
 use super::lobby_connection::{ConnectionEvent, LobbyConnection};
 use super::own_cluster::OwnCluster;
 use super::reach::{Found, KeptPort};
@@ -62,6 +64,8 @@ pub(super) struct Lobby {
     local: LocalNode,
     /// Change that this lobby prepares. `None`: a new cluster.
     change: Option<ChangeTask>,
+    /// Keys that the organizer splits.
+    keys: Keys,
     route_search: RouteSearch,
     /// Network of the cluster, if the plan is known.
     network: Option<Network>,
@@ -190,6 +194,7 @@ impl Lobby {
             side,
             local,
             change,
+            keys: Keys::default(),
             route_search: RouteSearch::new(),
             network,
             connection: None,

@@ -65,6 +65,7 @@ pub(super) fn terms_after(lock: &UsableLock, (threshold, operators): (Threshold,
         withdrawal: addresses.map(|addresses| payee(&addresses.withdrawal)).unwrap_or_default(),
         fee_recipient: addresses.map(|addresses| payee(&addresses.fee_recipient)).unwrap_or_default(),
         compounding: definition.compounding,
+        split: None,
     }
 }
 

@@ -4,9 +4,9 @@ use hearth_api::forming::{
     AddressShare, ClusterChangeView, ClusterPlan, Forming, FormingSeat, FormingStage, LinkCode, SeatCheck,
     SeatCheckKind,
 };
-use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState};
+use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState, SplitTerms};
 use hearth_obol::cluster::{Networks, weak_threshold};
-use hearth_types::{Network, Threshold};
+use hearth_types::{Network, Threshold, ValidatorPubkey};
 use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;
@@ -68,6 +68,7 @@ pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
         reach: lobby.reachability().clone(),
         trouble: lobby.problem.as_deref().map(|text| hearth_api::text::plain(text, TEXT_BYTES)),
         silent: lobby.silent().to_vec(),
+        needs_keystores: lobby.needs_keys(),
         step: if lobby.has_unwritten_share() {
             Some(SAVING)
         } else {
@@ -142,6 +143,7 @@ pub(super) fn plan(terms: &ClusterTerms, networks: &Networks) -> ClusterPlan {
 }
 
 pub(super) fn plan_on(terms: &ClusterTerms, network: Option<&Network>) -> ClusterPlan {
+    let split = terms.split.iter().flat_map(SplitTerms::validators);
     ClusterPlan {
         name: name(&terms.name),
         network: network.map_or_else(|| terms.network().to_string(), |network| network.name.clone()),
@@ -157,6 +159,7 @@ pub(super) fn plan_on(terms: &ClusterTerms, network: Option<&Network>) -> Cluste
         threshold_warning: warning(terms.operators, terms.threshold.into()),
         // The organizer's node accepts only addresses with their checksum.
         address_warning: None,
+        split: split.map(|key| ValidatorPubkey::new(key.to_bytes())).collect(),
     }
 }
 

@@ -29,6 +29,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
         withdrawal_address: ADDRESS.into(),
         fee_recipient: ADDRESS.into(),
         compounding: false,
+        split: None,
         seat: OwnSeat::default(),
     };
     let keys = [1, 2, 3, 4].map(|byte| NodeKey::from_bytes(&[byte; 32]).unwrap());
@@ -37,7 +38,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let organizer = (&keys[0].public(), "Sam".to_owned());
     let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
     let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };
-    for order in [Order::Plan(request), Order::Take(invited)] {
+    for order in [Order::Plan(request, Keys::default()), Order::Take(invited)] {
         let refused = Box::pin(execute(&resources, &mut None, order)).await.unwrap_err();
         assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
     }
@@ -59,4 +60,30 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let file = home.join("cluster-definition.json").display().to_string();
     let refused = named::examine(&file, &VerifyOptions::default(), &keys[1].public()).unwrap_err();
     assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
+}
+
+#[test]
+fn plan_with_the_vault_of_lido_needs_its_network_its_fee_recipient_and_no_compounding() {
+    let [lido, _] = hearth_api::lido::LIDO;
+    let terms = |network: &str, fee_recipient: &str, compounding| {
+        let request = PlanClusterRequest {
+            name: "Family".into(),
+            network: network.into(),
+            operators: 4,
+            validators: 1,
+            withdrawal_address: lido.vault.into(),
+            fee_recipient: fee_recipient.into(),
+            compounding,
+            ..PlanClusterRequest::default()
+        };
+        input::terms(&request, &Networks::known()).map(drop).map_err(|error| error.remedy)
+    };
+    assert_eq!(terms("mainnet", lido.fee_recipient, false), Ok(()));
+    for refused in [
+        terms("hoodi", lido.fee_recipient, false),
+        terms("mainnet", ADDRESS, false),
+        terms("mainnet", lido.fee_recipient, true),
+    ] {
+        assert!(refused.unwrap_err().contains(lido.fee_recipient));
+    }
 }

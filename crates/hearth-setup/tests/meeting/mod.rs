@@ -72,7 +72,13 @@ pub(crate) fn dkg_config(
 ) -> DkgConfig {
     let (folder, definition) =
         (folder(place, me), approved(Planned::cluster(definition.clone(), None).unwrap()));
-    DkgConfig { folder, definition, accepts_weak_threshold: false, options: options((me, ports), timeout) }
+    DkgConfig {
+        folder,
+        definition,
+        split: None,
+        accepts_weak_threshold: false,
+        options: options((me, ports), timeout),
+    }
 }
 
 pub(crate) fn approved<T>(planned: Planned<T>) -> Approved<Planned<T>> {

@@ -7,7 +7,7 @@ use hearth_ssv::contract::{
     ClusterId, ClusterSnapshot, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
     RegistrationProblem, USUAL_DAYS, ether,
 };
-use hearth_ssv::{Operator, OperatorId, OperatorPublicKey, OwnerAddress, OwnerNonce};
+use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey, OwnerAddress, OwnerNonce};
 use hearth_text::text;
 use hearth_types::typed::{AddressError, bare};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
@@ -184,7 +184,8 @@ pub fn status(
         for cluster in clusters {
             reports.push(chain.report(cluster).await?);
         }
-        let warnings = chain.add_stake(&mut reports, beacon_nodes).await?;
+        let warnings =
+            chain.add_stake(&mut reports, StakeSources { beacon_nodes, ..StakeSources::default() }).await?;
         Ok(StatusReport {
             registration,
             owner,
@@ -195,6 +196,28 @@ pub fn status(
             mismatched,
             warnings,
         })
+    })
+}
+
+/// Deposit in ETH that the cluster of a registered file lacks for its stake. `None`: it cannot be liquidated with
+/// that stake. A registration by another tool may have paid for less.
+pub fn missing_funds(
+    file: &KeysharesFile,
+    stake: StakeSources<'_>,
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<Option<String>, ChainError> {
+    ask(async {
+        let (chain, mut reports) = (Chain::open(source, progress).await?, Vec::<ClusterReport>::new());
+        for known in file.validators().iter().filter_map(|one| chain.state.registration(&one.validator())) {
+            if reports.iter().all(|report| report.cluster != known.cluster) {
+                reports.push(chain.report(known.cluster.clone()).await?);
+            }
+        }
+        chain.add_stake(&mut reports, stake).await?;
+        let mut all = reports.iter().filter_map(|report| report.funding.as_ref());
+        let short = all.find(|(currency, it)| *currency == Currency::Eth && it.balance < it.collateral());
+        Ok(short.map(|(_, funding)| ether(funding.deposit_for(USUAL_DAYS))))
     })
 }
 
@@ -211,14 +234,13 @@ impl Chain {
     async fn add_stake(
         &self,
         reports: &mut [ClusterReport],
-        beacon_nodes: &[String],
+        sources: StakeSources<'_>,
     ) -> Result<Vec<String>, ChainError> {
         let in_ether = reports.iter().filter(|report| matches!(report.funding, Some((Currency::Eth, _))));
         let all: Vec<_> = in_ether.flat_map(|report| self.members(&report.cluster)).collect();
         if all.is_empty() {
             return Ok(Vec::new());
         }
-        let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
         let stakes = Stakes::read(sources, &[], &all, self.network).await;
         let mut warnings = Vec::from_iter(stakes.unconfirmed());
         for ClusterReport { cluster, snapshot, funding, stake, .. } in reports {

@@ -140,7 +140,7 @@ impl Stakes {
     ) -> Self {
         let all: BTreeSet<_> = of_file.iter().chain(others).copied().collect();
         let (chain, unread) = match read_chain(&Vec::from_iter(all), sources.beacon_nodes, network).await {
-            Ok(chain) => (chain, None),
+            Ok((chain, has_queue)) => (chain, (!has_queue).then(|| text!("ssv.assumed.noQueue"))),
             Err(DutiesError::Silent) => (FundsOfAll::new(), Some(text!("ssv.assumed.silent"))),
             Err(DutiesError::Failed(failure)) => (FundsOfAll::new(), Some(failure.to_string())),
             Err(error) => (FundsOfAll::new(), Some(error.to_string())),
@@ -188,10 +188,7 @@ impl Stakes {
             added += eth;
             sources.insert(source);
         }
-        let mut warnings = Vec::new();
-        if sources.contains(&Source::DepositFile) {
-            warnings.extend(self.unconfirmed());
-        }
+        let mut warnings = Vec::from_iter(self.unconfirmed());
         if members.accepted.iter().any(|validator| self.of(validator).is_none()) {
             warnings.push(text!("ssv.assumed.others"));
         }
@@ -204,14 +201,16 @@ impl Stakes {
     }
 }
 
+/// Returns also whether a beacon node has shown the deposits that wait.
 async fn read_chain(
     validators: &[ValidatorPubkey],
     beacon_nodes: &[String],
     network: SsvNetwork,
-) -> Result<FundsOfAll, DutiesError> {
+) -> Result<(FundsOfAll, bool), DutiesError> {
     let (nodes, _) = connect(beacon_nodes, network).await?;
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
-    let pending = nodes.pending_deposits(validators).await?.unwrap_or_default();
+    let pending = nodes.pending_deposits(validators).await?;
+    let (has_queue, pending) = (pending.is_some(), pending.unwrap_or_default());
     let mut all = FundsOfAll::new();
     for stake in nodes.stakes(validators).await? {
         let compounds = stake.withdrawal_credentials.as_bytes().first() == Some(&COMPOUNDING);
@@ -224,7 +223,7 @@ async fn read_chain(
             && !known.contains(&deposit.pubkey);
         all.entry(deposit.pubkey).or_default().add(deposit.amount.get(), compounds);
     }
-    Ok(all)
+    Ok((all, has_queue))
 }
 
 /// Deposits in the file next to the key shares. `None`: there is no usable one.

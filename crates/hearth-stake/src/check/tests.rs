@@ -65,6 +65,17 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
         it.settled.clone_from(&it.validators);
     };
     assert!(refusal(&add(TARGET, ETH), hijack).contains("Do not deposit"));
+    let lacks_the_rest = |it: &mut ChainState| {
+        (it.validators[2].balance, it.validators[2].activation_epoch) =
+            (Gwei::new(ETH), hearth_types::Epoch::FAR_FUTURE);
+    };
+    assert!(refusal(&add(TARGET, 31 * ETH), lacks_the_rest).contains("hearth stake deposit"));
+    let is_of_lido = |it: &mut ChainState| {
+        it.validators[1].withdrawal_credentials =
+            credentials(2, hearth_api::lido::LIDO[0].vault.parse().unwrap());
+        it.settled.clone_from(&it.validators);
+    };
+    assert!(refusal(&add(SOURCE, ETH), is_of_lido).contains("Lido would keep"));
 
     let mut state = chain();
     let sender = |state: &ChainState, number| check(&add(number, ETH), state, &own(), None).map(|it| it.sender);
@@ -85,6 +96,19 @@ fn only_a_forced_exit_needs_no_answer_of_every_beacon_node() {
             assert_eq!(checked.is_ok(), kind == StakeKind::ForceExit, "{kind:?}");
         }
     }
+}
+
+#[test]
+fn one_of_two_beacon_nodes_cannot_prevent_a_forced_exit() {
+    let exit = |state: &ChainState| check(&order(StakeKind::ForceExit, SOURCE, 0), state, &own(), None);
+    let (mut denying, mut other_address) = (chain(), chain());
+    denying.validators[1].exit_epoch = NOW;
+    other_address.validators[1].withdrawal_credentials = credentials(2, THIEF);
+    other_address.settled.clone_from(&other_address.validators);
+    for states in [[Ok(denying.clone()), Err("offline".to_owned())], [Ok(other_address), Ok(chain())]] {
+        assert!(by_all(&states, StakeKind::ForceExit, exit).is_err() && !all_refuse(&states, exit));
+    }
+    assert!(all_refuse(&[Ok(denying.clone()), Ok(denying)], exit) && !all_refuse(&[], exit));
 }
 
 /// Any three validators, with few enough values that requests often pass.

@@ -35,15 +35,9 @@ pub(super) const SPLITS: [&str; 6] = [
 ];
 
 /// Source: obol-splits at fd5ff50, its README.
-const MANAGER_FACTORIES: [(u64, &str); 2] = [
+pub(super) const MANAGER_FACTORIES: [(u64, &str); 2] = [
     (MAINNET, "0x2c26B5A373294CaccBd3DE817D9B7C6aea7De584"),
     (HOODI, "0x5754C8665B7e7BF15E83fCdF6d9636684B782b12"),
-];
-
-/// Source: Lido's manual, "Deployed Contracts", "Withdrawal Vault".
-const LIDO_VAULTS: [(u64, &str); 2] = [
-    (MAINNET, "0xB9D7934878B5FB9610B3fE8A5e441e8fad7E293f"),
-    (HOODI, "0x4473dCDDbf77679A643BdB654dbd86D67F8d32f2"),
 ];
 
 pub(super) fn has(hashes: &[&str], hash: Root) -> bool {
@@ -53,9 +47,4 @@ pub(super) fn has(hashes: &[&str], hash: Root) -> bool {
 /// Factory of Obol Validator Managers on this chain.
 pub(super) fn manager_factory(chain_id: u64) -> Option<ExecutionAddress> {
     MANAGER_FACTORIES.iter().find(|(chain, _)| *chain == chain_id)?.1.parse().ok()
-}
-
-/// Id of the chain on which this address is Lido's vault.
-pub(super) fn lido_chain(address: ExecutionAddress) -> Option<u64> {
-    LIDO_VAULTS.iter().find(|(_, vault)| vault.parse().ok() == Some(address)).map(|(chain, _)| *chain)
 }

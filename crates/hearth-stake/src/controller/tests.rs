@@ -18,7 +18,7 @@ use crate::transaction::{Action, Checked};
 const HOODI: u64 = 560_048;
 const ADDRESS: ExecutionAddress = account(0xa1);
 const NO_ONE: ExecutionAddress = account(0);
-const HEAD: u64 = 300_000;
+pub(crate) const HEAD: u64 = 300_000;
 /// Block in which the manager was created.
 const CREATION: u64 = 1_234;
 
@@ -36,13 +36,13 @@ fn manager_address() -> ExecutionAddress {
 
 /// Execution client with prepared answers.
 #[derive(Default)]
-struct Script {
+pub(crate) struct Script {
     codes: BTreeMap<ExecutionAddress, Code>,
     first_slot: Word,
     calls: BTreeMap<Vec<u8>, Vec<u8>>,
-    logs: Vec<ContractLog>,
+    pub(crate) logs: Vec<ContractLog>,
     /// Largest range of blocks that it searches.
-    most_blocks: Option<u64>,
+    pub(crate) most_blocks: Option<u64>,
 }
 
 impl Script {
@@ -143,7 +143,7 @@ async fn account_is_ordinary_unless_it_has_delegated() {
     let mut script = Script::default();
     let shown = script.by_code().await;
     assert_eq!((shown.kind, shown.warning), (Kind::Account, false));
-    assert!(shown.details[0].contains("Safe of another chain"), "{shown:?}");
+    assert!(shown.summary.contains("Safe of another network"), "{shown:?}");
     let delegation = [&[0xef, 1, 0][..], &[0xde; 20]].concat();
     script.codes.insert(ADDRESS, Code::of(&delegation));
     let shown = script.by_code().await;
@@ -193,10 +193,10 @@ async fn manager_names_its_owner_and_each_role_that_can_take_the_stake() {
 }
 
 #[tokio::test]
-async fn manager_without_an_owner_is_safe_only_with_all_its_history() {
+async fn manager_without_an_owner_names_its_recipient_only_with_all_its_history() {
     let mut script = Script { most_blocks: Some(5_000), ..manager(NO_ONE, &[(1, 0x01)]) };
     let shown = script.shown(manager_address()).await;
-    assert!(!shown.warning && shown.summary.contains("can only go to its recipients"), "{shown:?}");
+    assert!(shown.warning && shown.summary.contains("can only go") && names(&shown.summary, 0x77), "{shown:?}");
 
     let refusing = Script { most_blocks: Some(10), ..manager(NO_ONE, &[(1, 0x01)]) };
     script.logs.retain(|log| log.block.number > CREATION);
@@ -254,6 +254,12 @@ async fn split_shows_its_owner_and_lido_is_known_without_a_client() {
     let vault = "0x4473dCDDbf77679A643BdB654dbd86D67F8d32f2".parse().unwrap();
     assert_eq!(Controller::by_address(vault, HOODI).await, Some(Controller::Lido));
     assert_eq!(Controller::by_address(vault, 1).await, Some(Controller::LidoElsewhere));
+}
+
+#[tokio::test]
+async fn manager_of_another_network_is_no_ordinary_account() {
+    let shown = Controller::by_address(manager_address(), 1).await.unwrap().shown();
+    assert!(shown.warning && shown.summary.contains("would be lost"), "{shown:?}");
 }
 
 fn request(action: Action) -> Checked {

@@ -24,16 +24,16 @@ impl Controller {
                 };
                 (Kind::Unknown, (summary, vec![text!("controller.unknown.advice")], false))
             }
-            Self::Account => (
-                Kind::Account,
-                (text!("controller.account.summary"), vec![text!("controller.account.later")], false),
-            ),
+            Self::Account => (Kind::Account, (text!("controller.account.summary"), Vec::new(), false)),
             Self::Delegated(delegate) => {
                 let detail = text!("controller.delegated.detail", delegate = checksum_address(delegate));
                 (Kind::DelegatedAccount, warn(text!("controller.delegated.summary"), detail))
             }
             Self::Safe { owners, threshold, modules } => (Kind::Safe, safe(owners, *threshold, modules)),
             Self::Manager(state) => (Kind::ValidatorManager, manager(state)),
+            Self::ManagerElsewhere => {
+                (Kind::ValidatorManager, (text!("controller.manager.elsewhere"), Vec::new(), true))
+            }
             Self::Split(owner) => {
                 let summary = match owner {
                     Some(owner) => text!("controller.split.owned", owner = checksum_address(owner)),
@@ -66,6 +66,7 @@ fn safe(owners: &[ExecutionAddress], threshold: usize, modules: &[ExecutionAddre
         owners => text!("controller.safe.some", threshold, owners),
     }];
     summary.extend((!modules.is_empty()).then(|| text!("controller.safe.modules", n = modules.len())));
+    summary.push(text!("controller.safe.hidden"));
     let mut details = Vec::from_iter(owners.iter().map(owner_line));
     details.extend(modules.iter().map(|it| text!("controller.safe.module", module = checksum_address(it))));
     details.push(text!("controller.safe.changes"));
@@ -91,9 +92,11 @@ fn manager(state: &Manager) -> Words {
         Some(_) => {}
     }
     risks.extend((beneficiary != rewards).then(|| text!("controller.manager.twoRecipients")));
-    let warning = !takers.is_empty() || !risks.is_empty();
     let mut summary = if takers.is_empty() {
-        let fixed = roles.is_some().then(|| text!("controller.manager.fixed"));
+        let mut recipients = Vec::from([beneficiary, rewards].map(checksum_address));
+        recipients.dedup();
+        let fixed =
+            roles.is_some().then(|| text!("controller.manager.fixed", recipients = recipients.join(", ")));
         Vec::from_iter([text!("controller.manager.noOwner")].into_iter().chain(fixed))
     } else {
         vec![text!("controller.manager.takers", n = takers.len(), accounts = takers.join(", "))]
@@ -109,8 +112,8 @@ fn manager(state: &Manager) -> Words {
         text!("controller.manager.rewards", recipient = checksum_address(rewards)),
     ]);
     details.extend((beneficiary != rewards).then(|| text!("controller.manager.principal")));
-    details.push(text!("controller.manager.recipients"));
-    (summary.join(" "), details, warning)
+    // Even without an owner, the recipient can be one person.
+    (summary.join(" "), details, true)
 }
 
 pub(super) fn role_names(roles: u8) -> String {

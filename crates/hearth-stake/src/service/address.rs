@@ -5,8 +5,8 @@ use std::time::Duration;
 use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::error::UiError;
 use hearth_home::clock;
+use hearth_types::ExecutionAddress;
 use hearth_types::typed::PayeeAddress;
-use hearth_types::{ExecutionAddress, Network};
 use tokio::time::timeout;
 
 use super::{Host, StakeService};
@@ -27,10 +27,7 @@ impl<H: Host> StakeService<H> {
         let address = request.address.parse().and_then(PayeeAddress::owned);
         let address = address.map_err(|error| UiError::value_refused(format!("{error}.")))?;
         let chain_id = match request.network {
-            Some(name) => Network::public()
-                .chain(self.host.test_network())
-                .find(|network| network.name.eq_ignore_ascii_case(name.trim()))
-                .map(|network| network.chain_id),
+            Some(name) => self.id_of(&name),
             None => self.chain_id(self.host.clusters().await.first()),
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };

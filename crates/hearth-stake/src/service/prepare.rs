@@ -1,5 +1,6 @@
 //! Checks and explains a transaction, and hands it to the owner.
 
+use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::DepositProgress;
 use hearth_api::earnings::Coin;
 use hearth_api::error::UiError;
@@ -7,16 +8,17 @@ use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, StakeKind};
 use hearth_beacon::ValidatorName;
 use hearth_home::clock;
 use hearth_text::text;
-use hearth_types::LockHash;
 
 use super::address::sender;
 use super::{Host, StakeService, parse, refused};
-use crate::check::{Order, Refusal, blind_exit, by_all, check};
+use crate::book::Book;
+use crate::check::{Order, Refusal, all_refuse, blind_exit, by_all, check};
 use crate::contracts::Contracts;
-use crate::controller::Form;
+use crate::controller::{Controller, Form};
 use crate::explain::{Explanation, explain, explain_blind};
 use crate::follow::Request;
 use crate::read::{Wanted, of_each};
+use crate::state::ChainState;
 use crate::transaction::request_value;
 
 /// Value of a request, in wei, above which the owner should wait: 0.001 ETH.
@@ -43,7 +45,8 @@ impl<H: Host> StakeService<H> {
         let (clusters, is_exit) = (self.clusters().await, kind == StakeKind::ForceExit);
         let (name, target) = (parse(&validator)?, target.as_deref().map(parse).transpose()?);
         let key = clusters.key(name);
-        let validator = key.filter(|_| kind == StakeKind::Deposit).map_or(name, ValidatorName::Key);
+        // No beacon node can then give the index to another validator.
+        let validator = key.map_or(name, ValidatorName::Key);
         let order = Order { kind, validator, amount, target };
         let cluster = key.and_then(|key| clusters.of(key));
         let plan = cluster.filter(|_| kind == StakeKind::Deposit).and_then(|it| self.host.plan(it.cluster));
@@ -60,14 +63,17 @@ impl<H: Host> StakeService<H> {
             Some(beacons) => of_each(&beacons, &wanted).await,
             None => Vec::new(),
         };
-        let (checked, state) = if is_exit && states.iter().all(Result::is_err) {
-            let known = self.chain_id(cluster).zip(key);
-            let checked = known.and_then(|(chain_id, key)| blind_exit(chain_id, key, clusters.named(name)));
-            (checked.ok_or_else(|| refused(text!("stake.refusal.needsKey")))?, None)
-        } else {
-            let passed =
-                by_all(&states, kind, |state| check(&order, state, &clusters.validators, plan.as_ref()));
-            passed.map(|(checked, state)| (checked, Some(state))).map_err(refused)?
+        let check = |state: &ChainState| check(&order, state, &clusters.validators, plan.as_ref());
+        let (checked, state, doubt) = match by_all(&states, kind, check) {
+            Ok((checked, state)) => (checked, Some(state), None),
+            Err(refusal) if is_exit && !all_refuse(&states, check) => {
+                let doubt = states.iter().any(Result::is_ok).then_some(refusal);
+                let known = self.chain_id(cluster).zip(key);
+                let checked = known.and_then(|(chain_id, key)| blind_exit(chain_id, key, clusters.named(name)));
+                let no_key = || refused(doubt.clone().unwrap_or_else(|| text!("stake.refusal.needsKey")));
+                (checked.ok_or_else(no_key)?, None, doubt)
+            }
+            Err(refusal) => return Err(refused(refusal)),
         };
         book.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind)).map_err(refused)?;
         let url = self.host.execution_client().filter(|_| !deposits || checked.sender.is_some());
@@ -79,9 +85,17 @@ impl<H: Host> StakeService<H> {
         let mut explanation = state.map_or_else(|| explain_blind(&checked), |state| explain(&checked, state));
         let form = Form::choose(&sender, &checked, &mut explanation).map_err(refused)?;
         let Explanation { title, effects, mut warnings } = explanation;
-        let depositing = cluster.map(|cluster| cluster.cluster).filter(|_| kind == StakeKind::Deposit);
-        if let Some(cluster) = depositing {
-            warnings.extend(self.other_deposits(cluster, anyway).map_err(refused)?);
+        warnings.extend(doubt);
+        let paid =
+            state.filter(|_| kind == StakeKind::Add).and_then(|it| it.validator(checked.validator)?.address());
+        if let Some(address) = paid
+            && let Some(Controller::Manager(_)) = Controller::by_address(address, checked.chain_id).await
+        {
+            warnings.push(text!("stake.warning.manager"));
+        }
+        let depositing = cluster.filter(|_| kind == StakeKind::Deposit);
+        if let Some((cluster, book)) = depositing.zip(book.as_ref()) {
+            warnings.extend(self.other_deposits(cluster, book, anyway).map_err(refused)?);
         }
 
         let from_block = requests.map(|contracts| contracts.head.saturating_add(1));
@@ -123,7 +137,7 @@ impl<H: Host> StakeService<H> {
         }
         tracing::info!(?kind, validator = %checked.validator, "prepared a transaction");
         if let Some(cluster) = depositing {
-            self.host.announce_deposit(cluster, DepositProgress::Making).await;
+            self.host.announce_deposit(cluster.cluster, DepositProgress::Making).await;
         }
         self.changed.notify_one();
         Ok(PrepareStakeReply {
@@ -133,12 +147,16 @@ impl<H: Host> StakeService<H> {
     }
 
     /// Warns of deposits that operators have announced, and that no beacon node may have yet.
-    fn other_deposits(&self, cluster: LockHash, anyway: bool) -> Result<Vec<String>, Refusal> {
+    fn other_deposits(&self, of: &ClusterReply, book: &Book, anyway: bool) -> Result<Vec<String>, Refusal> {
         let (view, mut warnings) = (self.host.view(), Vec::new());
-        let Some(cluster) = view.clusters.iter().find(|it| it.id == cluster) else { return Ok(warnings) };
+        let keys = Vec::from_iter(of.validators.iter().map(|it| it.pubkey));
+        let Some(cluster) = view.clusters.iter().find(|it| it.id == of.cluster) else { return Ok(warnings) };
         for word in &cluster.deposit.said {
             match cluster.seats.iter().find(|seat| seat.number == word.seat) {
                 Some(seat) if seat.me && word.made => return Err(text!("stake.refusal.sentByFile")),
+                Some(seat) if seat.me && !book.has_announced(&keys, word.at_ms) => {
+                    return Err(text!("stake.refusal.begunByFile"));
+                }
                 Some(seat) if !seat.me => {
                     warnings.push(text!("stake.warning.announced", name = seat.called_first()))
                 }

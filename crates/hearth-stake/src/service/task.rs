@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::stake::{RequestStage, StakeAnnouncement};
+use hearth_api::lido::Lido;
+use hearth_api::stake::{RequestStage, StakeAnnouncement, UnannouncedRequest};
 use hearth_beacon::{BeaconNodes, ChainValidator, ValidatorName};
 use hearth_home::clock;
 use hearth_types::ChainSpec;
@@ -13,7 +14,8 @@ use super::{Clusters, Host, StakeService};
 use crate::book::Book;
 use crate::contracts::Contracts;
 use crate::follow::Request;
-use crate::read::{Wanted, of_each, of_first};
+use crate::lido::ExitWatch;
+use crate::read::{Wanted, of_each};
 use crate::state::ChainState;
 use crate::transaction::Action;
 use crate::watch::{note_switches, unannounced};
@@ -28,7 +30,7 @@ const SEARCH: Duration = Duration::from_secs(120);
 impl<H: Host> StakeService<H> {
     /// Runs until it is dropped.
     pub async fn run(self: Arc<Self>) {
-        let mut is_unreadable = false;
+        let (mut is_unreadable, mut exits) = (false, ExitWatch::default());
         loop {
             let book = self.book(&mut *self.memory.lock().await).await;
             if let Err(error) = &book
@@ -38,7 +40,7 @@ impl<H: Host> StakeService<H> {
             }
             let (book, mut pause) = (book.unwrap_or_default(), WAITING);
             if let Some(beacons) = self.host.beacons() {
-                Box::pin(self.look(&beacons, &book)).await;
+                Box::pin(self.look(&beacons, &book, &mut exits)).await;
                 pause = pause_after(&book, beacons.spec());
             }
             tokio::select! {
@@ -48,7 +50,7 @@ impl<H: Host> StakeService<H> {
         }
     }
 
-    async fn look(&self, beacons: &BeaconNodes, book: &Book) {
+    async fn look(&self, beacons: &BeaconNodes, book: &Book, exits: &mut ExitWatch) {
         let clusters = self.clusters().await;
         let announced = self.announce(&clusters, book).await;
         let own = clusters.validators.iter().filter(|own| own.index.is_some()).map(|own| own.pubkey);
@@ -63,11 +65,10 @@ impl<H: Host> StakeService<H> {
             deposits: book.open().any(|request| request.action.deposited().is_some()),
             checks: false,
         };
-        let answers = match book.open().next() {
-            _ if wanted.names.is_empty() => return,
-            Some(_) => of_each(beacons, &wanted).await,
-            None => vec![of_first(beacons, &wanted).await],
-        };
+        if wanted.names.is_empty() {
+            return;
+        }
+        let answers = of_each(beacons, &wanted).await;
         let states = Vec::from_iter(answers.iter().flatten());
         let Some(state) = states.first() else {
             return tracing::debug!(
@@ -82,6 +83,7 @@ impl<H: Host> StakeService<H> {
             let next = step(request, &states, states.len() == answers.len(), contracts.as_ref()).await;
             steps.extend(next.map(|next| (request, next)));
         }
+        let lido = self.lido_exits(&clusters, state, exits).await;
 
         let (mut memory, now_ms) = (self.memory.lock().await, clock::now().get());
         let mut book = memory.book.clone().unwrap_or_default();
@@ -99,16 +101,35 @@ impl<H: Host> StakeService<H> {
         note_switches(&mut book.kinds, state, &clusters.validators, now_ms);
         if let Some(mut announced) = announced {
             announced.extend(book.requests.iter().filter_map(Request::announcement));
-            let found = unannounced(state, &clusters.validators, &book.kinds, announced);
+            let found = unannounced(&states, &clusters.validators, &book.kinds, &announced);
             if std::mem::replace(&mut memory.unannounced, found) != memory.unannounced {
                 self.host.show(memory.view());
             }
+        }
+        if std::mem::replace(&mut memory.lido, lido) != memory.lido {
+            self.host.show(memory.view());
         }
         if memory.book.is_some()
             && let Err(error) = self.store(&mut memory, book).await
         {
             tracing::debug!(details = error.details, "cannot store the transactions of the stake");
         }
+    }
+
+    /// Alert about the validators of the clusters that have Lido's stake.
+    async fn lido_exits(
+        &self,
+        clusters: &Clusters,
+        state: &ChainState,
+        exits: &mut ExitWatch,
+    ) -> Option<UnannouncedRequest> {
+        let lido_of = |it: &ChainValidator| Lido::of_vault(it.address()?);
+        let own = clusters.validators.iter().filter_map(|own| state.validator(own.pubkey));
+        let running = Vec::from_iter(own.filter(|it| !it.is_leaving() && lido_of(it).is_some()));
+        let lido = lido_of(running.first()?)?;
+        let contracts = Contracts::connect(self.host.execution_client(), state.limits.chain_id).await;
+        let _continues_later = timeout(SEARCH, exits.search(lido, &running, contracts.as_ref())).await;
+        exits.alert(&running)
     }
 
     /// Tells each cluster about the requests for its validators. Returns those of the other operators.

@@ -115,6 +115,7 @@ pub(super) enum Cause {
     DiskLow,
     Clients(ClientsTopic),
     UnannouncedRequest,
+    LidoExit,
     OnBattery,
     ConnectionFlood,
     Node(NodeCause),
@@ -319,7 +320,7 @@ impl AlertEngine {
         let blind = self.beacons(&view.beacons, &mut findings);
         findings.extend(view.checks.iter().filter_map(computer::finding));
         findings.extend(
-            node::findings(now_ms, view).chain(clients::findings(view)).chain(super::stake::finding(view)),
+            node::findings(now_ms, view).chain(clients::findings(view)).chain(super::stake::findings(view)),
         );
         findings.push(node::start_finding(view, self.start_step, blind));
         findings.push(self.flood_finding());

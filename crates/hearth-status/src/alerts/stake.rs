@@ -1,6 +1,7 @@
-//! Requests of the withdrawal address that no operator has announced.
+//! Requests about the stake that no operator has made: those of the withdrawal address, and those of Lido.
 
 use hearth_api::alerts::AlertKind;
+use hearth_api::stake::StakeView;
 use hearth_api::view::NodeView;
 
 use super::engine::{AT_ONCE, Cause, Finding, Verdict};
@@ -8,14 +9,21 @@ use super::engine::{AT_ONCE, Cause, Finding, Verdict};
 /// Requests that the alert names. The most severe ones come first.
 const MOST_NAMED: usize = 3;
 
-pub(super) fn finding(view: &NodeView) -> Option<Finding> {
-    let requests = &view.node.stake.unannounced;
-    let reasons = Vec::from_iter(requests.iter().take(MOST_NAMED).map(|request| request.reason.as_str()));
-    Some(Finding {
-        cause: Cause::UnannouncedRequest,
+pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
+    let StakeView { unannounced, lido, .. } = &view.node.stake;
+    let reason = Vec::from_iter(unannounced.iter().take(MOST_NAMED).map(|it| it.reason.as_str())).join(" ");
+    let found = [
+        unannounced
+            .first()
+            .map(|it| (Cause::UnannouncedRequest, AlertKind::UnannouncedRequest { reason }, it.severity)),
+        lido.as_ref()
+            .map(|it| (Cause::LidoExit, AlertKind::LidoExit { reason: it.reason.clone() }, it.severity)),
+    ];
+    found.into_iter().flatten().map(|(cause, kind, severity)| Finding {
+        cause,
         cluster: None,
-        kind: AlertKind::UnannouncedRequest { reason: reasons.join(" ") },
-        severity: requests.first()?.severity,
+        kind,
+        severity,
         verdict: Verdict::Bad,
         delays: AT_ONCE,
         explained: false,

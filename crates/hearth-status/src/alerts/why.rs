@@ -81,6 +81,7 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::AlertsNotSent { .. } => text!("condition.alertsNotSent"),
         AlertKind::LocalSocketFailed { .. } => text!("condition.localSocketFailed"),
         AlertKind::ClientFails { .. } => text!("condition.clientFails"),
+        AlertKind::LidoExit { .. } => text!("condition.lidoExit"),
         AlertKind::UnannouncedRequest { .. } => text!("condition.unannouncedRequest"),
         AlertKind::ClientsDisk { .. } => text!("condition.clientsDisk"),
         AlertKind::CheckpointUnconfirmed { .. } => text!("condition.checkpointUnconfirmed"),

@@ -250,6 +250,9 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
         AlertKind::ClientFails { reason } => {
             (text!("alert.clientFails.title"), reason.clone(), Some(text!("alert.clientFails.action")))
         }
+        AlertKind::LidoExit { reason } => {
+            (text!("alert.lidoExit.title"), reason.clone(), Some(text!("alert.lidoExit.action")))
+        }
         AlertKind::UnannouncedRequest { reason } => (
             text!("alert.unannouncedRequest.title"),
             reason.clone(),

@@ -52,6 +52,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::BeaconNodeSlow { url: url(), limit_ms: 1_000 },
         AlertKind::DiskLow { free_mib: 900, full_in_days: None },
         AlertKind::ClientFails { reason: reason.clone() },
+        AlertKind::LidoExit { reason: reason.clone() },
         AlertKind::UnannouncedRequest { reason: reason.clone() },
         AlertKind::ClientsDisk { reason: reason.clone() },
         AlertKind::CheckpointUnconfirmed { reason: reason.clone() },

@@ -110,6 +110,8 @@ function words(kind: AlertKind): [string, string, string | null] {
           "decides this, and nothing can change it.",
         "Do not deposit anything else. Call the other operators: a threshold of them signed that deposit, or the plan has the wrong address.",
       ];
+    case "lido_exit":
+      return ["Lido may need a validator to exit", kind.reason, "Look at the page of Lido's staking module."];
     case "unannounced_request":
       return [
         "The withdrawal address has sent an unannounced request",

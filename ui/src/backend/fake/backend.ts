@@ -50,6 +50,7 @@ import { logs, REPORT } from "./logs";
 import { FakeWatchList, performance } from "./performance";
 import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
+import { openKeystores, PLACES } from "./keystores";
 import { FakeStake, FakeWallet } from "./stake";
 import { trends } from "./trends";
 import { decide } from "./updates";
@@ -215,7 +216,7 @@ export class FakeBackend implements Backend {
     destroy_old_shares: ({ cluster }) => this.#keysOf(cluster).destroyOld(),
     bring_back: ({ path }) => this.#addCluster(path),
     move_in: ({ path }) => this.#addCluster(path),
-    deposit: ({ cluster }) => depositFiles(this.#cluster({ cluster })),
+    deposit: ({ cluster }) => depositFiles(this.#cluster({ cluster }), this.world.hasLido),
     announce_deposit: (request) => {
       const cluster = this.#find(request.cluster);
       if (cluster !== undefined) announce(cluster, request, this.clock.now());
@@ -237,6 +238,8 @@ export class FakeBackend implements Backend {
     sign_deposits: ({ cluster, amounts }) => ({ deposits: amounts.length * this.#cluster({ cluster }).validators.length }),
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
     stake_address: controller,
+    find_keystores: () => PLACES,
+    open_keystores: openKeystores,
     forming: ({ code_of }) => this.#forming.show(code_of),
     plan_cluster: (request) => this.#forming.plan(request),
     plan_change: (request) => {

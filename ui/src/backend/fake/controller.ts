@@ -10,11 +10,10 @@ export function controller({ address }: StakeAddressRequest): StakeAddressReply 
   }
   return {
     kind: "account",
-    summary: "This is an ordinary account. Anyone with its key can take the stake.",
-    details: [
-      "An address without code can also be a contract that is missing on this network, such as a Safe of another chain. " +
-        "Check that your wallet can send from it here.",
-    ],
+    summary:
+      "This is an ordinary account. Anyone with its key can take the stake. " +
+      "A Safe of another network looks the same, so check that you can send from it on this one.",
+    details: [],
     warning: false,
   };
 }

@@ -34,7 +34,7 @@ export function depositOf(cluster: FakeCluster, pubkeys: readonly string[]): Dep
 }
 
 /** Deposit files sorted by name, as the node lists them: the small one comes first. */
-export function depositFiles({ validators }: ClusterReply): DepositReply {
+export function depositFiles({ validators }: ClusterReply, hasLido: boolean): DepositReply {
   const files = [
     { name: "deposit-data-1eth.json", eth: 1, hash: "5c0be1" },
     { name: "deposit-data.json", eth: 32, hash: "9d1f6e" },
@@ -44,7 +44,8 @@ export function depositFiles({ validators }: ClusterReply): DepositReply {
     deposits: validators.map(({ pubkey, withdrawal_address }) => ({ pubkey, withdrawal_address, amount: String(eth * ETH) })),
   }));
   const launchpad = "https://hoodi.launchpad.ethereum.org";
-  return { network: "hoodi", real_money: false, launchpad, top_up: `${launchpad}/en/top-up`, files };
+  if (hasLido) return { network: "hoodi", real_money: false, launchpad: null, top_up: null, lido: "https://csm.testnet.fi", files: files.slice(1) };
+  return { network: "hoodi", real_money: false, launchpad, top_up: `${launchpad}/en/top-up`, lido: null, files };
 }
 
 /** Stores the deposit progress that the owner announces. */

@@ -66,6 +66,7 @@ export const PLAN: ClusterPlan = {
   compounding: false,
   threshold_warning: null,
   address_warning: null,
+  split: [],
 };
 
 export const RELAY_LEARNS = "A relay sees the internet addresses of your computers, which cluster they belong to, and when they connect. It cannot read their messages.";
@@ -138,7 +139,7 @@ export class FakeForming {
     this.#record = null;
     this.#change = null;
     const withdrawals = [{ address: withdrawal_address, validators }];
-    this.#plan = { ...PLAN, name, network, operators, threshold, validators, withdrawal_address, withdrawals, fee_recipient, compounding };
+    this.#plan = { ...PLAN, name, network, operators, threshold, validators, withdrawal_address, withdrawals, fee_recipient, compounding, split: request.split ?? [] };
     this.#takeSeat(1, request.seat.nickname);
     return this.show(null);
   }
@@ -381,6 +382,7 @@ export class FakeForming {
       addresses: ["192.168.1.20:3611"],
       reach: this.#reach,
       trouble: this.#problem,
+      needs_keystores: false,
       silent: this.#silent,
       step,
       saving: step === 6 ? [0, plan.validators] : null,

@@ -308,6 +308,11 @@ export const SCENARIOS = {
     queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
     for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
   },
+  lido: (world: World) => {
+    queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
+    for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
+    world.hasLido = true;
+  },
   fees: (world: World) => {
     past(world);
     const feeProposal = { fee_recipient: "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359", operators: [1, 3] };

@@ -70,7 +70,7 @@ export class FakeStake {
       withdrawal_address: ADDRESS,
       pending: this.#requestsOf(index).flatMap(pendingOf),
       actions,
-      targets: this.#refusal("move", index) === null ? [COMPOUNDING] : [],
+      targets: this.#refusal("move", index) === null && this.world.clusters.length > 0 ? [COMPOUNDING] : [],
       emergency_sheet: `Emergency sheet: get the stake back without Hearth\n\nValidator: ${pubkeyOf(index)}`,
     };
   }

@@ -148,9 +148,11 @@ export class World {
   oldShares: OldSharesStart = null;
   /** Results of tasks for SSV Network when the window opens. */
   ssv: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
-  stake: StakeView = { requests: [], unannounced: [] };
+  stake: StakeView = { requests: [], unannounced: [], lido: null };
   /** Whether the withdrawal address is a Safe. */
   hasSafe = false;
+  /** Whether Lido brings the stake. */
+  hasLido = false;
   alerts: Alert[] = [];
   past: Alert[] = [];
   connected = true;

@@ -6,10 +6,12 @@
   import { Query } from "../../model/query.svelte";
 
   /** Accounts that can take the stake of a withdrawal address. Without a reply it shows nothing, so no page waits for it. */
-  let { address, network = null }: {
+  let { address, network = null, wantsSafe = false }: {
     address: string;
     /** Default: that of the node. */
     network?: string | null;
+    /** Whether several people bring the stake. */
+    wantsSafe?: boolean;
   } = $props();
   const query = new Query(useApp().backend, "stake_address");
   // A new plan with the same values causes no new request.
@@ -24,7 +26,9 @@
 
 {#if reply !== null}
   <div class="stack gap-2 controller">
-    {#if reply.warning}
+    {#if wantsSafe && reply.kind !== "safe" && reply.kind !== "unknown"}
+      <Notice tone="warning"><p>{t("plan.noSafe")} {reply.summary}</p></Notice>
+    {:else if reply.warning}
       <Notice tone="warning"><p>{reply.summary}</p></Notice>
     {:else}
       <p class="small muted">{reply.summary}</p>

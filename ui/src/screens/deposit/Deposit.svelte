@@ -23,6 +23,7 @@
   import StakeDialog from "../stake/StakeDialog.svelte";
   import { fileFor, hasBackup, isSame, needsConfirmation, neededDeposits, totalOf } from "./deposit";
   import ValidatorName from "../validators/ValidatorName.svelte";
+  import LidoDeposit from "./LidoDeposit.svelte";
   import MakeDeposit from "./MakeDeposit.svelte";
   import MoreDeposits from "./MoreDeposits.svelte";
   import Operators from "./Operators.svelte";
@@ -62,7 +63,8 @@
     // Another operator may have deposited since the node's last response.
     return node.stale && (known.kind === "first" || known.kind === "rest") ? { kind: "unknown" } : known;
   });
-  const file = $derived(fileFor(step, reply?.files ?? []));
+  const lido = $derived(reply?.lido ?? null);
+  const file = $derived(lido === null ? fileFor(step, reply?.files ?? []) : (reply?.files[0] ?? null));
   const needed = $derived(file === null ? [] : neededDeposits(cluster.deposit, file));
   const addresses = $derived([...new Set(file?.deposits.map((one) => one.withdrawal_address) ?? [])]);
   const compared = $derived(addresses.length === 1 && typed.trim().toLowerCase() === lastSix(addresses[0] ?? ""));
@@ -73,7 +75,7 @@
   const able = $derived(!cluster.seats.some(preventsDeposit));
 </script>
 
-<Head title={t("deposit.title")} sentence={step.kind === "complete" ? t("deposit.made") : step.kind === "elsewhere" ? t("activation.elsewhere") : t("deposit.sentence")} />
+<Head title={lido === null ? t("deposit.title") : t("lido.heading")} sentence={step.kind === "complete" ? t("deposit.made") : step.kind === "elsewhere" ? t("activation.elsewhere") : lido === null ? t("deposit.sentence") : t("lido.sentence")} />
 <div class="stack gap-4">
   <ErrorCard error={deposit.error} onretry={ask} />
   {#if upgrade !== null && step.kind !== "complete"}
@@ -139,48 +141,54 @@
               {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p><strong>{operatorTitle(seat)}</strong> {chainWord(seat)}</p>{/each}
             </div>
           </li>
-          <li>
-            {@render mark(compared)}
-            <div>
-              <strong>{t("deposit.address")}</strong>
-              {#if addresses.length === 1}
-                <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={typed} />
-                <Controller address={addresses[0] ?? ""} network={reply.network} />
-              {:else}
-                <p class="muted">{t("deposit.several")}</p>
-              {/if}
-            </div>
-          </li>
+          {#if lido === null}
+            <li>
+              {@render mark(compared)}
+              <div>
+                <strong>{t("deposit.address")}</strong>
+                {#if addresses.length === 1}
+                  <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={typed} />
+                  <Controller address={addresses[0] ?? ""} network={reply.network} />
+                {:else}
+                  <p class="muted">{t("deposit.several")}</p>
+                {/if}
+              </div>
+            </li>
+          {/if}
         </ol>
       </Card>
-      <div class="stack gap-4">
-        <Card title={step.kind === "first" ? t("deposit.first", { amount: money(step.amount) }) : t("deposit.rest", { amount: money(step.missing) })}>
-          <div class="stack">
-            <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
-            <p>{t("deposit.withdrawals")} <span class="number">{addresses.join(", ")}</span>. {t("deposit.notThere")}</p>
-            {#if step.kind === "rest"}
-              <p>{t("deposit.restText")}</p>
-            {:else if step.whole}
-              <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
-            {/if}
-            {#if step.kind === "first" && step.blind}<p>{t("deposit.blind")}</p>{/if}
-            {#if step.validators < cluster.validators}<p><strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong></p>{/if}
-            <details open={step.validators < cluster.validators || addresses.length > 1}>
-              <summary>{count("validators", step.validators)}</summary>
-              {#each needed as { pubkey, withdrawal_address: address } (pubkey)}
-                <p><ValidatorName {pubkey} />{#if addresses.length > 1} <span class="number">{address}</span>{/if}</p>
-              {/each}
-              {#if step.validators > needed.length}<p class="muted">{count("deposit.more", step.validators - needed.length)}</p>{/if}
-            </details>
-            <p class="small muted">{t("deposit.checked", { network: reply.network })} {reply.real_money ? t("plan.real") : t("plan.test")}</p>
-            <RealMoney test={!reply.real_money} />
-          </div>
-        </Card>
-        <MakeDeposit {cluster} {reply} {file} ready={backups && same && able && compared} onwallet={(validator, anyway) => (order = { validator, anyway })} />
-      </div>
+      {#if lido !== null}
+        <LidoDeposit page={lido} {file} ready={backups && same && able} />
+      {:else}
+        <div class="stack gap-4">
+          <Card title={step.kind === "first" ? t("deposit.first", { amount: money(step.amount) }) : t("deposit.rest", { amount: money(step.missing) })}>
+            <div class="stack">
+              <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
+              <p>{t("deposit.withdrawals")} <span class="number">{addresses.join(", ")}</span>. {t("deposit.notThere")}</p>
+              {#if step.kind === "rest"}
+                <p>{t("deposit.restText")}</p>
+              {:else if step.whole}
+                <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
+              {/if}
+              {#if step.kind === "first" && step.blind}<p>{t("deposit.blind")}</p>{/if}
+              {#if step.validators < cluster.validators}<p><strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong></p>{/if}
+              <details open={step.validators < cluster.validators || addresses.length > 1}>
+                <summary>{count("validators", step.validators)}</summary>
+                {#each needed as { pubkey, withdrawal_address: address } (pubkey)}
+                  <p><ValidatorName {pubkey} />{#if addresses.length > 1} <span class="number">{address}</span>{/if}</p>
+                {/each}
+                {#if step.validators > needed.length}<p class="muted">{count("deposit.more", step.validators - needed.length)}</p>{/if}
+              </details>
+              <p class="small muted">{t("deposit.checked", { network: reply.network })} {reply.real_money ? t("plan.real") : t("plan.test")}</p>
+              <RealMoney test={!reply.real_money} />
+            </div>
+          </Card>
+          <MakeDeposit {cluster} {reply} {file} ready={backups && same && able && compared} onwallet={(validator, anyway) => (order = { validator, anyway })} />
+        </div>
+      {/if}
     </div>
   {/if}
-  {#if reply !== null && step.kind === "first"}
+  {#if reply !== null && lido === null && step.kind === "first"}
     <MoreDeposits {cluster} network={reply.network} onstored={ask} />
   {/if}
 </div>

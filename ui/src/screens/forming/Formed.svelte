@@ -7,11 +7,14 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
+  import OldSigner from "../existing/OldSigner.svelte";
+  import { lidoOf, splitOf } from "./plan";
 
   /** Created cluster. Its home page has the next step. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
   const app = useApp();
   const formed = $derived(forming.formed);
+  const isSplit = $derived(splitOf(forming.plan).length > 0);
 
   /** Ends the lobby. */
   async function open(cluster: string): Promise<void> {
@@ -23,8 +26,13 @@
 {#if formed !== null}
   <Card title={t("formed.title")}>
     <div class="stack gap-4">
-      <div class="created"><Flame flame="lit" size={48} /><p>{t("formed.text")}</p></div>
-      <p>{t("formed.next")} {formed.restart_needed ? t("imported.restart") : ""}</p>
+      <div class="created"><Flame flame="lit" size={48} /><p>{isSplit ? t("split.formed") : t("formed.text")}</p></div>
+      {#if isSplit && forming.me === 1}
+        <OldSigner cluster={formed.cluster} />
+      {:else}
+        <p>{isSplit ? t("split.formedNext") : lidoOf(forming.plan.withdrawal_address) === undefined ? t("formed.next") : t("lido.formedNext")}</p>
+      {/if}
+      {#if formed.restart_needed}<p>{t("imported.restart")}</p>{/if}
       <div>
         <Button kind="first" onclick={() => void open(formed.cluster)}>{t("formed.done")}</Button>
       </div>

@@ -9,6 +9,7 @@
   import { stepOfForming } from "../../model/cluster-steps";
   import { changeIn } from "../../model/key-shares";
   import StepRow from "../cluster/StepRow.svelte";
+  import Keystores from "../existing/Keystores.svelte";
   import ConfirmWords from "./ConfirmWords.svelte";
   import Ceremony from "./Ceremony.svelte";
   import ChangeFacts from "./ChangeFacts.svelte";
@@ -62,6 +63,7 @@
   <Head title={forming.plan.name === "" ? t("forming.title") : forming.plan.name} sentence={change !== null && forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)} />
   <div class="stack gap-4">
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}
+    {#if forming.needs_keystores}<Keystores title={t("split.again")} onopened={() => void model.refresh()} />{/if}
     {#if change !== null}<ChangeFacts {change} {forming} {model} />{/if}
     <ErrorCard error={model.refreshError} />
     <ErrorCard error={model.error} />

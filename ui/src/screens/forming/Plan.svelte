@@ -1,4 +1,6 @@
 <script lang="ts">
+  import { LIDO } from "$api";
+
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
@@ -18,10 +20,11 @@
   import NetworkChoice from "./NetworkChoice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
-  import { addressIn, lastSix, needed } from "./plan";
+  import { addressIn, lastSix, lidoOf, needed, type Existing } from "./plan";
   import Requirements from "./Requirements.svelte";
 
   /** Form in which the organizer plans a cluster. */
+  let { existing = null }: { existing?: Existing | null } = $props();
   const app = useApp();
   const model = app.newCluster.open();
   const own = new OwnSeatInput(app);
@@ -37,26 +40,34 @@
   let withdrawal = $state("");
   let again = $state("");
   let fees = $state("");
+  let source = $state<string>("single");
   const forget = keepDraft(
     app,
     "plan",
-    () => ({ name, chosen, size, validators, kind, withdrawal, again, fees }),
+    () => ({ name, chosen, size, validators, kind, withdrawal, again, fees, source }),
     (draft) => {
-      ({ name, chosen, size, validators, kind, withdrawal, again, fees } = draft);
+      ({ name, chosen, size, validators, kind, withdrawal, again, fees, source } = draft);
     },
   );
 
-  const network = $derived(chosen ?? followed ?? "hoodi");
+  const network = $derived((existing === null ? chosen : null) ?? followed ?? "hoodi");
+  const split = $derived(existing?.split ?? null);
+  const lidoHere = $derived(LIDO.find((one) => one.network === network));
+  const sources = $derived((["single", "safe", "lido"] as const).filter((one) => one !== "lido" || lidoHere !== undefined));
+  const brings = $derived(sources.find((one) => one === source) ?? "single");
+  const lido = $derived(existing === null ? (brings === "lido" ? lidoHere : undefined) : lidoOf(existing.address));
   const stakes = $derived(stakesIn(network));
   const operators = $derived(Number(size));
   const threshold = $derived(needed(operators));
-  const many = $derived(/^\d{1,4}$/.test(validators.trim()) ? Number(validators) : 0);
-  const address = $derived(addressIn(withdrawal));
+  const many = $derived(split?.length ?? (/^\d{1,4}$/.test(validators.trim()) ? Number(validators) : 0));
+  const address = $derived(lido?.vault ?? existing?.address ?? addressIn(withdrawal));
+  /** Whether one of the operators deposits to the address. */
+  const deposits = $derived(split === null && lido === undefined);
   const missing = $derived(
     name.trim() === "" ? t("plan.needsName")
     : many < 1 ? t("plan.needsValidators")
     : address === null ? t("plan.needsWithdrawal")
-    : again.trim().toLowerCase() !== lastSix(address) ? t("plan.needsAgain")
+    : deposits && again.trim().toLowerCase() !== lastSix(address) ? t("plan.needsAgain")
     : own.missing,
   );
 
@@ -71,8 +82,9 @@
       threshold: null,
       validators: many,
       withdrawal_address: address ?? withdrawal,
-      fee_recipient: textIn(fees) ?? address ?? withdrawal,
-      compounding: kind === "compounding",
+      fee_recipient: lido?.feeRecipient ?? textIn(fees) ?? address ?? withdrawal,
+      compounding: lido === undefined && (existing?.compounding ?? kind === "compounding"),
+      ...(split === null ? {} : { split }),
       seat: own.seat,
     });
     if (!done) return;
@@ -83,7 +95,7 @@
 </script>
 
 {#if model.unfinished === null}<StepRow current="plan" />{/if}
-<Head title={t("plan.title")} sentence={t("requirements.all")} />
+<Head title={t("plan.title")} sentence={existing === null ? t("requirements.all") : split === null ? t("existing.consolidate.plan") : count("split.planned", many)} />
 {#if model.unfinished !== null}
   <Busy name={model.unfinished.plan.name} />
 {:else}
@@ -94,7 +106,7 @@
         <div class="stack">
           <TextField label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
           {@render problem("plan.name")}
-          <NetworkChoice {network} {followed} onchange={(value) => { chosen = value; }} />
+          {#if existing === null}<NetworkChoice {network} {followed} onchange={(value) => { chosen = value; }} />{/if}
           {@render problem("plan.network")}
           <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
           <div class="field">
@@ -110,29 +122,47 @@
               {#if operators === 3}{t("plan.three")}{/if}
             </p>
           </div>
-          <TextField label={t("plan.validators")} hint={t("plan.validatorsHint")} bind:value={validators} />
+          {#if split === null}<TextField label={t("plan.validators")} hint={t("plan.validatorsHint")} bind:value={validators} />{/if}
           {@render problem("plan.validators")}
-          <div class="field">
-            <span class="label">{t("plan.kind")}</span>
-            <Segmented
-              legend={t("plan.kind")}
-              options={[{ value: "plain", label: stakes.least }, { value: "compounding", label: t("plan.compounds", stakes) }]}
-              value={kind}
-              onchange={(value) => { kind = value; }}
-            />
-          </div>
+          {#if existing === null && lido === undefined}
+            <div class="field">
+              <span class="label">{t("plan.kind")}</span>
+              <Segmented
+                legend={t("plan.kind")}
+                options={[{ value: "plain", label: stakes.least }, { value: "compounding", label: t("plan.compounds", stakes) }]}
+                value={kind}
+                onchange={(value) => { kind = value; }}
+              />
+            </div>
+          {/if}
         </div>
       </Card>
       <Card title={t("plan.money")}>
         <div class="stack">
-          <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={withdrawal} />
+          {#if existing === null}
+            <div class="field">
+              <span class="label">{t("plan.source")}</span>
+              <Segmented legend={t("plan.source")} options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))} value={brings} onchange={(value) => { source = value; }} />
+              <p class="small">{t(`plan.takes.${brings}`)}</p>
+            </div>
+          {/if}
+          {#if existing === null && lido === undefined}
+            <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={withdrawal} />
+          {:else}
+            <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
+          {/if}
           {@render problem("forming.withdrawal")}
-          <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={again} />
-          <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
+          {#if deposits}<TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={again} />{/if}
+          {#if lido === undefined}
+            <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
+          {:else}
+            <p><span class="label">{t("forming.feeRecipient")}</span><br /><span class="number">{lido.feeRecipient}</span></p>
+            <p class="small muted">{t("lido.plan")}</p>
+          {/if}
           {@render problem("forming.feeRecipient")}
-          <p class="small muted">{t("plan.moneyText")}</p>
+          {#if deposits}<p class="small muted">{t("plan.moneyText")}</p>{/if}
           <!-- Last, so that its reply moves no field while the organizer types. -->
-          {#if address !== null}<Controller {address} {network} />{/if}
+          {#if address !== null && lido === undefined}<Controller {address} {network} wantsSafe={existing === null && brings === "safe"} />{/if}
         </div>
       </Card>
       <Card title={t("plan.you")}>
@@ -168,5 +198,6 @@
   }
   p {
     max-width: 46rem;
+    overflow-wrap: anywhere;
   }
 </style>

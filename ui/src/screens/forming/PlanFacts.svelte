@@ -3,11 +3,12 @@
 
   import Copy from "../../components/Copy.svelte";
   import Facts from "../../components/Facts.svelte";
+  import { short } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { amountIn, stakesIn } from "../../model/currency";
   import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
-  import { needed, severalAddresses } from "./plan";
+  import { lidoOf, needed, severalAddresses, splitOf } from "./plan";
 
   /** Plan of a cluster, for an operator who is about to agree to it. */
   let { plan, isChange = false }: { plan: ClusterPlan; isChange?: boolean } = $props();
@@ -18,9 +19,11 @@
   const several = $derived(severalAddresses(plan));
   const stakes = $derived(stakesIn(plan.network));
   const total = $derived(amountIn(plan.network, String(32_000_000_000n * BigInt(plan.validators))));
+  const split = $derived(splitOf(plan));
+  const stake = $derived(isChange || split.length > 0 ? "forming.staked" : lidoOf(plan.withdrawal_address) === undefined ? "forming.stakeText" : "lido.stakeText");
   const facts = $derived([
     { term: t("plan.network"), value: plan.real_money ? t("forming.realMoney", { network: plan.network }) : t("forming.testMoney", { network: plan.network }) },
-    { term: t("forming.stake"), value: t(isChange ? "forming.staked" : "forming.stakeText", { validators: count("validators", plan.validators), each: plan.compounding ? t("plan.compounds", stakes) : stakes.least, total }) },
+    { term: t("forming.stake"), value: t(stake, { validators: count("validators", plan.validators), each: plan.compounding ? t("plan.compounds", stakes) : stakes.least, total }) },
     ...(several.length > 0 ? [] : [{ term: t("forming.owner"), gloss: t("gloss.withdrawalAddress"), value: plan.withdrawal_address, mono: true, copy: plan.withdrawal_address }]),
     // A change keeps the fee recipient in force, which may not be that of its lock.
     ...(isChange ? [] : [{ term: t("forming.feeRecipient"), gloss: t("gloss.feeRecipient"), value: plan.fee_recipient, mono: true, copy: plan.fee_recipient }]),
@@ -35,6 +38,7 @@
   </p>
   {#if (plan.threshold_warning ?? null) !== null}<p class="warning" role="note">{plan.threshold_warning}</p>{/if}
   {#if (plan.address_warning ?? null) !== null}<p class="warning" role="note">{plan.address_warning}</p>{/if}
+  {#if split.length > 0}<p class="warning" role="note">{t("split.plan", { keys: split.map((key) => short(key)).join(", ") })}</p>{/if}
   <Facts {facts} />
   {#if several.length > 0}
     <div>

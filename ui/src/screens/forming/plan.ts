@@ -1,4 +1,4 @@
-import type { AddressShare, ClusterPlan } from "$api";
+import { LIDO, type AddressShare, type ClusterPlan } from "$api";
 
 import { INVITATION } from "../../lib/router";
 
@@ -11,6 +11,19 @@ export function needed(operators: number): number {
 export function severalAddresses({ withdrawals = [] }: Partial<Pick<ClusterPlan, "withdrawals">>): readonly AddressShare[] {
   return withdrawals.length > 1 ? withdrawals : [];
 }
+
+/** Existing validators whose keys a plan splits. Nodes of earlier versions do not report them. */
+export function splitOf({ split = [] }: Partial<Pick<ClusterPlan, "split">>): readonly string[] {
+  return split;
+}
+
+/** Lido on the network on which this address is its vault. */
+export function lidoOf(address: string | null): (typeof LIDO)[number] | undefined {
+  return LIDO.find(({ vault }) => vault.toLowerCase() === address?.toLowerCase());
+}
+
+/** Facts of a validator that moves into the planned cluster. `split`: public keys to split; `null` for a consolidation. */
+export type Existing = { address: string; compounding: boolean; split: string[] | null };
 
 /** Characters to type as proof that the user compared the address. */
 export function lastSix(address: string): string {

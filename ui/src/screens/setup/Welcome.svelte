@@ -1,6 +1,7 @@
 <script lang="ts">
   import Compass from "@lucide/svelte/icons/compass";
   import Handshake from "@lucide/svelte/icons/handshake";
+  import Import from "@lucide/svelte/icons/import";
   import Mail from "@lucide/svelte/icons/mail";
   import Users from "@lucide/svelte/icons/users";
 
@@ -14,7 +15,7 @@
   import Banner from "../cluster/Banner.svelte";
   import { setupLength } from "./steps";
 
-  /** First page of a node without a cluster: four ways to begin, and the setup of this computer. */
+  /** First page of a node without a cluster: five ways to begin, and the setup of this computer. */
   const { newCluster, router } = useApp();
 </script>
 
@@ -34,6 +35,12 @@
         <h2>{t("welcome.friends")}</h2>
         <p>{t("welcome.friendsText")}</p>
         <div><Button onclick={() => { router.go({ name: "plan" }); }}>{t("clusters.start")}</Button></div>
+      </li>
+      <li>
+        <Import size={28} aria-hidden="true" />
+        <h2>{t("existing.title")}</h2>
+        <p>{t("welcome.existingText")}</p>
+        <div><Button onclick={() => { router.go({ name: "existing", validator: null, way: null }); }}>{t("welcome.existing")}</Button></div>
       </li>
       <li>
         <Handshake size={28} aria-hidden="true" />
@@ -64,7 +71,7 @@
 <style>
   ul {
     display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(100%, 13rem), 1fr));
+    grid-template-columns: repeat(auto-fit, minmax(min(100%, 11.5rem), 1fr));
     gap: var(--space-4);
   }
   li {

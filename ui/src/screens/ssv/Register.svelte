@@ -107,7 +107,7 @@
         {/if}
       {/if}
       {#if signing === "no"}
-        {#if transaction !== null}<h3>{t("ssv.register.other")}</h3>{/if}
+        {#if transaction !== null}<h3>{t("ssv.register.otherWay")}</h3>{/if}
         <ol class="stack">
           <li>{t("ssv.register.open")} <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} /></li>
           <li>{t("ssv.register.upload")}</li>

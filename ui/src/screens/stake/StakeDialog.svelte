@@ -31,7 +31,9 @@
     anyway?: boolean;
     onclose: () => void;
   } = $props();
-  const { backend, node, toasts, validators } = useApp();
+  /** Time for which a checked transaction waits for the choice of a way. */
+  const FRESH_MS = 300_000;
+  const { backend, clock, node, toasts, validators } = useApp();
   const order = new StakeOrder(backend, ({ message, remedy }) => { toasts.show(`${message} ${remedy}`); });
   const step = $derived(order.step);
   const network = $derived(node.view?.network?.name ?? "");
@@ -52,6 +54,7 @@
     if (!hasForm) explain();
   }
   onMount(restart);
+  $effect(() => (step.kind === "signing" ? clock.every(FRESH_MS, () => { order.expire(); }) : undefined));
   onDestroy(() => { order.close(); });
 </script>
 

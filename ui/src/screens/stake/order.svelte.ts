@@ -62,6 +62,11 @@ export class StakeOrder {
     await this.#send(step.reply.request, result);
   }
 
+  /** Takes back a transaction that has not left the window. Another operator may have paid since its check. */
+  expire(): void {
+    if (this.#held !== null) void this.report({ kind: "not_sent" });
+  }
+
   close(): void {
     const held = this.#held;
     [this.#closed, this.#held] = [true, null];

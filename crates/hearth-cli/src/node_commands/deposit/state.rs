@@ -22,7 +22,7 @@ pub(super) fn obstacles(known: &Known) -> Vec<String> {
     let Known { cluster, backup_tested, .. } = known;
     let mut open = Vec::new();
     match &cluster.deposit.step {
-        DepositStep::First { .. } | DepositStep::Rest { .. } => {}
+        DepositStep::First { .. } | DepositStep::Rest { .. } if known.reply.lido.is_none() => {}
         // The other steps do not matter then.
         _ => return vec![step(known)],
     }
@@ -139,6 +139,14 @@ fn lock(seat: &OperatorStatus, cluster: &ClusterView) -> String {
 fn step(Known { cluster, reply, .. }: &Known) -> String {
     let money = |amount: &Gwei| Coin::of(&reply.network).exact(amount.get());
     match &cluster.deposit.step {
+        DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
+            let (page, file) = (reply.lido.as_deref().unwrap_or_default(), reply.files.first());
+            format!(
+                "Lido brings the stake. Do not deposit, because Lido would keep it. When all backups are tested, pay the \
+                 bond at {page} and upload {}",
+                file.map_or("the deposit file of another operator", |file| &file.path)
+            )
+        }
         DepositStep::Unknown => "The state of the chain is unknown. The node needs a beacon node".into(),
         DepositStep::First { amount, whole: true, .. } => format!(
             "No deposit yet. This plan has no small first deposit. The full {} is sent at once, so the withdrawal address cannot be checked before",
@@ -365,6 +373,15 @@ mod tests {
             let known = known(step.clone(), LockCheck::Proven);
             assert!(instructions(&known).is_err() && !obstacles(&known).is_empty(), "{step:?}");
         }
+    }
+
+    #[test]
+    fn no_deposit_starts_if_lido_brings_the_stake() {
+        let mut known = known(first(), LockCheck::Proven);
+        known.reply.lido = Some("https://csm".into());
+        known.reply.files.remove(0);
+        assert!(obstacles(&known).concat().contains("bond at https://csm and upload /data/32"));
+        assert!(!text(&known, 0).contains("hearth deposit start"));
     }
 
     #[test]

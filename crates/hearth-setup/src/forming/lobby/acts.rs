@@ -33,6 +33,9 @@ impl Lobby {
         if self.change.is_some() {
             return Err(UiError::value_refused(text!("change.onlyHearth")));
         }
+        if self.split().is_some() {
+            return Err(UiError::value_refused(text!("split.onlyHearth")));
+        }
         let addresses = match bare(address) {
             "" => Vec::new(),
             address => {
@@ -148,6 +151,9 @@ impl Lobby {
             }
             self.start_ceremony(self.last_ceremony + 1, resources).await;
             return self.keep();
+        }
+        if self.needs_keys() {
+            return Err(UiError::value_refused(text!("split.notOpen")));
         }
         self.organizer()?.begin(clock::now()).map_err(not_yet)?;
         self.called = Some(Instant::now());

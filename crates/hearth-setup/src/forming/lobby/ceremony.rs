@@ -13,6 +13,7 @@ use tokio::time::Instant;
 
 use super::super::dkg_task::{DkgTask, Ended, FailureReason, Part, Waits, settle};
 use super::super::kept::Side;
+use super::super::keystores::Keys;
 use super::super::{LobbyResources, show};
 use super::Lobby;
 use super::found::unsettled;
@@ -57,8 +58,8 @@ impl Lobby {
                 ((!has_others).then_some(Release::V1_11), Waits::AWhile)
             }
         };
-        let part =
-            Part { folder: &self.folder, me: self.me(), definition, peers: self.peers(), release, waits };
+        let (me, split, peers) = (self.me(), self.split(), self.peers());
+        let part = Part { folder: &self.folder, me, definition, split, peers, release, waits };
         match DkgTask::part(resources, &self.local, part).await {
             Ok(task) => self.ceremony = Some(task),
             Err(error) => self.failed(error.into()),
@@ -87,7 +88,7 @@ impl Lobby {
             // Without the files of all operators, the old cluster continues.
             Ended::Formed(_, Some(warning)) if self.change.is_some() => self.failed(warning.into()),
             Ended::Formed(result, warning) => {
-                self.problem = warning;
+                (self.problem, self.keys) = (warning, Keys::default());
                 self.outcome = Some(Outcome::Formed(*result.lock_hash.as_bytes()));
                 // The cluster maps the port itself, and some routers refuse a second owner.
                 self.route_search.close().await;
@@ -219,6 +220,7 @@ mod tests {
             withdrawal: [1; 20],
             fee_recipient: [2; 20],
             compounding: false,
+            split: None,
         };
         let key = make_key(&folder).unwrap();
         let me = (Enr::create(&key).text().to_owned(), "Ana".to_owned());

@@ -72,6 +72,8 @@ impl Lobby {
         let change = self.planned_change().map(|change| change.view());
         let mut view = change.or_else(|| Some(self.planned_cluster()?.view()))?;
         view.words.truncate(self.word_count());
+        // A definition cannot name them. They never change in a lobby.
+        view.cluster.split = self.announced().split;
         Some(view)
     }
 

@@ -148,6 +148,7 @@ pub(super) mod tests {
             withdrawal: [1; 20],
             fee_recipient: [2; 20],
             compounding: false,
+            split: None,
         };
         invited(node, cluster, terms)
     }

@@ -1,0 +1,74 @@
+//! Keystores of existing validators, whose keys a new cluster splits.
+
+use hearth_types::{ValidatorIndex, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+
+use crate::secret::Secret;
+
+/// Looks for keystores in the folders that validator clients and deposit tools use by default.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct FindKeystoresRequest {}
+
+/// Folders that were found.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct FindKeystoresReply {
+    /// Those on the node's computer that its user can read.
+    pub places: Vec<KeystorePlace>,
+}
+
+/// Folder with keystores.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct KeystorePlace {
+    /// Program that uses it.
+    pub program: String,
+    /// Its path.
+    pub folder: String,
+    /// Path of the signing history of that program, if it is at its usual place.
+    pub history: Option<String>,
+    /// Command that exports that history to a file (EIP-3076).
+    pub export: Option<String>,
+}
+
+/// Opens keystores for the next plan, or again for a planned cluster after a restart. The keys stay in the node.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct OpenKeystoresRequest {
+    /// Folder with the keystores, and possibly their passwords.
+    pub folder: String,
+    /// Password to try besides those in the folder.
+    pub password: Option<Secret>,
+    /// Validator whose withdrawal address the cluster gets. Default: the first one that can be split.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub validator: Option<ValidatorPubkey>,
+}
+
+/// Validators of the keystores, as the chain shows them.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OpenKeystoresReply {
+    /// Those that can be split.
+    pub validators: Vec<SplitValidator>,
+    /// Their withdrawal address, with checksum.
+    pub withdrawal_address: Option<String>,
+    /// Whether the rewards of all compound.
+    pub compounding: bool,
+    /// A sentence for each other validator, and for each file that may be a key and was not used.
+    pub left_out: Vec<String>,
+}
+
+/// Validator that can be split.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SplitValidator {
+    /// Its public key.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub pubkey: ValidatorPubkey,
+    /// Its index.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub index: ValidatorIndex,
+}

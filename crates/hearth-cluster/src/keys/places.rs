@@ -1,0 +1,181 @@
+//! Folders in which validator clients and deposit tools keep keystores and signing histories by default.
+//!
+//! Source: the manuals and the path functions of Lighthouse, Teku, Nimbus, Lodestar, Prysm, Eth Docker and
+//! ethstaker-deposit-cli. Wagyu Key Gen has no default.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::split::KeystorePlace;
+
+/// Defaults of one program. Paths are in the home folder, for all systems. `{network}` is the name of the network, and
+/// `*` any folder.
+struct Program {
+    name: &'static str,
+    /// Folders with its keystores and their passwords.
+    folders: &'static [&'static str],
+    /// Path in such a folder that exists if it has keys.
+    keys: &'static str,
+    /// Paths of the history, from such a folder or from the home folder.
+    histories: &'static [&'static str],
+    export: Option<&'static str>,
+}
+
+const PROGRAMS: [Program; 7] = [
+    Program {
+        name: "Lighthouse",
+        folders: &[".lighthouse/{network}"],
+        keys: "validators",
+        histories: &["validators/slashing_protection.sqlite"],
+        export: Some(
+            "lighthouse --network {network} account validator slashing-protection export history.json",
+        ),
+    },
+    Program {
+        name: "Teku",
+        folders: &[".local/share/teku/validator", "Library/teku/validator", "AppData/Local/teku/validator"],
+        keys: "key-manager/local",
+        histories: &["slashprotection"],
+        export: Some("teku slashing-protection export --to=history.json"),
+    },
+    Program {
+        name: "Nimbus",
+        folders: &[
+            "nimbus-eth2/build/data/shared_{network}_0",
+            ".cache/nimbus/BeaconNode",
+            ".local/state/nimbus/{network}",
+            ".local/state/nimbus/*/{network}",
+            "Library/Application Support/Nimbus/*",
+            "AppData/Roaming/Nimbus/BeaconNode",
+            "AppData/Local/Nimbus/{network}",
+        ],
+        keys: "secrets",
+        histories: &["validators/slashing_protection.sqlite3"],
+        export: Some("nimbus_beacon_node slashingdb export history.json --data-dir=FOLDER"),
+    },
+    Program {
+        name: "Lodestar",
+        folders: &[".local/share/lodestar/{network}"],
+        keys: "keystores",
+        histories: &["validator-db"],
+        export: Some("lodestar validator slashing-protection export --network {network} --file history.json"),
+    },
+    Program {
+        name: "Prysm",
+        folders: &[
+            ".eth2validators/prysm-wallet-v2",
+            "Library/Eth2Validators/prysm-wallet-v2",
+            "AppData/Local/Eth2Validators/prysm-wallet-v2",
+        ],
+        keys: "direct/accounts",
+        histories: &[
+            "direct/validator.db",
+            ".eth2/validator.db",
+            "Library/Eth2/validator.db",
+            "AppData/Local/Eth2/validator.db",
+        ],
+        export: Some(
+            "validator slashing-protection-history export --datadir=FOLDER --slashing-protection-export-dir=.",
+        ),
+    },
+    // Its history is in a volume of Docker. Deleting the keys there writes it to `validator_keys`.
+    Program {
+        name: "Eth Docker",
+        folders: &["eth-docker/.eth"],
+        keys: "validator_keys",
+        histories: &[],
+        export: Some("./ethd keys delete all"),
+    },
+    // They write to the folder in which they were started.
+    Program {
+        name: "staking-deposit-cli",
+        folders: &["validator_keys", "*deposit*/validator_keys", "Downloads/*deposit*/validator_keys"],
+        keys: "",
+        histories: &[],
+        export: None,
+    },
+];
+
+/// Entries of a folder that are compared with a pattern.
+const MOST_ENTRIES: usize = 5_000;
+
+/// Folders with keystores in a user's home folder. Opens no file.
+pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
+    let mut places = Vec::new();
+    for Program { name, folders, keys, histories, export } in PROGRAMS {
+        let found = folders.iter().flat_map(|pattern| matching(home, &pattern.replace("{network}", network)));
+        for folder in found.filter(|folder| entries(&folder.join(keys)).next().is_some()) {
+            let mut history = histories.iter().flat_map(|path| [folder.join(path), home.join(path)]);
+            places.push(KeystorePlace {
+                program: name.to_owned(),
+                history: history.find(|path| path.exists()).map(|path| path.display().to_string()),
+                folder: folder.display().to_string(),
+                export: export.map(|command| command.replace("{network}", network)),
+            });
+        }
+    }
+    places
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    std::fs::read_dir(folder).into_iter().flatten().flatten().take(MOST_ENTRIES).map(|entry| entry.path())
+}
+
+/// Paths for a pattern. A part with `*` matches each name that contains its text.
+fn matching(home: &Path, pattern: &str) -> Vec<PathBuf> {
+    let mut paths = pattern.split('/').fold(vec![home.to_owned()], |paths, part| {
+        if !part.contains('*') {
+            return paths.iter().map(|path| path.join(part)).collect();
+        }
+        let fits = |path: &PathBuf| super::found::name_of(path).contains(part.trim_matches('*'));
+        paths.iter().flat_map(|path| entries(path)).filter(fits).collect()
+    });
+    paths.sort();
+    paths
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_program_is_found_with_its_history_and_only_for_this_network() {
+        let home = tempfile::tempdir().unwrap();
+        for file in [
+            ".lighthouse/hoodi/validators/0xa1/voting-keystore.json",
+            ".lighthouse/hoodi/validators/slashing_protection.sqlite",
+            ".lighthouse/mainnet/validators/0xa1/voting-keystore.json",
+            "Library/teku/validator/key-manager/local/a1.json",
+            "Library/teku/validator/slashprotection/a1.yml",
+            "nimbus-eth2/build/data/shared_hoodi_0/secrets/0xa1",
+            ".local/share/lodestar/hoodi/chain-db/LOCK",
+            "AppData/Local/Eth2Validators/prysm-wallet-v2/direct/accounts/all-accounts.keystore.json",
+            "AppData/Local/Eth2/validator.db",
+            "eth-docker/.eth/validator_keys/keystore-m_0.json",
+            "Downloads/ethstaker_deposit-cli-d8016bc-linux-amd64/validator_keys/keystore-m_0.json",
+        ] {
+            let path = home.path().join(file);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, "").unwrap();
+        }
+        let name = |path: &str| Path::new(path).file_name().unwrap().to_string_lossy().into_owned();
+        let shown = |it: &KeystorePlace| {
+            format!(
+                "{}: {} {}",
+                it.program,
+                name(&it.folder),
+                it.history.as_deref().map(name).unwrap_or_default()
+            )
+        };
+        assert_eq!(
+            Vec::from_iter(keystore_places(home.path(), "hoodi").iter().map(shown)),
+            [
+                "Lighthouse: hoodi slashing_protection.sqlite",
+                "Teku: validator slashprotection",
+                "Nimbus: shared_hoodi_0 ",
+                "Prysm: prysm-wallet-v2 validator.db",
+                "Eth Docker: .eth ",
+                "staking-deposit-cli: validator_keys ",
+            ]
+        );
+    }
+}

@@ -1,0 +1,87 @@
+//! Keys of existing validators, between the opening of their keystores and the plan that splits them.
+//!
+//! Invariant: they are never written. A lobby has its own copy until its cluster is formed or cancelled.
+
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use hearth_api::error::UiError;
+use hearth_api::split::OpenKeystoresRequest;
+use hearth_cluster::{ExistingKeys, KeyOrder, KeysError, read_keys_with};
+use hearth_crypto::{PublicKey, SecretKey};
+use hearth_lobby::MOST_SPLIT;
+use hearth_runtime::{absolute, run_blocking, sentence};
+use hearth_text::text;
+use tokio_util::task::AbortOnDropHandle;
+
+/// Whole keys of validators. They are wiped with the last copy.
+pub(super) type Keys = Arc<[SecretKey]>;
+
+/// Time after which keys without a plan are wiped.
+const KEPT: Duration = Duration::from_secs(1_800);
+
+/// Keys, with the task that owns them.
+type Kept = (Weak<[SecretKey]>, AbortOnDropHandle<()>);
+
+/// The keys that were opened last.
+#[derive(Clone, Default)]
+pub(super) struct OpenedKeys(Arc<Mutex<Option<Kept>>>);
+
+impl OpenedKeys {
+    pub(super) fn set(&self, keys: Option<Keys>) {
+        let keep = |keys: Keys| {
+            let known = Arc::downgrade(&keys);
+            let owner = tokio::spawn(async move {
+                tokio::time::sleep(KEPT).await;
+                drop(keys);
+            });
+            (known, AbortOnDropHandle::new(owner))
+        };
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = keys.map(keep);
+    }
+
+    pub(super) fn get(&self) -> Keys {
+        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        kept.as_ref().and_then(|(keys, _)| keys.upgrade()).unwrap_or_default()
+    }
+}
+
+/// Opens all keystores of a folder. Each takes about a second, and a command has 30.
+pub(super) async fn open(request: &OpenKeystoresRequest) -> Result<ExistingKeys, UiError> {
+    let (folder, password) = (absolute(&request.folder)?, request.password.clone());
+    let password = password.filter(|password| !password.reveal().is_empty());
+    run_blocking(move || {
+        let mut are_few = |_, total: u64| total <= MOST_SPLIT as u64;
+        read_keys_with(password.as_ref(), &folder, KeyOrder::Any, &mut are_few).map_err(|error| {
+            UiError::value_refused(match error {
+                KeysError::Interrupted => text!("split.tooMany", most = MOST_SPLIT),
+                KeysError::NoPassword { path, .. } => text!("split.noPassword", path = path.display()),
+                other => sentence(&other.to_string()),
+            })
+        })
+    })
+    .await
+}
+
+/// Copies of the keys of these validators. `None`: one is missing.
+pub(super) fn pick(keys: &[SecretKey], validators: &[PublicKey]) -> Option<Keys> {
+    let copy = |validator: &PublicKey| {
+        SecretKey::from_bytes(&keys.iter().find(|key| key.public_key() == *validator)?.to_bytes()).ok()
+    };
+    validators.iter().map(copy).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn keys_without_a_plan_are_wiped() {
+        let opened = OpenedKeys::default();
+        opened.set(Some([SecretKey::from_bytes(&[1; 32]).unwrap()].into()));
+        tokio::time::sleep(KEPT / 2).await;
+        assert_eq!(opened.get().len(), 1);
+        tokio::time::sleep(KEPT).await;
+        assert_eq!(opened.get().len(), 0);
+    }
+}

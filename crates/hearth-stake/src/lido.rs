@@ -1,0 +1,138 @@
+//! Follows Lido's requests to exit validators. One that is not met within four days costs a part of the bond.
+//!
+//! Source: lidofinance/core, `ValidatorsExitBus.sol`; Lido's manual, "Validator exits" and "Penalties".
+
+use std::collections::BTreeSet;
+
+use hearth_api::alerts::Severity;
+use hearth_api::lido::Lido;
+use hearth_api::stake::UnannouncedRequest;
+use hearth_beacon::{ChainValidator, LogFilter};
+use hearth_crypto::k1::keccak256;
+use hearth_text::text;
+use hearth_types::{LogTopic, ValidatorPubkey};
+
+use crate::contracts::{BLOCKS, UNSETTLED};
+use crate::controller::Reader;
+
+/// Module, operator and index are topics. The data has the public key after three words.
+const EVENT: &str = "ValidatorExitRequest(uint256,uint256,uint256,bytes,uint256)";
+/// Blocks that are searched after a start: two weeks. Lido has forced the exit after an older request.
+const PAST: u64 = 14 * 7_200;
+/// Failed searches in a row that raise the alert. There is one in each epoch.
+const FAILURES: u32 = 3;
+const MOST_NAMED: usize = 10;
+
+/// Requests so far.
+#[derive(Debug, Default)]
+pub(crate) struct ExitWatch {
+    /// Validators that were searched for.
+    watched: BTreeSet<ValidatorPubkey>,
+    asked: BTreeSet<ValidatorPubkey>,
+    /// First block that is not searched.
+    next: u64,
+    failures: u32,
+}
+
+impl ExitWatch {
+    /// Searches the blocks since the last time. After a failure or a drop, the next search continues there.
+    pub(crate) async fn search(
+        &mut self,
+        lido: Lido,
+        running: &[&ChainValidator],
+        reader: Option<&impl Reader>,
+    ) {
+        let keys = BTreeSet::from_iter(running.iter().map(|it| it.pubkey));
+        if !keys.is_subset(&self.watched) {
+            (self.watched, self.next) = (keys, 0);
+        }
+        self.failures = self.failures.saturating_add(1);
+        let Some((reader, contract)) = reader.zip(lido.exit_bus.parse().ok()) else { return };
+        let head = reader.head();
+        self.next = self.next.clamp(head.saturating_sub(PAST), head.saturating_sub(UNSETTLED));
+        loop {
+            let (from, topics) = (self.next, vec![LogTopic::new(keccak256(EVENT.as_bytes()))]);
+            let to = head.min(from.saturating_add(BLOCKS - 1));
+            let filter = LogFilter { contract, topics, first_values: Vec::new(), from, to };
+            let Some(logs) = reader.logs(filter).await else { return };
+            let keys =
+                logs.iter().filter_map(|log| Some(ValidatorPubkey::new(*log.data.get(96..)?.first_chunk()?)));
+            self.asked.extend(keys.filter(|key| self.watched.contains(key)));
+            self.next = to.saturating_add(1);
+            if to == head {
+                self.failures = 0;
+                return;
+            }
+        }
+    }
+
+    /// `running`: validators of Lido that do not exit.
+    pub(crate) fn alert(&self, running: &[&ChainValidator]) -> Option<UnannouncedRequest> {
+        let asked = Vec::from_iter(running.iter().filter(|it| self.asked.contains(&it.pubkey)));
+        if asked.is_empty() {
+            let blind = || UnannouncedRequest { severity: Severity::Warning, reason: text!("lido.unseen") };
+            return (self.failures >= FAILURES).then(blind);
+        }
+        let named = Vec::from_iter(asked.iter().take(MOST_NAMED).map(|it| it.index.to_string()));
+        let reason = text!("lido.asked", n = asked.len(), validators = named.join(", "));
+        Some(UnannouncedRequest { severity: Severity::Critical, reason })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::lido::LIDO;
+    use hearth_types::{BlockHash, BlockRef, ContractLog};
+
+    use super::*;
+    use crate::controller::tests::{HEAD, Script};
+    use crate::testing::{PLAIN, SOURCE, TARGET, chain};
+
+    fn requests(all: &[(u64, u8)]) -> Script {
+        let log = |(number, validator): &(u64, u8)| ContractLog {
+            block: BlockRef { number: *number, hash: BlockHash::new([0; 32]) },
+            index: 0,
+            contract: LIDO[0].exit_bus.parse().unwrap(),
+            topics: Vec::new(),
+            data: [&[0; 96][..], &[*validator; 48], &[0; 16]].concat(),
+        };
+        let mut script = Script::default();
+        (script.logs, script.most_blocks) = (all.iter().map(log).collect(), Some(BLOCKS));
+        script
+    }
+
+    /// Source: the topic of this event on Mainnet.
+    #[test]
+    fn event_is_that_of_the_exit_bus() {
+        assert!(LogTopic::new(keccak256(EVENT.as_bytes())).to_string().starts_with("0x96395f55"));
+    }
+
+    #[tokio::test]
+    async fn request_raises_the_alert_until_its_validator_exits() {
+        let (state, mut watch) = (chain(), ExitWatch::default());
+        let [plain, source, target] = [PLAIN, SOURCE, TARGET].map(|it| &state.validators[usize::from(it)]);
+        let script = requests(&[(HEAD - PAST, SOURCE), (HEAD - 5_000, TARGET), (HEAD, 9)]);
+        watch.search(LIDO[0], &[plain, source], Some(&script)).await;
+        let alert = watch.alert(&[plain, source]).unwrap();
+        assert!(alert.severity == Severity::Critical && alert.reason.contains("validator 1 "), "{alert:?}");
+        assert_eq!(watch.alert(&[plain]), None);
+        // A cluster that is restored brings a validator with an earlier request.
+        watch.search(LIDO[0], &[plain, target], Some(&script)).await;
+        assert!(watch.alert(&[plain, target]).unwrap().reason.contains("validator 2 "));
+    }
+
+    #[tokio::test]
+    async fn missing_or_refusing_execution_client_raises_a_warning() {
+        let (state, mut refusing) = (chain(), requests(&[]));
+        refusing.most_blocks = Some(1);
+        let running = [&state.validators[0]];
+        for client in [None, Some(&refusing)] {
+            let (mut watch, mut alerts) = (ExitWatch::default(), Vec::new());
+            for client in [client, client, client, Some(&requests(&[]))] {
+                watch.search(LIDO[0], &running, client).await;
+                alerts.push(watch.alert(&running).map(|it| it.severity));
+            }
+            assert_eq!(alerts, [None, None, Some(Severity::Warning), None]);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! Decides which existing validators a new cluster can get by a split. It has one withdrawal address.
+
+use hearth_api::split::{OpenKeystoresReply, SplitValidator};
+use hearth_beacon::ChainValidator;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+use hearth_types::typed::checksum_address;
+
+use crate::check::{OwnValidator, Refusal};
+use crate::rules::Rule;
+use crate::state::ChainState;
+
+/// Divides `keys` into those that can be split and sentences about the others. The first one decides the address.
+pub(crate) fn splittable(
+    keys: &[ValidatorPubkey],
+    state: Result<&ChainState, &Refusal>,
+    own: &[OwnValidator],
+) -> OpenKeystoresReply {
+    let (mut taken, mut left_out) = (Vec::<&ChainValidator>::new(), Vec::new());
+    for key in keys {
+        let check = || {
+            let state = state.map_err(Clone::clone)?;
+            let validator = state.validator(*key).ok_or_else(|| Rule::UnknownKey.words(state))?;
+            let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
+            if validator.is_leaving() {
+                Err(Rule::Exiting.words(state))
+            } else if own.iter().any(|own| own.pubkey == *key) {
+                Err(text!("split.inCluster"))
+            } else if taken.first().is_some_and(|first| first.address() != Some(address)) {
+                Err(text!("split.otherAddress", address = checksum_address(&address)))
+            } else {
+                Ok(validator)
+            }
+        };
+        match check() {
+            Ok(validator) => taken.push(validator),
+            Err(reason) => {
+                let index = state.ok().and_then(|state| state.validator(*key)).map(|it| it.index.to_string());
+                left_out.push(text!(
+                    "split.leftOut",
+                    validator = index.unwrap_or_else(|| key.abbreviated()),
+                    reason
+                ));
+            }
+        }
+    }
+    OpenKeystoresReply {
+        validators: taken.iter().map(|it| SplitValidator { pubkey: it.pubkey, index: it.index }).collect(),
+        withdrawal_address: taken.first().and_then(|it| it.address()).as_ref().map(checksum_address),
+        compounding: taken.iter().all(|it| it.compounds()),
+        left_out,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::ExecutionAddress;
+
+    use super::*;
+    use crate::testing::*;
+
+    #[test]
+    fn each_validator_that_cannot_be_split_is_named_with_its_reason() {
+        let own = [OwnValidator { pubkey: key(TARGET), index: None, address: Some(OWNER), is_served: true }];
+        let cases: [(Change, &[OwnValidator], &str); 5] = [
+            (|it| it.validators.truncate(2), &[], "not have"),
+            (|it| it.validators[2].withdrawal_credentials = credentials(0, OWNER), &[], "withdrawal address"),
+            (|it| it.validators[2].exit_epoch = NOW, &[], "exits"),
+            (
+                |it| it.validators[2].withdrawal_credentials = credentials(1, ExecutionAddress::new([1; 20])),
+                &[],
+                "0x0101",
+            ),
+            (|_| {}, &own, "cluster of this node"),
+        ];
+        for (change, own, reason) in cases {
+            let mut state = chain();
+            change(&mut state);
+            let reply = splittable(&[key(PLAIN), key(TARGET), key(SOURCE)], Ok(&state), own);
+            assert_eq!(Vec::from_iter(reply.validators.iter().map(|it| it.pubkey)), [key(PLAIN), key(SOURCE)]);
+            assert_eq!((reply.withdrawal_address, reply.compounding), (Some(checksum_address(&OWNER)), false));
+            assert!(reply.left_out.len() == 1 && reply.left_out[0].contains(reason), "{:?}", reply.left_out);
+        }
+        let unread = splittable(&[key(PLAIN)], Err(&"Offline.".to_owned()), &[]);
+        assert!(unread.validators.is_empty() && unread.left_out[0].ends_with("Offline."), "{unread:?}");
+    }
+}

@@ -1,0 +1,30 @@
+<script lang="ts">
+  import type { DepositFile } from "$api";
+
+  import Card from "../../components/Card.svelte";
+  import ShowFile from "../../components/ShowFile.svelte";
+  import WebLink from "../../components/WebLink.svelte";
+  import { t } from "../../lib/messages";
+
+  /** Deposit data for Lido, which makes the deposit itself. */
+  let { page, file, ready }: { page: string; file: DepositFile; ready: boolean } = $props();
+</script>
+
+<Card title={t("lido.title")}>
+  <div class="stack">
+    {#if ready}
+      <p>{t("lido.upload")}</p>
+      <p><span class="number">{file.path}</span> <ShowFile path={file.path} /></p>
+      <WebLink url={page} label={t("lido.open", { host: new URL(page).host })} />
+    {:else}
+      <p role="status">{t("deposit.locked")}</p>
+    {/if}
+    <p>{t("lido.plan")}</p>
+  </div>
+</Card>
+
+<style>
+  .number {
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,50 @@
+<script lang="ts">
+  import type { OpenKeystoresReply } from "$api";
+  import { SvelteSet } from "svelte/reactivity";
+
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import Confirmation from "../../components/Confirmation.svelte";
+  import Head from "../../components/Head.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import { t } from "../../lib/messages";
+  import Plan from "../forming/Plan.svelte";
+  import Keystores from "./Keystores.svelte";
+
+  /** Opens the keystores, lets the owner choose validators, and continues with the plan. */
+  let { pubkey }: { pubkey: string } = $props();
+  let reply = $state.raw<OpenKeystoresReply | null>(null);
+  let plans = $state(false);
+  const dropped = new SvelteSet<string>();
+  const split = $derived((reply?.validators ?? []).map((one) => one.pubkey).filter((key) => !dropped.has(key)));
+</script>
+
+{#if plans && typeof reply?.withdrawal_address === "string"}
+  <Plan existing={{ address: reply.withdrawal_address, compounding: reply.compounding, split }} />
+{:else}
+  <Head title={t("existing.way.title.split")} sentence={t("split.sentence")} />
+  {#if reply === null}
+    <Keystores validator={pubkey} onopened={(opened) => (reply = opened)} />
+  {:else}
+    <Card title={t("split.choose")}>
+      <div class="stack">
+        {#if !reply.validators.some((one) => one.pubkey === pubkey)}<Notice tone="warning"><p>{t("split.missing")}</p></Notice>{/if}
+        {#each reply.validators as { pubkey: key, index } (key)}
+          <Confirmation text={t("split.validator", { index })} bind:checked={() => !dropped.has(key), (checked) => (checked ? dropped.delete(key) : dropped.add(key))} />
+        {/each}
+        {#each reply.left_out as sentence, position (position)}<p class="left">{sentence}</p>{/each}
+        {#if dropped.size + reply.left_out.length > 0}<p><strong>{t("split.others")}</strong></p>{/if}
+        <div class="buttons">
+          <Button onclick={() => { reply = null; }}>{t("setup.back")}</Button>
+          <Button kind="first" disabled={split.length === 0} onclick={() => { plans = true; }}>{t("setup.next")}</Button>
+        </div>
+      </div>
+    </Card>
+  {/if}
+{/if}
+
+<style>
+  .left {
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,70 @@
+import { describe, expect, test } from "vitest";
+
+import { LIDO } from "../../../crates/hearth-api/bindings/api";
+
+import { within, type Window } from "./window";
+
+async function createInvitations({ page }: Window): Promise<void> {
+  await page.getByLabel("Name of the cluster").fill("Family");
+  await page.getByLabel("Your name").fill("Sam");
+  await page.getByRole("button", { name: "Create invitations" }).click();
+  await page.getByText("The plan", { exact: true }).click();
+}
+
+describe("the owner of a validator", () => {
+  test("splits its key without a deposit, and reads which validators stay out", () =>
+    within({ at: "/", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("button", { name: "See the ways" }).click();
+      await page.getByLabel("Index of the validator").fill("1234567");
+      await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: "Find the keystore" }).click();
+      expect(await window.asked("watch")).toBe(1);
+      await page.getByRole("button", { name: "Lighthouse" }).waitFor();
+      await page.getByRole("button", { name: "Open the keystores" }).click();
+      await page.getByText("No password opens /home/sam/.lighthouse/hoodi/").waitFor();
+      await page.getByLabel("Password of the keystores").fill("secret");
+      await page.getByRole("button", { name: "Open the keystores" }).click();
+      await page.getByText("Validator 1234569 is left out.").waitFor();
+      await page.getByLabel("Validator 1234568").uncheck();
+      await page.getByRole("button", { name: "Next" }).click();
+      await page.getByText("The cluster gets your validator.").waitFor();
+      await createInvitations(window);
+      await page.getByText("The organizer has their full keys").waitFor();
+      expect(await page.innerText("main")).not.toContain("One of you deposits");
+    }));
+
+  test("plans a compounding validator with the same address for a consolidation", () =>
+    within({ at: "/existing/1234567", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("button", { name: "Plan the cluster" }).click();
+      await page.getByLabel("Type the last 6 characters again").fill("1BeAed");
+      await createInvitations(window);
+      await page.getByText(/1 validator of Compounding/).waitFor();
+    }));
+});
+
+describe("friends with less than 32 ETH each", () => {
+  test("get the addresses of Lido without typing them", () =>
+    within({ at: "/plan", scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.locator("label", { hasText: "Lido" }).click();
+      await createInvitations(window);
+      await page.getByText("Lido deposits 32 ETH").waitFor();
+      const [shown, hoodi] = [(await page.innerText("main")).replace(/\s/g, ""), LIDO.find(({ network }) => network === "hoodi")];
+      expect([shown.includes(hoodi?.vault ?? "-"), shown.includes(hoodi?.feeRecipient ?? "-")]).toEqual([true, true]);
+    }));
+
+  test("are told if their address is no Safe", () =>
+    within({ at: "/plan", scenario: "empty" }, async ({ page }) => {
+      await page.locator("label", { hasText: "by a Safe" }).click();
+      await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      await page.getByText("This address is no Safe").waitFor();
+    }));
+
+  test("get Lido's file and no way to deposit", () =>
+    within({ at: "/deposit", scenario: "lido" }, async ({ page }) => {
+      await page.getByText("Pay the bond on Lido's page").waitFor();
+      expect(await page.locator("main").getByRole("button", { name: /deposit|launchpad/i }).count()).toBe(0);
+    }));
+});
