@@ -17,6 +17,7 @@ use hearth_api::forming::{
 };
 use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
 use hearth_api::split::OpenKeystoresRequest;
+use hearth_api::stake::StakeRequest;
 use hearth_crypto::bls::{PublicKey, SecretKey};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
@@ -135,7 +136,8 @@ impl Friends {
             seats.all(|seat| seat.ready && seat.here && seat.rtt_ms.is_some() == (seat.number > 1))
         };
         self.all[0].sees("that all are ready", ready).await;
-        self.all[0].window.begin_ceremony(BeginCeremonyRequest {}).await.expect("all are ready");
+        let request = BeginCeremonyRequest { keys_removed: Some(true) };
+        self.all[0].window.begin_ceremony(request).await.expect("all are ready");
     }
 }
 
@@ -256,7 +258,7 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
     let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), vec![keys[0].public_key()]));
     let (_watch, beacon) =
         (SlashingWatch::of(&chain), Server::start(chain.clone()).await.expect("a port is free"));
-    friends.follow(&beacon).await;
+    friends.all[0].follow(&beacon).await;
     let open = |password: &str| OpenKeystoresRequest {
         folder: folder.display().to_string(),
         password: Some(password.into()),
@@ -286,15 +288,27 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
         assert!(refused.remedy.contains(reason), "{refused:?}");
     }
     let links = sam.invites(plan).await;
+    let blind = friends.all[1].takes(&links[0]).await.expect_err("it cannot check the validator");
+    assert!(blind.remedy.contains("needs a beacon node"), "{blind:?}");
+    for friend in &mut friends.all[1..] {
+        friend.follow(&beacon).await;
+        while friend.window.stake(StakeRequest { validator: "0".into() }).await.is_err() {
+            friend.node.assert_in_time(deadline, "the node reads the chain");
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
     let seen = friends.take_seats(links).await;
     assert!(seen.iter().all(|one| one.plan.split == [known] && !one.needs_keystores), "{seen:#?}");
     friends.agree().await;
     let sam = &mut friends.all[0];
     sam.restart().await;
     sam.sees("that the key is forgotten", |forming| forming.needs_keystores).await;
-    let early = sam.window.begin_ceremony(BeginCeremonyRequest {}).await.expect_err("there is no key");
+    let early = sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("there is no key");
     assert!(early.remedy.contains("Open them again"), "{early:?}");
     sam.window.open_keystores(open("the password")).await.expect("they open");
+    let early =
+        sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("the old client runs");
+    assert!(early.remedy.contains("old validator client"), "{early:?}");
     friends.start_ceremony().await;
     assert_eq!(friends.formed().await.validators, [known.to_string()]);
     wait_for_view(&mut friends.all[3].window, "an attestation on the chain", |view| {
@@ -393,8 +407,11 @@ async fn ceremony_does_not_start_if_two_operators_are_unreachable() {
         owner.sees("the two unreachable operators", found).await;
         owner.window.set_ready(SetReadyRequest { ready: true }).await.expect("it is stored");
     }
-    let refused =
-        friends.all[0].window.begin_ceremony(BeginCeremonyRequest {}).await.expect_err("two are missing");
+    let refused = friends.all[0]
+        .window
+        .begin_ceremony(BeginCeremonyRequest::default())
+        .await
+        .expect_err("two are missing");
     assert!(refused.remedy.contains("cannot be reached"), "{refused:?}");
 }
 
@@ -494,7 +511,8 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
     let forming = defined.forming.expect("it is shown");
     assert_eq!((forming.stage, forming.me, forming.signed), (FormingStage::Agreeing, 3, false));
     assert_eq!(forming.words.len(), 12, "its author could search for two definitions with the same six words");
-    let early = owner.window.begin_ceremony(BeginCeremonyRequest {}).await.expect_err("words are not compared");
+    let early =
+        owner.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("words are not compared");
     assert!(early.remedy.contains("Compare the words"), "{early:?}");
     let definition_hash = forming.definition_hash.expect("a hash");
     owner
@@ -506,7 +524,7 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
     // The app sends the peer addresses last. The words need no second comparison.
     let addresses = SetDefinitionRequest { peers: peers.collect(), ..SetDefinitionRequest::default() };
     owner.window.set_definition(addresses).await.expect("the definition stays");
-    owner.window.begin_ceremony(BeginCeremonyRequest {}).await.expect("all is set");
+    owner.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect("all is set");
 
     let mut institutions: Vec<Running> = [1, 2, 4]
         .into_iter()

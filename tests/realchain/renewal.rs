@@ -51,7 +51,7 @@ async fn continue_change(life: &mut Life, operator: usize) -> Option<FormingStag
         (FormingStage::Lobby, _) => {
             window.set_ready(SetReadyRequest { ready: true }).await.ok()?;
             if operator == 0 {
-                window.begin_ceremony(BeginCeremonyRequest {}).await.ok()?;
+                window.begin_ceremony(BeginCeremonyRequest::default()).await.ok()?;
             }
         }
         _ => {}

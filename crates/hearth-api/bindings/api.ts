@@ -488,7 +488,9 @@ export type BeaconView = {
   /** Its latest error message. */
   last_error: string | null, };
 
-export type BeginCeremonyRequest = Record<symbol, never>;
+export type BeginCeremonyRequest = {
+  /** For a split: whether the old validator client can no longer sign with these keys. */
+  keys_removed?: boolean, };
 
 export type BudgetStatus = {
   /** Budget of the month so far, from the notes of all operators. */

@@ -481,7 +481,13 @@ pub struct SetReadyRequest {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
-pub struct BeginCeremonyRequest {}
+pub struct BeginCeremonyRequest {
+    /// For a split: whether the old validator client can no longer sign with these keys.
+    // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub keys_removed: Option<bool>,
+}
 
 /// Leaves the running ceremony, permanently leaves a cluster that is not formed yet, or closes the page of a
 /// formed one.

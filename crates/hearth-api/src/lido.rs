@@ -46,6 +46,11 @@ impl Lido {
     pub fn of_vault(address: ExecutionAddress) -> Option<Self> {
         LIDO.into_iter().find(|lido| lido.vault.parse().ok() == Some(address))
     }
+
+    /// Whether it takes validators with its vault and these terms.
+    pub fn takes(&self, network: &str, fee_recipient: &str, compounding: bool) -> bool {
+        self.network == network && self.fee_recipient.eq_ignore_ascii_case(fee_recipient) && !compounding
+    }
 }
 
 #[cfg(test)]

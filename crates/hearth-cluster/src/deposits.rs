@@ -91,13 +91,18 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
         let deposits = deposits.iter().filter_map(detail).collect();
         files.push(DepositFile { path: path.display().to_string(), hash: hex::encode(hash), deposits });
     }
-    let withdrawals = (0..lock.validators().len()).filter_map(|position| plan.addresses_of(position));
-    let lido = withdrawals.filter_map(|it| it.withdrawal.parse().ok()).find_map(Lido::of_vault);
+    let addresses =
+        Vec::from_iter((0..lock.validators().len()).filter_map(|position| plan.addresses_of(position)));
+    let lido = addresses.iter().filter_map(|it| it.withdrawal.parse().ok()).find_map(Lido::of_vault);
     if let Some(lido) = lido {
-        // On another network, no deposit could ever return.
-        let is_taken =
-            |deposit: &DepositDetail| deposit.amount.get() == ACTIVATES && lido.network == network.name;
-        files.retain(|file| file.deposits.iter().all(is_taken));
+        if !addresses.iter().all(|it| lido.takes(&network.name, &it.fee_recipient, plan.compounding)) {
+            return Err(UiError::value_refused(text!(
+                "plan.lido",
+                network = lido.network,
+                address = lido.fee_recipient
+            )));
+        }
+        files.retain(|file| file.deposits.iter().all(|deposit| deposit.amount.get() == ACTIVATES));
     }
     let launchpad = LAUNCHPADS.iter().find(|launchpad| launchpad.network == network.name && lido.is_none());
     Ok(DepositReply {

@@ -489,7 +489,8 @@ impl Handler for ApiHandler {
     }
 
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
-        Box::pin(self.stake.check_split(&request)).await?;
+        let split = request.split.as_deref().unwrap_or_default();
+        Box::pin(self.stake.check_split(split, &request.network, &request.withdrawal_address)).await?;
         self.forming.plan(request).await
     }
 
@@ -530,6 +531,8 @@ impl Handler for ApiHandler {
     }
 
     async fn take_seat(&self, request: TakeSeatRequest) -> Result<FormingReply, UiError> {
+        let plan = self.forming.read(ReadInviteRequest { link: request.link.clone(), file: None }).await?.plan;
+        Box::pin(self.stake.check_split(&plan.split, &plan.network, &plan.withdrawal_address)).await?;
         self.forming.order(Order::Take(request)).await
     }
 
@@ -549,8 +552,8 @@ impl Handler for ApiHandler {
         self.forming.order(Order::Ready(request.ready)).await
     }
 
-    async fn begin_ceremony(&self, _: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Begin).await
+    async fn begin_ceremony(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Begin(request)).await
     }
 
     async fn leave_forming(&self, request: LeaveFormingRequest) -> Result<FormingReply, UiError> {

@@ -27,10 +27,11 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{
-    AssignSeatRequest, ConfirmWordsRequest, FormingReply, InviteReply, LeaveFormingRequest, OwnSeat,
-    PlanChangeRequest, PlanClusterRequest, ReadInviteRequest, SaveInviteRequest, SetDefinitionRequest,
-    TakeSeatRequest,
+    AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, FormingReply, InviteReply,
+    LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, ReadInviteRequest, SaveInviteRequest,
+    SetDefinitionRequest, TakeSeatRequest,
 };
+use hearth_api::lido::Lido;
 use hearth_api::reach::SetReachRequest;
 use hearth_api::split::OpenKeystoresRequest;
 use hearth_home::{Installation, clock};
@@ -38,7 +39,7 @@ use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteEr
 use hearth_obol::cluster::Networks;
 use hearth_runtime::{Mailbox, absolute, run_blocking, sentence};
 use hearth_text::text;
-use hearth_types::{Root, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Root, ValidatorPubkey};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -109,7 +110,7 @@ pub enum Order {
     /// Sets whether the operator is ready for the key ceremony.
     Ready(bool),
     /// Starts the key ceremony.
-    Begin,
+    Begin(BeginCeremonyRequest),
     /// Leaves the lobby, or stops its key ceremony.
     Leave(LeaveFormingRequest),
 }
@@ -284,14 +285,22 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             there(current)?.agree(hash).await
         }
         Order::Ready(ready) => there(current)?.set_ready(ready).await,
-        Order::Begin => there(current)?.begin(resources).await,
+        Order::Begin(request) => {
+            let lobby = there(current)?;
+            lobby.check_split(request.keys_removed == Some(true))?;
+            lobby.begin(resources).await
+        }
     }
 }
 
-/// Reason why these terms are not allowed with real money.
+/// Reason why these terms are not allowed with real money, or with Lido.
 fn weak(terms: &ClusterTerms, networks: &Networks) -> Option<String> {
-    let weak =
-        show::obstacle(networks.by_fork_version(terms.network()), terms.operators, terms.threshold.into())?;
+    let network = networks.by_fork_version(terms.network());
+    let lido = Lido::of_vault(ExecutionAddress::new(terms.withdrawal)).filter(|lido| {
+        !network.is_some_and(|it| lido.takes(&it.name, &terms.fee_recipient_text(), terms.compounding))
+    });
+    let lido = lido.map(|lido| text!("plan.lido", network = lido.network, address = lido.fee_recipient));
+    let weak = lido.or_else(|| show::obstacle(network, terms.operators, terms.threshold.into()))?;
     // Callers add the period.
     Some(weak.trim_end_matches('.').to_owned())
 }
@@ -313,13 +322,15 @@ fn read_text(path: &Path) -> Result<String, UiError> {
 /// Leaves the lobby, or stops its key ceremony.
 async fn leave(current: &mut Option<Lobby>, request: &LeaveFormingRequest) -> Result<(), UiError> {
     let lobby = there(current)?;
-    if lobby.has_unwritten_share() {
+    // Without the keys its ceremony cannot resume, and the owner of the keys needs no share.
+    let is_stuck = lobby.needs_keys();
+    if lobby.has_unwritten_share() && !is_stuck {
         return Err(UiError {
             remedy: text!("forming.solveProblem"),
             ..UiError::because(ErrorCode::NotReady, text!("forming.hasKeyShare"))
         });
     }
-    if lobby.is_in_ceremony() {
+    if lobby.is_in_ceremony() && !is_stuck {
         confirm(request.confirmed, text!("forming.confirmStop"))?;
         lobby.stop_ceremony();
         return Ok(());

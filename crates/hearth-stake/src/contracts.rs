@@ -13,6 +13,8 @@ use crate::transaction::Call;
 
 /// Time for a question that a command waits for.
 const TIME: Duration = Duration::from_secs(3);
+/// Age of its newest block above which a client is not synced.
+const BEHIND_MS: u64 = 3_600_000;
 /// Blocks in one request for events. Some clients refuse more.
 pub(crate) const BLOCKS: u64 = 1_000;
 /// Blocks that can still leave the chain.
@@ -32,6 +34,13 @@ impl Contracts {
         let answers = async { tokio::try_join!(client.chain_id(), client.block(None)) };
         let (id, head) = tokio::time::timeout(TIME, answers).await.ok()?.ok()?;
         Some(Self { client, head: head.filter(|_| id == chain_id)?.block.number })
+    }
+
+    /// The same if it is synced. Otherwise it would show an earlier owner, and no new event.
+    pub(crate) async fn synced(url: Option<String>, chain_id: u64) -> Option<Self> {
+        let contracts = Self::connect(url, chain_id).await?;
+        let newest = contracts.client.block(Some(contracts.head)).await.ok()??.time;
+        (hearth_home::clock::now().get().saturating_sub(newest.get()) < BEHIND_MS).then_some(contracts)
     }
 
     /// Fee of a request, in wei.

@@ -12,8 +12,10 @@ use hearth_crypto::k1::keccak256;
 use hearth_text::text;
 use hearth_types::{LogTopic, ValidatorPubkey};
 
+use crate::check::OwnValidator;
 use crate::contracts::{BLOCKS, UNSETTLED};
 use crate::controller::Reader;
+use crate::state::ChainState;
 
 /// Module, operator and index are topics. The data has the public key after three words.
 const EVENT: &str = "ValidatorExitRequest(uint256,uint256,uint256,bytes,uint256)";
@@ -22,6 +24,19 @@ const PAST: u64 = 14 * 7_200;
 /// Failed searches in a row that raise the alert. There is one in each epoch.
 const FAILURES: u32 = 3;
 const MOST_NAMED: usize = 10;
+
+/// Validators whose plan has Lido's vault, unless all beacon nodes show that they do not run.
+pub(crate) fn running<'a>(
+    own: &[OwnValidator],
+    states: &[&'a ChainState],
+) -> Option<(Lido, Vec<&'a ChainValidator>)> {
+    let lido_of = |own: &OwnValidator| Lido::of_vault(own.address?);
+    let runs = |own: &OwnValidator| {
+        states.iter().filter_map(|it| it.validator(own.pubkey)).find(|it| !it.is_leaving())
+    };
+    let running = Vec::from_iter(own.iter().filter(|own| lido_of(own).is_some()).filter_map(runs));
+    own.iter().find_map(lido_of).filter(|_| !running.is_empty()).map(|lido| (lido, running))
+}
 
 /// Requests so far.
 #[derive(Debug, Default)]
@@ -105,6 +120,16 @@ mod tests {
     #[test]
     fn event_is_that_of_the_exit_bus() {
         assert!(LogTopic::new(keccak256(EVENT.as_bytes())).to_string().starts_with("0x96395f55"));
+    }
+
+    #[test]
+    fn one_beacon_node_cannot_hide_a_validator() {
+        let (truth, mut lie) = (chain(), chain());
+        let address = LIDO[0].vault.parse().ok();
+        let own = [OwnValidator { pubkey: truth.validators[0].pubkey, index: None, address, is_served: true }];
+        lie.validators[0].exit_epoch = lie.epoch();
+        let count = |states: &[&ChainState]| running(&own, states).map(|(_, running)| running.len());
+        assert_eq!([count(&[&lie, &truth]), count(&[&lie, &lie])], [Some(1), None]);
     }
 
     #[tokio::test]

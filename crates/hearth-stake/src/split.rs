@@ -24,6 +24,9 @@ pub(crate) fn splittable(
             let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
             if validator.is_leaving() {
                 Err(Rule::Exiting.words(state))
+            } else if validator.activation_epoch > state.epoch() {
+                // Its silence would prove nothing, and it may lack a deposit.
+                Err(Rule::NotActive.words(state))
             } else if own.iter().any(|own| own.pubkey == *key) {
                 Err(text!("split.inCluster"))
             } else if taken.first().is_some_and(|first| first.address() != Some(address)) {
@@ -62,10 +65,11 @@ mod tests {
     #[test]
     fn each_validator_that_cannot_be_split_is_named_with_its_reason() {
         let own = [OwnValidator { pubkey: key(TARGET), index: None, address: Some(OWNER), is_served: true }];
-        let cases: [(Change, &[OwnValidator], &str); 5] = [
+        let cases: [(Change, &[OwnValidator], &str); 6] = [
             (|it| it.validators.truncate(2), &[], "not have"),
             (|it| it.validators[2].withdrawal_credentials = credentials(0, OWNER), &[], "withdrawal address"),
             (|it| it.validators[2].exit_epoch = NOW, &[], "exits"),
+            (|it| it.validators[2].activation_epoch = NOW.next(), &[], "not active"),
             (
                 |it| it.validators[2].withdrawal_credentials = credentials(1, ExecutionAddress::new([1; 20])),
                 &[],

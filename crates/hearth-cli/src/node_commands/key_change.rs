@@ -110,7 +110,7 @@ pub(super) async fn run(
                 node.set_ready(SetReadyRequest { ready: true }).await?;
             }
             FormingStage::Lobby if may_begin(&forming) => {
-                node.begin_ceremony(BeginCeremonyRequest {}).await?;
+                node.begin_ceremony(BeginCeremonyRequest::default()).await?;
             }
             _ => {}
         }
@@ -318,6 +318,7 @@ mod tests {
             step: None,
             saving: None,
             formed: None,
+            needs_keystores: false,
             folder: String::new(),
         }
     }

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use hearth_api::error::UiError;
 use hearth_api::forming::{OwnSeat, PlanClusterRequest};
-use hearth_api::lido::Lido;
 use hearth_cluster::settings::Settings;
 use hearth_crypto::k1::NodePublicKey;
 use hearth_home::clock;
@@ -15,8 +14,8 @@ use hearth_lobby::{ClusterTerms, MOST_OPERATORS, MOST_SPLIT, NAME_BYTES, SplitTe
 use hearth_obol::cluster::{Networks, payee_on};
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};
 use hearth_text::text;
+use hearth_types::is_public_address;
 use hearth_types::typed::{AddressError, PayeeAddress, bare};
-use hearth_types::{ExecutionAddress, is_public_address};
 
 use super::reach::KeptPort;
 use super::usual_relays;
@@ -52,17 +51,6 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
         bytes(withdrawal).map_err(|error| UiError::value_refused(text!("plan.withdrawalAddress", error)))?;
     let fee_recipient = bytes(payee(&request.fee_recipient))
         .map_err(|error| UiError::value_refused(text!("plan.feeRecipient", error)))?;
-    if let Some(lido) = Lido::of_vault(ExecutionAddress::new(withdrawal))
-        && (lido.network != network.name
-            || request.compounding
-            || lido.fee_recipient.parse().ok() != Some(ExecutionAddress::new(fee_recipient)))
-    {
-        return Err(UiError::value_refused(text!(
-            "plan.lido",
-            network = lido.network,
-            address = lido.fee_recipient
-        )));
-    }
     if request.split.as_ref().is_some_and(|keys| keys.len() > MOST_SPLIT) {
         return Err(UiError::value_refused(text!("split.tooMany", most = MOST_SPLIT)));
     }

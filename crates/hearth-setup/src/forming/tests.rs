@@ -63,7 +63,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
 }
 
 #[test]
-fn plan_with_the_vault_of_lido_needs_its_network_its_fee_recipient_and_no_compounding() {
+fn plan_or_invitation_with_the_vault_of_lido_needs_its_network_its_fee_recipient_and_no_compounding() {
     let [lido, _] = hearth_api::lido::LIDO;
     let terms = |network: &str, fee_recipient: &str, compounding| {
         let request = PlanClusterRequest {
@@ -76,14 +76,14 @@ fn plan_with_the_vault_of_lido_needs_its_network_its_fee_recipient_and_no_compou
             compounding,
             ..PlanClusterRequest::default()
         };
-        input::terms(&request, &Networks::known()).map(drop).map_err(|error| error.remedy)
+        weak(&input::terms(&request, &Networks::known()).unwrap(), &Networks::known())
     };
-    assert_eq!(terms("mainnet", lido.fee_recipient, false), Ok(()));
+    assert_eq!(terms("mainnet", lido.fee_recipient, false), None);
     for refused in [
         terms("hoodi", lido.fee_recipient, false),
         terms("mainnet", ADDRESS, false),
         terms("mainnet", lido.fee_recipient, true),
     ] {
-        assert!(refused.unwrap_err().contains(lido.fee_recipient));
+        assert!(refused.unwrap().contains(lido.fee_recipient));
     }
 }

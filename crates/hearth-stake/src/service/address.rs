@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::error::UiError;
-use hearth_home::clock;
 use hearth_types::ExecutionAddress;
 use hearth_types::typed::PayeeAddress;
 use tokio::time::timeout;
@@ -16,8 +15,6 @@ use crate::controller::{Controller, Gap};
 /// Time for all questions to the execution client about an address, and about the sender of a transaction.
 const TIME: Duration = Duration::from_secs(17);
 const SENDER_TIME: Duration = Duration::from_secs(3);
-/// Age of its newest block above which a client is not synced. It would show an earlier owner, or no contract.
-const BEHIND_MS: u64 = 3_600_000;
 
 impl<H: Host> StakeService<H> {
     /// Asks the execution client. Without its answer, the reply says what is unknown.
@@ -34,9 +31,7 @@ impl<H: Host> StakeService<H> {
         let (known, url) = (Controller::by_address(address, chain_id).await, self.host.execution_client());
         let gap = if url.is_some() { Gap::Answer } else { Gap::Client };
         let read = async {
-            let contracts = Contracts::connect(url, chain_id).await?;
-            let newest = contracts.client.block(Some(contracts.head)).await.ok()??.time;
-            (clock::now().get().saturating_sub(newest.get()) < BEHIND_MS).then_some(())?;
+            let contracts = Contracts::synced(url, chain_id).await?;
             Some(match known.clone() {
                 Some(known) => known.detailed(address, chain_id, &contracts).await,
                 None => Controller::by_code(address, &contracts).await,

@@ -1,7 +1,6 @@
 //! Compares the validators of opened keystores with the chain.
 
 use hearth_api::error::UiError;
-use hearth_api::forming::PlanClusterRequest;
 use hearth_api::split::OpenKeystoresReply;
 use hearth_beacon::ValidatorName;
 use hearth_text::text;
@@ -29,19 +28,25 @@ impl<H: Host> StakeService<H> {
         splittable(&keys, state.as_ref(), &self.clusters().await.validators)
     }
 
-    /// Checks that the chain has the validators that a plan splits, with its withdrawal address. The organizer knows
-    /// these keys, so no friend may ever be asked for their deposit.
-    pub async fn check_split(&self, plan: &PlanClusterRequest) -> Result<(), UiError> {
-        let Some(keys) = &plan.split else { return Ok(()) };
-        let OpenKeystoresReply { withdrawal_address, left_out, .. } = self.splittable(keys.clone(), None).await;
-        if !left_out.is_empty() {
-            return Err(UiError::value_refused(left_out.join(" ")));
+    /// Checks that the validators that a plan splits are active, with its network and withdrawal address. Each
+    /// operator's node does that. The organizer knows these keys, so no friend may ever be asked for their deposit.
+    pub async fn check_split(
+        &self,
+        keys: &[ValidatorPubkey],
+        network: &str,
+        address: &str,
+    ) -> Result<(), UiError> {
+        if keys.is_empty() {
+            return Ok(());
         }
-        let is_followed = self.chain_id(None).is_none_or(|own| Some(own) == self.id_of(&plan.network));
+        let OpenKeystoresReply { withdrawal_address, left_out, .. } =
+            self.splittable(keys.to_vec(), None).await;
+        if let Some(reason) = left_out.first() {
+            return Err(UiError::value_refused(text!("split.unchecked", reason)));
+        }
+        let is_followed = self.chain_id(None).is_none_or(|own| Some(own) == self.id_of(network));
         match withdrawal_address {
-            Some(address) if is_followed && address.eq_ignore_ascii_case(plan.withdrawal_address.trim()) => {
-                Ok(())
-            }
+            Some(found) if is_followed && found.eq_ignore_ascii_case(address.trim()) => Ok(()),
             _ => Err(UiError::value_refused(text!("split.otherPlan"))),
         }
     }

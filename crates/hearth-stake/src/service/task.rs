@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::lido::Lido;
 use hearth_api::stake::{RequestStage, StakeAnnouncement, UnannouncedRequest};
 use hearth_beacon::{BeaconNodes, ChainValidator, ValidatorName};
 use hearth_home::clock;
@@ -14,7 +13,7 @@ use super::{Clusters, Host, StakeService};
 use crate::book::Book;
 use crate::contracts::Contracts;
 use crate::follow::Request;
-use crate::lido::ExitWatch;
+use crate::lido::{ExitWatch, running};
 use crate::read::{Wanted, of_each};
 use crate::state::ChainState;
 use crate::transaction::Action;
@@ -83,7 +82,7 @@ impl<H: Host> StakeService<H> {
             let next = step(request, &states, states.len() == answers.len(), contracts.as_ref()).await;
             steps.extend(next.map(|next| (request, next)));
         }
-        let lido = self.lido_exits(&clusters, state, exits).await;
+        let lido = self.lido_exits(&clusters, &states, exits).await;
 
         let (mut memory, now_ms) = (self.memory.lock().await, clock::now().get());
         let mut book = memory.book.clone().unwrap_or_default();
@@ -120,14 +119,11 @@ impl<H: Host> StakeService<H> {
     async fn lido_exits(
         &self,
         clusters: &Clusters,
-        state: &ChainState,
+        states: &[&ChainState],
         exits: &mut ExitWatch,
     ) -> Option<UnannouncedRequest> {
-        let lido_of = |it: &ChainValidator| Lido::of_vault(it.address()?);
-        let own = clusters.validators.iter().filter_map(|own| state.validator(own.pubkey));
-        let running = Vec::from_iter(own.filter(|it| !it.is_leaving() && lido_of(it).is_some()));
-        let lido = lido_of(running.first()?)?;
-        let contracts = Contracts::connect(self.host.execution_client(), state.limits.chain_id).await;
+        let (lido, running) = running(&clusters.validators, states)?;
+        let contracts = Contracts::synced(self.host.execution_client(), lido.chain_id).await;
         let _continues_later = timeout(SEARCH, exits.search(lido, &running, contracts.as_ref())).await;
         exits.alert(&running)
     }

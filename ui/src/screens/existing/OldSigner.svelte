@@ -15,9 +15,9 @@
 </script>
 
 <ol class="stack gap-2">
-  <li>{t("split.step.backup")}</li>
   <li><strong>{t("split.step.stop")}</strong></li>
   <li>{t("split.step.wait")}</li>
+  <li>{t("split.step.backup")}</li>
 </ol>
 <Disclosure title={t("split.history")}>
   <div class="stack gap-2">

@@ -18,6 +18,7 @@
   import ReadyCheck from "./ReadyCheck.svelte";
   import LeaveDialog from "./LeaveDialog.svelte";
   import PeerAddresses from "./PeerAddresses.svelte";
+  import { splitOf } from "./plan";
   import PlanFacts from "./PlanFacts.svelte";
   import Reach from "./Reach.svelte";
   import Seats from "./Seats.svelte";
@@ -59,7 +60,7 @@
     <Button onclick={() => { app.router.go({ name: "plan" }); }}>{t("clusters.start")}</Button>
   </div>
 {:else}
-  {#if step !== null}<StepRow current={step} />{/if}
+  {#if step !== null}<StepRow current={step} deposits={splitOf(forming.plan).length === 0} />{/if}
   <Head title={forming.plan.name === "" ? t("forming.title") : forming.plan.name} sentence={change !== null && forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)} />
   <div class="stack gap-4">
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}

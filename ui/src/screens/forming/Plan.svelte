@@ -94,7 +94,7 @@
   }
 </script>
 
-{#if model.unfinished === null}<StepRow current="plan" />{/if}
+{#if model.unfinished === null}<StepRow current="plan" deposits={split === null} />{/if}
 <Head title={t("plan.title")} sentence={existing === null ? t("requirements.all") : split === null ? t("existing.consolidate.plan") : count("split.planned", many)} />
 {#if model.unfinished !== null}
   <Busy name={model.unfinished.plan.name} />

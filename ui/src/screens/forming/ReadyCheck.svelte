@@ -3,9 +3,11 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import Confirmation from "../../components/Confirmation.svelte";
   import { t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
   import FixOwnCheck from "./FixOwnCheck.svelte";
+  import { splitOf } from "./plan";
   import { failedHere, seatName } from "./words";
 
   /** Waiting room: all operators confirm that they are ready, then the organizer starts the key ceremony. */
@@ -22,7 +24,9 @@
     : missing.length > 0 ? t("readyCheck.awaited", { names })
     : forming.me === 1 ? t("readyCheck.allReady") : t("readyCheck.organizerBegins"),
   );
-  const mayBegin = $derived(missing.length === 0 && broken.length === 0);
+  const splits = $derived(forming.me === 1 && splitOf(forming.plan).length > 0);
+  let removed = $state(false);
+  const mayBegin = $derived(missing.length === 0 && broken.length === 0 && (removed || !splits));
 </script>
 
 <Card title={again ? t("readyCheck.again") : t("readyCheck.title")}>
@@ -32,12 +36,16 @@
     {#each failedHere(forming) as kind (kind)}
       {#if kind !== "reach"}<FixOwnCheck {kind} folder={forming.folder} />{/if}
     {/each}
+    {#if splits}
+      <p>{t("split.remove")}</p>
+      <Confirmation text={t("split.removed")} bind:checked={removed} />
+    {/if}
     <div class="buttons">
       <Button kind={ready ? "plain" : "first"} disabled={model.busy} onclick={() => { void model.act("set_ready", { ready: !ready }); }}>
         {ready ? t("readyCheck.notReady") : again ? t("readyCheck.tryAgain") : t("readyCheck.ready")}
       </Button>
       {#if forming.me === 1}
-        <Button kind={mayBegin ? "first" : "plain"} disabled={model.busy || !mayBegin} describedby={id} onclick={() => { void model.act("begin_ceremony", {}); }}>
+        <Button kind={mayBegin ? "first" : "plain"} disabled={model.busy || !mayBegin} describedby={id} onclick={() => { void model.act("begin_ceremony", splits ? { keys_removed: removed } : {}); }}>
           {t("readyCheck.begin")}
         </Button>
       {/if}

@@ -152,9 +152,6 @@ impl Lobby {
             self.start_ceremony(self.last_ceremony + 1, resources).await;
             return self.keep();
         }
-        if self.needs_keys() {
-            return Err(UiError::value_refused(text!("split.notOpen")));
-        }
         self.organizer()?.begin(clock::now()).map_err(not_yet)?;
         self.called = Some(Instant::now());
         self.keep()
@@ -212,6 +209,10 @@ impl Lobby {
             let _told = tokio::time::timeout(FAREWELL, heard).await;
         }
         self.disconnect().await;
+        if self.needs_keys() {
+            // With one operator's share, its journal would give the keys.
+            crate::ceremony::forget(&self.folder).map_err(hearth_runtime::not_stored)?;
+        }
         let folder = self.folder;
         run_blocking(move || remove(&folder)).await
     }

@@ -32,6 +32,16 @@ impl Lobby {
         is_organizer && self.keys.is_empty() && !self.is_formed() && self.split().is_some()
     }
 
+    /// Checks that the organizer may start the ceremony. The others can get a cluster that signs even if it fails here,
+    /// so the old validator client must have lost the keys before.
+    pub(in super::super) fn check_split(&self, are_keys_removed: bool) -> Result<(), UiError> {
+        match self.split() {
+            Some(_) if self.needs_keys() => Err(UiError::value_refused(text!("split.notOpen"))),
+            Some(_) if !are_keys_removed => Err(UiError::value_refused(text!("split.notRemoved"))),
+            _ => Ok(()),
+        }
+    }
+
     /// Takes the keys that this lobby lacks, if any.
     pub(in super::super) fn offer_keys(&mut self, keys: &[SecretKey]) -> Result<(), UiError> {
         if let Some(split) = self.split().filter(|_| self.needs_keys()) {
