@@ -21,12 +21,12 @@ pub(crate) const SLOTS: u64 = 32;
 pub(crate) const BEACON: u16 = 3_500;
 pub(crate) const EXECUTION: u16 = 8_545;
 const ENGINE: u16 = 8_551;
-const GRPC: u16 = 8_552;
-const PEERS: u16 = 8_554;
+pub(crate) const GRPC: u16 = 8_552;
+pub(crate) const PEERS: u16 = 8_554;
 const SECONDS_TO_GENESIS: u64 = 30;
 
 /// Options of every program of Prysm.
-const PRYSM: &str = "--accept-terms-of-use --chain-config-file config.yaml --disable-monitoring \
+pub(crate) const PRYSM: &str = "--accept-terms-of-use --chain-config-file config.yaml --disable-monitoring \
     --disable-log-colors --disable-ephemeral-log-file";
 
 pub(crate) struct Chain {
@@ -126,13 +126,13 @@ impl Chain {
         command
     }
 
-    fn output(&self, line: &str) -> Vec<u8> {
+    pub(crate) fn output(&self, line: &str) -> Vec<u8> {
         let output = self.command(line).output().expect("the program starts");
         assert!(output.status.success(), "{line}: {}", output_text(&output));
         output.stdout
     }
 
-    fn run(&mut self, name: String, line: &str, is_ready: impl Fn() -> bool) {
+    pub(crate) fn run(&mut self, name: String, line: &str, is_ready: impl Fn() -> bool) {
         self.starts += 1;
         let log = self.folder.join(format!("{name}-{}.log", self.starts));
         let (mut running, deadline) = (Running::start(self.command(line), &log), Instant::now() + TIMEOUT);

@@ -58,13 +58,24 @@ impl Life {
     }
 
     /// Starts them with these commands.
-    pub(crate) fn with(folder: TempDir, chain: Chain, mut commands: Vec<Command>) -> Self {
+    pub(crate) fn with(folder: TempDir, chain: Chain, commands: Vec<Command>) -> Self {
+        let keys = pubkeys(folder.path());
+        Self::with_keys(folder, chain, commands, keys)
+    }
+
+    /// The same for nodes whose validators are in no cluster.
+    pub(crate) fn with_keys(
+        folder: TempDir,
+        chain: Chain,
+        mut commands: Vec<Command>,
+        keys: Vec<ValidatorPubkey>,
+    ) -> Self {
         for (operator, command) in commands.iter_mut().enumerate() {
             command.env("HEARTH_STATE_DIR", folder.path().join(format!("state{operator}")));
         }
         let log = |operator: usize| folder.path().join(format!("node{operator}.log"));
         let nodes = (0..OPERATORS).map(|at| Running::start(copy(&commands[at]), &log(at))).collect();
-        let (keys, attesters, proposers) = (pubkeys(folder.path()), BTreeMap::new(), BTreeMap::new());
+        let (attesters, proposers) = (BTreeMap::new(), BTreeMap::new());
         println!("\n| slot | test | result | seen |\n| ---: | --- | --- | --- |");
         Self { commands, nodes, chain, folder, keys, attesters, proposers, next_epoch: 0, failed: Vec::new() }
     }

@@ -20,6 +20,8 @@ mod http;
 mod life;
 mod link;
 mod managed;
+mod moving;
+mod owner;
 #[path = "../clients/publisher.rs"]
 mod publisher;
 mod refusals;

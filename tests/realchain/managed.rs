@@ -2,16 +2,18 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use hearth_api::clients::{ClientsStage, ClientsView};
 use hearth_clients::Catalogue;
 use hearth_tests::proxy::Proxy;
 use hearth_tests::{hearth, node_commands, pubkeys};
 
-use crate::chain::{BEACON, CHAIN_ID, Chain, SLOTS, get};
+use crate::chain::{BEACON, CHAIN_ID, Chain, PEERS, SLOTS, get};
 use crate::genesis::Fillers;
 use crate::http::number;
 use crate::life::{Life, OPERATORS, create};
+use crate::link::Link;
 use crate::publisher::{NETWORK, Publisher, archive};
 
 /// Ends the supervisors and clients in a folder, which outlive their nodes.
@@ -37,11 +39,16 @@ fn catalogue(publisher: &Publisher, chain: &Chain, folder: &Path, providers: Vec
         ["init", "--datadir={data}", "{network}/genesis.json"].map(String::from).into(),
     );
     let prysm = publisher.file("beacon-chain-linux-amd64", read(chain.programs.join("beacon-chain")));
+    // Prysm dials its peer before it is ready to greet it. On loopback the dial can win, and it then never has a peer.
+    let link = Link::slow(PEERS, Duration::from_millis(1_500));
     let private = format!(
         "--chain-config-file={{network}}/config.yaml --contract-deployment-block=0 --no-discovery --bootstrap-node= \
          --p2p-local-ip=127.0.0.1 --disable-peer-scorer --min-sync-peers=1 --p2p-colocation-whitelist=127.0.0.0/8 \
          --minimum-peers-per-subnet=0 --peer={}",
-        chain.first_beacon().expect("it runs")
+        chain
+            .first_beacon()
+            .expect("it runs")
+            .replace(&format!("/tcp/{PEERS}/"), &format!("/tcp/{}/", link.port))
     );
     let prysm = Publisher::recipe("Prysm", prysm, &Vec::from_iter(private.split(' ')));
     let mut files =

@@ -36,6 +36,8 @@ enum Part {
     Guards,
     /// The owner's wallet changes the stake. HEARTH_SAFE_CONTRACTS adds a Safe: see tests/README.md.
     Stake,
+    /// Validators of Prysm's client move into a cluster, in the window. Then the owner forces the exit.
+    Moving,
 }
 
 impl Part {
@@ -47,6 +49,7 @@ impl Part {
             Self::Clients => "clients::",
             Self::Guards => "guards::",
             Self::Stake => "stake::",
+            Self::Moving => "moving::",
         }
     }
 }
@@ -62,12 +65,15 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
     let programs = programs.canonicalize().with_context(|| programs.display().to_string())?;
     prepare::check(prepare::Need::Everything)?;
     let parts = if part.is_empty() { Part::value_variants() } else { part };
-    let mut runner = Runner::new(2 + parts.len());
+    let mut runner = Runner::new(3 + parts.len());
     runner.step(
         "Building hearth as it is released",
         cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
     )?;
     runner.step("Building the test", cargo(["build", "--workspace", "--test", "realchain"]))?;
+    let mut screens = Command::new("sh");
+    screens.args(["-c", "npm ci && npm run build:test"]).current_dir(steps::root().join("ui"));
+    runner.step("Building the screens", screens)?;
     for part in parts {
         let test = cargo([
             "test",

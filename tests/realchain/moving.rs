@@ -1,0 +1,254 @@
+//! Two validators of Prysm's validator client move into a cluster: one by a split, one by a consolidation. Then three
+//! operators vanish, and the owner gets the stake back.
+
+use std::process::Command;
+
+use hearth_api::commands::DutiesRequest;
+use hearth_api::forming::{
+    ConfirmWordsRequest, Forming, FormingRequest, FormingStage, OwnSeat, SetReadyRequest, TakeSeatRequest,
+};
+use hearth_api::performance::PerformanceRequest;
+use hearth_api::stake::StakeRequest;
+use hearth_crypto::SecretKey;
+use hearth_tests::{GENESIS_FORK_VERSION, hearth, write_keystores};
+use hearth_types::{DutyKind, ValidatorPubkey};
+
+use crate::chain::{BEACON, CHAIN_ID, Chain, EXECUTION, FILLERS, PRYSM, SLOTS, validator};
+use crate::compare::Blocks;
+use crate::http::{call, number};
+use crate::life::{Life, OPERATORS};
+use crate::owner::Owner;
+use crate::wallet::ACCOUNT;
+
+const SPLIT: usize = FILLERS;
+const MOVED: usize = FILLERS + 1;
+const PASSWORD: &str = "the password of the wallet 7";
+/// The wallet is at its default place.
+const WALLET: &str = "--wallet-dir .eth2validators/prysm-wallet-v2 --wallet-password-file typed";
+
+/// Starts the chain, Prysm's validator client with two keys, and four nodes without a cluster.
+fn begin() -> Life {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let secrets = [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key"));
+    let keys = Vec::from_iter(secrets.iter().map(|key| ValidatorPubkey::new(key.public_key().to_bytes())));
+    write_keystores(&folder.path().join("imported"), &secrets, PASSWORD);
+    std::fs::write(folder.path().join("typed"), PASSWORD).expect("the folder is ours");
+    let mut chain = Chain::start(folder.path(), &keys, 3, 1);
+    chain.output(&format!(
+        "validator accounts import --accept-terms-of-use {WALLET} --keys-dir imported --account-password-file typed"
+    ));
+    start_solo(&mut chain);
+    let command = |operator: usize| {
+        let home = folder.path().join(format!("node{operator}"));
+        let settings = format!(
+            "beacon-nodes = ['http://127.0.0.1:{BEACON}']\n[testnet]\nname = 'devnet'\n\
+             fork-version = '{GENESIS_FORK_VERSION}'\nchain-id = {CHAIN_ID}\ngenesis-timestamp = 1\n"
+        );
+        std::fs::create_dir(&home)
+            .and_then(|()| std::fs::write(home.join("settings.toml"), settings))
+            .expect("ours");
+        let mut command = Command::new(hearth());
+        command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--execution-client-rpc-endpoint"]);
+        command
+            .arg(format!("http://127.0.0.1:{EXECUTION}"))
+            .arg("--data-dir")
+            .arg(home)
+            .env("HOME", folder.path());
+        command
+    };
+    let commands = (0..OPERATORS).map(command).collect();
+    Life::with_keys(folder, chain, commands, keys)
+}
+
+fn start_solo(chain: &mut Chain) {
+    let line = format!(
+        "validator {PRYSM} {WALLET} --beacon-rpc-provider 127.0.0.1:{} --suggested-fee-recipient {ACCOUNT}",
+        crate::chain::GRPC
+    );
+    chain.run("solo".into(), &line, || true);
+}
+
+fn address(operator: usize) -> String {
+    format!("127.0.0.1:{}", 4_610 + operator)
+}
+
+async fn forming(life: &mut Life, operator: usize) -> Forming {
+    let reply = life.window(operator).await.forming(FormingRequest::default()).await;
+    reply.expect("the node responds").forming.expect("it has a seat")
+}
+
+async fn all_reach(life: &mut Life, stage: FormingStage) {
+    for operator in 0..OPERATORS {
+        life.expect(&format!("operator {operator}: {stage:?}"), life.chain.slot() + SLOTS, async |life| {
+            let forming = forming(life, operator).await;
+            (forming.stage == stage, (forming.stage, forming.trouble))
+        })
+        .await;
+    }
+}
+
+async fn split(life: &mut Life, owner: &mut Owner) {
+    owner.does(&[&["open", "/"], &["see", "I have a validator"]]);
+    owner.picture("welcome");
+    owner.does(&[
+        &["press", "See the ways"],
+        &["fill", "Index of the validator", &SPLIT.to_string()],
+        &["press", "Next"],
+    ]);
+    owner.does(&[&["see", "Consolidate"]]);
+    owner.picture("ways");
+    owner.does(&[
+        &["press", "Find the keystore"],
+        &["press", "Prysm"],
+        &["fill", "Password of the keystores", PASSWORD],
+    ]);
+    owner.picture("keystores");
+    owner.does(&[&["press", "Open the keystores"], &["untick", &format!("Validator {MOVED}")]]);
+    owner.picture("validators");
+    owner.does(&[
+        &["press", "Next"],
+        &["fill", "Name of the cluster", "Family"],
+        &["fill", "Your name", "Sam"],
+    ]);
+    owner.picture("plan");
+    owner.does(&[
+        &["unfold", "How the others reach this computer"],
+        &["fill", "Public address", &address(0)],
+        &["fill", "Listen on", &address(0)],
+    ]);
+    owner.does(&[&["press", "Create invitations"], &["see", "The plan"]]);
+    let links = forming(life, 0).await.seats.into_iter().filter_map(|seat| seat.link);
+    for (operator, link) in (1..).zip(links) {
+        let at = Some(address(operator));
+        let seat =
+            OwnSeat { nickname: format!("Friend {operator}"), listen: at.clone(), address: at, relay: None };
+        life.window(operator).await.take_seat(TakeSeatRequest { link, seat }).await.expect("the seat is free");
+    }
+    all_reach(life, FormingStage::Agreeing).await;
+    owner.does(&[&["see", "The organizer has their full keys"]]);
+    owner.picture("words");
+    owner.does(&[&["press", "They match"]]);
+    for operator in 1..OPERATORS {
+        let definition_hash = forming(life, operator).await.definition_hash.unwrap_or_default();
+        let request = ConfirmWordsRequest { definition_hash, knows_newcomer: false };
+        life.window(operator).await.agree(request).await.expect("the words match");
+    }
+    all_reach(life, FormingStage::Lobby).await;
+    for operator in 1..OPERATORS {
+        life.window(operator).await.set_ready(SetReadyRequest { ready: true }).await.expect("it is stored");
+    }
+    // The owner is wrong about that, and the old client continues.
+    owner.does(&[&["press", "I am ready"], &["tick", "I have removed these keys"]]);
+    owner.picture("ready");
+    owner.does(&[&["press", "Start the key ceremony"]]);
+    all_reach(life, FormingStage::Formed).await;
+    let history = owner.does(&[&["unfold", "Add the old signing history"], &["see", "validator.db"]]);
+    owner.picture("formed");
+    let made = forming(life, 3).await.formed.map(|formed| formed.validators);
+    life.row(
+        "the cluster has the key from Prysm's wallet",
+        made == Some(vec![life.keys[0].to_string()]),
+        &history,
+    );
+}
+
+/// Slots of the attestations that any operator has signed.
+async fn signed(life: &mut Life) -> Vec<u64> {
+    let mut slots = Vec::new();
+    for operator in 0..OPERATORS {
+        let request = DutiesRequest { limit: Some(500), ..DutiesRequest::default() };
+        let duties = life.window(operator).await.duties(request).await.expect("the node responds").duties;
+        let votes =
+            duties.iter().filter(|duty| duty.kind == DutyKind::Attester && duty.trace.signed_ms.is_some());
+        slots.extend(votes.map(|duty| duty.slot.get()));
+    }
+    slots
+}
+
+async fn hand_over(life: &mut Life, owner: &mut Owner) {
+    let stop = life.chain.slot() / SLOTS + 3;
+    life.until_slot(stop * SLOTS).await;
+    owner.does(&[&["open", "/"], &["see", "Family"]]);
+    owner.picture("waiting");
+    let slots = signed(life).await;
+    life.row("no operator signs while the old client attests", slots.is_empty(), &slots);
+    life.chain.stop("solo");
+    let key = life.keys[0];
+    life.chain.output(&format!(
+        "validator accounts delete --accept-terms-of-use {WALLET} --delete-public-keys {key}"
+    ));
+    start_solo(&mut life.chain);
+    life.expect("the cluster attests after two silent epochs", (stop + 5) * SLOTS, async |life| {
+        let (first, blocks) = (signed(life).await.into_iter().min(), Blocks::read(life));
+        let position = first.and_then(|slot| life.attesters.get(&(slot, SPLIT as u64)));
+        let is_included =
+            first.zip(position).is_some_and(|(slot, position)| blocks.vote(slot, *position).is_some());
+        (is_included && first >= Some((stop + 2) * SLOTS), (stop, first))
+    })
+    .await;
+    let compared = life.window(0).await.performance(PerformanceRequest::default()).await;
+    let seen = compared.map(|it| (it.watched, it.before.votes, it.after.votes, it.sentence));
+    println!("| | Compare | | {seen:?} |");
+}
+
+async fn consolidate(life: &mut Life, owner: &mut Owner) {
+    life.expect("the cluster can take more stake", life.chain.slot() + 3 * SLOTS, async |life| {
+        let reply = life.window(0).await.stake(StakeRequest { validator: MOVED.to_string() }).await;
+        (reply.as_ref().is_ok_and(|reply| reply.targets.len() == 1), reply.map(|reply| reply.actions))
+    })
+    .await;
+    owner.does(&[
+        &["open", "/existing"],
+        &["fill", "Index of the validator", &MOVED.to_string()],
+        &["press", "Next"],
+    ]);
+    owner.does(&[&["press", "Move into the cluster"], &["press", "Move into the cluster…"]]);
+    owner.does(&[&["select", "Validator that gets the stake"], &["press", "Next"]]);
+    owner.sends("move permanently");
+    life.expect("the chain moves the second validator", life.chain.slot() + 8, async |_| {
+        let status = validator(MOVED)["status"].take();
+        (status == "active_exiting", status)
+    })
+    .await;
+}
+
+fn ether_of_the_owner() -> u128 {
+    let wei = call(EXECUTION, "eth_getBalance", &serde_json::json!([ACCOUNT, "latest"]))["result"].take();
+    u128::from_str_radix(&wei.as_str().expect("a number")[2..], 16).expect("a number") / 10_u128.pow(17)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
+async fn solo_validators_move_into_a_cluster_and_the_stake_returns() {
+    let mut life = begin();
+    // In the first epoch, no earlier one can show the old client.
+    life.until_slot(2 * SLOTS).await;
+    let mut owner = Owner::of(&life);
+    split(&mut life, &mut owner).await;
+    owner.does(&[&["open", &format!("/stake/{SPLIT}")], &["press", "Switch to compounding"]]);
+    owner.sends("switch permanently");
+    hand_over(&mut life, &mut owner).await;
+    consolidate(&mut life, &mut owner).await;
+
+    let before = ether_of_the_owner();
+    life.nodes[1..].iter_mut().for_each(|node| node.terminate());
+    owner.does(&[&["open", &format!("/stake/{SPLIT}")], &["press", "Force the exit"]]);
+    owner.sends("exit permanently");
+    drop(owner);
+    life.expect(
+        "without the three others, the owner gets 64 ETH back",
+        life.chain.slot() + 9 * SLOTS,
+        async |_| {
+            let left = [SPLIT, MOVED].map(|index| {
+                (number(&validator(index)["balance"]), validator(index)["validator"]["slashed"].take())
+            });
+            let tenths = ether_of_the_owner().saturating_sub(before);
+            (
+                tenths >= 638 && left.iter().all(|(gwei, slashed)| *gwei < 100_000_000 && slashed == false),
+                (tenths, left),
+            )
+        },
+    )
+    .await;
+    life.end("moving");
+}
