@@ -36,6 +36,8 @@ const BLOCK_PARTS: u64 = 8;
 pub(crate) const LEAK_PART: u64 = 1_024;
 /// The number of active validators is an estimate, so rewards can differ from the rates.
 const TOLERANCE: u64 = 2;
+/// Largest withdrawal on request that can pass as a penalty, if its block was not read.
+const UNNOTICED: u64 = ETHER / 100;
 
 /// Rewards of a chain, in Gwei.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -185,8 +187,8 @@ fn signed(gwei: u64) -> i64 {
     i64::try_from(gwei).unwrap_or(i64::MAX)
 }
 
-/// Whether a withdrawal may have happened although the balance changed little. It leaves the balance at a fixed
-/// amount, so both balances must be near it, or the first one above.
+/// Whether a withdrawal may have happened although the balance changed little. The sweep leaves the balance at a
+/// fixed amount, so both balances must be near it, or the first one above. A request can have any amount.
 fn may_hide_withdrawal(before: Gwei, after: &Account, gain: i64, loss: i64) -> bool {
     if !after.earns {
         // Any withdrawal is a change then.
@@ -194,6 +196,7 @@ fn may_hide_withdrawal(before: Gwei, after: &Account, gain: i64, loss: i64) -> b
     }
     let remains = match after.credentials {
         0 => return false,
+        2 if gain.saturating_add(loss) > signed(UNNOTICED) => return true,
         2 => signed(COMPOUNDING_STAKE),
         _ => signed(STAKE),
     };

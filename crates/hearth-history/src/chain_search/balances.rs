@@ -343,8 +343,8 @@ impl ChainFacts {
             Some(parts)
         };
         let read = self.in_blocks(between);
-        let has_own_block = read.iter().any(|(proposer, it)| it.proposed && found.contains_key(proposer));
-        if let Some(settlement) = (!has_own_block).then(|| divide(None)).flatten() {
+        let is_in_blocks = read.keys().any(|validator| found.contains_key(validator));
+        if let Some(settlement) = (!is_in_blocks).then(|| divide(None)).flatten() {
             return Progress::Known(settlement);
         }
         if self.missing_blocks(between).next().is_some() {

@@ -118,6 +118,17 @@ fn blocks_are_read_only_if_a_change_needs_them() {
 }
 
 #[test]
+fn withdrawal_as_small_as_a_penalty_is_no_loss() {
+    let mut search = new_search();
+    search.sync_committee(Epoch::new(0), &[]);
+    let _first = read(&mut search, 4, STAKE + 90_000_000).unwrap();
+    (5..8).for_each(|slot| search.block(Slot::new(slot), None));
+    search.block(Slot::new(8), Some(&block(8, Some(&[(OURS, 3_000)]))));
+    let expected = Settlement { earned: 1_000, withdrawn: Gwei::new(3_000), ..Settlement::default() };
+    assert_eq!(read(&mut search, 8, STAKE + 89_998_000).unwrap().result, Some(expected));
+}
+
+#[test]
 fn earnings_are_unknown_rather_than_wrong() {
     type Read = fn(&mut BalanceSearch);
     let separate: Read =
