@@ -22,6 +22,7 @@ use crate::wallet::ACCOUNT;
 
 const SPLIT: usize = FILLERS;
 const MOVED: usize = FILLERS + 1;
+const SLOT_SECONDS: u64 = 3;
 const PASSWORD: &str = "the password of the wallet 7";
 /// The wallet is at its default place.
 const WALLET: &str = "--wallet-dir .eth2validators/prysm-wallet-v2 --wallet-password-file typed";
@@ -33,7 +34,7 @@ fn begin() -> Life {
     let keys = Vec::from_iter(secrets.iter().map(|key| ValidatorPubkey::new(key.public_key().to_bytes())));
     write_keystores(&folder.path().join("imported"), &secrets, PASSWORD);
     std::fs::write(folder.path().join("typed"), PASSWORD).expect("the folder is ours");
-    let mut chain = Chain::start(folder.path(), &keys, 3, 1);
+    let mut chain = Chain::start(folder.path(), &keys, SLOT_SECONDS, 1);
     chain.output(&format!(
         "validator accounts import --accept-terms-of-use {WALLET} --keys-dir imported --account-password-file typed"
     ));
@@ -152,15 +153,16 @@ async fn split(life: &mut Life, owner: &mut Owner) {
     );
 }
 
-/// Slots of the attestations that any operator has signed.
-async fn signed(life: &mut Life) -> Vec<u64> {
+/// Attestations that any operator has signed: the slot of each, and the slot in which it was signed.
+async fn signed(life: &mut Life) -> Vec<(u64, u64)> {
     let mut slots = Vec::new();
     for operator in 0..OPERATORS {
         let request = DutiesRequest { limit: Some(500), ..DutiesRequest::default() };
         let duties = life.window(operator).await.duties(request).await.expect("the node responds").duties;
-        let votes =
-            duties.iter().filter(|duty| duty.kind == DutyKind::Attester && duty.trace.signed_ms.is_some());
-        slots.extend(votes.map(|duty| duty.slot.get()));
+        let votes = duties.iter().filter(|duty| duty.kind == DutyKind::Attester);
+        slots.extend(votes.filter_map(|duty| {
+            Some((duty.slot.get(), duty.slot.get() + duty.trace.signed_ms? / (SLOT_SECONDS * 1_000)))
+        }));
     }
     slots
 }
@@ -179,11 +181,14 @@ async fn hand_over(life: &mut Life, owner: &mut Owner) {
     ));
     start_solo(&mut life.chain);
     life.expect("the cluster attests after two silent epochs", (stop + 5) * SLOTS, async |life| {
-        let (first, blocks) = (signed(life).await.into_iter().min(), Blocks::read(life));
-        let position = first.and_then(|slot| life.attesters.get(&(slot, SPLIT as u64)));
-        let is_included =
-            first.zip(position).is_some_and(|(slot, position)| blocks.vote(slot, *position).is_some());
-        (is_included && first >= Some((stop + 2) * SLOTS), (stop, first))
+        // A vote of the second silent epoch can still be signed in the epoch after it.
+        let (votes, blocks) = (signed(life).await, Blocks::read(life));
+        let is_included = votes.iter().any(|(slot, _)| {
+            let position = life.attesters.get(&(*slot, SPLIT as u64));
+            position.is_some_and(|position| blocks.vote(*slot, *position).is_some())
+        });
+        let has_waited = votes.iter().all(|(slot, at)| slot / SLOTS > stop && at / SLOTS >= stop + 2);
+        (is_included && has_waited, (stop, votes))
     })
     .await;
     let compared = life.window(0).await.performance(PerformanceRequest::default()).await;
@@ -192,7 +197,8 @@ async fn hand_over(life: &mut Life, owner: &mut Owner) {
 }
 
 async fn consolidate(life: &mut Life, owner: &mut Owner) {
-    life.expect("the cluster can take more stake", life.chain.slot() + 3 * SLOTS, async |life| {
+    // The duties of the silent epochs are missed, and it takes some epochs until 90 % are done.
+    life.expect("the cluster can take more stake", life.chain.slot() + 8 * SLOTS, async |life| {
         let reply = life.window(0).await.stake(StakeRequest { validator: MOVED.to_string() }).await;
         (reply.as_ref().is_ok_and(|reply| reply.targets.len() == 1), reply.map(|reply| reply.actions))
     })
