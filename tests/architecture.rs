@@ -23,7 +23,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-home", &["types", "text", "files", "slashing", "signer"]),
     ("hearth-runtime", &["api", "files", "home", "text"]),
     // No network and no messages of other operators.
-    ("hearth-signer-process", &["crypto", "home", "signer", "slashing", "text", "types"]),
+    ("hearth-signer-process", &["crypto", "home", "signer", "slashing", "ssv", "text", "types"]),
     ("hearth-dkg", &["types", "crypto"]),
     ("hearth-obol", &["types", "text", "crypto", "qbft", "dkg", "duties"]),
     ("hearth-lobby", &["types", "text", "crypto", "obol"]),
@@ -42,6 +42,32 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
     ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),
     ("hearth-ssv-client", &["types", "ssv"]),
+    ("hearth-ssv-duties", &["crypto", "duties", "qbft", "ssv", "types"]),
+    // Unknown peers connect to it, so it knows neither keys nor duties.
+    ("hearth-ssv-gossip", &[]),
+    (
+        "hearth-ssv-node",
+        &[
+            "api",
+            "beacon",
+            "cluster",
+            "duties",
+            "files",
+            "home",
+            "keystore",
+            "monitor",
+            "p2p",
+            "runtime",
+            "signer-process",
+            "slashing",
+            "ssv",
+            "ssv-duties",
+            "ssv-gossip",
+            "ssv-owner",
+            "text",
+            "types",
+        ],
+    ),
     (
         "hearth-cluster",
         &[
@@ -135,6 +161,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "setup",
             "signer",
             "signer-process",
+            "ssv-node",
             "ssv-owner",
             "stake",
             "status",
@@ -143,7 +170,22 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "update",
         ],
     ),
-    ("hearth-sim", &["cluster", "crypto", "duties", "obol", "obol-node", "p2p", "signer", "types"]),
+    (
+        "hearth-sim",
+        &[
+            "cluster",
+            "crypto",
+            "duties",
+            "home",
+            "obol",
+            "obol-node",
+            "p2p",
+            "signer",
+            "ssv",
+            "ssv-node",
+            "types",
+        ],
+    ),
     (
         "hearth-cli",
         &[
@@ -193,6 +235,8 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "signer",
             "slashing",
             "ssv",
+            "ssv-duties",
+            "ssv-gossip",
             "types",
             "update",
         ],
@@ -205,7 +249,8 @@ const HOMES: &[(&str, &[&str])] = &[
     ("k256", &["hearth-crypto"]),
     ("secp256k1", &["hearth-crypto"]),
     ("snap", &["hearth-p2p"]),
-    ("libp2p", &["hearth-p2p"]),
+    ("libp2p", &["hearth-p2p", "hearth-ssv-gossip"]),
+    ("discv5", &["hearth-ssv-gossip"]),
     ("prost", &["hearth-obol"]),
     ("rsa", &["hearth-ssv"]),
     ("ed25519-dalek", &["hearth-update"]),
@@ -214,7 +259,7 @@ const HOMES: &[(&str, &[&str])] = &[
     ("self_update", &["hearth-update"]),
     ("tough", &["hearth-update"]),
     ("lettre", &["hearth-channels"]),
-    ("rusqlite", &["hearth-slashing", "hearth-history"]),
+    ("rusqlite", &["hearth-slashing", "hearth-history", "hearth-ssv-node"]),
     ("landlock", &["hearth-clients", "hearth-signer-process"]),
     ("seccompiler", &["hearth-clients", "hearth-signer-process"]),
     ("clap", &["hearth-cli", "xtask"]),
@@ -237,6 +282,7 @@ const PURE: &[&str] = &[
     "hearth-obol",
     "hearth-lobby",
     "hearth-ssv",
+    "hearth-ssv-duties",
     "hearth-keystore",
     "hearth-status",
 ];
@@ -244,7 +290,8 @@ const PURE: &[&str] = &[
 const BLOCKING: &[&str] =
     &["hearth-files", "hearth-slashing", "hearth-signer", "hearth-home", "hearth-signer-process"];
 /// Crates that choose messages to sign, and sign them.
-const SIGNING: &[&str] = &["hearth-qbft", "hearth-duties", "hearth-slashing", "hearth-signer"];
+const SIGNING: &[&str] =
+    &["hearth-qbft", "hearth-duties", "hearth-ssv-duties", "hearth-slashing", "hearth-signer"];
 /// Paths by which code reaches notes of operators: their exchange, their kinds, and what is made from them.
 const NOTES: &[&str] =
     &["wire::notes", "_note::", "OperatorNotes", "hearth_obol::absence", "hearth_obol::charter"];

@@ -47,6 +47,24 @@ fn demo_includes_every_attestation() {
 }
 
 #[test]
+fn committee_of_ssv_network_performs_all_duties_also_without_one_operator() {
+    let arguments = [
+        "--ssv",
+        "--all-duties",
+        "--slots",
+        "10",
+        "--validators",
+        "2",
+        "--slots-per-epoch",
+        "2",
+        "--kill",
+        "3@7",
+    ];
+    let verdict = passed(&mut demo(SLOT_MS, &arguments));
+    assert!(verdict["served"]["block"]["done"].as_u64() >= Some(3), "{LATE} {verdict:#}");
+}
+
+#[test]
 fn cluster_of_a_key_ceremony_attests_and_infosync_includes_every_operator() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let keep = folder.path().join("kept");

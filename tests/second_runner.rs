@@ -14,7 +14,7 @@ use hearth_duties::{DutyEvent, ValidatorRecord};
 use hearth_home::Installation;
 use hearth_monitor::Services;
 use hearth_monitor::status::{ClusterEvent, Membership};
-use hearth_node::{Control, Duties, Opening, RunError, Runner, RunnerKind};
+use hearth_node::{Clusters, Control, Duties, Opening, RunError, Runner, RunnerKind};
 use hearth_obol_node::NodeEvent;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
@@ -22,7 +22,7 @@ use hearth_testkit::operator;
 use hearth_tests::{
     GENESIS_FORK_VERSION, create_cluster, free_ports, new_chain, output_text, pubkeys, run, wait_for_view,
 };
-use hearth_types::{Duty, ForkVersion, LockHash, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Duty, LockHash, Slot, ValidatorIndex, ValidatorPubkey};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -47,7 +47,7 @@ impl RunnerKind for Committee {
 }
 
 impl Runner for Committee {
-    fn membership(&self) -> Membership {
+    fn clusters(&self) -> Clusters {
         let validator = ValidatorDetail {
             pubkey: self.0,
             index: None,
@@ -71,11 +71,9 @@ impl Runner for Committee {
             operators: Vec::new(),
             validators: vec![validator],
         };
-        Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts, signer_in_node: None }
-    }
-
-    fn network(&self) -> ForkVersion {
-        GENESIS_FORK_VERSION.parse().expect("a fork version")
+        let membership =
+            Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts, signer_in_node: None };
+        Clusters::One(Box::new(membership), GENESIS_FORK_VERSION.parse().expect("a fork version"))
     }
 
     fn start(

@@ -205,6 +205,7 @@ pub fn cluster_view() -> ClusterView {
         leaving: None,
         fee_wish: None,
         absences: Default::default(),
+        is_committee: false,
         asks_disclosure: false,
         budget: None,
         deposit: Default::default(),

@@ -1,6 +1,9 @@
-//! Two validators of Prysm's validator client move into a cluster: one by a split, one by a consolidation. Then three
-//! operators vanish, and the owner gets the stake back.
+//! A validator of Prysm's validator client moves into a cluster: by a split, or by a consolidation. After the
+//! consolidation three operators vanish, and the owner gets the stake back.
+//!
+//! Each way has its own chain. The duties that a split misses keep its cluster from taking more stake for 20 epochs.
 
+use std::path::Path;
 use std::process::Command;
 
 use hearth_api::commands::DutiesRequest;
@@ -10,13 +13,13 @@ use hearth_api::forming::{
 use hearth_api::performance::PerformanceRequest;
 use hearth_api::stake::StakeRequest;
 use hearth_crypto::SecretKey;
-use hearth_tests::{GENESIS_FORK_VERSION, hearth, write_keystores};
+use hearth_tests::{GENESIS_FORK_VERSION, hearth, node_commands, pubkeys, write_keystores};
 use hearth_types::{DutyKind, ValidatorPubkey};
 
 use crate::chain::{BEACON, CHAIN_ID, Chain, EXECUTION, FILLERS, PRYSM, SLOTS, validator};
 use crate::compare::Blocks;
 use crate::http::{call, number};
-use crate::life::{Life, OPERATORS};
+use crate::life::{Life, OPERATORS, create};
 use crate::owner::Owner;
 use crate::wallet::ACCOUNT;
 
@@ -27,18 +30,36 @@ const PASSWORD: &str = "the password of the wallet 7";
 /// The wallet is at its default place.
 const WALLET: &str = "--wallet-dir .eth2validators/prysm-wallet-v2 --wallet-password-file typed";
 
-/// Starts the chain, Prysm's validator client with two keys, and four nodes without a cluster.
-fn begin() -> Life {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let secrets = [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key"));
-    let keys = Vec::from_iter(secrets.iter().map(|key| ValidatorPubkey::new(key.public_key().to_bytes())));
-    write_keystores(&folder.path().join("imported"), &secrets, PASSWORD);
-    std::fs::write(folder.path().join("typed"), PASSWORD).expect("the folder is ours");
-    let mut chain = Chain::start(folder.path(), &keys, SLOT_SECONDS, 1);
+/// Starts the chain with these validators of a cluster, and Prysm's validator client with the rest of two.
+fn begin_chain(folder: &Path, mut keys: Vec<ValidatorPubkey>) -> (Chain, Vec<ValidatorPubkey>) {
+    let secrets = Vec::from_iter(
+        [7, 8].iter().skip(keys.len()).map(|byte| SecretKey::from_bytes(&[*byte; 32]).expect("a key")),
+    );
+    keys.extend(secrets.iter().map(|key| ValidatorPubkey::new(key.public_key().to_bytes())));
+    write_keystores(&folder.join("imported"), &secrets, PASSWORD);
+    std::fs::write(folder.join("typed"), PASSWORD).expect("the folder is ours");
+    let mut chain = Chain::start(folder, &keys, SLOT_SECONDS, 1);
     chain.output(&format!(
         "validator accounts import --accept-terms-of-use {WALLET} --keys-dir imported --account-password-file typed"
     ));
     start_solo(&mut chain);
+    (chain, keys)
+}
+
+/// Starts a cluster with the first validator. Prysm's validator client has the second.
+fn begin_with_cluster() -> Life {
+    let folder = create(1);
+    let (chain, _) = begin_chain(folder.path(), pubkeys(folder.path()));
+    let url = format!("http://127.0.0.1:{BEACON}");
+    let mut commands = node_commands(folder.path(), OPERATORS, |_| &url);
+    commands[0].args(["--execution-client-rpc-endpoint", &format!("http://127.0.0.1:{EXECUTION}")]);
+    Life::with(folder, chain, commands)
+}
+
+/// Starts four nodes without a cluster. Prysm's validator client has both validators.
+fn begin() -> Life {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (chain, keys) = begin_chain(folder.path(), Vec::new());
     let command = |operator: usize| {
         let home = folder.path().join(format!("node{operator}"));
         let settings = format!(
@@ -197,8 +218,7 @@ async fn hand_over(life: &mut Life, owner: &mut Owner) {
 }
 
 async fn consolidate(life: &mut Life, owner: &mut Owner) {
-    // The duties of the silent epochs are missed, and it takes some epochs until 90 % are done.
-    life.expect("the cluster can take more stake", life.chain.slot() + 8 * SLOTS, async |life| {
+    life.expect("the cluster can take more stake", life.chain.slot() + 4 * SLOTS, async |life| {
         let reply = life.window(0).await.stake(StakeRequest { validator: MOVED.to_string() }).await;
         (reply.as_ref().is_ok_and(|reply| reply.targets.len() == 1), reply.map(|reply| reply.actions))
     })
@@ -225,15 +245,25 @@ fn ether_of_the_owner() -> u128 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
-async fn solo_validators_move_into_a_cluster_and_the_stake_returns() {
+async fn solo_validator_is_split_into_a_cluster() {
     let mut life = begin();
     // In the first epoch, no earlier one can show the old client.
     life.until_slot(2 * SLOTS).await;
     let mut owner = Owner::of(&life);
     split(&mut life, &mut owner).await;
+    hand_over(&mut life, &mut owner).await;
+    drop(owner);
+    life.end("splitting");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
+async fn solo_validator_is_consolidated_into_a_cluster_and_the_stake_returns() {
+    let mut life = begin_with_cluster();
+    life.until_slot(SLOTS + 1).await;
+    let mut owner = Owner::of(&life);
     owner.does(&[&["open", &format!("/stake/{SPLIT}")], &["press", "Switch to compounding"]]);
     owner.sends("switch permanently");
-    hand_over(&mut life, &mut owner).await;
     consolidate(&mut life, &mut owner).await;
 
     let before = ether_of_the_owner();

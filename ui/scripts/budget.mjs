@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 
-const MOST_BYTES = 198 * 1024;
+const MOST_BYTES = 202 * 1024;
 const FOREIGN = ["hearthFake", "new WebSocket"];
 
 const folder = new URL("../dist/assets/", import.meta.url);

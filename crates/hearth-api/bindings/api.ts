@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 11;
+export const LEVEL = 12;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -108,6 +108,7 @@ export type Commands = {
   ssv: { request: SsvRequest; reply: SsvReply; acts: true };
   ssv_start: { request: SsvStartRequest; reply: SsvReply; acts: true };
   ssv_stop: { request: SsvStopRequest; reply: SsvReply; acts: true };
+  ssv_operator: { request: SsvOperatorRequest; reply: SsvOperatorReply; acts: true };
   slashing: { request: SlashingRequest; reply: SlashingReply; acts: false };
   slashing_export: { request: SlashingExportRequest; reply: SlashingExportReply; acts: true };
   slashing_import: { request: SlashingImportRequest; reply: SlashingImportReply; acts: true };
@@ -368,7 +369,15 @@ export type AlertKind = { "code": "not_signing",
   /** Numbers of their operators. */
   operators: string,
   /** Number of validators. */
-  validators: number, } | { "code": "ssv_operator_left",
+  validators: number, } | { "code": "ssv_ignored",
+  /** Account that has registered them. */
+  owner: string,
+  /** Number of validators. */
+  validators: number,
+  /** Cause for the first of them, as a sentence without its full stop. */
+  reason: string, } | { "code": "ssv_registry",
+  /** The cause as a sentence without its full stop. */
+  reason: string, } | { "code": "ssv_operator_left",
   /** Number of the operator. */
   operator: number,
   /** Whether the remaining operators of some validators are too few to sign. */
@@ -565,7 +574,9 @@ export type ChangeSettingsRequest = {
   /** URLs of the builders that are asked from Gloas on. */
   builder_urls?: Array<string>,
   /** Gas limit that the cluster votes for from Gloas on; empty removes it. */
-  gas_limit?: string, };
+  gas_limit?: string,
+  /** Address at which the operator of SSV Network takes part in key ceremonies; empty turns that off. */
+  ssv_ceremonies?: string, };
 
 export type ChannelKind = "webhook" | "ntfy" | "telegram" | "email";
 
@@ -955,6 +966,8 @@ export type ClusterView = {
   fee_wish: FeeRecipientProposal | null,
   /** Absences of its operators. */
   absences: AbsencesView,
+  /** Whether it is a committee of SSV Network, whose validators belong to others. */
+  is_committee: boolean,
   /** Whether to ask the owner which facts about this node the other operators may see. */
   asks_disclosure: boolean,
   /** Votes that the charter allows to be late or missing; `None` without a charter. */
@@ -2126,6 +2139,8 @@ export type NodeInfo = {
   updates: UpdatesView,
   /** Ethereum clients that Hearth runs; `None` if it runs none. */
   clients: ClientsView | null,
+  /** Operator of SSV Network that the node runs. */
+  ssv_operator?: SsvOperatorView,
   /** Transactions that change the stake. */
   stake: StakeView, };
 
@@ -2153,6 +2168,8 @@ export type NodeSettings = {
   obol_api: string | null,
   /** URL of an execution client without its secrets, if there is one. */
   execution_client: string | null,
+  /** Address at which the operator of SSV Network takes part in key ceremonies, if it does. */
+  ssv_ceremonies: string | null,
   /** Whether the node looks for releases of Hearth by itself. */
   check_updates: boolean,
   /** Whether it also uses previews of coming versions. */
@@ -2285,6 +2302,20 @@ export type OperatorAccount = {
   /** Its account, or the reason why there is none. */
   account: Account, };
 
+export type OperatorChange = { "kind": "register",
+  /** Account that owns it, and gets its earnings. */
+  owner: string,
+  /** Its fee. */
+  yearly_fee: string,
+  /** Whether any account may register validators with it. */
+  is_public: boolean, } | { "kind": "admit",
+  /** The account. */
+  account: string, } | { "kind": "dismiss",
+  /** The account. */
+  account: string, } | { "kind": "set_fee",
+  /** The fee. */
+  yearly_fee: string, } | { "kind": "withdraw" };
+
 export type OperatorDay = {
   /** Start of the day. */
   from_ms: number,
@@ -2386,6 +2417,14 @@ export type OperatorTally = {
   signed: number,
   /** Duties in which it could have arrived. */
   of: number, };
+
+export type OperatorTerms = {
+  /** Fee in ETH for a year and 32 ETH of stake. */
+  yearly_fee: string,
+  /** ETH that its owner can withdraw. */
+  earnings: string,
+  /** Whether it accepts only accounts that it has admitted. */
+  is_private: boolean, };
 
 export type OperatorVersion = {
   /** Name of the cluster. */
@@ -3071,6 +3110,52 @@ export type SsvOperator = {
   validators: number,
   /** Whether it accepts only accounts that it has admitted. */
   private: boolean, };
+
+export type SsvOperatorReply = {
+  /** Public key of the operator. */
+  public_key: string,
+  /** The prepared transaction. */
+  transaction: Transaction | null, };
+
+export type SsvOperatorRequest = { "action": "create",
+  /** New file for the backup. */
+  file: string,
+  /** Its password. */
+  password: string, } | { "action": "import",
+  /** A backup, `encrypted_private_key.json` of another program, or the key as text. */
+  file: string,
+  /** Its password, if it has one. */
+  password: string, } | { "action": "backup",
+  /** New file. */
+  file: string,
+  /** Its password. */
+  password: string, } | { "action": "prepare",
+  /** Its effect. */
+  change: OperatorChange, };
+
+export type SsvOperatorView = {
+  /** Its state in a sentence. */
+  sentence: string,
+  /** Its public key, as the contract has it. */
+  public_key: string,
+  /** Its number. `None`: it is not registered, or the registry is not read yet. */
+  number: number | null,
+  /** Account that has registered it. */
+  owner: string | null,
+  /** Number of its validators. */
+  validators: number,
+  /** Number of further validators whose key shares it cannot use. */
+  unusable: number,
+  /** Number of nodes that it is connected to. */
+  peers: number,
+  /** Number of those that have opened the connection. */
+  inbound_peers: number,
+  /** Address at which other nodes can name it as a peer. */
+  address: string,
+  /** Its terms and earnings. `None`: the contract has not answered. */
+  terms: OperatorTerms | null,
+  /** Reason why the registry cannot be read, or is incomplete. */
+  problem: string | null, };
 
 export type SsvOperators = {
   /** Requested numbers. Empty: the operators with the most validators. */

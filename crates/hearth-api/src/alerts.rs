@@ -423,6 +423,20 @@ pub enum AlertKind {
         /// Number of validators.
         validators: u32,
     },
+    /// The operators of SSV Network ignore registrations that their owner pays for.
+    SsvIgnored {
+        /// Account that has registered them.
+        owner: String,
+        /// Number of validators.
+        validators: u32,
+        /// Cause for the first of them, as a sentence without its full stop.
+        reason: String,
+    },
+    /// The node runs an operator of SSV Network, and cannot read the registry.
+    SsvRegistry {
+        /// The cause as a sentence without its full stop.
+        reason: String,
+    },
     /// An operator of validators in SSV Network has left it.
     SsvOperatorLeft {
         /// Number of the operator.

@@ -65,6 +65,7 @@ use crate::slashing::{
 };
 use crate::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
 use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+use crate::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
 use crate::stake::{
     PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
 };
@@ -304,6 +305,8 @@ commands! {
     ACTS ssv_start: SsvStart(SsvStartRequest) -> SsvReply;
     /// Stops the current task for SSV Network.
     ACTS ssv_stop: SsvStop(SsvStopRequest) -> SsvReply;
+    /// Makes, imports or backs up the key of an operator of SSV Network, or prepares a transaction for it.
+    ACTS ssv_operator: SsvOperator(SsvOperatorRequest) -> SsvOperatorReply;
     /// Summary of the signing history, by validator.
     READS slashing: Slashing(SlashingRequest) -> SlashingReply;
     /// Exports the signing history to a file for another program.

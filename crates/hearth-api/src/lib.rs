@@ -122,6 +122,7 @@ pub mod slashings;
 pub mod socket_path;
 pub mod split;
 pub mod ssv;
+pub mod ssv_operator;
 pub mod stake;
 pub mod text;
 pub mod trends;

@@ -104,6 +104,10 @@ pub struct ChangeSettingsRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub gas_limit: Option<String>,
+    /// Address at which the operator of SSV Network takes part in key ceremonies; empty turns that off.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub ssv_ceremonies: Option<String>,
 }
 
 /// The settings of a node.
@@ -137,6 +141,9 @@ pub struct NodeSettings {
     /// URL of an execution client without its secrets, if there is one.
     #[serde(default)]
     pub execution_client: Option<String>,
+    /// Address at which the operator of SSV Network takes part in key ceremonies, if it does.
+    #[serde(default)]
+    pub ssv_ceremonies: Option<String>,
     /// Whether the node looks for releases of Hearth by itself.
     #[serde(default)]
     pub check_updates: bool,

@@ -100,6 +100,10 @@ pub struct NodeInfo {
     /// Ethereum clients that Hearth runs; `None` if it runs none.
     #[serde(default)]
     pub clients: Option<ClientsView>,
+    /// Operator of SSV Network that the node runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub ssv_operator: Option<crate::ssv_operator::SsvOperatorView>,
     /// Transactions that change the stake.
     #[serde(default)]
     pub stake: StakeView,
@@ -255,6 +259,9 @@ pub struct ClusterView {
     /// Absences of its operators.
     #[serde(default)]
     pub absences: AbsencesView,
+    /// Whether it is a committee of SSV Network, whose validators belong to others.
+    #[serde(default)]
+    pub is_committee: bool,
     /// Whether to ask the owner which facts about this node the other operators may see.
     #[serde(default)]
     pub asks_disclosure: bool,
@@ -330,6 +337,7 @@ pub(crate) fn cluster_view() -> ClusterView {
         leaving: None,
         fee_wish: None,
         absences: Default::default(),
+        is_committee: false,
         asks_disclosure: false,
         gloas: GloasView::default(),
         budget: None,
@@ -510,6 +518,11 @@ const TEXT_BYTES: usize = 300;
 const LATEST_AWAY_ALERT_MS: u64 = 2 * 3_600_000;
 
 impl NodeView {
+    /// Clusters without the committees of SSV Network. Any account can form one, so it must not hold back the node.
+    pub fn own_clusters(&self) -> impl Iterator<Item = &ClusterView> {
+        self.clusters.iter().filter(|cluster| !cluster.is_committee)
+    }
+
     /// Whether `other` differs only in constantly changing numbers, such as round trip times.
     pub(crate) fn is_as_good_as(&self, other: &Self) -> bool {
         let same_checks = self.checks.len() == other.checks.len()

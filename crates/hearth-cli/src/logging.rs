@@ -20,7 +20,7 @@ use tracing_subscriber::util::SubscriberInitExt;
 use crate::given::path;
 use crate::line_queue::LineQueue;
 
-const USUAL_FILTER: &str = "info,libp2p_swarm=warn";
+const USUAL_FILTER: &str = "info,libp2p_swarm=warn,libp2p_gossipsub=error,discv5=error";
 
 static QUEUE: OnceLock<LineQueue> = OnceLock::new();
 /// Whether another program may have renamed the log file.

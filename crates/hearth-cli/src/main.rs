@@ -268,7 +268,7 @@ enum Command {
     Backup(backup::Command),
     /// Restore the full validator keys from the key shares of enough operators.
     Combine(combine::Arguments),
-    /// Use operators of SSV Network for your validators.
+    /// Use operators of SSV Network for your validators, or be one.
     #[command(subcommand)]
     Ssv(ssv::Command),
     /// Import a node from another program.

@@ -53,10 +53,11 @@ pub(crate) enum Command {
     /// You need this if you registered another validator in the meantime, or if an operator leaves. The owner
     /// of the validators authorizes it with a wallet.
     Change(Box<change::Arguments>),
-    /// Take part in key ceremonies as an operator of SSV Network, until Ctrl-C or SIGTERM.
+    /// Be an operator of SSV Network: make its key, register it, and follow it.
     ///
-    /// Owners of validators reach this server at the address in the public data of your operator.
-    Operator(operator::Arguments),
+    /// The subcommands are for an operator whose duties your node performs. With the options instead, this command
+    /// only takes part in key ceremonies, until Ctrl-C or SIGTERM. That is for an operator that another program runs.
+    Operator(Box<operator::Arguments>),
     /// Check a file of key shares before you register it.
     ///
     /// With an execution client, this also checks the operators, the nonces and earlier registrations on the

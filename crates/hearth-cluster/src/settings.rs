@@ -2,6 +2,7 @@
 
 mod proposals;
 mod size;
+mod ssv;
 mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +29,7 @@ use crate::verify::VerifyOptions;
 pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
 pub use proposals::{builders_at, check_gas_limit};
 pub use size::{TooLarge, check_size, first_faults};
+pub use ssv::{PrivateSsvNetwork, SsvSettings};
 pub use values::line_of;
 
 /// Name of the file in the data directory.
@@ -86,6 +88,8 @@ pub struct Settings {
     /// Accounts whose validators in SSV Network the node watches for alerts.
     #[serde(deserialize_with = "values::owners")]
     pub ssv_owners: BTreeSet<OwnerAddress>,
+    /// Operator of SSV Network, and a private network of that kind.
+    pub ssv: SsvSettings,
     /// Graffiti of proposed blocks, at most 32 bytes.
     pub graffiti: String,
     /// Whether to use blocks from builders if they pay more. Before Gloas, the beacon nodes need MEV relays.
@@ -161,6 +165,7 @@ impl Default for Settings {
             execution_client: None,
             obol_api: None,
             ssv_owners: BTreeSet::new(),
+            ssv: SsvSettings::default(),
             graffiti: "Hearth".into(),
             builders: false,
             builder_urls: Vec::new(),

@@ -47,7 +47,8 @@ pub use message::{
     Proof, Value,
 };
 pub use protocol::{AgreedAttestation, AgreedValue, DutyProtocol, MalformedValue};
-pub use sign::Signable;
+pub use schedule::Schedule;
+pub use sign::{Signable, signable};
 pub use values::Values;
 pub use workflow::{
     Alarm, CheckReply, CheckRequest, Combination, Input, LeaderMismatchPolicy, Objection, Output,

@@ -6,7 +6,7 @@ use hearth_types::{
     AttesterDuty, ChainSpec, Epoch, ProposerDuty, PtcDuty, Slot, SyncDuty, ValidatorIndex, ValidatorPubkey,
 };
 
-use crate::{BeaconRequest, Cluster, ValidatorRecord};
+use crate::{BeaconRequest, ValidatorRecord};
 
 /// Attesters of one slot, by group public key.
 pub(crate) type Definitions = BTreeMap<ValidatorPubkey, AttesterDuty>;
@@ -33,7 +33,7 @@ impl Part {
 
 /// Our validators and their duties, as beacon nodes reported them.
 #[derive(Debug, Default)]
-pub(crate) struct Schedule {
+pub struct Schedule {
     /// Validators that exist on the chain, including inactive ones. The chain assigns duties to active ones
     /// only. It reports the first duty of a new validator in time, even if its status still lags.
     known: BTreeMap<ValidatorPubkey, ValidatorIndex>,
@@ -54,7 +54,12 @@ pub(crate) struct Schedule {
 impl Schedule {
     /// Returns the requests for the start of `slot`: everything unknown about this epoch and, at its last slot,
     /// about the next one. A failed request is repeated at the next slot.
-    pub(crate) fn at_slot(&mut self, spec: &ChainSpec, cluster: &Cluster, slot: Slot) -> Vec<BeaconRequest> {
+    pub fn at_slot<V>(
+        &mut self,
+        spec: &ChainSpec,
+        validators: &BTreeMap<ValidatorPubkey, V>,
+        slot: Slot,
+    ) -> Vec<BeaconRequest> {
         let epoch = spec.epoch_of(slot);
         self.forget_before(spec, epoch.saturating_sub(EPOCHS_KEPT - 1));
         self.asked.clear();
@@ -62,7 +67,7 @@ impl Schedule {
         if self.records_of != Some(epoch) {
             // Before Fulu, the proposers are only certain once the epoch has begun.
             self.resolved.remove(&(epoch, Part::Proposers));
-            queries.push(BeaconRequest::Validators { pubkeys: cluster.validators.keys().copied().collect() });
+            queries.push(BeaconRequest::Validators { pubkeys: validators.keys().copied().collect() });
         }
         queries.extend(self.missing(spec, epoch, &Part::ALL));
         if spec.ends_epoch(slot) {
@@ -76,15 +81,16 @@ impl Schedule {
 
     /// Updates our validators from the chain. Returns requests that are possible with the new indexes. A
     /// validator that the response omits stays known. A slashed one is removed.
-    pub(crate) fn update_validators(
+    pub fn update_validators<V>(
         &mut self,
         spec: &ChainSpec,
-        cluster: &Cluster,
+        validators: &BTreeMap<ValidatorPubkey, V>,
         epoch: Epoch,
         records: &[ValidatorRecord],
     ) -> Vec<BeaconRequest> {
-        let ours = || records.iter().filter(|record| cluster.validators.contains_key(&record.pubkey));
+        let ours = || records.iter().filter(|record| validators.contains_key(&record.pubkey));
         let mut known = self.known.clone();
+        known.retain(|validator, _| validators.contains_key(validator));
         // An index never changes. If there are duties for it, it is correct, and a different one is wrong.
         let settled: BTreeSet<_> = self.attesters.values().flat_map(BTreeMap::keys).collect();
         let unsettled = ours().filter(|record| !settled.contains(&record.pubkey));
@@ -111,7 +117,7 @@ impl Schedule {
 
     /// Stores the attesters of an epoch. Ignores unknown validators and other epochs. A validator keeps a duty
     /// that is already known: a replacement could make it attest twice.
-    pub(crate) fn update_attesters(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[AttesterDuty]) {
+    pub fn update_attesters(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[AttesterDuty]) {
         let of_epoch = spec.first_slot(epoch)..spec.first_slot(epoch.next());
         let mut settled: BTreeSet<ValidatorPubkey> =
             self.attesters.range(of_epoch.clone()).flat_map(|(_, of_slot)| of_slot.keys()).copied().collect();
@@ -133,7 +139,7 @@ impl Schedule {
     }
 
     /// Stores the members of an epoch's sync committee. Ignores unknown validators.
-    pub(crate) fn update_members(&mut self, epoch: Epoch, duties: Vec<SyncDuty>) {
+    pub fn update_members(&mut self, epoch: Epoch, duties: Vec<SyncDuty>) {
         let ours =
             duties.into_iter().filter(|duty| self.known.get(&duty.pubkey) == Some(&duty.validator_index));
         let members = ours.map(|duty| (duty.pubkey, duty)).collect();
@@ -142,7 +148,7 @@ impl Schedule {
     }
 
     /// Replaces the proposers of an epoch. Ignores unknown validators and other epochs.
-    pub(crate) fn update_proposers(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[ProposerDuty]) {
+    pub fn update_proposers(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[ProposerDuty]) {
         self.proposers.retain(|slot, _| spec.epoch_of(*slot) != epoch);
         let ours = duties.iter().filter(|duty| {
             self.known.get(&duty.pubkey) == Some(&duty.validator_index) && spec.epoch_of(duty.slot) == epoch
@@ -151,13 +157,18 @@ impl Schedule {
         self.resolved.insert((epoch, Part::Proposers));
     }
 
+    /// Requests the validators again in the next slot, because the cluster has others.
+    pub const fn refetch_validators(&mut self) {
+        self.records_of = None;
+    }
+
     /// Requests the proposers again. Until the response, the previous ones count.
-    pub(crate) fn refetch_proposers(&mut self) {
+    pub fn refetch_proposers(&mut self) {
         self.resolved.retain(|(_, part)| *part != Part::Proposers);
     }
 
     /// Stores the payload attestation duties of an epoch. Ignores unknown validators and other epochs.
-    pub(crate) fn update_payload_duties(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[PtcDuty]) {
+    pub fn update_payload_duties(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[PtcDuty]) {
         self.payloads.retain(|slot, _| spec.epoch_of(*slot) != epoch);
         for PtcDuty { pubkey, validator_index, slot } in duties {
             if self.known.get(pubkey) == Some(validator_index) && spec.epoch_of(*slot) == epoch {
@@ -168,12 +179,12 @@ impl Schedule {
     }
 
     /// Validators with a payload attestation duty in `slot`; `None` if there are none.
-    pub(crate) fn payload_voters(&self, slot: Slot) -> Option<&BTreeMap<ValidatorPubkey, ValidatorIndex>> {
+    pub fn payload_voters(&self, slot: Slot) -> Option<&BTreeMap<ValidatorPubkey, ValidatorIndex>> {
         self.payloads.get(&slot)
     }
 
     /// Attesters of `slot`; `None` if there are none.
-    pub(crate) fn attesters(&self, slot: Slot) -> Option<&Definitions> {
+    pub fn attesters(&self, slot: Slot) -> Option<&Definitions> {
         self.attesters.get(&slot)
     }
 
@@ -193,22 +204,22 @@ impl Schedule {
     ///
     /// The messages of a slot go into the next slot's block, so the committee of that block counts. Source:
     /// consensus-specs, altair/validator.md, "Sync committee messages".
-    pub(crate) fn members(&self, spec: &ChainSpec, slot: Slot) -> Option<&Members> {
+    pub fn members(&self, spec: &ChainSpec, slot: Slot) -> Option<&Members> {
         self.members.get(&spec.epoch_of(slot.next())).filter(|members| !members.is_empty())
     }
 
     /// Proposer of `slot`; `None` if it is not in this cluster.
-    pub(crate) fn proposer(&self, slot: Slot) -> Option<&ProposerDuty> {
+    pub fn proposer(&self, slot: Slot) -> Option<&ProposerDuty> {
         self.proposers.get(&slot)
     }
 
     /// Slots from `slot` on in which validators of the cluster attest.
-    pub(crate) fn slots_from(&self, slot: Slot) -> impl Iterator<Item = Slot> + '_ {
+    pub fn slots_from(&self, slot: Slot) -> impl Iterator<Item = Slot> + '_ {
         self.attesters.range(slot..).map(|(slot, _)| *slot)
     }
 
     /// Slots from `slot` on in which a validator of the cluster proposes.
-    pub(crate) fn proposals_from(&self, slot: Slot) -> impl Iterator<Item = Slot> + '_ {
+    pub fn proposals_from(&self, slot: Slot) -> impl Iterator<Item = Slot> + '_ {
         self.proposers.range(slot..).map(|(slot, _)| *slot)
     }
 
@@ -218,7 +229,7 @@ impl Schedule {
     }
 
     /// The index of a validator, if it exists on the chain.
-    pub(crate) fn index_of(&self, validator: &ValidatorPubkey) -> Option<ValidatorIndex> {
+    pub fn index_of(&self, validator: &ValidatorPubkey) -> Option<ValidatorIndex> {
         self.known.get(validator).copied()
     }
 

@@ -22,8 +22,19 @@ pub enum Signable {
     Free(NonSlashableMessage),
 }
 
+impl Signable {
+    /// Its signing root. Errors: this version cannot sign for its epoch.
+    pub fn root(&self, spec: &ChainSpec) -> Result<SigningRoot, String> {
+        match self {
+            Self::Vote(vote, _) => Ok(vote.root),
+            Self::Block(header) => header.signing_root(spec).map_err(|unknown| unknown.to_string()),
+            Self::Free(message) => message.signing_root(spec).map_err(|none| none.to_string()),
+        }
+    }
+}
+
 /// Converts `message` for the signer. Errors: the message does not fit the duty.
-pub(crate) fn signable(spec: &ChainSpec, duty: Duty, message: &DutyMessage) -> Result<Signable, String> {
+pub fn signable(spec: &ChainSpec, duty: Duty, message: &DutyMessage) -> Result<Signable, String> {
     let fits = |of: Slot| of == duty.slot;
     let free = |message| Ok(Signable::Free(message));
     match (duty.kind, message) {
@@ -89,11 +100,7 @@ pub(crate) fn signable(spec: &ChainSpec, duty: Duty, message: &DutyMessage) -> R
 
 /// Signing root of `message`. Errors: the message does not fit the duty.
 pub(crate) fn root(spec: &ChainSpec, duty: Duty, message: &DutyMessage) -> Result<SigningRoot, String> {
-    match signable(spec, duty, message)? {
-        Signable::Vote(vote, _) => Ok(vote.root),
-        Signable::Block(header) => header.signing_root(spec).map_err(|unknown| unknown.to_string()),
-        Signable::Free(message) => message.signing_root(spec).map_err(|none| none.to_string()),
-    }
+    signable(spec, duty, message)?.root(spec)
 }
 
 /// Attestations of a proposed value for the validators that have the duty.

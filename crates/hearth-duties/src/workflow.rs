@@ -513,7 +513,7 @@ impl<D: DutyProtocol> Workflow<D> {
         // No attestation is due for a third of a slot, and those of the previous slot have arrived. Late ones
         // are stored when the duty expires.
         self.keep(Duty::attester(slot.saturating_sub(1)), out);
-        for query in self.schedule.at_slot(&self.spec, &self.cluster, slot) {
+        for query in self.schedule.at_slot(&self.spec, &self.cluster.validators, slot) {
             self.ask_within_slot(slot, query, out);
         }
         self.review_preferences(out);
@@ -565,7 +565,9 @@ impl<D: DutyProtocol> Workflow<D> {
         match reply {
             BeaconResponse::Validators(Ok(records)) => {
                 let epoch = self.spec.epoch_of(self.now);
-                for query in self.schedule.update_validators(&self.spec, &self.cluster, epoch, &records) {
+                for query in
+                    self.schedule.update_validators(&self.spec, &self.cluster.validators, epoch, &records)
+                {
                     self.ask_within_slot(self.now, query, out);
                 }
                 self.announce_fee_recipients(out);

@@ -5,6 +5,7 @@
 //! installation   folder that belongs to no cluster, with the key that seals passwords
 //! key_shares     key shares in a folder, and the key that opens their passwords
 //! history_start  what a folder shows about its signing history before it is opened
+//! rollback_marker  newest state of a signing history, outside of its folder
 //! damage         damaged files that only the operator can restore
 //! draft          atomic creation of folders
 //! resolve_path   paths that a person types
@@ -21,6 +22,7 @@ mod history_start;
 mod installation;
 pub mod key_shares;
 mod resolve_path;
+mod rollback_marker;
 
 pub use damage::{DamagedFile, find as find_damaged};
 pub use history_start::{after_last_signer, gap_before_first_start};
@@ -28,3 +30,4 @@ pub use installation::{
     DEMO_PREFIX, Installation, InstallationError, Keychain, KeychainError, NodeStart, STATE_VARIABLE,
 };
 pub use resolve_path::resolve_path;
+pub use rollback_marker::{CopyRuns, RollbackMarkerFile};

@@ -60,6 +60,11 @@ impl ClusterReceivers {
         self.all().insert(cluster, Receiver { listener, metrics });
     }
 
+    /// Removes a cluster that has ended.
+    pub fn remove(&self, cluster: LockHash) {
+        self.all().remove(&cluster);
+    }
+
     /// Running clusters.
     pub fn ids(&self) -> Vec<LockHash> {
         self.all().keys().copied().collect()

@@ -32,4 +32,4 @@ mod services;
 pub mod status;
 pub mod watch_list;
 
-pub use services::Services;
+pub use services::{ClusterHost, Services};

@@ -23,10 +23,10 @@ pub use status::StatusMetrics;
 pub(crate) use status::severity_label;
 
 /// Registry with the metrics of all clusters. Clusters can be added while it is served.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Registered {
     registry: Arc<Mutex<Registry>>,
-    clusters: BTreeMap<LockHash, Metrics>,
+    clusters: Arc<Mutex<BTreeMap<LockHash, Metrics>>>,
 }
 
 impl Registered {
@@ -37,7 +37,7 @@ impl Registered {
             let labels = labels.map(|(label, value)| (Cow::Borrowed(label), Cow::Owned(value)));
             Metrics::register(lock(&self.registry).sub_registry_with_labels(labels.into_iter()))
         };
-        self.clusters.entry(id).or_insert_with(register).clone()
+        self.clusters.lock().unwrap_or_else(PoisonError::into_inner).entry(id).or_insert_with(register).clone()
     }
 
     /// Adds the balances in SSV Network.

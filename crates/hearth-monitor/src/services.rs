@@ -1,15 +1,16 @@
 //! Parts that the host lends to each runner.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
 use hearth_history::DutyHistory;
 use hearth_runtime::TaskMonitor;
-use hearth_types::ChainSpec;
+use hearth_types::{ChainSpec, LockHash, ValidatorPubkey};
 
 use crate::metrics::Metrics;
-use crate::status::{ClusterStatusSender, DutyFinder};
+use crate::status::{ClusterStatusSender, DutyFinder, Membership};
 
 /// Parts of the node for the runner of one cluster. The history stays open until the runner drops them.
 pub struct Services {
@@ -29,4 +30,18 @@ pub struct Services {
     pub duties: DutyFinder,
     /// Ends the node if a task of the runner ends or hangs.
     pub task_monitor: TaskMonitor,
+    /// Shows clusters that come and go while the runner runs.
+    pub host: Arc<dyn ClusterHost>,
+}
+
+/// The host, for a runner whose clusters and validators come and go.
+pub trait ClusterHost: Send + Sync {
+    /// Reserves these validators in place of the earlier ones. Returns those that another runner has.
+    fn claim(&self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey>;
+
+    /// Adds a cluster to the view. Returns the receivers of its facts.
+    fn open(&self, membership: Membership) -> (ClusterStatusSender, Metrics);
+
+    /// Removes such a cluster.
+    fn close(&self, cluster: LockHash);
 }

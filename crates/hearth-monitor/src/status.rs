@@ -213,16 +213,16 @@ impl StatusTask {
             }
             StatusEvent::Running => self.view.node.state = NodeState::Running,
             StatusEvent::Stopping => self.view.node.state = NodeState::Stopping,
-            StatusEvent::ClusterOpened(membership) => {
-                let cluster = membership.view();
-                self.load_history(cluster.id);
-                self.states.insert(cluster.id, ClusterState::new(*membership));
-                self.view.clusters.push(cluster);
-            }
+            StatusEvent::ClusterOpened(membership) => self.open(*membership, false),
+            StatusEvent::CommitteeOpened(membership) => self.open(*membership, true),
             StatusEvent::ClusterClosed(id) => {
                 self.states.remove(&id);
                 self.view.clusters.retain(|cluster| cluster.id != id);
                 self.alerts.close(now.get(), id);
+            }
+            StatusEvent::SsvOperator(operator) => {
+                self.alerts.read_ssv_registry(operator.as_ref().and_then(|operator| operator.problem.clone()));
+                self.view.node.ssv_operator = operator.map(|operator| *operator);
             }
             StatusEvent::LeftOut(left_out) => self.view.left_out = left_out,
             StatusEvent::Beacon(progress) => {
@@ -374,6 +374,15 @@ impl StatusTask {
                 events.send(StatusEvent::PastAlerts(past));
             }
         });
+    }
+
+    /// Adds a cluster to the view. The owner's clusters come first.
+    fn open(&mut self, membership: Membership, is_committee: bool) {
+        let cluster = hearth_api::view::ClusterView { is_committee, ..membership.view() };
+        self.load_history(cluster.id);
+        self.states.insert(cluster.id, ClusterState::new(membership));
+        self.view.clusters.push(cluster);
+        self.view.clusters.sort_by_key(|cluster| cluster.is_committee);
     }
 
     /// Loads duties, nicknames and balances from before this start.

@@ -65,6 +65,7 @@ use hearth_api::slashing::{
 };
 use hearth_api::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
 use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+use hearth_api::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
 use hearth_api::stake::{
     PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
 };
@@ -119,6 +120,7 @@ pub(crate) struct ApiHandler {
     pub(crate) stake: Arc<StakeService<StakeHost>>,
     /// Data folder.
     pub(crate) folder: PathBuf,
+    pub(crate) installation: Arc<hearth_home::Installation>,
     pub(crate) stop_node: CancellationToken,
 }
 
@@ -570,6 +572,25 @@ impl Handler for ApiHandler {
 
     async fn ssv_stop(&self, _: SsvStopRequest) -> Result<SsvReply, UiError> {
         Ok(self.ssv.stop())
+    }
+
+    async fn ssv_operator(&self, request: SsvOperatorRequest) -> Result<SsvOperatorReply, UiError> {
+        let number = self.publisher.current().node.ssv_operator.as_ref().and_then(|operator| operator.number);
+        let adds = matches!(request, SsvOperatorRequest::Create { .. } | SsvOperatorRequest::Import { .. });
+        let answer = hearth_ssv_node::answer(
+            &self.folder,
+            Arc::clone(&self.installation),
+            self.settings.in_effect(),
+            number,
+            request,
+        );
+        let reply = answer
+            .await
+            .map_err(|error| UiError::value_refused(hearth_runtime::sentence(&error.to_string())))?;
+        if adds {
+            self.importer.report_import();
+        }
+        Ok(reply)
     }
 
     async fn slashing(&self, request: SlashingRequest) -> Result<SlashingReply, UiError> {

@@ -84,6 +84,7 @@ impl Host for ClientsHost {
             seat: cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number),
             fee_recipient: facts
                 .as_ref()
+                .filter(|_| !cluster.is_committee)
                 .and_then(|facts| Some(facts.validators.first()?.fee_recipient.clone())),
             network: view.network.as_ref().map(|network| network.name.clone()).or_else(|| facts?.network),
         }

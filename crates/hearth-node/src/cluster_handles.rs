@@ -24,6 +24,7 @@ pub(crate) struct ClusterHandles {
 struct ClusterHandle {
     id: LockHash,
     name: String,
+    is_committee: bool,
     /// `None`: its runner has no such commands.
     keys: Option<KeysHandle>,
     /// `None`: it has those of the node.
@@ -38,10 +39,19 @@ impl ClusterHandles {
     }
 
     pub(crate) fn add(&self, id: LockHash, name: &str) {
+        self.push(id, name, false);
+    }
+
+    pub(crate) fn add_committee(&self, id: LockHash, name: &str) {
+        self.push(id, name, true);
+    }
+
+    fn push(&self, id: LockHash, name: &str, is_committee: bool) {
         self.left_out().remove(&id);
         self.each().push(ClusterHandle {
             id,
             name: name.to_owned(),
+            is_committee,
             keys: None,
             settings: None,
             running: None,
@@ -109,7 +119,10 @@ impl ClusterHandles {
     pub(crate) fn running(&self, wanted: Option<LockHash>) -> Result<Arc<RunningHandles>, UiError> {
         let closed = || UiError::because(ErrorCode::NotReady, text!("node.clusterStarts"));
         let each = self.each();
-        which(&each, wanted)?.and_then(|handle| handle.running.clone()).ok_or_else(closed)
+        match which(&each, wanted)? {
+            Some(handle) if handle.is_committee => Err(UiError::value_refused(text!("node.ofCommittee"))),
+            handle => handle.and_then(|handle| handle.running.clone()).ok_or_else(closed),
+        }
     }
 
     fn left_out(&self) -> MutexGuard<'_, BTreeMap<LockHash, KeysHandle>> {
@@ -121,13 +134,15 @@ impl ClusterHandles {
     }
 }
 
-/// Cluster with this id, or the only cluster if no id is given. `None`: there is no cluster.
+/// Cluster with this id, or else the only one. Committees count only without own clusters. `None`: there is no cluster.
 fn which(each: &[ClusterHandle], wanted: Option<LockHash>) -> Result<Option<&ClusterHandle>, UiError> {
+    let own: Vec<_> = each.iter().filter(|handle| !handle.is_committee).collect();
     match (wanted, each) {
         (Some(wanted), _) => {
             let absent = || UiError::because(ErrorCode::NotReady, text!("node.unknownCluster"));
             each.iter().find(|handle| handle.id == wanted).map(Some).ok_or_else(absent)
         }
+        (None, _) if own.len() == 1 => Ok(own.first().copied()),
         (None, []) => Ok(None),
         (None, [only]) => Ok(Some(only)),
         (None, several) => {
@@ -171,5 +186,8 @@ mod tests {
         assert!(handles.keys(None).unwrap_err().remedy.contains("one and two"));
         handles.remove(id(1));
         assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
+        handles.add_committee(id(3), "SSV 1, 2, 3 and 4");
+        assert_eq!(handles.id(None).unwrap(), Some(id(2)), "a committee changes no command");
+        assert!(handles.running(Some(id(3))).is_err_and(|error| error.remedy.contains("SSV Network")));
     }
 }

@@ -31,5 +31,5 @@ pub use hearth_duties::LeaderMismatchPolicy;
 pub use control::{Control, Updates};
 pub use node::{RunError, run};
 pub use relay::{Relay, RelayError, RelayEvent, run_relay};
-pub use runner::{Duties, Opening, Runner, RunnerKind};
+pub use runner::{Clusters, Duties, Opening, Runner, RunnerKind};
 pub use updates::updates_without_node;

@@ -33,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 use crate::control::Control;
 use crate::restart::{RestartHandle, RestartTask};
 pub use crate::run_error::RunError;
-use crate::runner::{ObolKind, runner_folders};
+use crate::runner::{ObolKind, SsvKind, runner_folders};
 use crate::status_service::{SetupHandles, StatusService};
 use crate::updates::{UpdateTask, UpdatesHandle};
 use crate::{heap, left_out, service_manager};
@@ -64,7 +64,7 @@ async fn run_with(
     settings: Settings,
     installation: Installation,
     observer: Arc<dyn Observer>,
-    Control { stop, updates, signer, signer_in_node, runners }: Control,
+    Control { stop, updates, signer, signer_in_node, mut runners }: Control,
     pause: &(dyn Fn(u32) -> Duration + Send + Sync),
     task_monitor: TaskMonitor,
 ) -> Result<(), RunError> {
@@ -82,6 +82,13 @@ async fn run_with(
         service_manager::report_start();
         return Ok(());
     }
+    let installation = Arc::new(installation);
+    let place = SignerPlace {
+        installation: Arc::clone(&installation),
+        program: signer.clone(),
+        in_node: signer_in_node,
+    };
+    runners.insert(0, Arc::new(SsvKind(place.clone(), Arc::clone(&observer))));
     let stays_without_cluster = settings.wait_for_cluster;
     let of_obol = cluster_folders(folder.path())
         .map_err(|source| FolderError::Unlisted { path: folder.path().to_owned(), source })?;
@@ -99,7 +106,7 @@ async fn run_with(
     }
     let waits = stays_without_cluster && clusters == 0;
     let settings_handle = SettingsHandle::new(folder.path(), settings);
-    let (installation, verify) = (Arc::new(installation), settings_handle.in_effect().verify_options());
+    let verify = settings_handle.in_effect().verify_options();
     let keys = KeysHandle::new(folder.path(), None, verify.clone(), Arc::clone(&installation));
     let importer = ClusterImporter::new(folder.path(), verify, Arc::clone(&installation));
     importer.set_open(!waits);
@@ -150,7 +157,7 @@ async fn run_with(
         task_monitor.clone(),
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
-    let places = clients_places(&folder, &installation, settings_handle.in_effect().mode, signer.clone());
+    let places = clients_places(&folder, &installation, settings_handle.in_effect().mode, signer);
     tasks.spawn(manager(status.clients_host(folder.path(), forming.clone(), restarting), places).run());
     let requests = forming.requests();
     let restart = updates.as_ref().map(|updates| updates.restart.clone()).unwrap_or_default();
@@ -167,11 +174,7 @@ async fn run_with(
     }
 
     let obol = ObolKind {
-        signer: SignerPlace {
-            installation: Arc::clone(&installation),
-            program: signer,
-            in_node: signer_in_node,
-        },
+        signer: place,
         node: ObolServices {
             settings: settings_handle.clone(),
             contacts: status.contacts.clone(),

@@ -7,6 +7,7 @@ use hearth_cluster::settings::SettingsError;
 use hearth_home::folder::FolderError;
 use hearth_obol_node::ObolError;
 use hearth_runtime::DriverError;
+use hearth_ssv_node::OperatorError;
 use hearth_text::text;
 use hearth_types::LockHash;
 use thiserror::Error;
@@ -34,6 +35,9 @@ pub enum RunError {
     /// A cluster with Obol's protocol does not start.
     #[error(transparent)]
     Obol(ObolError),
+    /// The operator of SSV Network does not start.
+    #[error(transparent)]
+    Ssv(OperatorError),
     /// No beacon node is configured.
     #[error("{}", text!("start.noBeaconNode"))]
     NoBeaconNode,
@@ -75,6 +79,15 @@ impl From<ObolError> for RunError {
             ObolError::Folder(error) => error.into(),
             ObolError::Broken(error) => error.into(),
             other => Self::Obol(other),
+        }
+    }
+}
+
+impl From<OperatorError> for RunError {
+    fn from(error: OperatorError) -> Self {
+        match error {
+            OperatorError::Broken(error) => error.into(),
+            other => Self::Ssv(other),
         }
     }
 }

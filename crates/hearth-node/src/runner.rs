@@ -5,6 +5,7 @@
 //! metrics follow from these.
 
 mod obol;
+mod ssv;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -17,11 +18,12 @@ use hearth_monitor::Services;
 use hearth_monitor::inclusion::ChainListener;
 use hearth_monitor::status::{Membership, StatusSender};
 use hearth_runtime::DriverError;
-use hearth_types::ForkVersion;
+use hearth_types::{ForkVersion, LockHash};
 use tokio_util::sync::CancellationToken;
 
 use crate::run_error::RunError;
 pub(crate) use obol::ObolKind;
+pub(crate) use ssv::SsvKind;
 
 /// Protocol that runs validators.
 pub trait RunnerKind: Send + Sync {
@@ -44,13 +46,18 @@ pub struct Opening<'a> {
     pub events: &'a StatusSender,
 }
 
+/// Clusters of a runner.
+pub enum Clusters {
+    /// One cluster, on the network with this genesis fork version.
+    One(Box<Membership>, ForkVersion),
+    /// Clusters that come and go, through [`hearth_monitor::ClusterHost`]. The runner itself has this id.
+    Changing(LockHash),
+}
+
 /// Opened cluster of any protocol.
 pub trait Runner: Send + Sync {
     /// Its operators and validators.
-    fn membership(&self) -> Membership;
-
-    /// Genesis fork version of its network.
-    fn network(&self) -> ForkVersion;
+    fn clusters(&self) -> Clusters;
 
     /// Called once the host has admitted it, before the view shows it.
     fn admitted(&self) {}

@@ -59,7 +59,7 @@ impl Host for StakeHost {
 
     async fn clusters(&self) -> Vec<ClusterReply> {
         let (view, mut all) = (self.view(), Vec::new());
-        for cluster in &view.clusters {
+        for cluster in view.own_clusters() {
             let request = ClusterRequest { cluster: Some(cluster.id) };
             all.extend(self.questions.request(|reply| Question::Cluster(request, reply)).await.ok().flatten());
         }

@@ -11,12 +11,12 @@ use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
 use hearth_clients::ClientsHandle;
 use hearth_history::{ClusterReplacement, DutyHistory};
-use hearth_monitor::Services;
 use hearth_monitor::channels::{AlertDispatcher, ChannelsHandle};
 use hearth_monitor::checks::MachineMonitor;
 use hearth_monitor::metrics::{Metrics, SsvRunway, StatusMetrics};
 use hearth_monitor::status::{StatusEvent, StatusSender, StatusView};
 use hearth_monitor::watch_list::WatchList;
+use hearth_monitor::{ClusterHost, Services};
 use hearth_obol_node::Contacts;
 use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::FormingHandle;
@@ -33,7 +33,7 @@ use crate::battery::BatteryWatch;
 use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
 use crate::restart::RestartHandle;
-use crate::runner::Runner;
+use crate::runner::{Clusters, Runner};
 use crate::stake::StakeHost;
 use crate::updates::{NodeHandles, UpdatesHandle};
 
@@ -109,7 +109,8 @@ impl StatusService {
             awake::Need { view: view.publisher.watch(), settings: settings.clone(), battery: battery.clone() };
         let waking = tokio::spawn(awake::keep(need, events.clone(), awake::lock));
         let delivering = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
-        let ssv = SsvTasks::new(folder, settings.clone(), keys.installation(), program);
+        let installation = keys.installation();
+        let ssv = SsvTasks::new(folder, settings.clone(), Arc::clone(&installation), program);
         let (clusters, watch_list) = (ClusterHandles::new(keys), WatchList::load(view.history()));
         let contacts = Contacts::open(folder, channels.clone());
         let beacons = watch::Sender::new(Weak::new());
@@ -143,6 +144,7 @@ impl StatusService {
             restart,
             clients,
             folder: folder.to_owned(),
+            installation,
             stop_node,
         };
         let close = CancellationToken::new();
@@ -170,10 +172,10 @@ impl StatusService {
 
     /// Adds an opened cluster.
     pub(crate) fn add_cluster(&self, runner: &dyn Runner) {
-        let membership = runner.membership();
+        let Clusters::One(membership, _) = runner.clusters() else { return };
         self.clusters.add(membership.facts.cluster, &membership.facts.name);
         runner.admitted();
-        self.events.send(StatusEvent::ClusterOpened(Box::new(membership)));
+        self.events.send(StatusEvent::ClusterOpened(membership));
     }
 
     /// Parts of the node for the runner of a cluster. Drop them before [`Self::close`].
@@ -183,8 +185,10 @@ impl StatusService {
         metrics: Metrics,
         beacon: &Arc<BeaconNodes>,
         spec: &Arc<ChainSpec>,
+        host: Arc<dyn ClusterHost>,
     ) -> Services {
         Services {
+            host,
             spec: Arc::clone(spec),
             beacon: Arc::clone(beacon),
             events: self.events.of(cluster),

@@ -22,8 +22,9 @@ use hearth_signer_process::{OpenShares, PublicShares};
 use hearth_text::text;
 use hearth_types::{ForkVersion, LockHash, OperatorIndex, ValidatorPubkey};
 
+use crate::SignerPlace;
 use crate::obol_error::ObolError;
-use crate::signing::{SignerPlace, SigningThread};
+use crate::signing::SigningThread;
 pub use features::RunningHandles;
 pub use start::ObolServices;
 

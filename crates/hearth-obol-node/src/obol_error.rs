@@ -9,7 +9,7 @@ use hearth_runtime::DriverError;
 use hearth_text::text;
 use thiserror::Error;
 
-use crate::rollback_marker::CopyRuns;
+use hearth_home::CopyRuns;
 
 /// Reason why a cluster does not start.
 #[derive(Debug, Error)]

@@ -2,7 +2,7 @@
 //!
 //! The signer has the key shares and the signing history. It is a process of its own, or a part of this one.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -11,22 +11,20 @@ use hearth_crypto::Signature;
 use hearth_duties::{
     CheckReply, CheckRequest, DutyMessage, Input, Objection, SignReply, SignRequest, Signable,
 };
-use hearth_home::Installation;
 use hearth_runtime::{DriverError, join_within};
 use hearth_signer::{NonSlashableMessage, Signer};
 use hearth_signer_process::{
-    Check, Confinement, DutyMessages, EndEpoch, EpochEnd, HistoryAtStart, Message, OpenHistory, Permit,
-    Refusal, Request, Sign, SignFree, SignerError, SignerHandle, SignerProcess, SignerState, check, sign,
+    Check, DutyMessages, EndEpoch, EpochEnd, HistoryAtStart, Message, OpenHistory, Permit, Refusal, Request,
+    Sign, SignFree, SignerError, SignerHandle, SignerPlace, check, sign,
 };
-use hearth_text::text;
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, SignatureBytes, ValidatorPubkey};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::peer_history;
-use crate::rollback_marker::RollbackMarkerFile;
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
+use hearth_home::RollbackMarkerFile;
 
 /// Capacity of the request channel. A duty sends one request. If the disk is slower than this, the duties are
 /// lost.
@@ -78,50 +76,6 @@ impl From<FreeRequest> for Work {
             let signed = signed.map_err(|refusal| refusal.to_string());
             on_signed(signed.and_then(|signatures| signatures.iter().map(read).collect()));
         })
-    }
-}
-
-/// Place of the signers of a node.
-#[derive(Clone, Debug)]
-pub struct SignerPlace {
-    /// Installation with the key that opens key shares.
-    pub installation: Arc<Installation>,
-    /// Program whose command `signer` runs each of them. `None`: they are parts of this process.
-    pub program: Option<PathBuf>,
-    /// Whether they are parts of this process although there is a program.
-    pub in_node: bool,
-}
-
-impl SignerPlace {
-    /// Starts the signer of the cluster in `folder`. Calls `ended` if it is a process and ends.
-    ///
-    /// Errors: the reason why the program does not run it.
-    fn start(&self, folder: &Path, ended: impl FnOnce() + Send + 'static) -> Result<SignerHandle, String> {
-        let Some(program) = &self.program else { return Ok(self.here(folder)) };
-        if self.in_node {
-            return Err(text!("alert.signerInNode.chosen"));
-        }
-        match SignerProcess::start(program, folder, ended) {
-            Ok(process) => {
-                let Confinement { files, calls } = process.confinement();
-                tracing::info!(
-                    process = process.id(),
-                    other_files = !files,
-                    network = !calls,
-                    "signer runs in its own process"
-                );
-                Ok(SignerHandle::Process(process))
-            }
-            Err(error) => {
-                tracing::warn!(%error, "no signer process, signing in this one");
-                Err(error.to_string())
-            }
-        }
-    }
-
-    fn here(&self, folder: &Path) -> SignerHandle {
-        let installation = Installation::clone(&self.installation);
-        SignerHandle::Here(Box::new(SignerState::new(folder.to_owned(), installation)))
     }
 }
 
@@ -425,7 +379,7 @@ mod tests {
     async fn end_of_the_signer_is_noticed_without_a_request() {
         let (told, ended) = blocking::channel();
         let place = SignerPlace {
-            installation: Arc::new(Installation::at("none".into())),
+            installation: Arc::new(hearth_home::Installation::at("none".into())),
             program: None,
             in_node: false,
         };

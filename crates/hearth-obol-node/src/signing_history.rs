@@ -130,12 +130,9 @@ mod tests {
         let driver = results.clone();
         let installation = hearth_home::Installation::at(folder.path().join("state"));
         let share = hearth_types::ShareIndex::new(1).unwrap();
-        let marker = crate::rollback_marker::RollbackMarkerFile::of(
-            &installation,
-            hearth_types::LockHash::new([1; 32]),
-            share,
-        )
-        .unwrap();
+        let marker =
+            hearth_home::RollbackMarkerFile::of(&installation, hearth_types::LockHash::new([1; 32]), share)
+                .unwrap();
         let cluster = crate::signing::SigningCluster { results, marker, spec: Arc::clone(&spec) };
         let signer = hearth_signer_process::SignerState::open(
             folder.path().to_owned(),

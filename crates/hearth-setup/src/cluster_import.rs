@@ -53,7 +53,7 @@ impl ClusterImporter {
     }
 
     /// Reports a new cluster. The node then starts it.
-    pub(crate) fn report_import(&self) {
+    pub fn report_import(&self) {
         self.0.arrived.notify_waiters();
     }
 

@@ -112,6 +112,16 @@ fn change_addresses(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> 
         Some(address) if address.parse::<SocketAddr>().is_ok() => put(file, "metrics", value(address)),
         Some(_) => return Err(UiError::value_refused(text!("settings.metrics"))),
     }
+    if let Some(address) = request.ssv_ceremonies.as_deref().map(bare) {
+        let refused = || UiError::value_refused(text!("settings.ssvCeremonies"));
+        let table =
+            file.entry("ssv").or_insert_with(toml_edit::table).as_table_like_mut().ok_or_else(refused)?;
+        match address {
+            "" => drop(table.remove("ceremonies")),
+            _ if address.parse::<SocketAddr>().is_ok() => drop(table.insert("ceremonies", value(address))),
+            _ => return Err(refused()),
+        }
+    }
     Ok(())
 }
 

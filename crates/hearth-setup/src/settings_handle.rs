@@ -179,6 +179,7 @@ fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) 
         builders,
         builder_urls,
         gas_limit,
+        ssv_ceremonies,
     } = request;
     set(beacon_nodes, &mut taken.beacon_nodes, &new.beacon_nodes);
     set(nickname, &mut taken.nickname, &new.nickname);
@@ -190,6 +191,7 @@ fn apply(taken: &mut Settings, request: &ChangeSettingsRequest, new: &Settings) 
     set(execution_client, &mut taken.execution_client, &new.execution_client);
     set(builders, &mut taken.builders, &new.builders);
     set(builder_urls, &mut taken.builder_urls, &new.builder_urls);
+    set(ssv_ceremonies, &mut taken.ssv, &new.ssv);
     set(gas_limit, &mut taken.gas_limit, &new.gas_limit);
 }
 
@@ -213,6 +215,7 @@ fn both(earlier: ChangeSettingsRequest, later: ChangeSettingsRequest) -> ChangeS
         explain_duties: later.explain_duties.or(earlier.explain_duties),
         builders: later.builders.or(earlier.builders),
         builder_urls: later.builder_urls.or(earlier.builder_urls),
+        ssv_ceremonies: later.ssv_ceremonies.or(earlier.ssv_ceremonies),
         gas_limit: later.gas_limit.or(earlier.gas_limit),
     }
 }
@@ -258,7 +261,7 @@ impl Inner {
             ..
         } = request;
         let clients = beacon_nodes.is_some() || execution_client.is_some();
-        let services = time_servers.is_some() || obol_api.is_some();
+        let services = time_servers.is_some() || obol_api.is_some() || request.ssv_ceremonies.is_some();
         let nodes = clients || services || metrics.is_some() || request.builders.is_some();
         let computers = keep_awake.is_some() || battery_limit.is_some();
         let updates = check_updates.is_some() || preview_releases.is_some();
@@ -326,6 +329,7 @@ fn shown(settings: &Settings) -> NodeSettings {
         builders: settings.builders,
         builder_urls: settings.builder_urls.iter().map(|builder| builder.url.clone()).collect(),
         gas_limit: settings.gas_limit,
+        ssv_ceremonies: settings.ssv.ceremonies.map(|address| address.to_string()),
     }
 }
 

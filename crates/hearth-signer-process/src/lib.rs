@@ -18,8 +18,11 @@ mod confine;
 mod duty;
 mod history;
 mod open_history;
+mod operator;
+mod operator_state;
 mod perform;
 mod pipe;
+mod place;
 mod process;
 mod refusal;
 mod request;
@@ -36,8 +39,14 @@ pub use history::{
     read_peer_history,
 };
 pub use open_history::{Chain, HistoryAtStart, OpenHistory, Registrations};
+pub use operator::{
+    AnswerCeremony, Held, Hold, OPERATOR_KEY, OpenOperatorKey, RefusedCeremony, SignAsOperator, StoreGap,
+    open_operator_key, seal_operator_key,
+};
+pub use operator_state::HeldShare;
 pub use perform::Perform;
 pub use pipe::{HexBytes, SignerError, receive, send, send_json};
+pub use place::SignerPlace;
 pub use process::{Running, SignerHandle, SignerProcess, separate};
 pub use refusal::Refusal;
 pub use request::{AnyRequest, Request};

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Check, CloseGap, EndEpoch, Export, Import, OpenHistory, OpenShares, Perform, Permit, ReadPeerHistory,
-    RecoverSignatures, Resume, SeeOnChain, SetRegistered, Sign, SignFree, SignerError, SignerState,
-    StorePeerSignatures, Summarize,
+    AnswerCeremony, Check, CloseGap, EndEpoch, Export, Hold, Import, OpenHistory, OpenOperatorKey, OpenShares,
+    Perform, Permit, ReadPeerHistory, RecoverSignatures, Resume, SeeOnChain, SetRegistered, Sign,
+    SignAsOperator, SignFree, SignerError, SignerState, StoreGap, StorePeerSignatures, Summarize,
 };
 
 /// Request to the signer.
@@ -78,4 +78,14 @@ requests! {
     Export,
     /// Imports a file.
     Import,
+    /// Opens the key of an operator of SSV Network.
+    OpenOperatorKey,
+    /// Replaces the key shares of that operator.
+    Hold,
+    /// Stops signing, because another program has that key.
+    StoreGap,
+    /// Signs a message to other operators.
+    SignAsOperator,
+    /// Takes a step in a key ceremony.
+    AnswerCeremony,
 }

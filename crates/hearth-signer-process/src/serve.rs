@@ -79,7 +79,9 @@ pub fn serve(
             signer.close();
             return Ok(());
         };
-        if let Some(give_up_files) = until_open.take_if(|_| signer.is_open()) {
+        if let Some(give_up_files) =
+            until_open.take_if(|_| signer.is_open() || signer.operator.holds_ceremonies())
+        {
             give_up_files();
         }
         send_json(&mut replies, &reply)?;

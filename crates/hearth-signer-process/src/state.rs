@@ -8,6 +8,7 @@ use hearth_signer::{Keyring, NonSlashableMessage, Signer, UnknownValidator};
 use hearth_slashing::SlashingDb;
 use hearth_types::{ChainSpec, Root, ValidatorPubkey};
 
+use crate::operator_state::OperatorState;
 use crate::{Refusal, SignerError};
 
 /// Signer of one cluster, wherever it runs.
@@ -20,6 +21,8 @@ pub struct SignerState {
     open: Option<OpenSigner>,
     /// Withdrawal credentials by validator. They are set once, before the node opens any connection.
     planned: Option<BTreeMap<ValidatorPubkey, Root>>,
+    /// Key of an operator of SSV Network.
+    pub(crate) operator: OperatorState,
 }
 
 /// Signer with its signing history.
@@ -32,7 +35,14 @@ struct OpenSigner {
 impl SignerState {
     /// Signer of the cluster in `folder`, which signs nothing yet.
     pub fn new(folder: PathBuf, installation: Installation) -> Self {
-        Self { folder, installation, keyring: Keyring::new([]), open: None, planned: None }
+        Self {
+            folder,
+            installation,
+            keyring: Keyring::new([]),
+            open: None,
+            planned: None,
+            operator: OperatorState::Closed,
+        }
     }
 
     /// Signer with an open signing history, for tests.
@@ -58,7 +68,11 @@ impl SignerState {
     pub(crate) fn begin(&mut self, record: SlashingDb, spec: ChainSpec) {
         let keyring = std::mem::replace(&mut self.keyring, Keyring::new([]));
         self.open = Some(OpenSigner { signer: Signer::new(keyring, record), spec });
-        // Its secret also opens the key shares of other clusters.
+        self.forget_installation();
+    }
+
+    /// The secret of the installation also opens the key shares of other clusters.
+    pub(crate) fn forget_installation(&mut self) {
         self.installation = Installation::at(self.folder.clone());
     }
 

@@ -67,6 +67,16 @@ impl Keyring {
         self.shares.keys()
     }
 
+    /// Adds a share, or replaces that of the same validator.
+    pub fn insert(&mut self, validator: ValidatorPubkey, share: SecretKey) {
+        self.shares.insert(validator, share);
+    }
+
+    /// Wipes the share of this validator.
+    pub fn remove(&mut self, validator: &ValidatorPubkey) {
+        self.shares.remove(validator);
+    }
+
     /// Whether it has a share of this validator.
     pub fn holds(&self, validator: &ValidatorPubkey) -> bool {
         self.shares.contains_key(validator)

@@ -44,6 +44,11 @@ impl Signer {
         &self.keyring
     }
 
+    /// The keyring, for validators that come and go.
+    pub const fn keyring_mut(&mut self) -> &mut Keyring {
+        &mut self.keyring
+    }
+
     /// The signing history, for export and import.
     pub const fn history(&mut self) -> &mut SlashingDb {
         &mut self.history

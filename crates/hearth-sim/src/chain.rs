@@ -1,6 +1,7 @@
 //! Small beacon chain that judges simulations. It accepts only what a real chain accepts, and remembers every
 //! message.
 
+mod answers;
 mod branch;
 mod network;
 mod service;
@@ -16,6 +17,7 @@ use hearth_types::{
 };
 use serde::Serialize;
 
+pub use answers::ChainView;
 use branch::Branch;
 pub use service::DutyCounts;
 pub(crate) use service::bytes_of;
@@ -122,6 +124,8 @@ pub struct Chain {
     network: network::Network,
     service: service::Service,
     slashed: slashed::Slashed,
+    /// Events of other contracts than those of the protocol.
+    pub logs: Vec<hearth_types::ContractLog>,
 }
 
 impl Chain {
@@ -151,6 +155,7 @@ impl Chain {
             network: network::Network::default(),
             service: service::Service::default(),
             slashed: slashed::Slashed::default(),
+            logs: Vec::new(),
         }
     }
 

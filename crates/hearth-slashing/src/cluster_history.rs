@@ -12,8 +12,8 @@ use crate::interchange::Reach;
 use crate::records::{Records, integer, number, optional};
 use crate::rules::Origin;
 use crate::{
-    DecisionRecord, EpochStart, FenceUpdate, Form, Gap, HistoryGap, ImportError, ImportOptions, Interchange,
-    SignedAttestation, SigningHistory, SlashingDb, StorageError, StoredGap,
+    DecisionRecord, EpochStart, Fence, FenceUpdate, Form, Gap, HistoryGap, ImportError, ImportOptions,
+    Interchange, SignedAttestation, SigningHistory, SlashingDb, StorageError, StoredGap,
 };
 
 /// Slots per kind of duty for which proofs are kept: two epochs, so that they include the newest attestation of
@@ -197,18 +197,36 @@ impl SlashingDb {
         update: FenceUpdate,
         start: EpochStart,
     ) -> Result<(), ImportError> {
-        if update.fence.epoch > Epoch::default() {
-            let attestation = Some((update.fence.source, update.fence.epoch.saturating_sub(1)));
-            let reach = Reach { attestation, slot: Some(start.slot().saturating_sub(1)) };
-            let closed =
-                Interchange::new(self.chain, validators.iter().map(|key| reach.to_history(*key)).collect());
-            self.import(&closed, ImportOptions { form: Form::Minimal, implausible_from: None })?;
-        }
+        self.fence(validators, update.fence, start)?;
         // After the import: a crash in between keeps the gap.
         let gap = update.fenced.map(StoredGap::Fenced);
         save_gap(&self.conn, gap)?;
         self.gap = gap;
         Ok(())
+    }
+
+    /// Raises the fence of these validators. A gap stays as it is. `start`: that of the fence's epoch.
+    ///
+    /// Errors: [`ImportError`].
+    pub fn fence(
+        &mut self,
+        validators: &[ValidatorPubkey],
+        fence: Fence,
+        start: EpochStart,
+    ) -> Result<(), ImportError> {
+        if fence.epoch == Epoch::default() {
+            return Ok(());
+        }
+        let attestation = Some((fence.source, fence.epoch.saturating_sub(1)));
+        let reach = Reach { attestation, slot: Some(start.slot().saturating_sub(1)) };
+        let closed =
+            Interchange::new(self.chain, validators.iter().map(|key| reach.to_history(*key)).collect());
+        self.import(&closed, ImportOptions { form: Form::Minimal, implausible_from: None }).map(drop)
+    }
+
+    /// Returns the gap because of which nothing is permitted, if there is one.
+    pub const fn open_gap(&self) -> Option<Gap> {
+        if let Some(StoredGap::Open(gap)) = self.gap { Some(gap) } else { None }
     }
 
     /// Returns the latest target of all attestations and watermarks.

@@ -5,6 +5,7 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -14,10 +15,11 @@ use axum::extract::{ConnectInfo, DefaultBodyLimit};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use hearth_home::clock;
+use hearth_home::{Installation, clock};
 use hearth_p2p::home_network;
 use hearth_runtime::http_server::{self, Bounds};
-use hearth_ssv::ceremony::{Arrival, CeremonyOperator, MOST_BODY_BYTES, Refusal, Route};
+use hearth_signer_process::{AnswerCeremony, HexBytes, RefusedCeremony, SignerHandle, SignerState};
+use hearth_ssv::ceremony::{MOST_BODY_BYTES, Route};
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use rustls::ServerConfig;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
@@ -37,17 +39,28 @@ pub async fn run_ssv_operator(
     listener: TcpListener,
     stop: CancellationToken,
 ) -> io::Result<()> {
+    let mut signer = SignerState::new(PathBuf::new(), Installation::at(PathBuf::new()));
+    signer.hold_ceremonies(id, key);
+    serve_ceremonies(SignerHandle::Here(Box::new(signer)), listener, stop).await
+}
+
+/// The same with a signer that has opened the key for ceremonies.
+pub async fn serve_ceremonies(
+    signer: SignerHandle,
+    listener: TcpListener,
+    stop: CancellationToken,
+) -> io::Result<()> {
     let tls = tls().map_err(io::Error::other)?;
-    http_server::serve_with(Some(tls), listener, router(CeremonyOperator::new(id, key)), BOUNDS, stop).await;
+    http_server::serve_with(Some(tls), listener, router(signer), BOUNDS, stop).await;
     Ok(())
 }
 
-fn router(operator: CeremonyOperator) -> Router {
-    let operator = Arc::new(Mutex::new(operator));
+fn router(signer: SignerHandle) -> Router {
+    let signer = Arc::new(Mutex::new(signer));
     let route = |router: Router, route: Route| {
-        let operator = Arc::clone(&operator);
+        let signer = Arc::clone(&signer);
         let handler = move |ConnectInfo(client): ConnectInfo<SocketAddr>, body: Bytes| {
-            answer(Arc::clone(&operator), home_network(client.ip()), route, body)
+            answer(Arc::clone(&signer), home_network(client.ip()), route, body)
         };
         let method = if route == Route::Health { get(handler) } else { post(handler) };
         router.route(route.path(), method)
@@ -55,21 +68,20 @@ fn router(operator: CeremonyOperator) -> Router {
     Route::ALL.into_iter().fold(Router::new(), route).layer(DefaultBodyLimit::max(MOST_BODY_BYTES))
 }
 
-async fn answer(operator: Arc<Mutex<CeremonyOperator>>, home: IpAddr, route: Route, body: Bytes) -> Response {
+async fn answer(signer: Arc<Mutex<SignerHandle>>, home: IpAddr, route: Route, body: Bytes) -> Response {
     // A step of a large ceremony takes a fraction of a second.
     let step = move || {
-        let mut operator = operator.lock().unwrap_or_else(PoisonError::into_inner);
-        operator.step(Arrival { now: clock::now(), home }, (route, &body), &mut rand::rng())
+        let mut signer = signer.lock().unwrap_or_else(PoisonError::into_inner);
+        signer.call(AnswerCeremony { now: clock::now(), home, route, body: HexBytes(body.into()) })
     };
     match tokio::task::spawn_blocking(step).await {
-        Ok(Ok(answer)) => answer.into_response(),
-        Ok(Err(refusal)) => {
-            tracing::info!(request = route.path(), reason = %refusal, "refused a ceremony request");
-            let busy = refusal == Refusal::Busy;
-            let status = if busy { StatusCode::TOO_MANY_REQUESTS } else { StatusCode::BAD_REQUEST };
-            (status, refusal.to_ssz()).into_response()
+        Ok(Ok(Ok(answer))) => answer.0.into_response(),
+        Ok(Ok(Err(RefusedCeremony { reason, is_busy, body }))) => {
+            tracing::info!(request = route.path(), reason, "refused a ceremony request");
+            let status = if is_busy { StatusCode::TOO_MANY_REQUESTS } else { StatusCode::BAD_REQUEST };
+            (status, body.0).into_response()
         }
-        Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        Ok(Err(_)) | Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }
 }
 

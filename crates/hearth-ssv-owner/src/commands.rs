@@ -41,7 +41,10 @@ use zeroize::Zeroizing;
 pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
 };
-pub use chain::{ChainError, ChainSource, Progress, check_client, registered_validators, ssv_network};
+pub use chain::{
+    ChainError, ChainSource, Progress, WATCHED_BLOCKS, advance, check_client, registered_validators,
+    ssv_network,
+};
 pub use choice::{TypedOperators, choice_warnings, parse_operators};
 pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};

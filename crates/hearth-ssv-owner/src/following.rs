@@ -1,6 +1,6 @@
 //! Follows the accounts of the owner in SSV Network, for alerts about their validators.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -98,8 +98,13 @@ fn accounts(folder: &Path, in_effect: &Settings) -> (BTreeSet<OwnerAddress>, Opt
 }
 
 fn status_of(accounts: FollowedAccounts, now: UnixMillis) -> SsvStatus {
-    let FollowedAccounts { clusters, more_clusters, operators } = accounts;
+    let FollowedAccounts { clusters, more_clusters, operators, ignored: registrations } = accounts;
+    let mut ignored = BTreeMap::new();
+    for (owner, because) in registrations {
+        ignored.entry(owner.to_string()).or_insert_with(|| (0, because.to_string())).0 += 1;
+    }
     SsvStatus {
+        ignored,
         clusters: clusters.into_iter().map(|cluster| cluster_of(cluster, now)).collect(),
         operators: operators.into_iter().map(operator_of).collect(),
         unknown: (more_clusters > 0).then(|| text!("ssv.moreClusters", n = more_clusters)),

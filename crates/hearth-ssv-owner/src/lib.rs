@@ -26,7 +26,7 @@ pub mod commands;
 #[path = "../tests/ssv_world/mod.rs"]
 mod ssv_world;
 
-pub use ceremony_server::run_ssv_operator;
+pub use ceremony_server::{run_ssv_operator, serve_ceremonies};
 pub use following::SsvFollow;
 pub use reader::{PATIENCE, read_chain};
 pub use splitter::{KeySplitter, run_splitter};

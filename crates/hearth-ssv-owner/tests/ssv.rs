@@ -35,7 +35,7 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let plan = |file: &KeysharesFile, coverage: Coverage<'_>| {
         plan_registration(file, coverage, source, &mut |_, _| true).unwrap().unwrap()
     };
@@ -72,7 +72,7 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     // A value for 32 ETH is below the collateral of a large validator.
     let contract = Arc::new(Mutex::new(Contract::new()));
     let (url, installation) = (serve(&contract), Installation::at(folder.path().join("another state")));
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let low = plan_registration(&first, entered(180, 32), source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&low.transaction).unwrap();
     let report = status(Subject::Validator(large), &beacon_nodes, source, &mut |_, _| true).unwrap();
@@ -85,7 +85,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap();
     let runway = |report: &StatusReport| {
         report.clusters[0].funding.map(|(currency, funding)| {
@@ -143,7 +143,7 @@ fn file_that_would_be_ignored_is_not_registered() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let coverage = entered(30, 32);
     let (first, second) = (split(folder.path(), "a", (1, 0)), split(folder.path(), "b", (1, 0)));
     let plan = plan_registration(&first, coverage, source, &mut |_, _| true).unwrap().unwrap();
@@ -206,7 +206,7 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     let nothing = followed();
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
 
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let plan = plan_registration(&file, entered(60, 32), source, &mut |_, _| true);
     contract.lock().unwrap().send(&plan.unwrap().unwrap().transaction).unwrap();
     contract.lock().unwrap().leave(IDS[3]);
@@ -255,7 +255,7 @@ fn unusable_execution_client_is_recognized() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let of = |execution_client: &str| {
-        let source = ChainSource { execution_client, installation: &installation };
+        let source = ChainSource { execution_client, installation: &installation, private: None };
         status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop)
     };
     of(&url).unwrap();
@@ -268,7 +268,7 @@ fn unusable_execution_client_is_recognized() {
     contract.lock().unwrap().chain_id = 5;
     assert!(matches!(of(&url).unwrap_err(), ChainError::OtherChain(5)));
     assert!(matches!(of("ftp://127.0.0.1").unwrap_err(), ChainError::Url(_)));
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     contract.lock().unwrap().chain_id = 560_048;
     contract.lock().unwrap().age_ms = 0;
     let stopped = status(Subject::Owner(owner()), &[], source, &mut |_, _| false).unwrap_err();
@@ -276,7 +276,7 @@ fn unusable_execution_client_is_recognized() {
 
     contract.lock().unwrap().logs.clear();
     let installation = Installation::at(folder.path().join("another state"));
-    let source = ChainSource { execution_client: &url, installation: &installation };
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
     assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
 }
@@ -290,7 +290,7 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         let contract = Arc::new(Mutex::new(Contract::new()));
         let url = serve(&contract);
         let file = split(folder.path(), "keyshares.json", (2, 0));
-        let source = ChainSource { execution_client: &url, installation: &installation };
+        let source = ChainSource { execution_client: &url, installation: &installation, private: None };
         let plan = plan_registration(&file, entered(60, 32), source, &mut |_, _| true);
         {
             let mut contract = contract.lock().unwrap();
@@ -306,14 +306,14 @@ fn missing_events_are_noticed_until_the_client_has_them() {
         }
 
         let installation = Installation::at(folder.path().join("another state"));
-        let source = ChainSource { execution_client: &url, installation: &installation };
+        let source = ChainSource { execution_client: &url, installation: &installation, private: None };
         let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop);
         assert!(matches!(of_owner(), Err(ChainError::Gap(_))), "{name}");
         contract.lock().unwrap().lost.clear();
         of_owner().unwrap();
         let installation = Installation::at(folder.path().join("a third state"));
         contract.lock().unwrap().pruned_before = u64::MAX;
-        let source = ChainSource { execution_client: &url, installation: &installation };
+        let source = ChainSource { execution_client: &url, installation: &installation, private: None };
         let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
         assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
     }

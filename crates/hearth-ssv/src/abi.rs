@@ -131,6 +131,12 @@ impl Value {
         Self::Variable(list)
     }
 
+    /// List of accounts.
+    pub(crate) fn addresses(addresses: &[ExecutionAddress]) -> Self {
+        let words = addresses.iter().flat_map(|address| word(address.as_bytes()));
+        Self::Variable(length(addresses.len()).into_iter().chain(words).collect())
+    }
+
     /// List of bytes of variable length.
     pub(crate) fn list<'a>(items: impl Iterator<Item = &'a [u8]>) -> Self {
         let items: Vec<_> = items.map(Self::bytes).collect();

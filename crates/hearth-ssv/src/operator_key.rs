@@ -84,6 +84,13 @@ impl OperatorPublicKey {
         rsa_key::encrypt(&self.0.key, digits.as_slice(), rng).map(EncryptedShare::new)
     }
 
+    /// Whether the operator signed this message to a committee.
+    ///
+    /// Source: ssv-network.md 5.
+    pub fn has_signed_gossip(&self, message: &[u8], signature: &[u8]) -> bool {
+        rsa_key::verify_pkcs1(&self.0.key, message, signature)
+    }
+
     /// Whether the operator signed this message of a key ceremony.
     ///
     /// Source: ssv-keyshares.md 7.1.

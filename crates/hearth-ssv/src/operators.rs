@@ -44,8 +44,17 @@ impl fmt::Display for OperatorId {
 }
 
 /// Ids of a validator's operators: 4, 7, 10 or 13 of them, ascending.
-#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[serde(try_from = "Vec<OperatorId>")]
 pub struct OperatorSet(Vec<OperatorId>);
+
+impl TryFrom<Vec<OperatorId>> for OperatorSet {
+    type Error = InvalidOperatorSet;
+
+    fn try_from(ids: Vec<OperatorId>) -> Result<Self, InvalidOperatorSet> {
+        Self::new(ids)
+    }
+}
 
 /// Reason why operators cannot run a validator together.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]

@@ -9,8 +9,17 @@ use hearth_types::{ExecutionAddress, SigningRoot};
 use serde::{Deserialize, Serialize};
 
 /// Account that registers validators in the contract. Never the zero address. Displayed with its checksum.
-#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[serde(try_from = "ExecutionAddress")]
 pub struct OwnerAddress(ExecutionAddress);
+
+impl TryFrom<ExecutionAddress> for OwnerAddress {
+    type Error = &'static str;
+
+    fn try_from(account: ExecutionAddress) -> Result<Self, Self::Error> {
+        Self::new(account).ok_or("the zero address owns nothing")
+    }
+}
 
 impl OwnerAddress {
     /// Owner with this account; `None` for the zero address.

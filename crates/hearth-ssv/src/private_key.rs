@@ -99,6 +99,17 @@ impl OperatorPrivateKey {
         parse_share(&rsa_key::decrypt(&self.key, share.as_bytes(), rng)?)
     }
 
+    /// Signs a message to a committee. `None` if the library fails.
+    ///
+    /// Source: ssv-network.md 5.
+    pub fn sign_gossip(
+        &self,
+        message: &[u8],
+        rng: &mut impl CryptoRng,
+    ) -> Option<[u8; rsa_key::SIGNATURE_BYTES]> {
+        rsa_key::sign_pkcs1(&self.key, message, rng)
+    }
+
     /// Signs a message of a key ceremony. `None` if the library fails.
     ///
     /// Source: ssv-keyshares.md 7.1.

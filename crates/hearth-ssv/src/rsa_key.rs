@@ -81,3 +81,17 @@ pub(crate) fn verify(key: &PublicKey, message: &[u8], signature: &[u8]) -> bool 
     let padding = Pss { salt_len: None, ..Pss::<Sha256>::new() };
     key.verify(padding, &Sha256::digest(message), signature).is_ok()
 }
+
+/// Signs a message by RSASSA-PKCS1-v1.5 with SHA-256. The signature does not depend on the randomness.
+pub(crate) fn sign_pkcs1(
+    key: &PrivateKey,
+    message: &[u8],
+    rng: &mut impl CryptoRng,
+) -> Option<[u8; SIGNATURE_BYTES]> {
+    key.pkcs1v15_sign_with_rng::<Sha256, _>(rng, message).ok()?.try_into().ok()
+}
+
+/// Whether `key` signed a message by RSASSA-PKCS1-v1.5 with SHA-256.
+pub(crate) fn verify_pkcs1(key: &PublicKey, message: &[u8], signature: &[u8]) -> bool {
+    key.pkcs1v15_verify::<Sha256>(message, signature).is_ok()
+}

@@ -182,7 +182,13 @@ fn set_health(view: &mut NodeView) {
             let sentence = text!("health.clusterFailed", folders = folders.join(", "));
             Health { flame: HealthState::Dark, sentence, ..Health::default() }
         }
-        (None, NodeState::Running) => Health { sentence: text!("health.noCluster"), ..Health::default() },
+        (None, NodeState::Running) => match &view.node.ssv_operator {
+            Some(operator) => {
+                let flame = if operator.problem.is_some() { HealthState::Dark } else { HealthState::default() };
+                Health { flame, sentence: operator.sentence.clone(), ..Health::default() }
+            }
+            None => Health { sentence: text!("health.noCluster"), ..Health::default() },
+        },
         (None, state) => {
             let unknown = HealthInputs {
                 state: state.clone(),

@@ -60,7 +60,7 @@ fn busy(cluster: &ClusterView, network: &NetworkView, now_ms: u64) -> Option<Bus
     if cluster.refuses.is_some() {
         return None;
     }
-    if others_suffice(cluster) {
+    if cluster.is_committee || others_suffice(cluster) {
         // The others are enough for every duty. Only for a block it is better to be complete.
         return cluster.upcoming.block_ms.map(slot);
     }
@@ -82,7 +82,7 @@ fn others_suffice(cluster: &ClusterView) -> bool {
 
 /// Whether the other operators can sign alone, or never could. A new version may fail, and then they must.
 pub fn can_spare_this_node(view: &NodeView) -> bool {
-    let mut active = view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
+    let mut active = view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active);
     active.all(|cluster| others_suffice(cluster) || cluster.seats.len() <= usize::from(cluster.needed))
 }
 
@@ -227,5 +227,15 @@ mod tests {
         };
         assert_eq!(sentence(3), "Good time to restart: now until +384 s.");
         assert_eq!(sentence(2), "To miss no duty, restart after +72 s.");
+    }
+
+    #[test]
+    fn committee_without_an_operator_to_spare_holds_back_a_restart_only_for_a_block() {
+        let of = |block| view(vec![ClusterView { is_committee: true, ..cluster(2, Some(1), block) }], NOW);
+        assert!(can_spare_this_node(&of(None)));
+        assert_eq!(
+            [None, Some(1)].map(|block| next(&of(block)).map(|(good, _)| good)),
+            [Some(true), Some(false)]
+        );
     }
 }

@@ -93,6 +93,8 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::SsvRemoved { .. }
         | AlertKind::SsvOperatorLeft { .. }
         | AlertKind::SsvFeeAnnounced { .. }
+        | AlertKind::SsvIgnored { .. }
+        | AlertKind::SsvRegistry { .. }
         | AlertKind::SsvUnknown { .. }
         | AlertKind::SsvUnread
         | AlertKind::UpdateUndone { .. } => {
@@ -118,6 +120,8 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::OtherChain
         | AlertKind::NodeKeepsExiting { .. }
         | AlertKind::SlowStart { .. }
+        | AlertKind::SsvIgnored { .. }
+        | AlertKind::SsvRegistry { .. }
         | AlertKind::SsvLiquidated { .. } => now.cost_of_misses(),
         AlertKind::OperatorOffline { .. }
         | AlertKind::OperatorNotSigning { .. }

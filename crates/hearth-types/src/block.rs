@@ -5,6 +5,7 @@
 //! Source: consensus-specs, electra, fulu and gloas `beacon-chain.md`; beacon API, `produceBlockV3`, `produceBlockV4` and `publishBlockV2`.
 
 mod gloas;
+mod without_payload;
 
 use std::sync::Arc;
 
@@ -270,6 +271,15 @@ impl Proposal {
         }
         unsigned.extend_from_slice(rest);
         Ok((Self::read(spec, fork, blinded, unsigned.into())?, SignatureBytes::new(*signature)))
+    }
+
+    /// As [`Self::least`], from Gloas on. The proposer has built the payload.
+    pub fn least_of_gloas(
+        spec: &ChainSpec,
+        header: &BlockHeader,
+        paid: ExecutionAddress,
+    ) -> Result<Self, ShapeError> {
+        Self::read(spec, ForkName::Gloas, false, gloas::least(&spec.preset, header, paid.as_bytes())?.into())
     }
 
     /// Smallest block with this header and fee recipient, for simulated chains and tests.

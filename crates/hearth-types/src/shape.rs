@@ -230,7 +230,7 @@ impl<'a> Part<'a> {
 }
 
 /// Encodes a container with these parts.
-fn join(preset: &Preset, parts: &[(&'static Shape, Vec<u8>)]) -> Vec<u8> {
+pub(crate) fn join(preset: &Preset, parts: &[(&'static Shape, Vec<u8>)]) -> Vec<u8> {
     let fixed = |(shape, bytes): &(&'static Shape, Vec<u8>)| shape.fixed_length(preset).map(|_| bytes.len());
     let mut end: usize = parts.iter().map(|part| fixed(part).unwrap_or(OFFSET_BYTES)).sum();
     let (mut head, mut tail) = (Vec::new(), Vec::new());

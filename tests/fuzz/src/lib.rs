@@ -42,6 +42,7 @@ mod signer;
 mod socket;
 mod ssv_ceremony;
 mod ssv_contract;
+mod ssv_gossip;
 mod text;
 mod wire;
 
@@ -80,6 +81,7 @@ pub use signer::signer;
 pub use socket::socket;
 pub use ssv_ceremony::ssv_ceremony;
 pub use ssv_contract::ssv_contract;
+pub use ssv_gossip::ssv_gossip;
 pub use text::text;
 pub use wire::wire;
 
@@ -87,7 +89,7 @@ pub use wire::wire;
 pub type Target = fn(&[u8]);
 
 /// Targets by name. The file in `fuzz_targets/` and the folder in `corpus/` have the same name.
-pub const TARGETS: [(&str, Target); 32] = [
+pub const TARGETS: [(&str, Target); 33] = [
     ("definition", definition),
     ("lock", lock),
     ("enr", enr),
@@ -96,6 +98,7 @@ pub const TARGETS: [(&str, Target); 32] = [
     ("operator_key", operator_key),
     ("ssv_ceremony", ssv_ceremony),
     ("ssv_contract", ssv_contract),
+    ("ssv_gossip", ssv_gossip),
     ("ceremony", ceremony),
     ("lobby", lobby),
     ("wire", wire),

@@ -24,6 +24,7 @@ export type Route =
   | { name: "forming" }
   | { name: "bring-back" }
   | { name: "move-in" }
+  | { name: "ssv-operator" }
   | { name: "ssv"; page: SsvPage | null }
   | { name: "not-found"; path: string };
 
@@ -159,6 +160,7 @@ export function parseRoute(hash: string): Route {
     case "forming":
     case "bring-back":
     case "move-in":
+    case "ssv-operator":
       if (second === undefined) return { name: first };
       break;
     case "join":

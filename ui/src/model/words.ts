@@ -142,6 +142,8 @@ export function fixOf(kind: AlertKind): Fix {
     case "ssv_balance_low":
     case "ssv_liquidated":
     case "ssv_removed":
+    case "ssv_ignored":
+    case "ssv_registry":
     case "ssv_operator_left":
     case "ssv_fee_announced":
     case "ssv_unknown":

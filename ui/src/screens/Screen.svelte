@@ -36,7 +36,9 @@
   import Settings from "./Settings.svelte";
   import Setup from "./setup/Setup.svelte";
   import Slashing from "./slashing/Slashing.svelte";
+  import { operatorOf } from "./ssv/choice";
   import Ssv from "./ssv/Ssv.svelte";
+  import SsvOperator from "./ssv/SsvOperator.svelte";
   import Stake from "./stake/Stake.svelte";
   import Earnings from "./validators/Earnings.svelte";
   import Validators from "./validators/Validators.svelte";
@@ -55,6 +57,9 @@
 {:else if (route.name === "keys" || route.name === "shares") && (!node.isAwaited(asked) || node.leftOut(asked) !== null)}
   <!-- A cluster that cannot start still has key shares. -->
   {#key cluster?.id ?? asked}<Keys cluster={cluster?.id ?? asked} page={route.name} />{/key}
+{:else if cluster?.is_committee === true && !["home", "cluster", "duties", "earnings", "operators"].includes(route.name)}
+  <!-- Only the owners of its validators can change them. -->
+  <SsvOperator />
 {:else if cluster !== null}
   {#key cluster.id}
     {#if route.name === "duties"}
@@ -91,6 +96,8 @@
   {/key}
 {:else if needsCluster(route)}
   <NoCluster {asked} />
+{:else if route.name === "home" && node.view?.clusters.length === 0 && node.view.left_out.length === 0 && operatorOf(node.view) !== null}
+  <SsvOperator />
 {:else if route.name === "home" || route.name === "clusters"}
   <Clusters />
 {:else if route.name === "health"}
@@ -115,6 +122,8 @@
   <Forming />
 {:else if route.name === "ssv"}
   <Ssv asked={route.page} />
+{:else if route.name === "ssv-operator"}
+  <SsvOperator />
 {:else if route.name === "about"}
   <About />
 {:else if route.name === "logs"}

@@ -29,6 +29,7 @@ export function commands(app: App): PaletteCommand[] {
     opens("plan", t("clusters.start"), { name: "plan" }),
     opens("join", t("clusters.join"), { name: "join", link: null }),
     opens("ssv", t("ssv.title"), { name: "ssv", page: null }),
+    opens("ssv-operator", t("ssvSeat.title"), { name: "ssv-operator" }),
     opens("bring-back", t("restoreBackup.title"), { name: "bring-back" }),
     opens("existing", t("existing.title"), { name: "existing", validator: null, way: null }),
     opens("move-in", t("importCharon.title"), { name: "move-in" }),

@@ -19,7 +19,7 @@ export type Section = { label: string; icon: Component<{ size?: number }>; pages
 export function sections(cluster: string | null): Section[] {
   const of = (name: ClusterRoute["name"], label: string, ...also: Route["name"][]): Page => ({ label, route: { name, cluster }, also });
   const setting = (tab: SettingsTab): Page => ({ label: t(`settings.tab.${tab}`), route: { name: "settings", tab } });
-  const start = ["clusters", "cluster", "setup", "plan", "existing", "join", "request", "definition", "bring-back", "move-in", "forming", "ssv"] as const;
+  const start = ["clusters", "cluster", "setup", "plan", "existing", "join", "request", "definition", "bring-back", "move-in", "forming", "ssv", "ssv-operator"] as const;
   return [
     { label: t("nav.home"), icon: House, pages: [{ label: t("nav.home"), route: { name: "home" }, also: start }] },
     {

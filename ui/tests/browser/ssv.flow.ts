@@ -167,3 +167,30 @@ describe("a staker without friends", () => {
       expect(await page.getByRole("alert").count()).toBe(0);
     }));
 });
+
+describe("an operator of SSV Network", () => {
+  test("makes its key with a backup, and gets a private registration for its wallet", () =>
+    within({ scenario: "empty" }, async ({ page }) => {
+      const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
+      await page.getByRole("link", { name: "Become an operator" }).click();
+      await field(page, "Address of the execution client").fill("http://127.0.0.1:8545");
+      await button("Save (Address of the execution client)").click();
+      await field(page, "New file for the backup").fill("/home/sam/key.json");
+      await field(page, "Password").fill("a long password");
+      await page.getByText("Type the same password twice.").waitFor();
+      await field(page, "Password again").fill("a long password");
+      await page.getByLabel("I will keep the backup").check();
+      await button("Make the key").click();
+      await field(page, "Account that owns the operator").fill(OWNER);
+      await field(page, "Fee in ETH for a year and 32 ETH of stake").fill("0,01");
+      await button("Prepare the transaction").click();
+      await page.getByText("Register a private operator for 0.01 ETH a year").waitFor();
+    }));
+
+  test("begins a validator with itself among the operators", () =>
+    within({ scenario: "ssv-operator", at: "/ssv-operator" }, async ({ page }) => {
+      await page.getByRole("button", { name: "Run a validator with this operator" }).click();
+      await page.getByText("Each private operator must admit your account first").waitFor();
+      expect(await field(page, "Numbers of the operators").inputValue()).toBe("1021");
+    }));
+});

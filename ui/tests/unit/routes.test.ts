@@ -39,6 +39,7 @@ const ROUTES: Record<Route["name"], true> = {
   "move-in": true,
   existing: true,
   ssv: true,
+  "ssv-operator": true,
   addresses: true,
   earnings: true,
   operators: true,

@@ -50,6 +50,9 @@ pub(crate) struct Arguments {
     /// Create the keys in a key ceremony instead of on one computer.
     #[arg(long)]
     dkg: bool,
+    /// Run a committee of SSV Network instead of a cluster of Obol's protocol. Its operators wait two epochs after a start.
+    #[arg(long, conflicts_with_all = ["dkg", "tell", "flood", "ask"])]
+    ssv: bool,
     /// Length of a slot in milliseconds. Mainnet has 12000.
     #[arg(long, default_value_t = 3000, value_parser = clap::value_parser!(u64).range(500..=60_000))]
     slot_ms: u64,
@@ -139,6 +142,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         clients: arguments.clients,
         validators: arguments.validators,
         ceremony: arguments.dkg,
+        ssv: arguments.ssv,
         slot_ms: arguments.slot_ms,
         slots_per_epoch: arguments.slots_per_epoch,
         slots: if live || held { None } else { Some(arguments.slots.unwrap_or(UNATTENDED_SLOTS)) },

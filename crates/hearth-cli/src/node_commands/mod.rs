@@ -28,6 +28,7 @@ mod report;
 mod restart;
 mod resume;
 mod slashing;
+pub(crate) mod ssv_operator;
 mod stake;
 mod status;
 mod stop;

@@ -118,6 +118,9 @@ fn text(view: &NodeView, now_ms: u64) -> String {
         lines.push(format!("Warning: this network has real money. {warning}"));
     }
     lines.extend(view.node.clients.as_ref().map(super::clients::progress));
+    // Without a cluster, it is the first line.
+    let operator = view.node.ssv_operator.as_ref().filter(|_| !view.clusters.is_empty());
+    lines.extend(operator.map(|operator| operator.sentence.clone()));
     let has_several = view.clusters.len() > 1;
     for cluster in &view.clusters {
         lines.push(String::new());

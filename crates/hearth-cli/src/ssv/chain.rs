@@ -80,7 +80,9 @@ impl ChainArguments {
              --execution-client-rpc-endpoint http://127.0.0.1:8545",
         )?;
         let installation = installation();
-        let source = ChainSource { execution_client, installation: &installation };
+        let settings = Settings::load(&data_folder(None)).unwrap_or_default().ssv;
+        let private = settings.network.and_then(|network| settings.network_on(network.chain_id));
+        let source = ChainSource { execution_client, installation: &installation, private };
         Ok(work("Reading SSV Network", |progress| question(source, progress))??)
     }
 
@@ -233,21 +235,25 @@ fn describe(report: &ClusterReport) -> String {
     let mut lines = vec![format!("\noperators   {}\nvalidators  {validators}", ids.join(", "))];
     if !report.left.is_empty() {
         let left: Vec<String> = report.left.iter().map(ToString::to_string).collect();
-        lines.push(format!("left        {}. Choose other operators for these validators.", left.join(", ")));
+        lines.push(format!(
+            "left        {}. Remove these validators, and split their keys for other operators.\n\
+             \x20           Keys of a ceremony move with hearth ssv change.",
+            left.join(", ")
+        ));
     }
     if !report.has_quorum {
         lines.push("quorum      none. Too few operators remain, so the validators cannot sign.".to_owned());
     }
     lines.extend(report.stake.map(|eth| format!("stake       {eth} ETH, which the runway assumes")));
+    let balance = format!("balance     {} {}", short_ether(report.snapshot.balance), report.currency.name());
     lines.push(match report.funding {
         Some((currency, funding)) => describe_funding(currency, &funding),
-        None if validators == 0 => format!(
-            "balance     {}. You can withdraw it in the web app of SSV Network.",
-            short_ether(report.snapshot.balance)
+        None if validators == 0 => format!("{balance}. You can withdraw it in the web app of SSV Network."),
+        None => format!(
+            "{balance}\nstate       liquidated. The operators have stopped, so the validators lose money.\n\
+             next step   Reactivate them in the web app of SSV Network with a new deposit. If they have paid\n\
+             \x20           with SSV tokens, migrate them to ETH there instead."
         ),
-        None => "state       liquidated. The operators have stopped, so the validators lose money.\n\
-                 next step   Reactivate them in the web app of SSV Network with a new deposit."
-            .to_owned(),
     });
     lines.join("\n")
 }
@@ -268,8 +274,10 @@ fn describe_funding(currency: Currency, funding: &Funding) -> String {
         }
         Currency::Ssv => format!("Migrate to ETH {when}, because SSV tokens can no longer be deposited."),
     };
-    format!(
-        "{balance}\nrunway      {days} days. Then the operators can stop.\n\
-         next step   {step} Use the web app of SSV Network."
-    )
+    let runway = if funding.balance < funding.collateral() {
+        "none. Any account can liquidate the validators, and the operators then stop".to_owned()
+    } else {
+        format!("{days} days. Then the operators can stop")
+    };
+    format!("{balance}\nrunway      {runway}.\nnext step   {step} Use the web app of SSV Network.")
 }

@@ -15,18 +15,26 @@ use tokio_util::sync::CancellationToken;
 use super::operator_key;
 use crate::given::path;
 use crate::logging::{self, LogArguments};
+use crate::node_commands::ssv_operator;
 use crate::output;
 use crate::signals::{stop_requested, survive_hangups};
 
 /// Options of `hearth ssv operator`.
 #[derive(Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    subcommand_negates_reqs = true,
+    arg_required_else_help = true
+)]
 pub(crate) struct Arguments {
+    #[command(subcommand)]
+    command: Option<ssv_operator::Command>,
     /// Number of your operator in SSV Network.
-    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..))]
-    operator_id: u64,
+    #[arg(long, required = true, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..))]
+    operator_id: Option<u64>,
     /// Private key of your operator, such as encrypted_private_key.json.
-    #[arg(long, value_name = "FILE", value_parser = path())]
-    operator_key_file: PathBuf,
+    #[arg(long, required = true, value_name = "FILE", value_parser = path())]
+    operator_key_file: Option<PathBuf>,
     /// Read the password of the private key from a text file instead of the terminal.
     #[arg(long, value_name = "FILE", value_parser = path())]
     password_file: Option<PathBuf>,
@@ -38,10 +46,16 @@ pub(crate) struct Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let Arguments { operator_id, operator_key_file, password_file, listen, log } = arguments;
+    let Arguments { command, operator_id, operator_key_file, password_file, listen, log } = arguments;
+    if let Some(command) = command {
+        return ssv_operator::run(command);
+    }
     logging::start(log)?;
-    let id = OperatorId::new(*operator_id).context("the number of an operator is not zero")?;
-    let key = operator_key(operator_key_file, password_file.as_deref())?;
+    let id = operator_id.and_then(OperatorId::new).context("the number of an operator is not zero")?;
+    let key = operator_key(
+        operator_key_file.as_deref().context("the key file is missing")?,
+        password_file.as_deref(),
+    )?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let outcome = runtime.block_on(async {
         output::never_wait();

@@ -106,8 +106,8 @@ fn describe(plan: &RegistrationPlan, data: &str, days: u32) -> String {
     };
     format!(
         "This transaction registers:\n{}\n\n\
-         Before you send it, stop every other program that signs for these validators, permanently. Then wait\n\
-         for two finalized epochs, about 13 minutes. Two signers with one key get it slashed.\n\n\
+         Send it only if every other program that signs for these validators has stopped permanently, at\n\
+         least two finalized epochs ago. That is about 13 minutes. Two signers with one key get it slashed.\n\n\
          chain  {}\n\
          from   {owner}\n\
          to     {}\n\

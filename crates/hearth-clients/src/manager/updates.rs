@@ -79,7 +79,7 @@ pub(super) fn missing_operators(view: &NodeView) -> Vec<String> {
         let lacks = signing.len() < usize::from(cluster.needed);
         Vec::from_iter(missing.into_iter().filter(|_| lacks).map(OperatorStatus::called))
     };
-    view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active).flat_map(missing).collect()
+    view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active).flat_map(missing).collect()
 }
 
 /// Whether the next version of a client knows a fork that the installed one lacks, and that is due within this time.

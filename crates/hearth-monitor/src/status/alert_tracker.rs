@@ -93,6 +93,11 @@ impl AlertTracker {
         self.engine.follow_ssv(status);
     }
 
+    /// Stores why this operator cannot read the registry of SSV Network. `None`: it can.
+    pub(super) fn read_ssv_registry(&mut self, problem: Option<String>) {
+        self.engine.read_ssv_registry(problem);
+    }
+
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
     pub(super) fn read_ssv(&mut self, cluster: LockHash, is_read: bool) {
         self.engine.read_ssv(cluster, is_read);

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::absence::AbsencesView;
 use hearth_api::beacons::BeaconView;
-use hearth_api::cluster::ClusterReply;
+use hearth_api::cluster::{ClusterReply, ValidatorDetail};
 use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::{DutyMark, DutyRecord, Mark};
 use hearth_api::earnings::UpcomingDuties;
@@ -254,6 +254,19 @@ impl ClusterState {
                 };
                 cluster.next_duty = next.map(view);
                 cluster.upcoming.block_ms = block.map(|(_, due)| due.get());
+            }
+            ClusterEvent::Members(members) => {
+                let mut known: BTreeMap<_, _> =
+                    self.facts.validators.drain(..).map(|known| (known.pubkey, known)).collect();
+                let merge = |new: ValidatorDetail| match known.remove(&new.pubkey) {
+                    Some(known) => ValidatorDetail { fee_recipient: new.fee_recipient, ..known },
+                    None => new,
+                };
+                self.facts.validators = members.into_iter().map(merge).collect();
+                cluster.validators = u32::try_from(self.facts.validators.len()).unwrap_or(u32::MAX);
+            }
+            ClusterEvent::Names(names) => {
+                cluster.seats.iter_mut().zip(names).for_each(|(seat, name)| seat.nickname = Some(name))
             }
             ClusterEvent::Validators(records) => {
                 let slashed = records.iter().filter(|record| record.slashed).count();

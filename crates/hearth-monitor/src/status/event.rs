@@ -7,6 +7,8 @@ use std::time::Duration;
 use hearth_api::alerts::Alert;
 use hearth_api::checks::KeepAwake;
 use hearth_api::clients::ClientsView;
+use hearth_api::cluster::ValidatorDetail;
+use hearth_api::ssv_operator::SsvOperatorView;
 use hearth_api::stake::StakeView;
 use hearth_api::updates::UpdatesView;
 use hearth_api::view::{FailedCluster, StartStep};
@@ -33,6 +35,8 @@ pub enum StatusEvent {
     Starting(StartStep),
     /// A cluster was opened.
     ClusterOpened(Box<Membership>),
+    /// The same for a committee of SSV Network.
+    CommitteeOpened(Box<Membership>),
     /// A cluster was closed.
     ClusterClosed(LockHash),
     /// All clusters that failed to start.
@@ -67,6 +71,8 @@ pub enum StatusEvent {
     PastAlerts(Vec<Alert>),
     /// State of the accounts in SSV Network that the owner follows.
     Ssv(SsvStatus),
+    /// State of this node as an operator of SSV Network. `None`: it runs none.
+    SsvOperator(Option<Box<SsvOperatorView>>),
     /// Event of a cluster.
     Cluster(LockHash, ClusterEvent),
     /// Result of a search for a cluster.
@@ -112,6 +118,10 @@ pub enum ClusterEvent {
         /// The block.
         block: Option<(Duty, UnixMillis)>,
     },
+    /// All validators of a cluster whose validators come and go.
+    Members(Vec<ValidatorDetail>),
+    /// Names of the operators, in their order.
+    Names(Vec<String>),
     /// State of the validators on the chain.
     Validators(Vec<ValidatorRecord>),
     /// Number of connections that this node rejected in the last minute, and the source of most of them.
@@ -150,6 +160,8 @@ pub enum SigningObstacle {
     Clock,
     /// The validator client sends no requests.
     Client,
+    /// It is unknown which validators the node has.
+    Registry,
 }
 
 impl SigningObstacle {
@@ -158,6 +170,7 @@ impl SigningObstacle {
         match self {
             Self::Battery => text!("refuses.battery"),
             Self::Record => text!("refuses.history", error),
+            Self::Registry => text!("refuses.registry", error),
             Self::Clock => text!("refuses.clock"),
             Self::Client => text!("refuses.client", error),
         }

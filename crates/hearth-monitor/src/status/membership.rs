@@ -61,6 +61,7 @@ impl Membership {
             leaving: None,
             fee_wish: None,
             absences: AbsencesView::default(),
+            is_committee: false,
             asks_disclosure: false,
             gloas: hearth_api::view::GloasView::default(),
             budget: None,

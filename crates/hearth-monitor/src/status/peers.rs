@@ -20,8 +20,12 @@ fn seat(cluster: &mut ClusterView, operator: OperatorIndex) -> Option<&mut Opera
 pub(super) fn connected(cluster: &mut ClusterView, operator: OperatorIndex, address: &str, now: UnixMillis) {
     if let Some(seat) = seat(cluster, operator) {
         seat.state = OperatorState::Here;
-        seat.path =
-            if address.contains("/p2p-circuit") { ConnectionPath::Relay } else { ConnectionPath::Direct };
+        seat.path = match address {
+            // Its messages come by gossip.
+            "" => ConnectionPath::None,
+            _ if address.contains("/p2p-circuit") => ConnectionPath::Relay,
+            _ => ConnectionPath::Direct,
+        };
         seat.last_seen_ms = Some(now.get());
     }
 }

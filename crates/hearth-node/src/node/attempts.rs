@@ -1,6 +1,5 @@
 //! Runs the clusters of a node in one attempt after another, until the node stops.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +15,7 @@ use hearth_obol_node::ObolError;
 use hearth_setup::ClusterImporter;
 use tokio_util::sync::CancellationToken;
 
-use super::cluster_set::{ClusterSet, Ended, News};
+use super::cluster_set::{Claims, ClusterSet, Ended, News};
 use super::waiting::{wait, wait_for_power};
 use crate::left_out::FailedClusters;
 use crate::run_error::RunError;
@@ -106,7 +105,7 @@ impl Attempts<'_> {
                 news: News { changed, arrived, importer, kinds: &kinds },
                 failed: &mut failed,
                 failures: Vec::new(),
-                runners: BTreeMap::new(),
+                claims: Claims::default(),
             };
             match Box::pin(set.run(&clusters, stop.clone())).await {
                 Ok(Ended::Stopped) => return Ok(()),

@@ -1,10 +1,11 @@
 //! Runs all clusters of a node in parallel, without those that fail to start.
 
+mod admission;
 mod first_connection;
 mod retry;
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,10 +19,10 @@ use hearth_home::folder::DataFolder;
 use hearth_monitor::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
 use hearth_monitor::metrics::Registered;
 use hearth_monitor::recent_log::CLUSTER_SPAN;
-use hearth_monitor::status::{Followed, Membership, StatusEvent, StatusSender};
+use hearth_monitor::status::{Followed, StatusEvent, StatusSender};
 use hearth_runtime::DriverError;
 use hearth_setup::ClusterImporter;
-use hearth_types::{ChainSpec, LockHash, ValidatorPubkey};
+use hearth_types::{ChainSpec, LockHash, OperatorIndex};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -31,8 +32,10 @@ use super::beacon_connection::{Connection, confirm, watch};
 use crate::fork_restart;
 use crate::left_out::FailedClusters;
 use crate::run_error::RunError;
-use crate::runner::{Duties, Opening, Runner, RunnerFolder, RunnerKind};
+use crate::runner::{Clusters, Duties, Opening, Runner, RunnerFolder, RunnerKind};
 use crate::status_service::StatusService;
+use admission::Admission;
+pub(super) use admission::Claims;
 
 /// Reason for the end of running clusters.
 pub(super) enum Ended {
@@ -55,8 +58,7 @@ pub(super) struct ClusterSet<'a> {
     pub(super) failed: &'a mut FailedClusters,
     /// Clusters that failed to start, with their errors.
     pub(super) failures: Vec<(RunnerFolder, RunError)>,
-    /// Folder of the only runner that each validator may have.
-    pub(super) runners: BTreeMap<ValidatorPubkey, PathBuf>,
+    pub(super) claims: Claims,
 }
 
 /// Changes by the owner since the start of an attempt.
@@ -74,14 +76,16 @@ pub(super) struct News<'a> {
 struct Admitted {
     folder: RunnerFolder,
     id: LockHash,
-    name: String,
+    /// Name of its only cluster. `None`: its clusters come and go.
+    name: Option<String>,
     runner: Box<dyn Runner>,
 }
 
 impl Admitted {
     /// Checks that the beacon nodes follow its network.
     fn check_network(&self, spec: &ChainSpec, settings: &Settings) -> Result<(), RunError> {
-        let (cluster, networks) = (self.runner.network(), settings.verify_options().networks());
+        let Clusters::One(_, cluster) = self.runner.clusters() else { return Ok(()) };
+        let networks = settings.verify_options().networks();
         let name = |version| {
             networks.by_fork_version(version).map_or_else(|| version.to_string(), |it| it.name.clone())
         };
@@ -103,6 +107,7 @@ struct Shared {
     spec: Arc<ChainSpec>,
     registered: Registered,
     receivers: ClusterReceivers,
+    claims: Claims,
     /// Whether the log names the cluster.
     are_several: bool,
     /// Ends all of them.
@@ -116,9 +121,21 @@ impl Shared {
         let started = async {
             let fits = cluster.check_network(&self.spec, &status.settings.in_effect());
             fits.inspect_err(|_| status.clusters.keep_for_backups(id))?;
-            let Admitted { name, runner, .. } = cluster;
-            let metrics = self.registered.cluster(id, &name);
-            let services = status.services(id, metrics.clone(), &self.beacon, &self.spec);
+            let Admitted { folder, name, runner, .. } = cluster;
+            // A runner without a cluster of its own has metrics that no one sees.
+            let mut registered = if name.is_some() { self.registered.clone() } else { Registered::default() };
+            let name =
+                name.unwrap_or_else(|| folder.path.file_name().unwrap_or_default().display().to_string());
+            let metrics = registered.cluster(id, &name);
+            let host = Arc::new(Admission {
+                runner: folder.path,
+                claims: self.claims.clone(),
+                events: status.events.clone(),
+                handles: status.clusters.clone(),
+                registered: self.registered.clone(),
+                receivers: self.receivers.clone(),
+            });
+            let services = status.services(id, metrics.clone(), &self.beacon, &self.spec, host);
             let Duties { listener, work } = runner.start(services, self.stop.clone()).await?;
             self.receivers.add(id, listener, metrics);
             let span =
@@ -190,13 +207,20 @@ impl ClusterSet<'_> {
             spec: Arc::clone(&spec),
             registered,
             receivers: receivers.clone(),
+            claims: self.claims.clone(),
             are_several: clusters.len() > 1,
             stop: ending.clone(),
         };
         let (mut running, mut place_in_line) = (Vec::new(), None);
         for cluster in opened {
-            let (folder, Membership { me, operators, .. }) =
-                (cluster.folder.clone(), cluster.runner.membership());
+            let (me, operators) = match cluster.runner.clusters() {
+                Clusters::One(membership, _) => (membership.me, membership.operators),
+                // Operators of such clusters do not know of each other, so each draws its place.
+                Clusters::Changing(id) => {
+                    (OperatorIndex::new(id.as_bytes()[0] % 13).unwrap_or(OperatorIndex::MAX), 13)
+                }
+            };
+            let folder = cluster.folder.clone();
             match shared.start(cluster, status).await {
                 Ok(work) => {
                     running.push(work);
@@ -261,15 +285,16 @@ impl ClusterSet<'_> {
         let path = &folder.path;
         let runner =
             folder.kind.open(Opening { path, home: self.home, settings: &self.settings, events }).await?;
-        let facts = runner.membership().facts;
-        let validators = || facts.validators.iter().map(|validator| validator.pubkey);
-        if let Some(other) =
-            validators().filter_map(|validator| self.runners.get(&validator)).find(|other| *other != path)
-        {
-            return Err(RunError::Twice { one: path.clone(), other: other.clone() });
+        let facts = match runner.clusters() {
+            Clusters::One(membership, _) => membership.facts,
+            Clusters::Changing(id) => return Ok(Admitted { folder: folder.clone(), id, name: None, runner }),
+        };
+        let validators = facts.validators.iter().map(|validator| validator.pubkey).collect();
+        if let Some(other) = self.claims.claim(path, validators).into_values().next() {
+            self.claims.claim(path, BTreeSet::new());
+            return Err(RunError::Twice { one: path.clone(), other });
         }
-        self.runners.extend(validators().map(|validator| (validator, path.clone())));
-        Ok(Admitted { folder: folder.clone(), id: facts.cluster, name: facts.name, runner })
+        Ok(Admitted { folder: folder.clone(), id: facts.cluster, name: Some(facts.name), runner })
     }
 
     fn leave_out(&mut self, folder: RunnerFolder, error: RunError) {

@@ -6,13 +6,11 @@ use std::path::{Path, PathBuf};
 use futures::future::BoxFuture;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::Services;
-use hearth_monitor::status::Membership;
 use hearth_obol_node::{ObolServices, OpenCluster, SignerPlace};
 use hearth_runtime::DriverError;
-use hearth_types::ForkVersion;
 use tokio_util::sync::CancellationToken;
 
-use super::{Duties, Opening, Runner, RunnerKind};
+use super::{Clusters, Duties, Opening, Runner, RunnerKind};
 use crate::cluster_handles::ClusterHandles;
 use crate::run_error::RunError;
 
@@ -44,12 +42,8 @@ struct ObolRunner {
 }
 
 impl Runner for ObolRunner {
-    fn membership(&self) -> Membership {
-        self.cluster.membership()
-    }
-
-    fn network(&self) -> ForkVersion {
-        self.cluster.network()
+    fn clusters(&self) -> Clusters {
+        Clusters::One(Box::new(self.cluster.membership()), self.cluster.network())
     }
 
     fn admitted(&self) {

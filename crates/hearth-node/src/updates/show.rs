@@ -72,7 +72,7 @@ fn release_view(release: &Manifest, updates: &Updates) -> ReleaseView {
 /// Versions of the other operators in all clusters.
 fn operators(release: Option<&Manifest>, view: &NodeView) -> Vec<OperatorVersion> {
     let mut operators = Vec::new();
-    for cluster in &view.clusters {
+    for cluster in view.own_clusters() {
         for seat in cluster.seats.iter().filter(|seat| !seat.me) {
             let known = seat.client.as_deref().zip(seat.version.as_deref());
             operators.push(OperatorVersion {

@@ -25,7 +25,7 @@ pub(super) fn programs(view: &NodeView) -> Vec<ClusterPrograms> {
         let version = Version::parse(version.trim_start_matches('v')).ok()?;
         Some(OperatorProgram { number: seat.number, version })
     };
-    let active = view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
+    let active = view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active);
     let of_cluster = |cluster: &ClusterView| ClusterPrograms {
         cluster: cluster.id.to_string(),
         operators: cluster.seats.iter().filter_map(program).collect(),

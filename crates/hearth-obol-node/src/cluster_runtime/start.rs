@@ -36,12 +36,12 @@ use crate::exits::ReceivedExits;
 use crate::infosync::InfosyncHandle;
 use crate::obol_error::ObolError;
 use crate::peer_protocols::{AccountSource, Members, PeerProtocols, PeerProtocolsHandle};
-use crate::rollback_marker::RollbackMarkerFile;
 use crate::signing::SigningCluster;
 use crate::ssv_watch::recall_registered;
 use crate::startup_check::{StartupCheckTask, epoch_at};
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
+use hearth_home::RollbackMarkerFile;
 
 /// Parts of the node that only clusters with Obol's protocol use.
 #[derive(Clone)]

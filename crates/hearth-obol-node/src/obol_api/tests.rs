@@ -20,8 +20,8 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use super::*;
-use crate::rollback_marker::RollbackMarkerFile;
 use crate::signing::{SigningCluster, SigningThread};
+use hearth_home::RollbackMarkerFile;
 
 const GENESIS: ForkVersion = ForkVersion::new([0, 0xde, 0x30, 1]);
 const OTHER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";

@@ -15,10 +15,11 @@ use hearth_types::{
 use tempfile::TempDir;
 
 use super::*;
-use crate::rollback_marker::RollbackMarkerFile;
-use crate::signing::{SignerPlace, SigningCluster, SigningThread};
+use crate::SignerPlace;
+use crate::signing::{SigningCluster, SigningThread};
 use crate::ssv_world::logs::{network, validator_added, validator_removed};
 use crate::ssv_world::{Contract, IDS, owner, serve, split};
+use hearth_home::RollbackMarkerFile;
 
 const CLUSTER: LockHash = LockHash::new([1; 32]);
 

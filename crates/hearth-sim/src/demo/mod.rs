@@ -3,6 +3,7 @@
 //! The nodes are ordinary `hearth run` processes without code for the demo. The demo creates their folders,
 //! acts as the beacon node, reads their events, and stops and starts them.
 
+mod committee;
 mod junk;
 mod operator;
 mod origin;
@@ -61,6 +62,8 @@ pub struct Options {
     pub validators: u16,
     /// Whether the operators create the keys in a key ceremony. Otherwise, the demo creates them.
     pub ceremony: bool,
+    /// Whether the operators form a committee of SSV Network.
+    pub ssv: bool,
     /// Length of a slot in milliseconds.
     pub slot_ms: u64,
     /// Slots per epoch. Each validator attests once per epoch.
@@ -150,12 +153,22 @@ impl Demo {
         if !(3..=16).contains(&options.operators) {
             return Err(DemoError::Senseless("a demo has 3 to 16 operators".into()));
         }
-        let group_keys = origin::make(&options, &progress).await?;
+        if options.ssv && ![4, 7, 10, 13].contains(&options.operators) {
+            return Err(DemoError::Senseless("a committee has 4, 7, 10 or 13 operators".into()));
+        }
+        let (group_keys, logs) = if options.ssv {
+            progress("Registering operators and validators in a simulated SSV Network");
+            let options = options.clone();
+            origin::run_blocking("registering operators", move || committee::register(&options)).await??
+        } else {
+            (origin::make(&options, &progress).await?, Vec::new())
+        };
         progress("Starting the chain and the operators");
         // A whole second, as the beacon API needs it, and late enough for all operators to start.
         let genesis = UnixMillis::new(now().get().div_ceil(1_000).saturating_add(2) * 1_000);
         let spec = chain_spec(genesis, &options)?;
-        let chain = Chain::new(spec, group_keys);
+        let mut chain = Chain::new(spec, group_keys);
+        chain.logs = logs;
         let chain = if options.all_duties { chain.with_all_duties() } else { chain };
         let chain = match options.stolen_from {
             Some(slot) => chain.with_stolen_key(ValidatorIndex::new(0), slot),
@@ -165,6 +178,9 @@ impl Demo {
         let servers = serve(&chain, &options).await?;
         let (sender, events) = mpsc::channel(1_024);
         let ports = free_ports(usize::from(options.operators)).map_err(system("finding free ports"))?;
+        if options.ssv {
+            committee::connect(&options.folder, &servers, &ports)?;
+        }
         let mut operators = Operator::prepare(&options, &servers, &sender, &ports);
         let mut view = View::new(&options, genesis);
         let replaced = options.attacker.map(|(number, _)| number);

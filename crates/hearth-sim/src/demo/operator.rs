@@ -32,6 +32,8 @@ pub(crate) struct Operator {
     pub(crate) log: PathBuf,
     program: PathBuf,
     arguments: Vec<String>,
+    /// State folder in place of that of the user.
+    state: Option<PathBuf>,
     sender: mpsc::Sender<OperatorEvent>,
     process: Option<Child>,
     instance: u32,
@@ -66,6 +68,7 @@ impl Operator {
                 log: folder.join("hearth.log"),
                 program,
                 arguments,
+                state: options.ssv.then(|| super::committee::state_folder(&options.folder)),
                 sender,
                 process: None,
                 instance: 0,
@@ -80,6 +83,7 @@ impl Operator {
             .args(&self.arguments)
             // A variable, because earlier versions do not know the option.
             .env("HEARTH_NO_UPDATES", "true")
+            .envs(self.state.iter().map(|state| (hearth_home::STATE_VARIABLE, state)))
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(log)

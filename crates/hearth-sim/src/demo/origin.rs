@@ -137,7 +137,7 @@ fn public_key(hex: Option<&str>) -> Option<PublicKey> {
 }
 
 /// Runs blocking work on a thread where it delays no signal.
-async fn run_blocking<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     what: &'static str,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, DemoError> {

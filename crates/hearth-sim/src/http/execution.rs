@@ -7,7 +7,9 @@
 use axum::extract::State;
 use axum::routing::post;
 use axum::{Json, Router};
-use hearth_types::{ChainSpec, ExecutionAddress, Network, Root, SignatureBytes, Slot, ValidatorPubkey};
+use hearth_types::{
+    ChainSpec, ContractLog, ExecutionAddress, Network, Root, SignatureBytes, Slot, ValidatorPubkey,
+};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -19,7 +21,7 @@ use super::deposits::PendingDeposit;
 pub const DEPOSIT_CONTRACT: ExecutionAddress =
     ExecutionAddress::new(*b"\x00\x00\x00\x00\x21\x9a\xb5\x40\x35\x6c\xbb\x83\x9c\xbe\x05\x30\x3d\x77\x05\xfa");
 /// Id of a chain that imitates no public network.
-const CHAIN_ID: u64 = 3_735_928;
+pub(crate) const CHAIN_ID: u64 = 3_735_928;
 pub(super) const PATH: &str = "/execution";
 const GWEI: u128 = 1_000_000_000;
 
@@ -87,12 +89,30 @@ pub(super) fn router() -> Router<SharedChain> {
 
 async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> Json<Value> {
     let spec = shared.lock().spec().clone();
-    let result = shared.balances().with_contracts(|contracts, head| answer(&request, &spec, contracts, head));
+    let result = other_logs(&request, &shared.lock().logs);
+    let result = result.or_else(|| {
+        shared.balances().with_contracts(|contracts, head| answer(&request, &spec, contracts, head))
+    });
     let (name, value) = match result {
         Some(result) => ("result", result),
         None => ("error", json!({ "code": -32_601, "message": "the simulated client has no such call" })),
     };
     Json(json!({ "jsonrpc": "2.0", "id": request.get("id"), name: value }))
+}
+
+/// Answer to a request for the events of another contract. `None`: it is no such request.
+fn other_logs(request: &Value, all: &[ContractLog]) -> Option<Value> {
+    let text = |name: &str| request.pointer("/params/0")?.get(name)?.as_str();
+    let block = |name| u64::from_str_radix(text(name)?.strip_prefix("0x")?, 16).ok();
+    let (contract, blocks) = (text("address")?.parse().ok()?, block("fromBlock")?..=block("toBlock")?);
+    let mut logs = all.iter().filter(|log| log.contract == contract).peekable();
+    logs.peek()?;
+    Some(Value::from_iter(logs.filter(|log| blocks.contains(&log.block.number)).map(|log| {
+        json!({
+            "address": contract, "topics": log.topics, "data": format!("0x{}", hex::encode(&log.data)),
+            "blockNumber": format!("{:#x}", log.block.number), "blockHash": log.block.hash, "logIndex": format!("{:#x}", log.index),
+        })
+    })))
 }
 
 fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) -> Option<Value> {

@@ -17,7 +17,7 @@ use hearth_ssv::contract::{
     RegistrationProblem, Request, Response, SsvNetwork, View,
 };
 use hearth_ssv::{InvalidOperatorKey, OperatorId};
-use hearth_types::{ContractCall, ForkVersion, ValidatorPubkey};
+use hearth_types::{ContractCall, ContractLog, ForkVersion, ValidatorPubkey};
 use rand::seq::SliceRandom;
 use thiserror::Error;
 
@@ -45,7 +45,7 @@ pub(super) struct Pace {
 const BY_COMMAND: Pace = Pace { request_blocks: None, lost_blocks: 1_000_000 };
 /// Blocks in a request of a node, about a day. Its beacon node uses the same execution client, so no request
 /// may keep it busy for long.
-const WATCHED_BLOCKS: u64 = 10_000;
+pub const WATCHED_BLOCKS: u64 = 10_000;
 /// Pace of a node. Its state is small, so it is saved after ten requests.
 pub(super) const BY_NODE: Pace =
     Pace { request_blocks: Some(WATCHED_BLOCKS), lost_blocks: 10 * WATCHED_BLOCKS };
@@ -147,6 +147,8 @@ pub struct ChainSource<'a> {
     pub execution_client: &'a str,
     /// Installation with the saved state.
     pub installation: &'a Installation,
+    /// Network of the settings, on a chain without a public one.
+    pub private: Option<SsvNetwork>,
 }
 
 /// Callback with the number of blocks that were read and of all blocks. Returns whether to continue.
@@ -168,7 +170,7 @@ pub(super) fn ask<T>(question: impl Future<Output = Result<T, ChainError>>) -> R
 impl Chain {
     /// Reads all events up to the newest block. The first time takes minutes.
     pub(super) async fn open(source: ChainSource<'_>, progress: Progress<'_>) -> Result<Self, ChainError> {
-        let (client, network) = connect(source.execution_client).await?;
+        let (client, network) = connect(source.execution_client, source.private).await?;
         let path = source.installation.ssv_state(network.name);
         // If the folder cannot be made, the state is not saved.
         let _made = Installation::make(Some(parent(&path)));
@@ -313,15 +315,21 @@ pub fn registered_validators(
 /// Fails if the execution client does not follow the chain of this network. Blocks, and must not be called
 /// from a task of an async runtime.
 pub fn check_client(execution_client: &str, network: SsvNetwork) -> Result<(), ChainError> {
-    let (_, SsvNetwork { chain_id: found, .. }) = ask(connect(execution_client))?;
+    let (_, SsvNetwork { chain_id: found, .. }) = ask(connect(execution_client, None))?;
     let expected = network.chain_id;
     if found == expected { Ok(()) } else { Err(ChainError::ClusterChain { expected, found }) }
 }
 
-pub(super) async fn connect(url: &str) -> Result<(ExecutionClient, SsvNetwork), ChainError> {
+pub(super) async fn connect(
+    url: &str,
+    private: Option<SsvNetwork>,
+) -> Result<(ExecutionClient, SsvNetwork), ChainError> {
     let client = ExecutionClient::new(url.parse::<NodeUrl>()?)?;
     let id = client.chain_id().await?;
-    let network = SsvNetwork::by_chain_id(id).ok_or(ChainError::OtherChain(id))?;
+    let network = private
+        .filter(|network| network.chain_id == id)
+        .or_else(|| SsvNetwork::by_chain_id(id))
+        .ok_or(ChainError::OtherChain(id))?;
     Ok((client, network))
 }
 
@@ -361,34 +369,49 @@ async fn follow(
         if !progress(done, all) {
             return Err(ChainError::Interrupted);
         }
-        let response = respond(client, follower, request).await;
-        match response {
-            Ok(response) => {
-                let received = follower.receive(response, clock::now());
-                received.map_err(|source| ChainError::Events { client: client.name().clone(), source })?;
-                file.update(follower, file.lost_blocks);
-            }
-            Err(BeaconError { problem: Problem::Call { code: PRUNED, .. }, .. }) => {
-                return Err(ChainError::NoHistory);
-            }
-            Err(error) => {
-                let can_continue = may_be_limit(&error.problem) && follower.halve_range();
-                if !can_continue {
-                    return Err(error.into());
-                }
-            }
-        }
+        advance(client, follower, request, 0).await?;
+        file.update(follower, file.lost_blocks);
     }
     Ok(())
+}
+
+/// Sends a request of a follower that stays `distance` blocks behind the newest one. Returns the logs that it has
+/// received. They count once the follower's state has reached their blocks.
+pub async fn advance(
+    client: &ExecutionClient,
+    follower: &mut Follower,
+    request: Request,
+    distance: u64,
+) -> Result<Vec<ContractLog>, ChainError> {
+    match respond(client, follower, request, distance).await {
+        Ok(response) => {
+            let logs = if let Response::Logs(logs) = &response { logs.clone() } else { Vec::new() };
+            let received = follower.receive(response, clock::now());
+            received
+                .map(|()| logs)
+                .map_err(|source| ChainError::Events { client: client.name().clone(), source })
+        }
+        Err(BeaconError { problem: Problem::Call { code: PRUNED, .. }, .. }) => Err(ChainError::NoHistory),
+        Err(error) => {
+            let can_continue = may_be_limit(&error.problem) && follower.halve_range();
+            if can_continue { Ok(Vec::new()) } else { Err(error.into()) }
+        }
+    }
 }
 
 async fn respond(
     client: &ExecutionClient,
     follower: &Follower,
     request: Request,
+    distance: u64,
 ) -> Result<Response, BeaconError> {
     Ok(match request {
-        Request::Head => Response::Block(client.block(None).await?),
+        Request::Head => match client.block(None).await? {
+            Some(head) if distance > 0 => {
+                Response::Block(client.block(Some(head.block.number.saturating_sub(distance))).await?)
+            }
+            head => Response::Block(head),
+        },
         Request::Block(number) => Response::Block(client.block(Some(number)).await?),
         Request::Logs { from, to } => {
             let (contract, mut logs) = (follower.network().contract, Vec::new());

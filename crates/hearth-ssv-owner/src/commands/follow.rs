@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hearth_home::clock;
-use hearth_ssv::contract::{AnnouncedFee, ClusterId, NetworkState, OperatorFacts};
+use hearth_ssv::contract::{AnnouncedFee, ClusterId, IgnoredBecause, NetworkState, OperatorFacts};
 use hearth_ssv::{OperatorId, OwnerAddress};
 
 use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
@@ -24,6 +24,8 @@ pub struct FollowedAccounts {
     pub more_clusters: usize,
     /// Operators of the clusters with validators.
     pub operators: Vec<FollowedOperator>,
+    /// Registrations that the operators ignore, each with its owner.
+    pub ignored: Vec<(OwnerAddress, IgnoredBecause)>,
 }
 
 /// Cluster of a followed account.
@@ -55,7 +57,7 @@ pub fn follow(
     progress: Progress<'_>,
 ) -> Result<FollowedAccounts, ChainError> {
     ask(async {
-        let (client, network) = connect(execution_client).await?;
+        let (client, network) = connect(execution_client, None).await?;
         let empty = NetworkState::following(owners.iter().copied());
         let chain = Chain::read_whole(client, network, file, empty, BY_NODE, progress).await?;
         chain.follow(owners).await
@@ -85,7 +87,8 @@ impl Chain {
             let announced = self.announced_fee(operator).await?;
             operators.push(FollowedOperator { operator, facts, announced });
         }
-        Ok(FollowedAccounts { clusters, more_clusters, operators })
+        let ignored = self.state.ignored().map(|(_, owner, because)| (*owner, because)).collect();
+        Ok(FollowedAccounts { clusters, more_clusters, operators, ignored })
     }
 
     /// Number of validators that were removed within a day, by their cluster.

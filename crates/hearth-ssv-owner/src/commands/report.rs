@@ -29,7 +29,7 @@ pub struct OperatorReport {
     pub operator: OperatorId,
     /// Its account, fee and admission of owners.
     pub facts: OperatorFacts,
-    /// Number of its validators.
+    /// Number of its validators that are not liquidated.
     pub validators: usize,
 }
 
@@ -65,6 +65,8 @@ pub struct ClusterReport {
     pub snapshot: ClusterSnapshot,
     /// Balance and costs. `None`: the cluster was liquidated, or has no validator.
     pub funding: Option<(Currency, Funding)>,
+    /// Currency of its balance. Only ETH can be deposited after a liquidation.
+    pub currency: Currency,
     /// Operators that have left the network.
     pub left: Vec<OperatorId>,
     /// Whether enough operators remain to sign.
@@ -104,7 +106,9 @@ pub fn operators(
     ask(async {
         let chain = Chain::open(source, progress).await?;
         let mut counts: BTreeMap<OperatorId, usize> = BTreeMap::new();
-        for (_, registration) in chain.state.registrations() {
+        for (_, registration) in
+            chain.state.registrations().filter(|(_, known)| chain.state.cluster(&known.cluster).is_active)
+        {
             for operator in registration.cluster.operators.ids() {
                 *counts.entry(*operator).or_default() += 1;
             }
@@ -226,8 +230,13 @@ impl Chain {
         let snapshot = self.state.cluster(&cluster);
         let is_running = snapshot.is_active && snapshot.validators > 0;
         let funding = if is_running { Some(self.funding((&cluster, &snapshot)).await?) } else { None };
+        let currency = match funding {
+            Some((currency, _)) => currency,
+            None if snapshot.is_active => self.balance((&cluster, &snapshot)).await?.0,
+            None => Currency::Eth,
+        };
         let (left, has_quorum) = (self.state.left(&cluster), self.state.has_quorum(&cluster));
-        Ok(ClusterReport { cluster, snapshot, funding, left, has_quorum, stake: None })
+        Ok(ClusterReport { cluster, snapshot, funding, currency, left, has_quorum, stake: None })
     }
 
     /// Raises the costs of clusters to their stake on the beacon chain. Returns warnings.
@@ -262,16 +271,20 @@ impl Chain {
         Ok(warnings)
     }
 
+    async fn balance(&self, cluster: (&ClusterId, &ClusterSnapshot)) -> Result<(Currency, u128), ChainError> {
+        let network = self.network;
+        // The contract refuses the question for a cluster with the other currency.
+        Ok(match self.try_answer(&network.balance(cluster, Currency::Eth)).await? {
+            Some(balance) => (Currency::Eth, balance),
+            None => (Currency::Ssv, self.answer(&network.balance(cluster, Currency::Ssv)).await?),
+        })
+    }
+
     async fn funding(
         &self,
         cluster: (&ClusterId, &ClusterSnapshot),
     ) -> Result<(Currency, Funding), ChainError> {
-        let network = self.network;
-        // The contract refuses the question for a cluster with the other currency.
-        let (currency, balance) = match self.try_answer(&network.balance(cluster, Currency::Eth)).await? {
-            Some(balance) => (Currency::Eth, balance),
-            None => (Currency::Ssv, self.answer(&network.balance(cluster, Currency::Ssv)).await?),
-        };
+        let (network, (currency, balance)) = (self.network, self.balance(cluster).await?);
         let funding = Funding {
             balance,
             burn_rate: self.answer(&network.burn_rate(cluster, currency)).await?,

@@ -118,9 +118,8 @@ fn operator(report: &OperatorReport) -> SsvOperator {
 }
 
 fn cluster(report: &ClusterReport) -> SsvCluster {
-    let ClusterReport { cluster, snapshot, funding, left, stake, .. } = report;
-    let (currency, balance) =
-        funding.map_or((Currency::Eth, snapshot.balance), |(currency, funding)| (currency, funding.balance));
+    let ClusterReport { cluster, snapshot, funding, currency, left, stake, .. } = report;
+    let balance = funding.map_or(snapshot.balance, |(_, funding)| funding.balance);
     let state = match funding.map(|(_, funding)| funding.deposit_due()) {
         Some(DepositDue::Later) => SsvClusterState::Funded,
         Some(DepositDue::Soon) => SsvClusterState::Low,

@@ -90,7 +90,7 @@ impl Worker {
     }
 
     pub(super) fn source<'a>(&'a self, client: &'a str) -> ChainSource<'a> {
-        ChainSource { execution_client: client, installation: &self.resources.installation }
+        ChainSource { execution_client: client, installation: &self.resources.installation, private: None }
     }
 }
 

@@ -57,7 +57,7 @@ pub use violation::{Rule, Violation};
 pub const MOST_BODY_BYTES: usize = 8200 << 10;
 
 /// Route of an operator's server.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, serde::Serialize, serde::Deserialize)]
 pub enum Route {
     /// Number and version of the operator. The only route with `GET`.
     Health,

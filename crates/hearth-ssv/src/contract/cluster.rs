@@ -8,7 +8,7 @@ use crate::owner::OwnerAddress;
 
 /// Validators of one owner with the same operators. The contract calls them a cluster, and pays their operators
 /// from one balance.
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct ClusterId {
     /// Account that registered the validators.
     pub owner: OwnerAddress,

@@ -31,7 +31,7 @@ pub enum Event {
         operator: OperatorId,
         /// Its account.
         owner: ExecutionAddress,
-        /// Text of its public key. It may be no key.
+        /// Text of its public key. It may be no key, and is empty if the bytes are no text.
         key: String,
         /// First fee for each block and validator: SSV tokens in version 1 of the contract, ether in version 2.
         fee: u128,
@@ -98,10 +98,12 @@ enum Layout {
     ClusterChanged(usize),
 }
 
+pub(super) const OPERATOR_ADDED: &str = "OperatorAdded(uint64,address,bytes,uint256)";
+pub(super) const VALIDATOR_ADDED: &str = "ValidatorAdded(address,uint64[],bytes,bytes,cluster)";
 const EVENTS: [(&str, Layout); 12] = [
-    ("OperatorAdded(uint64,address,bytes,uint256)", Layout::OperatorAdded),
+    (OPERATOR_ADDED, Layout::OperatorAdded),
     ("OperatorRemoved(uint64)", Layout::OperatorRemoved),
-    ("ValidatorAdded(address,uint64[],bytes,bytes,cluster)", Layout::ValidatorAdded),
+    (VALIDATOR_ADDED, Layout::ValidatorAdded),
     ("ValidatorRemoved(address,uint64[],bytes,cluster)", Layout::ValidatorRemoved),
     ("ValidatorExited(address,uint64[],bytes)", Layout::ValidatorExited),
     ("FeeRecipientAddressUpdated(address,address)", Layout::FeeRecipientChanged),
@@ -148,7 +150,8 @@ impl Event {
             Layout::OperatorAdded => Self::OperatorAdded {
                 operator: OperatorId::new(abi::number(first)?)?,
                 owner: abi::address(indexed.get(1)?.as_bytes())?,
-                key: Encoded(data.bytes(0)?).text(0)?.to_owned(),
+                // The contract accepts any bytes, and counts the operator.
+                key: Encoded(data.bytes(0)?).text(0).unwrap_or_default().to_owned(),
                 fee: data.amount(1)?,
             },
             Layout::OperatorRemoved => Self::OperatorRemoved(OperatorId::new(abi::number(first)?)?),

@@ -7,6 +7,7 @@ use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionBlock, UnixMillis}
 use thiserror::Error;
 
 use super::network::SsvNetwork;
+use super::rows::Row;
 use super::scope::EventFilter;
 use super::state::{NetworkState, TooManyEntries};
 
@@ -149,6 +150,11 @@ impl Follower {
     /// State after the blocks that were read.
     pub const fn state(&self) -> &NetworkState {
         &self.state
+    }
+
+    /// Takes the rows that have changed in the state of an operator.
+    pub fn take_rows(&mut self) -> Vec<Row> {
+        self.state.take_rows()
     }
 
     /// The same as a value.

@@ -8,11 +8,13 @@
 //! scope         part of the network that a state stores, and the events that it needs
 //! tables        entries of the state, and reasons why operators ignore a registration
 //! saved         the state as a file
+//! rows          the state of an operator as rows of a database
 //! follower      reading logs from an execution client, step by step
 //! view          questions to the contract, and its refusals
 //! funding       balance and runway of a cluster
 //! registration  checks of key shares against the chain
 //! call          transactions of an owner
+//! operator_call transactions of the owner of an operator, and its earnings
 //! ```
 //!
 //! The caller has the connection to an execution client. An operator of the network and an owner read the same
@@ -25,9 +27,12 @@ mod follower;
 mod funding;
 mod gaps;
 mod network;
+mod operator_call;
 mod registration;
+mod rows;
 mod saved;
 mod scope;
+mod simulated;
 mod state;
 mod tables;
 mod view;
@@ -39,9 +44,12 @@ pub use follower::{FollowError, Follower, Request, Response};
 pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, yearly};
 pub use gaps::Gap;
 pub use network::SsvNetwork;
+pub use operator_call::{FeeLimits, OperatorAction, fee_of_yearly};
 pub use registration::{Costs, RegistrationProblem, check_registration, check_terms, first_transaction};
+pub use rows::Row;
 pub use saved::MOST_STATE_BYTES;
 pub use scope::EventFilter;
+pub use simulated::first_events;
 pub use state::{NetworkState, TooManyEntries};
 pub use tables::{IgnoredBecause, RegisteredOperator, RegisteredShares, Registration, Removal};
 pub use view::{AnnouncedFee, ContractRefusal, Currency, OperatorFacts, View};

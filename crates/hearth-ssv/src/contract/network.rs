@@ -13,6 +13,8 @@ pub struct SsvNetwork {
     pub contract: ExecutionAddress,
     /// Contract that answers questions about balances and fees.
     pub views: ExecutionAddress,
+    /// First bytes in the name of each message between its operators.
+    pub domain: [u8; 4],
     /// Block of the first event.
     pub first_block: u64,
     /// Whether its operators are numbered from 1 without gaps, so that a missing number shows missing events.
@@ -34,6 +36,7 @@ const NETWORKS: [SsvNetwork; 2] = [
             0xaf, 0xe8, 0x30, 0xb6, 0xee, 0x26, 0x2b, 0xa1, 0x1c, 0xce, 0x5f, 0x32, 0xfd, 0xcd, 0x76, 0x0f,
             0xfe, 0x6a, 0x66, 0xe4,
         ]),
+        domain: [0, 0, 0, 1],
         first_block: 17_507_487,
         has_all_numbers: true,
     },
@@ -50,6 +53,7 @@ const NETWORKS: [SsvNetwork; 2] = [
             0x5a, 0xdd, 0xb3, 0xf1, 0x52, 0x9c, 0x5e, 0xc7, 0x0d, 0x77, 0x40, 0x04, 0x99, 0xee, 0x4b, 0xbf,
             0x32, 0x83, 0x68, 0xfe,
         ]),
+        domain: [0, 0, 5, 3],
         first_block: 1_065,
         has_all_numbers: true,
     },

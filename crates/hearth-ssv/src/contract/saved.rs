@@ -91,8 +91,10 @@ impl NetworkState {
             removed,
             operator_count,
             cluster_counts,
+            ..
         } = tables;
         let (watched, followed) = match scope {
+            Scope::Operator(_) => return None,
             Scope::All => (None, None),
             Scope::Validators(validators) => (Some(validators), None),
             Scope::Owners(owners) => (None, Some(owners.iter().map(|owner| *owner.account()).collect())),

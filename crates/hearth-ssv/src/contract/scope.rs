@@ -16,6 +16,8 @@ pub(super) enum Scope {
     All,
     /// Registrations of these validators. Their nonces depend on the registrations of all others.
     Validators(BTreeSet<ValidatorPubkey>),
+    /// All registrations, and the key shares of those that name the operator with this key.
+    Operator(String),
     /// Clusters of these owners.
     Owners(BTreeSet<OwnerAddress>),
 }
@@ -34,7 +36,7 @@ impl Scope {
     pub(super) fn filters(&self) -> Vec<EventFilter> {
         let all = |topics| EventFilter { topics, owners: Vec::new() };
         match self {
-            Self::All => vec![all(Event::topics())],
+            Self::All | Self::Operator(_) => vec![all(Event::topics())],
             Self::Validators(_) => {
                 vec![all(Event::topics_about(&[Subject::Operator, Subject::Registration]))]
             }

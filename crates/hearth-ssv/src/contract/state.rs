@@ -40,6 +40,8 @@ pub struct NetworkState {
     pub compared: Option<u64>,
     /// Latest blocks, the newest last.
     undo: VecDeque<Undo>,
+    /// Changes that the database of an operator lacks.
+    pub(super) unsaved: Vec<Change>,
 }
 
 /// Changes of a block.
@@ -91,7 +93,11 @@ impl NetworkState {
 
     /// State before the first event, for the same part of the network.
     pub(super) fn emptied(&self) -> Self {
-        Self { scope: self.scope.clone(), ..Self::default() }
+        Self::with_scope(self.scope.clone())
+    }
+
+    pub(super) fn with_scope(scope: Scope) -> Self {
+        Self { scope, ..Self::default() }
     }
 
     /// Whether it stores the same part of the network as the other state.
@@ -111,7 +117,7 @@ impl NetworkState {
                 self.begin(block);
             }
             for change in self.counted(&event).into_iter().chain(self.effects(event, content)) {
-                let inverse = self.tables.change(change);
+                let inverse = self.change(change);
                 if let Some(undo) = self.undo.back_mut() {
                     undo.changes.push(inverse);
                 }
@@ -128,7 +134,7 @@ impl NetworkState {
         let Some(Undo { before, changes }) = self.undo.pop_back() else { return false };
         self.position = before;
         for change in changes.into_iter().rev() {
-            self.tables.change(change);
+            self.change(change);
         }
         true
     }
@@ -212,6 +218,14 @@ impl NetworkState {
         self.tables.clusters.iter().filter(move |(id, _)| id.owner == owner)
     }
 
+    /// Applies a change and returns the one that reverts it.
+    fn change(&mut self, change: Change) -> Change {
+        if matches!(self.scope, Scope::Operator(_)) {
+            self.unsaved.push(change.clone());
+        }
+        self.tables.change(change)
+    }
+
     fn owner(&self, owner: &OwnerAddress) -> Owner {
         self.tables.owners.get(owner).copied().unwrap_or_default()
     }
@@ -284,13 +298,18 @@ impl NetworkState {
         match event {
             Event::OperatorAdded { operator, owner, key, .. } => {
                 let (key, known) = (bounded(key), &self.tables.operators);
-                if known.contains_key(&operator) || known.values().any(|other| other.key == key) {
+                if key.is_empty()
+                    || known.contains_key(&operator)
+                    || known.values().any(|other| other.key == key)
+                {
                     return Vec::new();
                 }
                 vec![Change::Operator(operator, Some(RegisteredOperator { owner, key }))]
             }
             Event::OperatorRemoved(operator) => vec![Change::Operator(operator, None)],
-            Event::ValidatorAdded { cluster, validator, .. } => self.add(&cluster, &validator, content),
+            Event::ValidatorAdded { cluster, validator, shares } => {
+                self.add(&cluster, &validator, &shares, content)
+            }
             Event::ValidatorRemoved { cluster, validator } => self.remove(&cluster, &validator),
             Event::ClusterChanged(cluster) => self.update(&cluster).into_iter().collect(),
             Event::FeeRecipientChanged { owner, recipient } => {
@@ -303,7 +322,7 @@ impl NetworkState {
     }
 
     /// Changes by a registration. It raises the nonce whatever its content is.
-    fn add(&self, cluster: &ClusterEvent, validator: &[u8], content: Content) -> Vec<Change> {
+    fn add(&self, cluster: &ClusterEvent, validator: &[u8], shares: &[u8], content: Content) -> Vec<Change> {
         let owner = self.owner(&cluster.owner);
         let nonce = OwnerNonce::after(owner.registrations);
         let counted = Owner { registrations: owner.registrations.saturating_add(1), ..owner };
@@ -320,8 +339,11 @@ impl NetworkState {
                 if self.tables.removed.contains_key(&validator) {
                     changes.push(Change::Removed(validator, None));
                 }
+                if cluster.operators.ids().iter().any(|operator| self.is_own(*operator)) {
+                    changes.push(Change::Payload(validator, Some(hex::encode(shares))));
+                }
                 changes.push(Change::Validator(validator, Some(Registration { cluster, nonce })));
-                changes.push(Change::Shares(validator, content.ok().flatten()));
+                changes.extend(content.ok().flatten().map(|shares| Change::Shares(validator, Some(shares))));
             }
             Err(because) => changes.push(Change::Ignored((validator, cluster.owner), Some(because))),
         }
@@ -355,6 +377,7 @@ impl NetworkState {
                     changes.push(Change::Removed(validator, Some(removal)));
                 }
                 changes.extend([Change::Validator(validator, None), Change::Shares(validator, None)]);
+                changes.push(Change::Payload(validator, None));
             }
             changes.push(Change::Ignored((validator, cluster.owner), None));
         }
@@ -371,7 +394,7 @@ impl NetworkState {
     fn stores(&self, validator: &ValidatorPubkey) -> bool {
         match &self.scope {
             Scope::Validators(watched) => watched.contains(validator),
-            Scope::All | Scope::Owners(_) => true,
+            Scope::All | Scope::Operator(_) | Scope::Owners(_) => true,
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::operators::OperatorId;
 use crate::owner::{OwnerAddress, OwnerNonce};
 
 /// Operator that registered and has not left.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct RegisteredOperator {
     /// Its account.
     pub owner: ExecutionAddress,
@@ -20,7 +20,7 @@ pub struct RegisteredOperator {
 }
 
 /// Registration of a validator that its operators accept.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Registration {
     /// Owner and operators.
     pub cluster: ClusterId,
@@ -38,7 +38,7 @@ pub struct RegisteredShares {
 }
 
 /// Removal of a validator whose operators had accepted it.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Removal {
     /// Owner and operators.
     pub cluster: ClusterId,
@@ -69,7 +69,7 @@ pub enum IgnoredBecause {
 }
 
 /// Registrations of an owner.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub(super) struct Owner {
     /// Number of all registrations, including removed and ignored ones.
     pub(super) registrations: u64,
@@ -99,6 +99,8 @@ pub(super) struct Tables {
     pub(super) validators: BTreeMap<ValidatorPubkey, Registration>,
     /// Key shares of these validators. Empty unless the state is that of the whole network.
     pub(super) shares: BTreeMap<ValidatorPubkey, RegisteredShares>,
+    /// Payloads in hex of the registrations that name the operator. Empty unless the state is that of an operator.
+    pub(super) payloads: BTreeMap<ValidatorPubkey, String>,
     pub(super) ignored: BTreeMap<(ValidatorPubkey, OwnerAddress), IgnoredBecause>,
     /// Validators that were removed and not registered again. Empty unless the state is that of some owners.
     pub(super) removed: BTreeMap<ValidatorPubkey, Removal>,
@@ -109,13 +111,14 @@ pub(super) struct Tables {
 }
 
 /// New entry of a table; `None` removes it.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub(super) enum Change {
     Operator(OperatorId, Option<RegisteredOperator>),
     Owner(OwnerAddress, Option<Owner>),
     Cluster(ClusterId, Option<ClusterSnapshot>),
     Validator(ValidatorPubkey, Option<Registration>),
     Shares(ValidatorPubkey, Option<RegisteredShares>),
+    Payload(ValidatorPubkey, Option<String>),
     Ignored((ValidatorPubkey, OwnerAddress), Option<IgnoredBecause>),
     Removed(ValidatorPubkey, Option<Removal>),
     OperatorCount(Count),
@@ -134,6 +137,7 @@ impl Tables {
             }
             Change::Validator(key, entry) => Change::Validator(key, set(&mut self.validators, key, entry)),
             Change::Shares(key, entry) => Change::Shares(key, set(&mut self.shares, key, entry)),
+            Change::Payload(key, entry) => Change::Payload(key, set(&mut self.payloads, key, entry)),
             Change::Ignored(key, entry) => Change::Ignored(key, set(&mut self.ignored, key, entry)),
             Change::Removed(key, entry) => Change::Removed(key, set(&mut self.removed, key, entry)),
             Change::OperatorCount(count) => {

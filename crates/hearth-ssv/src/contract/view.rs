@@ -172,7 +172,7 @@ impl SsvNetwork {
         self.amount(&format!("{function}(address,uint64[],cluster)"), &values)
     }
 
-    fn amount(&self, signature: &str, values: &[Value]) -> View<u128> {
+    pub(super) fn amount(&self, signature: &str, values: &[Value]) -> View<u128> {
         View { call: view(self.views, signature, values), decode: |data| data.amount(0) }
     }
 }

@@ -400,6 +400,16 @@ fn missing_operator_numbers_are_a_gap_only_in_a_network_that_has_all() {
     assert_eq!(state.gap(&SsvNetwork { has_all_numbers: false, ..known }), None);
 }
 
+#[test]
+fn operator_whose_key_is_no_text_is_counted_and_left_out() {
+    let mut unreadable = operator_added(1, "key");
+    // The offset of the text within the key.
+    unreadable.data[96..128].fill(0xff);
+    let state = after([unreadable, operator_added(2, "key")]);
+    assert_eq!(state.gap(&network()), None);
+    assert_eq!(Vec::from_iter(state.operators().keys().map(|id| id.get())), [2]);
+}
+
 /// Source: ssv-keyshares.md 5.1, 5.2.
 #[test]
 fn calls_have_the_published_selectors() {

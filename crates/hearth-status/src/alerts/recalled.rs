@@ -74,6 +74,7 @@ pub(super) fn is_hidden(alert: &Alert, view: &NodeView, knows_ssv: bool) -> bool
         AlertKind::SsvBalanceLow { .. }
             | AlertKind::SsvLiquidated { .. }
             | AlertKind::SsvRemoved { .. }
+            | AlertKind::SsvIgnored { .. }
             | AlertKind::SsvOperatorLeft { .. }
             | AlertKind::SsvFeeAnnounced { .. }
     );
@@ -115,6 +116,8 @@ pub(super) fn seen_within_ms(alert: &Alert, has_subject: bool) -> u64 {
         | AlertKind::SsvRemoved { .. }
         | AlertKind::SsvOperatorLeft { .. }
         | AlertKind::SsvFeeAnnounced { .. }
+        | AlertKind::SsvIgnored { .. }
+        | AlertKind::SsvRegistry { .. }
         | AlertKind::SsvUnknown { .. } => WITH_DUTIES_MS,
         _ => SETTLING_MS,
     }

@@ -1,6 +1,6 @@
 //! Alerts about the owner's validators in SSV Network.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_types::{LockHash, SSV_LOW_DAYS, SSV_URGENT_DAYS};
@@ -11,6 +11,9 @@ use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
 /// An execution client that restarts has an hour to return.
 const UNKNOWN: Delays = Delays { raise_ms: 60 * MINUTE, clear_ms: 0 };
 
+/// An operator stops after two epochs without the registry.
+const REGISTRY: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 0 };
+
 /// Accounts in SSV Network that the owner follows. The default follows none.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct SsvStatus {
@@ -18,6 +21,8 @@ pub struct SsvStatus {
     pub clusters: Vec<SsvCluster>,
     /// Operators of these validators.
     pub operators: Vec<SsvOperator>,
+    /// Registrations that the operators ignore, by account: their number, and the cause for the first.
+    pub ignored: BTreeMap<String, (u32, String)>,
     /// Why the latest state is not known, as a sentence without its full stop.
     pub unknown: Option<String>,
 }
@@ -67,6 +72,8 @@ pub(super) enum SsvCause {
     Removed(String, String),
     OperatorLeft(u64),
     FeeAnnounced(u64),
+    Ignored(String),
+    Registry,
     Unknown,
     Unread(LockHash),
 }
@@ -77,12 +84,19 @@ pub(super) struct SsvReports {
     status: SsvStatus,
     /// Clusters of this node for which the registrations are not known yet.
     unread: BTreeSet<LockHash>,
+    /// Why the operator of this node cannot read the registry.
+    registry: Option<String>,
 }
 
 impl AlertEngine {
     /// Stores the state of the accounts in SSV Network that the owner follows.
     pub fn follow_ssv(&mut self, status: SsvStatus) {
         self.ssv.status = status;
+    }
+
+    /// Stores why the operator of this node cannot read the registry of SSV Network. `None`: it can.
+    pub fn read_ssv_registry(&mut self, problem: Option<String>) {
+        self.ssv.registry = problem;
     }
 
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
@@ -103,7 +117,7 @@ impl SsvReports {
 
     /// Findings about the followed accounts.
     pub(super) fn findings(&self, now_ms: u64) -> Vec<Finding> {
-        let SsvStatus { clusters, operators, unknown } = &self.status;
+        let SsvStatus { clusters, operators, ignored, unknown } = &self.status;
         let mut findings: Vec<_> = clusters.iter().flat_map(|cluster| cluster.findings(now_ms)).collect();
         let left: Vec<u64> =
             operators.iter().filter(|operator| operator.has_left).map(|operator| operator.number).collect();
@@ -120,6 +134,20 @@ impl SsvReports {
                 findings.push(found(SsvCause::FeeAnnounced(*operator), Severity::Info, kind));
             }
         }
+        for (owner, (validators, reason)) in ignored.clone() {
+            let cause = SsvCause::Ignored(owner.clone());
+            findings.push(found(
+                cause,
+                Severity::Critical,
+                AlertKind::SsvIgnored { owner, validators, reason },
+            ));
+        }
+        let kind = AlertKind::SsvRegistry { reason: self.registry.clone().unwrap_or_default() };
+        findings.push(Finding {
+            verdict: Verdict::bad_if(Some(self.registry.is_some())),
+            delays: REGISTRY,
+            ..found(SsvCause::Registry, Severity::Warning, kind)
+        });
         let kind = AlertKind::SsvUnknown { reason: unknown.clone().unwrap_or_default() };
         findings.push(Finding {
             verdict: Verdict::bad_if(Some(unknown.is_some())),
@@ -279,7 +307,7 @@ mod tests {
             let operators = [12, 220, 221, 223].map(|number| operator(number, left.contains(&number)));
             let clusters = vec![cluster(SsvBalance::Unlimited)];
             let mut engine = AlertEngine::default();
-            engine.follow_ssv(SsvStatus { clusters, operators: operators.into(), unknown: None });
+            engine.follow_ssv(SsvStatus { clusters, operators: operators.into(), ..SsvStatus::default() });
             engine.update(0, &NodeView::default());
             let severities: Vec<_> = engine.current().iter().map(|alert| alert.severity).collect();
             assert_eq!(severities, expected, "{left:?}");
@@ -293,6 +321,10 @@ mod tests {
         let removed = SsvCluster { removed: 1, ..cluster(SsvBalance::Unlimited) };
         for (code, status) in [
             ("ssv_removed", status(vec![removed])),
+            (
+                "ssv_ignored",
+                SsvStatus { ignored: [("0x01".into(), (1, "a wrong nonce".into()))].into(), ..status(vec![]) },
+            ),
             ("ssv_fee_announced", SsvStatus { operators: vec![operator], ..status(vec![]) }),
         ] {
             let mut engine = AlertEngine::default();

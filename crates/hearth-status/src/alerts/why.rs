@@ -94,6 +94,8 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::SsvRemoved { .. } => text!("condition.ssvRemoved"),
         AlertKind::SsvOperatorLeft { .. } => text!("condition.ssvOperatorLeft"),
         AlertKind::SsvFeeAnnounced { .. } => text!("condition.ssvFeeAnnounced"),
+        AlertKind::SsvIgnored { .. } => text!("condition.ssvIgnored"),
+        AlertKind::SsvRegistry { .. } => text!("condition.ssvRegistry"),
         AlertKind::SsvUnknown { .. } => text!("condition.ssvUnknown"),
         AlertKind::SsvUnread => text!("condition.ssvUnread"),
         AlertKind::UpdateUndone { .. } => text!("condition.updateUndone"),

@@ -310,6 +310,16 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.ssvFeeAnnounced.text", current, announced),
             Some(text!("alert.ssvFeeAnnounced.action")),
         ),
+        AlertKind::SsvIgnored { owner, validators, reason } => (
+            text!("alert.ssvIgnored.title", n = validators),
+            text!("alert.ssvIgnored.text", owner, reason),
+            Some(text!("alert.ssvIgnored.action")),
+        ),
+        AlertKind::SsvRegistry { reason } => (
+            text!("alert.ssvRegistry.title"),
+            text!("alert.ssvRegistry.text", reason),
+            Some(text!("alert.ssvRegistry.action")),
+        ),
         AlertKind::SsvUnknown { reason } => (
             text!("alert.ssvUnknown.title"),
             text!("alert.ssvUnknown.text", reason),

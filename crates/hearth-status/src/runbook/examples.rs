@@ -85,6 +85,8 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::SsvOperatorLeft { operator: 12, too_few: false },
         AlertKind::SsvRemoved { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvFeeAnnounced { operator: 12, current: "1".into(), announced: "2".into() },
+        AlertKind::SsvIgnored { owner: owner(), validators, reason: reason.clone() },
+        AlertKind::SsvRegistry { reason: reason.clone() },
         AlertKind::SsvUnknown { reason },
         AlertKind::SsvUnread,
     ];

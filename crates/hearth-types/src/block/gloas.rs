@@ -5,7 +5,7 @@
 
 use super::{
     ATTESTATION_DATA, B20, B32, B48, B96, CONSOLIDATION_REQUEST, CREDENTIAL_CHANGE, DEPOSIT, DEPOSIT_REQUEST,
-    ETH1_DATA, PROPOSER_SLASHING, SIGNED_EXIT, SYNC_AGGREGATE, U64, WITHDRAWAL, WITHDRAWAL_REQUEST, block,
+    ETH1_DATA, PROPOSER_SLASHING, SIGNED_EXIT, SYNC_AGGREGATE, U64, WITHDRAWAL, WITHDRAWAL_REQUEST, block, put,
 };
 use crate::Shape::{BitList, Bits, ByteList, Bytes, Container, List, Number, Progressive};
 use crate::Size::{Is, Of};
@@ -120,7 +120,7 @@ static PAYLOAD: Shape = Progressive(&Container(&[
     ("block_access_list", &Progressive(&ByteList(1 << 30))),
     ("slot_number", &U64),
 ]));
-static ENVELOPE: Shape = Progressive(&Container(&[
+pub(super) static ENVELOPE: Shape = Progressive(&Container(&[
     ("payload", &PAYLOAD),
     ("execution_requests", &EXECUTION_REQUESTS),
     ("builder_index", &U64),
@@ -172,6 +172,43 @@ pub(super) fn check_envelope(
         fits &= part.part(preset, name)?.bytes() == expected;
     }
     if fits { Ok(()) } else { Err(ShapeError { what: "payload" }) }
+}
+
+/// Smallest block with its envelope, for this header and fee recipient.
+pub(super) fn least(preset: &Preset, header: &BlockHeader, paid: &[u8]) -> Result<Vec<u8>, ShapeError> {
+    let set = |bytes: &mut Vec<u8>, top, path: &[&'static str], value: &[u8]| {
+        let field =
+            path.iter().try_fold(CONTENTS.part(preset, bytes, top)?, |part, name| part.part(preset, name))?;
+        let at = field.bytes().as_ptr().addr() - bytes.as_ptr().addr();
+        put(bytes, at, value);
+        Ok(())
+    };
+    let (mut bytes, slot, own) =
+        (CONTENTS.least(preset), header.slot.get().to_le_bytes(), SELF_BUILD.to_le_bytes());
+    let requests = EXECUTION_REQUESTS.root(preset, &EXECUTION_REQUESTS.least(preset))?;
+    let of_bid = |name| ["body", "signed_execution_payload_bid", "message", name];
+    for (path, value) in [
+        (&["slot"][..], &slot[..]),
+        (&["proposer_index"], &header.proposer_index.get().to_le_bytes()),
+        (&["parent_root"], header.parent_root.as_bytes()),
+        (&["state_root"], header.state_root.as_bytes()),
+        (&of_bid("slot"), &slot),
+        (&of_bid("builder_index"), &own),
+        (&of_bid("execution_requests_root"), requests.as_bytes()),
+    ] {
+        set(&mut bytes, "block", path, value)?;
+    }
+    let root = CONTENTS.part(preset, &bytes, "block")?.root(preset)?;
+    for (path, value) in [
+        (&["builder_index"][..], &own[..]),
+        (&["beacon_block_root"], root.as_bytes()),
+        (&["parent_beacon_block_root"], header.parent_root.as_bytes()),
+        (&["payload", "slot_number"], &slot),
+        (&["payload", "fee_recipient"], paid),
+    ] {
+        set(&mut bytes, "execution_payload_envelope", path, value)?;
+    }
+    Ok(bytes)
 }
 
 #[cfg(test)]

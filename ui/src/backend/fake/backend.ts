@@ -50,6 +50,7 @@ import { logs, REPORT } from "./logs";
 import { FakeWatchList, performance } from "./performance";
 import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
+import { askOperator } from "./ssv-operator";
 import { openKeystores, PLACES } from "./keystores";
 import { FakeStake, FakeWallet } from "./stake";
 import { trends } from "./trends";
@@ -262,6 +263,11 @@ export class FakeBackend implements Backend {
     ssv: () => this.#ssv.show(),
     ssv_start: (request) => this.#ssv.start(request),
     ssv_stop: () => this.#ssv.stop(),
+    ssv_operator: (request) => {
+      const reply = askOperator(this.world, request);
+      this.#publish();
+      return reply;
+    },
     slashing: (request) => this.#signingHistory(request.cluster).show(),
     slashing_export: (request) => this.#signingHistory(request.cluster).write(request),
     slashing_import: (request) => this.#signingHistory(request.cluster).add(request),
@@ -424,6 +430,7 @@ export class FakeBackend implements Backend {
       metrics: metrics === null ? before.metrics : metrics === "" ? null : metrics,
       keep_awake: keep_awake ?? before.keep_awake,
       battery_limit: battery_limit ?? before.battery_limit,
+      ssv_ceremonies: request.ssv_ceremonies === undefined ? before.ssv_ceremonies : request.ssv_ceremonies === "" ? null : request.ssv_ceremonies,
       obol_api: obol_api === undefined ? before.obol_api : obol_api === "" ? null : obol_api,
       execution_client: execution_client === undefined ? before.execution_client : execution_client === "" ? null : execution_client,
       check_updates: check_updates ?? before.check_updates,

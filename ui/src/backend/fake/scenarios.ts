@@ -8,9 +8,10 @@ import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
+import { ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
 import { INSTALLED, RELEASE } from "./updates";
-import { beacon, guild, MAINNET, type World } from "./world";
+import { beacon, friends, guild, MAINNET, type World } from "./world";
 
 const MINUTE = 60_000;
 
@@ -337,6 +338,15 @@ export const SCENARIOS = {
     const chain = registrationOf(made.shares, { days: 180, stake_eth: null });
     const checked = { file: made.file, shares: made.shares, remaining: 0, chain };
     usesSsv(world, { operators: operatorsOf([12, 13, 220, 221]), made, checked, watched: watchedFor(terms.owner, START_MS - 4 * MINUTE) });
+  },
+  "ssv-unregistered": (world: World) => {
+    usesSsv(world, {});
+    world.ssvOperator = ssvOperator(null);
+  },
+  "ssv-operator": (world: World) => {
+    usesSsv(world, { operators: operatorsOf([12, 220, 221, 223]) });
+    world.clusters = [{ ...friends(), name: "SSV 12, 220, 221 and 1021", isCommittee: true }];
+    world.ssvOperator = ssvOperator(1021, 2);
   },
   "ssv-waiting": (world: World) => {
     const error = {

@@ -22,6 +22,7 @@ import type {
   NodeView,
   OperatorStatus,
   SnoozeRequest,
+  SsvOperatorView,
   SsvReply,
   StakeView,
   NotificationSettings,
@@ -90,6 +91,7 @@ export type FakeCluster = {
   feeProposal?: FeeRecipientProposal | null;
   /** Whether the owner has not decided yet which facts the other operators see. */
   asksDisclosure?: boolean;
+  isCommittee?: boolean;
   /** Absences, live drills and contacts of the operators. */
   absences: AbsencesView;
 };
@@ -123,6 +125,7 @@ export class World {
     keep_awake: null,
     battery_limit: 10,
     obol_api: null,
+    ssv_ceremonies: null,
     execution_client: null,
     check_updates: true,
     preview_releases: false,
@@ -147,6 +150,7 @@ export class World {
   /** State of earlier key shares when the window opens. */
   oldShares: OldSharesStart = null;
   /** Results of tasks for SSV Network when the window opens. */
+  ssvOperator: SsvOperatorView | null = null;
   ssv: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
   stake: StakeView = { requests: [], unannounced: [], lido: null };
   /** Whether the withdrawal address is a Safe. */
@@ -173,7 +177,7 @@ export class World {
       seq: this.seq,
       at_ms: nowMs,
       slot: this.network === null ? null : slotAt(this.network, nowMs),
-      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates, clients: this.clients, stake: this.stake },
+      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates, clients: this.clients, stake: this.stake, ...(this.ssvOperator === null ? {} : { ssv_operator: this.ssvOperator }) },
       network: this.network,
       beacons: this.beacons.map((one) => ({
         ...one,
@@ -232,6 +236,7 @@ export class World {
       leaving: null,
       fee_wish: cluster.feeProposal ?? null,
       absences: cluster.absences,
+      is_committee: cluster.isCommittee ?? false,
       asks_disclosure: cluster.asksDisclosure ?? false,
       gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false },
       budget: null,

@@ -53,9 +53,9 @@ export function tasksIn(known: Known): Task[] {
     const { severity, cluster, title } = alert;
     tasks.push({ rank: severity === "critical" ? "critical" : "warning", cluster, text: `${title}.`, actions: [toAlerts(cluster)] });
   }
-  tasks.push(...view.clusters.flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]), ...asked.slice(1));
+  tasks.push(...view.clusters.filter((cluster) => !cluster.is_committee).flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]), ...asked.slice(1));
   if (asks && asksAwake && view.node.awake.kind === "held") tasks.push(own("question", t("awake.question"), { label: t("verdict.decide"), dialog: "awake" }));
-  if (asks && view.clusters.some((cluster) => cluster.asks_disclosure)) {
+  if (asks && view.clusters.some((cluster) => cluster.asks_disclosure && !cluster.is_committee)) {
     tasks.push(own("question", t("disclosure.askClients"), { label: t("verdict.decide"), dialog: "disclosure" }));
   }
   return tasks;

@@ -64,6 +64,7 @@
     <a href={href({ name: "definition" })}>{t("definition.title")}</a> ·
     <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a> ·
     <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a> ·
+    <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.title")}</a> ·
     <a href={href({ name: "compared", cluster: null })}>{t("watch.title")}</a>
   </p>
 </Banner>

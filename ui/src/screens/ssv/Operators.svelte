@@ -13,11 +13,13 @@
   import WebLink from "../../components/WebLink.svelte";
   import { grouped } from "../../lib/format";
   import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
   import type { SettingsModel } from "../../model/settings.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import RealMoney from "../RealMoney.svelte";
-  import { isUsable, SSV_NETWORKS, toggled } from "./choice";
+  import { isUsable, operatorOf, SSV_NETWORKS, toggled } from "./choice";
   import type { SsvPlan } from "./plan.svelte";
   import TaskStatus from "./TaskStatus.svelte";
 
@@ -25,6 +27,8 @@
   let { plan, model, settings }: { plan: SsvPlan; model: SsvModel; settings: SettingsModel } = $props();
   const found = $derived(model.reply?.operators ?? null);
   const usable = $derived(isUsable(found, plan.chosen));
+  const { node } = useApp();
+  const own = $derived(operatorOf(node.view)?.number ?? null);
   let isListed = false;
 
   const find = (numbers: number[]): void => void model.start(plan.network, { kind: "operators", numbers });
@@ -104,6 +108,13 @@
         </div>
       {/if}
     </Form>
+    {#if own === null}
+      <p>{t("ssvSeat.among")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.title")}</a></p>
+    {:else if plan.chosen.includes(own)}
+      <p>{t("ssvSeat.mustAdmit")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
+    {:else}
+      <div><Button onclick={() => { plan.input.operators = toggled(plan.input.operators, own); }}>{t("ssvSeat.addOwn", { number: own })}</Button></div>
+    {/if}
     <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
   </div>
 </Card>

@@ -1,4 +1,4 @@
-import { SSV_PAGES, type SsvOperators } from "$api";
+import { SSV_PAGES, type NodeView, type SsvOperators, type SsvOperatorView } from "$api";
 
 import { listIn } from "../../lib/input";
 
@@ -38,4 +38,9 @@ export function serversIn(text: string): Record<string, string> {
   } catch {
     return {};
   }
+}
+
+/** Operator that the node runs. */
+export function operatorOf(view: NodeView | null): SsvOperatorView | null {
+  return view?.node.ssv_operator ?? null;
 }

@@ -39,7 +39,7 @@ impl ClusterSet<'_> {
                 {
                     // A restored backup can get this folder again, or these validators.
                     known.remove(&folder.path);
-                    self.runners.retain(|_, path| *path != folder.path);
+                    self.claims.claim(&folder.path, BTreeSet::new());
                     self.failed.update(&folder.path, None);
                     continue;
                 }

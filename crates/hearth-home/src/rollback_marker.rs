@@ -5,16 +5,17 @@ use std::fs::{File, OpenOptions, TryLockError};
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::replace_private;
-use hearth_home::Installation;
 use hearth_slashing::RollbackMarker;
 use hearth_text::text;
 use hearth_types::{Epoch, LockHash, ShareIndex};
 use thiserror::Error;
 
+use crate::Installation;
+
 /// The marker's file, locked while this value exists. The lock stops other programs of this installation from
 /// signing for the same operator, whatever folder they use. Losing the file costs a wait of two epochs.
 #[derive(Debug)]
-pub(crate) struct RollbackMarkerFile {
+pub struct RollbackMarkerFile {
     path: PathBuf,
     mark: Option<RollbackMarker>,
     _lock: Option<File>,
@@ -29,11 +30,7 @@ impl RollbackMarkerFile {
     /// Opens the marker of one operator. A computer may run several operators of a cluster.
     ///
     /// Errors: [`CopyRuns`].
-    pub(crate) fn of(
-        installation: &Installation,
-        cluster: LockHash,
-        share: ShareIndex,
-    ) -> Result<Self, CopyRuns> {
+    pub fn of(installation: &Installation, cluster: LockHash, share: ShareIndex) -> Result<Self, CopyRuns> {
         let cluster = cluster.to_string();
         let path = installation.records().join(format!("{}-{share}.json", cluster.trim_start_matches("0x")));
         let lock = lock(&path.with_extension("lock"))?;
@@ -41,11 +38,13 @@ impl RollbackMarkerFile {
         Ok(Self { path, mark: text.and_then(|text| serde_json::from_slice(&text).ok()), _lock: lock })
     }
 
-    pub(crate) const fn mark(&self) -> Option<&RollbackMarker> {
+    /// The marker. `None`: there is none yet.
+    pub const fn mark(&self) -> Option<&RollbackMarker> {
         self.mark.as_ref()
     }
 
-    pub(crate) fn set(&mut self, mark: RollbackMarker) {
+    /// Replaces the marker.
+    pub fn set(&mut self, mark: RollbackMarker) {
         let text = serde_json::to_vec(&mark).unwrap_or_default();
         let written = Installation::make(self.path.parent()).and_then(|()| replace_private(&self.path, &text));
         if let Err(error) = written {
@@ -55,7 +54,7 @@ impl RollbackMarkerFile {
     }
 
     /// Records that attestations with this target are in the signing history.
-    pub(crate) fn has_signed(&mut self, target: Epoch) {
+    pub fn has_signed(&mut self, target: Epoch) {
         if let Some(mark) = self.mark.clone().filter(|mark| mark.signed < target) {
             self.set(RollbackMarker { signed: target, ..mark });
         }

@@ -1,0 +1,84 @@
+//! One runner for each validator, also while validators and clusters come and go.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hearth_monitor::ClusterHost;
+use hearth_monitor::inclusion::ClusterReceivers;
+use hearth_monitor::metrics::{Metrics, Registered};
+use hearth_monitor::status::{ClusterStatusSender, Membership, StatusEvent, StatusSender};
+use hearth_types::{LockHash, ValidatorPubkey};
+
+use crate::cluster_handles::ClusterHandles;
+
+/// Folder of the only runner that each validator may have. Cheap to clone.
+#[derive(Clone, Default)]
+pub(in crate::node) struct Claims(Arc<Mutex<BTreeMap<ValidatorPubkey, PathBuf>>>);
+
+impl Claims {
+    /// Gives these validators to a runner, in place of its earlier ones. Returns those of other runners.
+    pub(super) fn claim(
+        &self,
+        runner: &Path,
+        validators: BTreeSet<ValidatorPubkey>,
+    ) -> BTreeMap<ValidatorPubkey, PathBuf> {
+        let mut all = self.all();
+        all.retain(|_, folder| folder != runner);
+        let owner = |validator| (validator, all.entry(validator).or_insert_with(|| runner.to_owned()).clone());
+        validators.into_iter().map(owner).filter(|(_, folder)| folder != runner).collect()
+    }
+
+    fn all(&self) -> MutexGuard<'_, BTreeMap<ValidatorPubkey, PathBuf>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The host, as the runner of one folder sees it.
+pub(super) struct Admission {
+    pub(super) runner: PathBuf,
+    pub(super) claims: Claims,
+    pub(super) events: StatusSender,
+    pub(super) handles: ClusterHandles,
+    pub(super) registered: Registered,
+    pub(super) receivers: ClusterReceivers,
+}
+
+impl ClusterHost for Admission {
+    fn claim(&self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey> {
+        self.claims.claim(&self.runner, validators).into_keys().collect()
+    }
+
+    fn open(&self, membership: Membership) -> (ClusterStatusSender, Metrics) {
+        let (id, name) = (membership.facts.cluster, &membership.facts.name);
+        let metrics = self.registered.clone().cluster(id, name);
+        self.handles.add_committee(id, name);
+        self.receivers.add(id, Arc::new(drop), metrics.clone());
+        self.events.send(StatusEvent::CommitteeOpened(Box::new(membership)));
+        (self.events.of(id), metrics)
+    }
+
+    fn close(&self, cluster: LockHash) {
+        self.handles.remove(cluster);
+        self.receivers.remove(cluster);
+        self.events.send(StatusEvent::ClusterClosed(cluster));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn validator_goes_to_another_runner_only_after_its_first_has_left_it() {
+        let (claims, [one, two]) = (Claims::default(), [1, 2].map(|byte| ValidatorPubkey::new([byte; 48])));
+        let refused = |runner: &str, validators: &[_]| {
+            Vec::from_iter(claims.claim(Path::new(runner), validators.iter().copied().collect()).into_keys())
+        };
+        assert_eq!([refused("family", &[one]), refused("ssv", &[one, two])], [vec![], vec![one]]);
+        assert_eq!(
+            [refused("office", &[two]), refused("ssv", &[]), refused("office", &[two])],
+            [vec![two], vec![], vec![]]
+        );
+    }
+}

@@ -1,0 +1,67 @@
+//! The operator of SSV Network as a runner.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use hearth_home::clock;
+use hearth_monitor::Services;
+use hearth_obol_node::{NodeEvent, Observer};
+use hearth_signer_process::SignerPlace;
+use hearth_ssv_node::folder::operator_folder;
+use hearth_ssv_node::{OpenOperator, Progress, RunningOperator};
+use tokio_util::sync::CancellationToken;
+
+use super::{Clusters, Duties, Opening, Runner, RunnerKind};
+use crate::run_error::RunError;
+
+/// The protocol of SSV Network.
+pub(crate) struct SsvKind(pub(crate) SignerPlace, pub(crate) Arc<dyn Observer>);
+
+struct SsvRunner(OpenOperator, Arc<dyn Observer>);
+
+impl RunnerKind for SsvKind {
+    fn folders(&self, home: &Path) -> io::Result<Vec<PathBuf>> {
+        Ok(Vec::from_iter(operator_folder(home)))
+    }
+
+    fn open<'a>(&'a self, opening: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>> {
+        let operator = OpenOperator::open(opening.path.to_owned(), opening.settings.clone(), self.0.clone());
+        Box::pin(async { Ok(Box::new(SsvRunner(operator.await?, Arc::clone(&self.1))) as _) })
+    }
+}
+
+impl Runner for SsvRunner {
+    fn clusters(&self) -> Clusters {
+        Clusters::Changing(self.0.id())
+    }
+
+    fn start(
+        self: Box<Self>,
+        services: Services,
+        stop: CancellationToken,
+    ) -> BoxFuture<'static, Result<Duties, RunError>> {
+        let Self(operator, observer) = *self;
+        let observe = move |committee, progress: Progress<'_>| {
+            observer.observe(clock::now(), committee, &event(&progress))
+        };
+        Box::pin(async {
+            let RunningOperator { listener, work } =
+                Box::pin(operator.start(services, Arc::new(observe), stop)).await?;
+            Ok(Duties { listener, work })
+        })
+    }
+}
+
+/// Programs that follow the node get the same events from both protocols.
+fn event(progress: &Progress<'_>) -> NodeEvent {
+    match *progress {
+        Progress::Started(operator, validators) => {
+            NodeEvent::Started { operator, validators, listening: Vec::new() }
+        }
+        Progress::Present(operator, true) => NodeEvent::PeerConnected { operator },
+        Progress::Present(operator, false) => NodeEvent::PeerDisconnected { operator },
+        Progress::Duty(report) => NodeEvent::Duty(report.clone()),
+    }
+}

@@ -1,0 +1,220 @@
+//! Requests of an operator of SSV Network. Its key opens all of its key shares, so only the signer has it.
+//!
+//! Other programs cannot return lost signatures. So there is one rule: a validator signs from its first epoch on,
+//! and after a possible gap nothing signs until the fence is above it.
+//!
+//! Source: ssv-network.md 10.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::net::IpAddr;
+use std::path::Path;
+
+use hearth_home::Installation;
+use hearth_signer::{SealingKey, Signer};
+use hearth_slashing::{EpochStart, Fence, FenceUpdate, Gap, ImportError, StorageError};
+use hearth_ssv::ceremony::{Arrival, CeremonyOperator, Refusal as CeremonyRefusal, Route};
+use hearth_ssv::{EncryptedShare, OperatorId, OperatorPrivateKey};
+use hearth_text::text;
+use hearth_types::{ChainSpec, Epoch, UnixMillis, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+
+use crate::operator_state::{HeldShare, OperatorState};
+use crate::{HexBytes, Perform, SignerError, SignerState};
+
+/// File with the sealed key of an operator.
+pub const OPERATOR_KEY: &str = "operator-key.sealed";
+const HEADER: &[u8] = b"hearth-ssv-operator-key-1\n";
+
+/// Content of [`OPERATOR_KEY`].
+pub fn seal_operator_key(key: &OperatorPrivateKey, sealing: &SealingKey) -> Vec<u8> {
+    sealing.close(HEADER, key.as_pem().as_bytes(), &mut rand::rng())
+}
+
+/// Reads [`OPERATOR_KEY`] in a folder. Errors: a sentence for the owner.
+pub fn open_operator_key(folder: &Path, installation: &Installation) -> Result<OperatorPrivateKey, String> {
+    let path = folder.join(OPERATOR_KEY);
+    let failed = |error: &dyn fmt::Display| text!("ssvOperator.keyUnreadable", path = path.display(), error);
+    let sealed = std::fs::read(&path).map_err(|error| failed(&error))?;
+    let sealing = installation.opening_key().map_err(|error| failed(&error))?;
+    let pem = sealing.open(HEADER, &sealed).map_err(|error| failed(&error))?;
+    OperatorPrivateKey::parse(std::str::from_utf8(&pem).unwrap_or_default()).map_err(|error| failed(&error))
+}
+
+/// Opens the key of an operator. The reply has the text of its public key.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub enum OpenOperatorKey {
+    /// For duties.
+    ForDuties,
+    /// For the key ceremonies of the operator with this number.
+    ForCeremonies(OperatorId),
+}
+
+/// Replaces all key shares, and ends a gap whose wait is over. The history of a removed validator stays.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct Hold {
+    /// Key shares by validator.
+    pub shares: BTreeMap<ValidatorPubkey, HeldShare>,
+    /// Epoch that both the clock and the chain have reached.
+    pub now: Epoch,
+}
+
+/// Reply to [`Hold`].
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Held {
+    /// Validators whose key share is not the one that their registration names.
+    pub unusable: BTreeSet<ValidatorPubkey>,
+    /// Gap because of which nothing may be signed.
+    pub gap: Option<Gap>,
+}
+
+/// Stores that another program may have signed with the operator key. The reply has the widest open gap.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub struct StoreGap(pub Gap);
+
+/// Signs a message to the other operators of a committee. The reply is `None` if the library fails.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct SignAsOperator(pub HexBytes);
+
+/// Answers the initiator of a key ceremony.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct AnswerCeremony {
+    /// Current time.
+    pub now: UnixMillis,
+    /// Network of the initiator.
+    pub home: IpAddr,
+    /// Route of the request.
+    pub route: Route,
+    /// Its body.
+    pub body: HexBytes,
+}
+
+/// Refusal in the reply to [`AnswerCeremony`].
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct RefusedCeremony {
+    /// The reason.
+    pub reason: String,
+    /// Whether the initiator may try again later.
+    pub is_busy: bool,
+    /// Body of the answer.
+    pub body: HexBytes,
+}
+
+impl SignerState {
+    /// Uses this operator key for key ceremonies.
+    pub fn hold_ceremonies(&mut self, id: OperatorId, key: OperatorPrivateKey) {
+        self.operator = OperatorState::Ceremonies(Box::new(CeremonyOperator::new(id, key)));
+    }
+
+    /// Uses this operator key for duties.
+    pub fn keep_operator_key(&mut self, key: OperatorPrivateKey) {
+        self.operator = OperatorState::Duties(Box::new(key), BTreeMap::new());
+    }
+}
+
+impl Perform for OpenOperatorKey {
+    type Reply = Result<String, String>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        Ok(open_operator_key(signer.folder(), signer.installation()).map(|key| {
+            let public = key.public_key().to_string();
+            match self {
+                Self::ForDuties => signer.keep_operator_key(key),
+                Self::ForCeremonies(id) => signer.hold_ceremonies(id, key),
+            }
+            signer.forget_installation();
+            public
+        }))
+    }
+}
+
+impl Perform for Hold {
+    type Reply = Result<Held, ImportError>;
+
+    fn perform(self, state: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        let mut operator = std::mem::replace(&mut state.operator, OperatorState::Closed);
+        let held = match (&mut operator, state.signer()) {
+            (OperatorState::Duties(key, held), Ok((signer, spec))) => Ok(self.apply(key, held, signer, spec)),
+            _ => Err(SignerError::NotOpen),
+        };
+        state.operator = operator;
+        held
+    }
+}
+
+impl Hold {
+    fn apply(
+        self,
+        key: &OperatorPrivateKey,
+        held: &mut BTreeMap<ValidatorPubkey, HeldShare>,
+        signer: &mut Signer,
+        spec: &ChainSpec,
+    ) -> Result<Held, ImportError> {
+        for (gone, _) in held.extract_if(.., |validator, share| self.shares.get(validator) != Some(share)) {
+            signer.keyring_mut().remove(&gone);
+        }
+        let mut new: BTreeMap<Epoch, Vec<ValidatorPubkey>> = BTreeMap::new();
+        for (validator, share) in self.shares.iter().filter(|(validator, _)| !held.contains_key(validator)) {
+            new.entry(share.first).or_default().push(*validator);
+        }
+        for (first, validators) in new {
+            // Earlier signers of the key had a target before the first epoch, and a source before that target.
+            let fence = Fence { epoch: first, source: first.saturating_sub(2) };
+            signer.history().fence(&validators, fence, EpochStart::of(spec, first))?;
+            for (validator, share) in
+                validators.iter().filter_map(|validator| self.shares.get_key_value(validator))
+            {
+                let encrypted = share.encrypted.0.as_slice().try_into().ok().map(EncryptedShare::new);
+                let secret = encrypted.and_then(|encrypted| key.decrypt_share(&encrypted, &mut rand::rng()));
+                if let Some(secret) =
+                    secret.filter(|secret| secret.public_key().to_bytes() == *share.public.as_bytes())
+                {
+                    signer.keyring_mut().insert(*validator, secret);
+                }
+                held.insert(*validator, share.clone());
+            }
+        }
+        let validators: Vec<_> = held.keys().copied().collect();
+        if let Some(gap) = signer.history().open_gap().filter(|gap| gap.first_epoch() <= self.now) {
+            let fence = Fence { epoch: gap.first_epoch(), source: gap.lowest_source() };
+            let start = EpochStart::of(spec, fence.epoch);
+            signer.history().raise_fence(&validators, FenceUpdate { fence, fenced: None }, start)?;
+        }
+        let unusable = validators.into_iter().filter(|validator| !signer.keyring().holds(validator)).collect();
+        Ok(Held { unusable, gap: signer.history().open_gap() })
+    }
+}
+
+impl Perform for StoreGap {
+    type Reply = Result<Gap, StorageError>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        Ok(signer.history()?.store_gap(self.0.reason, self.0.since).map(|stored| stored.gap()))
+    }
+}
+
+impl Perform for SignAsOperator {
+    type Reply = Option<HexBytes>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        let OperatorState::Duties(key, _) = &signer.operator else { return Err(SignerError::NotOpen) };
+        Ok(key.sign_gossip(&self.0.0, &mut rand::rng()).map(|signature| HexBytes(signature.to_vec())))
+    }
+}
+
+impl Perform for AnswerCeremony {
+    type Reply = Result<HexBytes, RefusedCeremony>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        let OperatorState::Ceremonies(operator) = &mut signer.operator else {
+            return Err(SignerError::NotOpen);
+        };
+        let Self { now, home, route, body } = self;
+        let answer = operator.step(Arrival { now, home }, (route, &body.0), &mut rand::rng());
+        Ok(answer.map(HexBytes).map_err(|refusal| RefusedCeremony {
+            reason: refusal.to_string(),
+            is_busy: refusal == CeremonyRefusal::Busy,
+            body: HexBytes(refusal.to_ssz()),
+        }))
+    }
+}

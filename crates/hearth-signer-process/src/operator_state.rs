@@ -1,0 +1,43 @@
+//! Key of an operator of SSV Network in the signer, with the key shares that it has opened.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use hearth_ssv::OperatorPrivateKey;
+use hearth_ssv::ceremony::CeremonyOperator;
+use hearth_types::{Epoch, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+
+use crate::HexBytes;
+
+/// Use of an operator key.
+pub(crate) enum OperatorState {
+    Closed,
+    /// It signs messages, and has opened these key shares.
+    Duties(Box<OperatorPrivateKey>, BTreeMap<ValidatorPubkey, HeldShare>),
+    /// It answers unknown peers, so this signer has no key shares of validators.
+    Ceremonies(Box<CeremonyOperator>),
+}
+
+impl OperatorState {
+    pub(crate) const fn holds_ceremonies(&self) -> bool {
+        matches!(self, Self::Ceremonies(_))
+    }
+}
+
+impl fmt::Debug for OperatorState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("OperatorState(..)")
+    }
+}
+
+/// Key share as the registry has it.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct HeldShare {
+    /// Public key of the key share.
+    pub public: ValidatorPubkey,
+    /// The key share, encrypted for this operator.
+    pub encrypted: HexBytes,
+    /// First epoch in which it signs.
+    pub first: Epoch,
+}

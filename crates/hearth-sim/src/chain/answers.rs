@@ -1,0 +1,108 @@
+//! Responses of a beacon node of this chain, without HTTP.
+
+use std::sync::Arc;
+
+use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
+use hearth_types::{Root, ValidatorIndex, ValidatorPubkey};
+
+use super::Chain;
+
+/// Way in which a beacon node sees the chain.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ChainView {
+    /// Makes its blocks differ from those of other beacon nodes.
+    pub number: u8,
+    /// Whether it has a head that no other one has.
+    pub other_head: bool,
+    /// Whether it has missed the last reorg.
+    pub old_history: bool,
+}
+
+impl Chain {
+    /// Answers a request, and takes what it submits.
+    pub fn answer(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
+        match query {
+            BeaconRequest::Validators { pubkeys } => {
+                let record = |pubkey: &ValidatorPubkey| {
+                    let index = self.index_of(pubkey)?;
+                    Some(ValidatorRecord {
+                        pubkey: *pubkey,
+                        index,
+                        active: true,
+                        slashed: self.is_slashed(index),
+                        waiting: None,
+                        leaves: self.leaves(index),
+                        paid_out: false,
+                    })
+                };
+                BeaconResponse::Validators(Ok(pubkeys.iter().filter_map(record).collect()))
+            }
+            BeaconRequest::AttesterDuties { epoch, validators } => {
+                let duty = |validator: &ValidatorIndex| self.duty(*validator, epoch);
+                BeaconResponse::AttesterDuties {
+                    epoch,
+                    duties: Ok(validators.iter().filter_map(duty).collect()),
+                }
+            }
+            BeaconRequest::AttestationData { slot } => {
+                let mut data = self.vote_as_seen(slot, view.old_history);
+                if view.other_head {
+                    data.beacon_block_root = Root::new([0xee; 32]);
+                }
+                BeaconResponse::AttestationData { slot, data: Ok(data) }
+            }
+            BeaconRequest::Submit { duty, finished } => {
+                let validators = finished.count();
+                let outcome = self.take(finished);
+                let outcome = outcome.map_err(|error| BeaconFailure::Refused(error.to_string()));
+                BeaconResponse::Submitted { duty, validators, outcome }
+            }
+            BeaconRequest::SyncDuties { epoch, validators } => {
+                BeaconResponse::SyncDuties { epoch, duties: Ok(self.sync_duties(&validators)) }
+            }
+            // The simulated chain ends with Fulu.
+            BeaconRequest::PayloadDuties { epoch, .. } => {
+                BeaconResponse::PayloadDuties { epoch, duties: Ok(Vec::new()) }
+            }
+            BeaconRequest::PayloadStatus { slot } => BeaconResponse::PayloadStatus { slot, status: Ok(None) },
+            BeaconRequest::ProposalBasis { slot } => {
+                let basis = hearth_duties::ProposalBasis {
+                    dependent_root: Root::new([0; 32]),
+                    scheduled_gas_limit: None,
+                };
+                BeaconResponse::ProposalBasis { slot, basis: Ok(basis) }
+            }
+            BeaconRequest::HeadRoot { slot } => {
+                BeaconResponse::HeadRoot { slot, root: Ok(self.root_at(self.head())) }
+            }
+            BeaconRequest::ProposerDuties { epoch } => {
+                BeaconResponse::ProposerDuties { epoch, duties: Ok(self.proposers(epoch)) }
+            }
+            BeaconRequest::Block { slot, randao_reveal, builders_until, .. } => {
+                let state_root = Root::new([view.number; 32]);
+                let builders = builders_until.is_some();
+                let proposal = self
+                    .produce_with(slot, slot.saturating_sub(1), &randao_reveal, builders, state_root)
+                    .map(Arc::new);
+                let proposal = proposal.map_err(|error| BeaconFailure::Refused(error.to_string()));
+                BeaconResponse::Block { slot, proposal }
+            }
+            BeaconRequest::Aggregates { data, committees } => {
+                let of = |committee| Some((committee, self.aggregate(data.root(), data.slot)?));
+                let aggregates = committees.into_iter().filter_map(of).collect();
+                BeaconResponse::Aggregates { slot: data.slot, aggregates: Ok(aggregates) }
+            }
+            BeaconRequest::Contributions { slot, beacon_block_root, subcommittees } => {
+                let of = |number| Some((number, self.contribution(slot, number, beacon_block_root)?));
+                let contributions = subcommittees.into_iter().filter_map(of).collect();
+                BeaconResponse::Contributions { slot, contributions: Ok(contributions) }
+            }
+            BeaconRequest::Announce(announcement) => {
+                if let Announcement::FeeRecipients(paid) = announcement {
+                    paid.into_iter().for_each(|(validator, paid)| self.prepare(validator, paid));
+                }
+                BeaconResponse::Announced(Ok(()))
+            }
+        }
+    }
+}

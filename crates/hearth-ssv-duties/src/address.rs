@@ -1,0 +1,154 @@
+//! Roles, committees, and the name that each message has.
+//!
+//! Source: ssv-network.md 3.
+
+use hearth_ssv::OperatorSet;
+use hearth_types::{ChainSpec, LockHash, Slot, ValidatorPubkey};
+use sha2::{Digest, Sha256};
+
+/// Name of a set of operators.
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub struct CommitteeId([u8; 32]);
+
+impl CommitteeId {
+    /// Name of these operators.
+    pub fn of(operators: &OperatorSet) -> Self {
+        // Only the low four bytes of each number count.
+        let numbers = operators.ids().iter().flat_map(|id| id.get().to_le_bytes().into_iter().take(4));
+        Self(Sha256::digest(numbers.collect::<Vec<u8>>()).into())
+    }
+
+    /// Number of the topic with all its messages, `0..128`.
+    pub const fn subnet(self) -> u8 {
+        let [.., last] = self.0;
+        last & 0x7f
+    }
+
+    /// Its id among the clusters of a node.
+    pub const fn cluster(self) -> LockHash {
+        LockHash::new(self.0)
+    }
+}
+
+/// Kind of duty, with its number in an [`Address`].
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub enum Role {
+    /// Attestations and sync committee messages of all validators of a committee.
+    Committee = 0,
+    /// Aggregate of attestations.
+    Aggregator = 1,
+    /// Block.
+    Proposer = 2,
+    /// Aggregates of sync committee messages.
+    Contribution = 3,
+    /// Registration with builders, before Gloas.
+    Registration = 4,
+    /// Voluntary exit.
+    Exit = 5,
+    /// Payload attestation, from Gloas on.
+    PayloadVote = 7,
+    /// Preferences of a proposer, from Gloas on.
+    Preferences = 8,
+}
+
+/// Type of the partial signatures that follow a decision.
+pub(crate) const AFTER_DECISION: u64 = 0;
+/// Type of partial signatures for requests to builders. Hearth only relays them.
+pub(crate) const BUILDER_REQUEST: u64 = 9;
+
+impl Role {
+    /// All roles.
+    pub const ALL: [Self; 8] = [
+        Self::Committee,
+        Self::Aggregator,
+        Self::Proposer,
+        Self::Contribution,
+        Self::Registration,
+        Self::Exit,
+        Self::PayloadVote,
+        Self::Preferences,
+    ];
+
+    /// Last round of its consensus. `None`: it has no consensus.
+    pub const fn last_round(self) -> Option<u64> {
+        match self {
+            Self::Committee | Self::Aggregator => Some(12),
+            Self::Proposer => Some(2),
+            Self::Contribution => Some(6),
+            Self::Registration | Self::Exit | Self::PayloadVote | Self::Preferences => None,
+        }
+    }
+
+    /// Type of the partial signatures that need no decision. `None`: it has none.
+    pub const fn first_type(self) -> Option<u64> {
+        match self {
+            Self::Committee => None,
+            Self::Proposer => Some(1),
+            Self::Aggregator => Some(2),
+            other => Some(other as u64),
+        }
+    }
+
+    /// Whether its messages may have partial signatures of this type.
+    pub(crate) fn has_type(self, kind: u64) -> bool {
+        self.first_type() == Some(kind)
+            || (kind == AFTER_DECISION && self.last_round().is_some())
+            || (kind == BUILDER_REQUEST && self == Self::Preferences)
+    }
+
+    /// Whether the fork of this slot has the role.
+    pub(crate) fn exists_in(self, spec: &ChainSpec, slot: Slot) -> bool {
+        match self {
+            Self::Registration => !spec.is_gloas(slot),
+            Self::PayloadVote | Self::Preferences => spec.is_gloas(slot),
+            _ => true,
+        }
+    }
+}
+
+/// Party that performs a duty.
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub enum Executor {
+    /// All validators of a committee, in [`Role::Committee`].
+    Committee(CommitteeId),
+    /// One validator, in all other roles.
+    Validator(ValidatorPubkey),
+}
+
+/// Name of all messages of one role and executor. The protocol calls it the message id.
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub struct Address {
+    /// The network.
+    pub domain: [u8; 4],
+    /// The role.
+    pub role: Role,
+    /// The executor.
+    pub executor: Executor,
+}
+
+impl Address {
+    /// Decodes an address. `None`: its role is unknown.
+    pub fn read(bytes: &[u8; 56]) -> Option<Self> {
+        let (domain, rest) = bytes.split_first_chunk()?;
+        let (role, executor) = rest.split_first_chunk()?;
+        let role = Role::ALL.into_iter().find(|known| *known as u32 == u32::from_le_bytes(*role))?;
+        let executor = match role {
+            Role::Committee => Executor::Committee(CommitteeId(*executor.last_chunk()?)),
+            _ => Executor::Validator(ValidatorPubkey::new(*executor.last_chunk()?)),
+        };
+        Some(Self { domain: *domain, role, executor })
+    }
+
+    /// Encodes the address.
+    pub fn to_bytes(&self) -> [u8; 56] {
+        let executor: &[u8] = match &self.executor {
+            Executor::Committee(CommitteeId(id)) => id,
+            Executor::Validator(validator) => validator.as_bytes(),
+        };
+        let mut bytes = [0; 56];
+        let head = self.domain.into_iter().chain((self.role as u32).to_le_bytes());
+        bytes.iter_mut().zip(head).for_each(|(to, from)| *to = from);
+        bytes.iter_mut().rev().zip(executor.iter().rev()).for_each(|(to, from)| *to = *from);
+        bytes
+    }
+}

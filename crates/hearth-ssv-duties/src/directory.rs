@@ -1,0 +1,121 @@
+//! Knowledge that the validation of gossip needs: the committees on the topics of this node, and their duties.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_ssv::contract::NetworkState;
+use hearth_ssv::{OperatorId, OperatorPublicKey, OperatorSet};
+use hearth_types::{ChainSpec, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
+
+use crate::address::{CommitteeId, Executor, Role};
+use crate::seats::Seats;
+
+/// Part of the registry whose messages share a topic with a committee of this operator.
+#[derive(Clone, Debug, Default)]
+pub struct Directory {
+    /// Operators of the whole network that have not left.
+    pub(crate) operators: BTreeSet<OperatorId>,
+    pub(crate) me: Option<OperatorId>,
+    committees: BTreeMap<CommitteeId, Listed>,
+    /// Committees of the validators that are not liquidated.
+    validators: BTreeMap<ValidatorPubkey, CommitteeId>,
+}
+
+/// Committee in a directory.
+#[derive(Clone, Debug)]
+pub(crate) struct Listed {
+    pub(crate) seats: Seats,
+    /// Its validators, liquidated ones included.
+    pub(crate) validators: Vec<ValidatorPubkey>,
+}
+
+impl Directory {
+    /// Directory of these subnets.
+    pub fn of(state: &NetworkState, subnets: &BTreeSet<u8>) -> Self {
+        let operators = state.operators().keys().copied().collect();
+        let mut directory = Self { operators, me: state.own_operator(), ..Self::default() };
+        let mut ids: BTreeMap<&OperatorSet, CommitteeId> = BTreeMap::new();
+        let mut keys: BTreeMap<OperatorId, Option<OperatorPublicKey>> = BTreeMap::new();
+        for (validator, registration) in state.registrations() {
+            let operators = &registration.cluster.operators;
+            let id = *ids.entry(operators).or_insert_with(|| CommitteeId::of(operators));
+            if !subnets.contains(&id.subnet()) {
+                continue;
+            }
+            let key_of =
+                |id| keys.entry(id).or_insert_with(|| state.operators().get(&id)?.key.parse().ok()).clone();
+            let listed = || Listed { seats: Seats::new(operators.clone(), key_of), validators: Vec::new() };
+            directory.committees.entry(id).or_insert_with(listed).validators.push(*validator);
+            if state.cluster(&registration.cluster).is_active {
+                directory.validators.insert(*validator, id);
+            }
+        }
+        directory
+    }
+
+    /// Directory of these committees and their validators, for the operator `me`.
+    pub fn with(
+        me: Option<OperatorId>,
+        committees: impl IntoIterator<Item = (Seats, Vec<ValidatorPubkey>)>,
+    ) -> Self {
+        let mut directory = Self { me, ..Self::default() };
+        for (seats, validators) in committees {
+            directory.operators.extend(seats.operators().ids());
+            directory.validators.extend(validators.iter().map(|validator| (*validator, seats.id())));
+            directory.committees.insert(seats.id(), Listed { seats, validators });
+        }
+        directory
+    }
+
+    /// Validators that are not liquidated.
+    pub fn validators(&self) -> impl Iterator<Item = &ValidatorPubkey> {
+        self.validators.keys()
+    }
+
+    /// Committee of an executor. `None`: it is unknown, on another topic, or liquidated.
+    pub(crate) fn committee(&self, executor: &Executor) -> Option<&Listed> {
+        match executor {
+            Executor::Committee(id) => self.committees.get(id),
+            Executor::Validator(validator) => self.committees.get(self.validators.get(validator)?),
+        }
+    }
+}
+
+/// State and duties of the validators in a directory. Duties of an epoch that is missing here are not checked.
+#[derive(Clone, Debug, Default)]
+pub struct ChainFacts {
+    /// Validators that have duties, with their indexes.
+    pub active: BTreeMap<ValidatorPubkey, ValidatorIndex>,
+    /// Slots and validators of proposals.
+    pub proposers: BTreeMap<Epoch, BTreeSet<(Slot, ValidatorPubkey)>>,
+    /// Slots and validators of payload attestations.
+    pub payload_voters: BTreeMap<Epoch, BTreeSet<(Slot, ValidatorPubkey)>>,
+    /// Members of the sync committee.
+    pub sync_members: BTreeMap<Epoch, BTreeSet<ValidatorPubkey>>,
+}
+
+impl ChainFacts {
+    /// Whether it is known that a validator does not have this duty.
+    pub(crate) fn rules_out(
+        &self,
+        spec: &ChainSpec,
+        role: Role,
+        slot: Slot,
+        validator: &ValidatorPubkey,
+    ) -> bool {
+        let duties = match role {
+            Role::Proposer | Role::Preferences => &self.proposers,
+            Role::PayloadVote => &self.payload_voters,
+            Role::Contribution => return !self.may_sync(spec, slot, validator),
+            _ => return false,
+        };
+        duties.get(&spec.epoch_of(slot)).is_some_and(|duties| !duties.contains(&(slot, *validator)))
+    }
+
+    /// Whether a validator may be in the sync committee. In the last slot of a period, programs differ in which counts.
+    pub(crate) fn may_sync(&self, spec: &ChainSpec, slot: Slot, validator: &ValidatorPubkey) -> bool {
+        let members = |slot| self.sync_members.get(&spec.epoch_of(slot));
+        [slot, slot.next()]
+            .into_iter()
+            .any(|slot| members(slot).is_none_or(|members| members.contains(validator)))
+    }
+}

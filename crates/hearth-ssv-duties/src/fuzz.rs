@@ -1,0 +1,45 @@
+//! Entry for fuzzing: all decoders of gossip and of values, also behind the check of signatures.
+
+use hearth_ssv::{OperatorId, OperatorSet};
+use hearth_types::{ChainSpec, Slot, SyncDuty, ValidatorIndex, ValidatorPubkey};
+
+use crate::task::Item;
+use crate::wire::{Encode, Envelope};
+use crate::{Address, Agreed, Authentic, Body, Consensus, Seats, Task};
+
+/// Reads bytes as a message, and as the value of each role.
+pub fn gossip(spec: &ChainSpec, bytes: &[u8]) {
+    let (pubkey, validator_index) = (ValidatorPubkey::new([0; 48]), ValidatorIndex::new(0));
+    let duty = hearth_types::AttesterDuty {
+        pubkey,
+        slot: Slot::new(0),
+        validator_index,
+        committee_index: hearth_types::CommitteeIndex::new(0),
+        committee_length: 1,
+        committees_at_slot: 1,
+        position_in_committee: 0,
+    };
+    let sync = SyncDuty { pubkey, validator_index, places: vec![0] };
+    for task in [
+        Task::Votes(vec![duty], Vec::new()),
+        Task::Aggregate(duty),
+        Task::Block((pubkey, validator_index)),
+        Task::Contribution(sync),
+    ] {
+        if let Ok(agreed) = Agreed::read(spec, duty.slot, &task, bytes) {
+            let items = agreed.messages(duty.slot, &task).into_iter();
+            items.for_each(|(who, message)| drop(Item::new(spec, duty.slot, who, message)));
+        }
+    }
+    let _steps = message(bytes);
+}
+
+fn message(bytes: &[u8]) -> Option<usize> {
+    let envelope = Envelope::read(bytes).ok()?;
+    assert_eq!(envelope.as_ssz_bytes(), bytes, "a message has one encoding");
+    let address = Address::read(&envelope.content.address)?;
+    let body = Body::read(&envelope, &address, 3).ok()?;
+    let seats = Seats::new(OperatorSet::new((1..=4).filter_map(OperatorId::new).collect()).ok()?, |_| None);
+    let mut consensus = Consensus::new(address, body.slot(), &seats, OperatorId::new(1)?)?;
+    Some(consensus.receive(&seats, &Authentic { envelope, address, body }).len() + consensus.time_out().len())
+}

@@ -1,0 +1,64 @@
+//! Messages that come before their duty. Peers start earlier than this node at times, and send nothing twice.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use hearth_ssv::OperatorId;
+use hearth_types::Slot;
+
+use crate::message::Authentic;
+use crate::output::RunId;
+
+/// Most messages of one operator: the selection proofs of a slot for the largest committee, several times.
+const MOST_MESSAGES: usize = 1_024;
+/// Most bytes of one operator, unless a single block has more.
+const MOST_BYTES: usize = 1 << 20;
+
+/// Waiting messages by author, so that none can displace those of another. Decisions have no author.
+#[derive(Debug, Default)]
+pub(crate) struct Inbox(BTreeMap<Option<OperatorId>, VecDeque<(RunId, Authentic)>>);
+
+impl Inbox {
+    /// Stores a message. At a limit, it displaces the oldest ones of its author.
+    pub(crate) fn keep(&mut self, run: RunId, message: Authentic) {
+        let waiting = self.0.entry(message.author()).or_default();
+        // Anyone can repeat a message, and make other decisions from the same COMMITs.
+        if waiting.iter().any(|(of, known)| *of == run && known.envelope.content == message.envelope.content) {
+            return;
+        }
+        waiting.push_back((run, message));
+        while waiting.len() > MOST_MESSAGES
+            || (waiting.len() > 1 && waiting.iter().map(|(_, known)| known.size()).sum::<usize>() > MOST_BYTES)
+        {
+            waiting.pop_front();
+        }
+    }
+
+    /// Takes the messages of a duty.
+    pub(crate) fn take(&mut self, run: RunId) -> Vec<Authentic> {
+        let mut taken = Vec::new();
+        for waiting in self.0.values_mut() {
+            while let Some(at) = waiting.iter().position(|(of, _)| *of == run) {
+                taken.extend(waiting.remove(at).map(|(_, message)| message));
+            }
+        }
+        taken
+    }
+
+    /// Drops the messages of duties that can no longer begin.
+    pub(crate) fn forget(&mut self, is_over: impl Fn(&RunId) -> bool) {
+        self.0.values_mut().for_each(|waiting| waiting.retain(|(run, _)| !is_over(run)));
+    }
+}
+
+impl RunId {
+    /// Whether this duty may still begin in `slot` or later. An owner's request is read some slots after its duty's.
+    pub(crate) fn may_begin(&self, slot: Slot, slots_per_epoch: u64) -> bool {
+        use crate::address::Role;
+        let (behind, ahead) = match self.role {
+            Role::Registration | Role::Exit => (crate::timing::EVENT_LIFE, 1),
+            Role::Preferences => (0, 2 * slots_per_epoch),
+            _ => (0, 1),
+        };
+        (slot.saturating_sub(behind)..=slot.saturating_add(ahead)).contains(&self.slot)
+    }
+}

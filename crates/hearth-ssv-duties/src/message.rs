@@ -1,0 +1,247 @@
+//! Rules that a message must meet by itself, and messages whose signatures are valid.
+//!
+//! Source: ssv-network.md 8.
+
+use hearth_qbft::MessageKind;
+use hearth_ssv::{OperatorId, OperatorPublicKey};
+use hearth_types::{Root, Slot};
+use sha2::{Digest, Sha256};
+
+use crate::address::Address;
+use crate::wire::{self, Ballot, Content, Decode, Encode, Envelope, Partials, few};
+
+const SIGNATURE_BYTES: usize = 256;
+const MOST_DATA_BYTES: usize = 722_412;
+pub(crate) const MOST_ROUND_CHANGE_BYTES: usize = 51_852;
+pub(crate) const MOST_PREPARE_BYTES: usize = 3_700;
+const MOST_PARTIALS: usize = 1_512;
+
+/// Result of the validation of gossip.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Verdict {
+    /// Relay the message.
+    Accept,
+    /// Do not relay it. An honest peer may have sent it.
+    Ignore(&'static str),
+    /// No honest peer relays it.
+    Reject(&'static str),
+}
+
+/// Result of some rules. An error is the verdict of the first broken one.
+pub(crate) type Judged<T = ()> = Result<T, Verdict>;
+
+pub(crate) const fn reject_if(is_broken: bool, rule: &'static str) -> Judged {
+    if is_broken { Err(Verdict::Reject(rule)) } else { Ok(()) }
+}
+
+pub(crate) const fn ignore_if(is_broken: bool, rule: &'static str) -> Judged {
+    if is_broken { Err(Verdict::Ignore(rule)) } else { Ok(()) }
+}
+
+pub(crate) fn hash(bytes: &[u8]) -> Root {
+    Root::new(Sha256::digest(bytes).into())
+}
+
+impl Envelope {
+    /// Decodes a message, and checks its list of signers.
+    pub fn read(bytes: &[u8]) -> Result<Self, Verdict> {
+        ignore_if(bytes.len() > wire::MOST_BYTES, "too large")?;
+        let envelope = Self::from_ssz_bytes(bytes).map_err(|_| Verdict::Reject("no envelope"))?;
+        let Self { signatures, signers, .. } = &envelope;
+        reject_if(
+            signers.is_empty() || signers.len() != signatures.len(),
+            "not one signature for each signer",
+        )?;
+        reject_if(
+            signatures.iter().any(|signature| signature.len() != SIGNATURE_BYTES),
+            "length of a signature",
+        )?;
+        reject_if(
+            signers.contains(&0) || !signers.is_sorted_by(|one, next| one < next),
+            "signers do not ascend",
+        )?;
+        Ok(envelope)
+    }
+
+    /// Its signers.
+    pub fn operators(&self) -> impl Iterator<Item = OperatorId> {
+        self.signers.iter().copied().filter_map(OperatorId::new)
+    }
+
+    /// Whether each signer has signed the content.
+    pub fn is_signed<'a>(&self, key_of: impl Fn(OperatorId) -> Option<&'a OperatorPublicKey>) -> bool {
+        let content = self.content.as_ssz_bytes();
+        let mut signed = self.operators().zip(self.signatures.iter());
+        signed.all(|(signer, signature)| {
+            key_of(signer).is_some_and(|key| key.has_signed_gossip(&content, signature))
+        })
+    }
+
+    /// Checks the content's size and kind, and decodes its address.
+    pub(crate) fn address(&self, domain: [u8; 4]) -> Judged<Address> {
+        let Content { kind, address, data } = &self.content;
+        reject_if(data.is_empty() || data.len() > MOST_DATA_BYTES, "length of the data")?;
+        reject_if(*kind > wire::PARTIALS, "unknown kind of message")?;
+        ignore_if(!address.starts_with(&domain), "another network")?;
+        Address::read(address).ok_or(Verdict::Reject("unknown role"))
+    }
+}
+
+impl Ballot {
+    /// Its kind, for a message with this many signers. `None`: there is no such message.
+    pub fn kind_with(&self, signers: usize) -> Option<MessageKind> {
+        match (self.kind, signers) {
+            (0, 1) => Some(MessageKind::PrePrepare),
+            (1, 1) => Some(MessageKind::Prepare),
+            (2, 1) => Some(MessageKind::Commit),
+            (2, 2..) => Some(MessageKind::Decided),
+            (3, 1) => Some(MessageKind::RoundChange),
+            _ => None,
+        }
+    }
+
+    /// Whether a message of this kind is useless without its value.
+    pub(crate) fn needs_value(&self, kind: MessageKind) -> bool {
+        matches!(kind, MessageKind::PrePrepare | MessageKind::Decided)
+            || (kind == MessageKind::RoundChange && self.prepared_round > 0)
+    }
+}
+
+/// Decoded data of a message.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Body {
+    /// Message of a consensus.
+    Ballot(MessageKind, Ballot),
+    /// Partial signatures.
+    Partials(Partials),
+}
+
+impl Body {
+    /// Decodes the data of a message to a committee with this quorum, and checks it.
+    pub fn read(envelope: &Envelope, address: &Address, quorum: usize) -> Result<Self, Verdict> {
+        if envelope.content.kind == wire::CONSENSUS {
+            read_ballot(envelope, address, quorum)
+        } else {
+            read_partials(envelope, address)
+        }
+    }
+
+    /// Slot of the duty.
+    pub const fn slot(&self) -> Slot {
+        match self {
+            Self::Ballot(_, ballot) => ballot.slot,
+            Self::Partials(partials) => partials.slot,
+        }
+    }
+}
+
+fn read_ballot(envelope: &Envelope, address: &Address, quorum: usize) -> Judged<Body> {
+    let Envelope { signers, content, value, .. } = envelope;
+    let ballot = Ballot::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no ballot"))?;
+    let kind = ballot.kind_with(signers.len()).ok_or(Verdict::Reject("unknown kind of ballot"))?;
+    reject_if(kind == MessageKind::Decided && signers.len() < quorum, "decision without a quorum")?;
+    let is_bare = matches!(kind, MessageKind::Prepare | MessageKind::Commit);
+    reject_if(!value.is_empty() && (is_bare || hash(value) != ballot.root), "wrong value")?;
+    reject_if(ballot.round == 0, "round 0")?;
+    let last = address.role.last_round().ok_or(Verdict::Reject("the role has no consensus"))?;
+    ignore_if(ballot.round > last, "round after the last one")?;
+    reject_if(ballot.address != content.address, "two addresses")?;
+    let is_proposal = kind == MessageKind::PrePrepare;
+    for (list, is_allowed, most) in [
+        (
+            &ballot.round_change_justification,
+            is_proposal || kind == MessageKind::RoundChange,
+            MOST_ROUND_CHANGE_BYTES,
+        ),
+        (&ballot.prepare_justification, is_proposal, MOST_PREPARE_BYTES),
+    ] {
+        let fits = |item: &Vec<u8>| is_allowed && item.len() <= most && Envelope::from_ssz_bytes(item).is_ok();
+        reject_if(!list.iter().all(fits), "wrong justification")?;
+    }
+    // No signature covers the value. So anyone can remove it, and the real message must still count.
+    ignore_if(value.is_empty() && ballot.needs_value(kind), "no value")?;
+    Ok(Body::Ballot(kind, ballot))
+}
+
+fn read_partials(envelope: &Envelope, address: &Address) -> Judged<Body> {
+    let Envelope { signers, content, value, .. } = envelope;
+    let partials =
+        Partials::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no partial signatures"))?;
+    reject_if(signers.len() != 1, "partial signatures of several signers")?;
+    reject_if(!value.is_empty(), "partial signatures with a value")?;
+    reject_if(!address.role.has_type(partials.kind), "partial signatures of another role")?;
+    reject_if(!(1..=MOST_PARTIALS).contains(&partials.items.len()), "number of partial signatures")?;
+    reject_if(
+        partials.items.iter().any(|item| !signers.contains(&item.signer)),
+        "partial signature of another",
+    )?;
+    Ok(Body::Partials(partials))
+}
+
+/// Message that meets these rules, and whose signers have signed it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Authentic {
+    pub(crate) envelope: Envelope,
+    pub(crate) address: Address,
+    pub(crate) body: Body,
+}
+
+impl Authentic {
+    /// Checks the signatures of a message that [`Body::read`] has decoded. `None`: one is not valid.
+    pub fn verify<'a>(
+        (envelope, address, body): (Envelope, Address, Body),
+        key_of: impl Fn(OperatorId) -> Option<&'a OperatorPublicKey>,
+    ) -> Option<Self> {
+        envelope.is_signed(key_of).then_some(Self { envelope, address, body })
+    }
+
+    /// The message as it travels.
+    pub const fn envelope(&self) -> &Envelope {
+        &self.envelope
+    }
+
+    /// Its decoded data.
+    pub const fn body(&self) -> &Body {
+        &self.body
+    }
+
+    /// Its only signer. `None`: it is a decision.
+    pub(crate) fn author(&self) -> Option<OperatorId> {
+        self.envelope.operators().next().filter(|_| self.envelope.signers.len() == 1)
+    }
+
+    /// About the memory that it takes, in bytes.
+    pub fn size(&self) -> usize {
+        size_of::<Self>() + self.envelope.ssz_bytes_len() + self.envelope.content.data.len()
+    }
+}
+
+/// Message of this operator without its signature.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Draft(Authentic);
+
+impl Draft {
+    pub(crate) fn new(me: OperatorId, address: Address, body: Body, value: Vec<u8>) -> Self {
+        let (kind, data) = match &body {
+            Body::Ballot(_, ballot) => (wire::CONSENSUS, ballot.as_ssz_bytes()),
+            Body::Partials(partials) => (wire::PARTIALS, partials.as_ssz_bytes()),
+        };
+        let content = Content { kind, address: address.to_bytes(), data };
+        Self(Authentic {
+            envelope: Envelope { signatures: few([]), signers: few([me.get()]), content, value },
+            address,
+            body,
+        })
+    }
+
+    /// Bytes that the operator key signs.
+    pub fn to_sign(&self) -> Vec<u8> {
+        self.0.envelope.content.as_ssz_bytes()
+    }
+
+    /// The message with that signature.
+    pub fn signed(mut self, signature: Vec<u8>) -> Authentic {
+        self.0.envelope.signatures = few([signature]);
+        self.0
+    }
+}

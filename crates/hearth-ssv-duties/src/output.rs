@@ -1,0 +1,60 @@
+//! Actions that the workflow asks for.
+
+use std::collections::BTreeSet;
+
+use hearth_duties::{Deadlined, DutyEvent, Signable, ValidatorRecord};
+use hearth_types::{Duty, ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
+
+use crate::address::{Executor, Role};
+use crate::message::Draft;
+use crate::task::Item;
+use crate::wire::Envelope;
+
+/// Name of one duty of one executor.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub struct RunId {
+    pub(crate) slot: Slot,
+    pub(crate) role: Role,
+    pub(crate) executor: Executor,
+}
+
+/// Messages that the key shares sign for one phase of a duty.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Job {
+    pub(crate) run: RunId,
+    /// Type of the partial signatures.
+    pub(crate) kind: u64,
+    pub(crate) items: Vec<Item>,
+}
+
+impl Job {
+    /// Validators and their messages.
+    pub fn messages(&self) -> impl Iterator<Item = (ValidatorPubkey, Signable)> {
+        self.items.iter().map(|item| (item.who.0, item.signable))
+    }
+}
+
+/// Action for the caller, about one committee.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Output {
+    /// Let the key shares sign this, and answer with [`crate::Input::Signed`].
+    Sign(Job),
+    /// Sign this with the operator key, send it, and return it as [`crate::Input::Sent`].
+    Send(Box<Draft>),
+    /// Send this decision.
+    Publish(Envelope),
+    /// Ask the beacon nodes, and answer with [`crate::Input::Answer`].
+    Ask(Option<RunId>, Deadlined),
+    /// Progress of a duty.
+    Report(DutyEvent),
+    /// State of the validators on the chain.
+    Validators(Vec<ValidatorRecord>),
+    /// Next duty and next block, with their times.
+    Next([Option<(Duty, UnixMillis)>; 2]),
+    /// Operators that took no part in the last vote.
+    Absent(BTreeSet<OperatorIndex>),
+    /// The agreed block of this slot pays another address than its owner chose. A refusal would lose the block.
+    OtherRecipient(Slot, ExecutionAddress),
+    /// Another program signs with the key of this operator. Nothing is sent until [`crate::Input::SendsFrom`].
+    Copy,
+}

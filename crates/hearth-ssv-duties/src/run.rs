@@ -1,0 +1,331 @@
+//! One duty of one executor: first signatures, data of the beacon node, consensus, signatures, submission.
+//!
+//! Source: ssv-network.md 7, 11.1.
+
+mod fetch;
+mod finish;
+
+use std::collections::BTreeMap;
+
+use hearth_duties::{BeaconRequest, Deadlined, DutyEvent, DutyMessage, SignedDuty, Stage};
+use hearth_qbft::Round;
+use hearth_types::{
+    AttestationData, ChainSpec, Duty, DutyKind, ProposerPreferences, SignatureBytes, UnixMillis,
+};
+
+use crate::address::{AFTER_DECISION, Address, BUILDER_REQUEST, Role};
+use crate::collection::Collection;
+use crate::consensus::{Consensus, Step};
+use crate::message::{Authentic, Body, Draft};
+use crate::outcome::{Outcome, Outcomes};
+use crate::output::{Job, Output, RunId};
+use crate::seats::Committee;
+use crate::task::{Item, Task, Who};
+use crate::timing::round_end;
+use crate::value::Agreed;
+use crate::wire::{Partial, Partials};
+
+/// Most preferences of an operator for one proposal that peers relay.
+const MOST_PREFERENCES: usize = 4;
+
+/// Settings of an operator.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Terms {
+    /// The network.
+    pub domain: [u8; 4],
+    /// Gas limit of registrations and preferences. All operators of a committee need the same.
+    pub gas_limit: u64,
+    /// Whether this operator asks builders for blocks.
+    pub builders: bool,
+}
+
+impl Terms {
+    /// Gas limit of the other programs, unless their operators have set one.
+    pub const USUAL_GAS_LIMIT: u64 = 36_000_000;
+}
+
+/// Surroundings of a run in one step.
+pub(crate) struct Scene<'a> {
+    pub(crate) spec: &'a ChainSpec,
+    pub(crate) terms: Terms,
+    pub(crate) committee: &'a Committee,
+    pub(crate) now: UnixMillis,
+    pub(crate) outcomes: &'a mut Outcomes,
+    pub(crate) out: &'a mut Vec<Output>,
+}
+
+/// State of one duty.
+#[derive(Debug)]
+pub(crate) struct Run {
+    id: RunId,
+    task: Task,
+    /// Partial signatures that need no decision, and those after it.
+    first: Collection,
+    decided: Collection,
+    consensus: Option<Consensus>,
+    round_ends: Option<UnixMillis>,
+    /// When to ask the beacon nodes.
+    fetch_at: Option<UnixMillis>,
+    /// Group signatures that the value needs: the RANDAO reveal, or selection proofs by subcommittee.
+    proofs: BTreeMap<u64, SignatureBytes>,
+    /// Value of our own beacon node.
+    own: Option<Agreed>,
+    agreed: Option<Agreed>,
+    /// Preferences that this operator has signed.
+    preferred: Vec<ProposerPreferences>,
+    /// Signed payload, and whether a beacon node has its block.
+    payload: (Option<SignedDuty>, bool),
+    /// Whether its result is reported.
+    is_expected: bool,
+}
+
+impl Run {
+    /// Begins a duty.
+    pub(crate) fn begin(id: RunId, task: Task, scene: &mut Scene<'_>) -> Self {
+        let Scene { spec, committee, .. } = *scene;
+        let consensus = id
+            .role
+            .last_round()
+            .and_then(|_| Consensus::new(address(id, scene), id.slot, &committee.seats, committee.me));
+        let fetch_at = match id.role {
+            Role::Committee => Some(spec.due(Duty::attester(id.slot))),
+            Role::PayloadVote => Some(spec.due(Duty { slot: id.slot, kind: DutyKind::PayloadAttestation })),
+            Role::Preferences => Some(scene.now),
+            _ => None,
+        };
+        let mut run = Self {
+            id,
+            task,
+            first: Collection::default(),
+            decided: Collection::default(),
+            consensus,
+            round_ends: None,
+            fetch_at,
+            proofs: BTreeMap::new(),
+            own: None,
+            agreed: None,
+            preferred: Vec::new(),
+            payload: (None, false),
+            is_expected: false,
+        };
+        if matches!(id.role, Role::Committee | Role::Proposer | Role::Preferences) {
+            run.expect(scene);
+            run.note(scene, |outcome| outcome.lacks_reveal = id.role == Role::Proposer);
+        }
+        run.sign_first(run.task.first_messages(spec, id.slot), scene);
+        run
+    }
+
+    /// Replaces the validators of a vote, whose duties may become known after its start.
+    pub(crate) fn revise(&mut self, task: Task, scene: &mut Scene<'_>) {
+        if self.id.role == Role::Committee && self.agreed.is_none() {
+            self.task = task;
+            self.expect(scene);
+        }
+    }
+
+    /// Time at which [`Self::tick`] has work.
+    pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
+        self.fetch_at.into_iter().chain(self.round_ends).min()
+    }
+
+    /// Asks the beacon nodes at once for the vote, because they have the block of its slot.
+    pub(crate) fn hurry(&mut self, now: UnixMillis) {
+        self.fetch_at = self.fetch_at.map(|at| at.min(now));
+    }
+
+    /// Attestation data of the committee, or else of our own beacon node.
+    pub(crate) fn vote(&self) -> Option<AttestationData> {
+        if let Agreed::Vote(data) = self.agreed.as_ref().or(self.own.as_ref())? { Some(*data) } else { None }
+    }
+
+    /// Does what is due. `vote`: that of the same slot.
+    pub(crate) fn tick(&mut self, vote: Option<AttestationData>, scene: &mut Scene<'_>) {
+        if self.fetch_at.take_if(|at| *at <= scene.now).is_some() {
+            self.fetch(vote, scene);
+        }
+        if self.round_ends.take_if(|at| *at <= scene.now).is_some() {
+            self.agree(Consensus::time_out, scene);
+        }
+    }
+
+    /// Takes a message of any operator, this one included.
+    pub(crate) fn receive(&mut self, message: &Authentic, scene: &mut Scene<'_>) {
+        let seats = &scene.committee.seats;
+        match (&message.body, message.author()) {
+            (Body::Ballot(..), _) => self.agree(|consensus| consensus.receive(seats, message), scene),
+            (Body::Partials(Partials { kind, items, .. }), Some(from)) if *kind != BUILDER_REQUEST => {
+                let most = if self.id.role == Role::Preferences { MOST_PREFERENCES } else { 1 };
+                self.collection(*kind).add(from, items, most);
+                self.combine(*kind, scene);
+            }
+            (Body::Partials(_), _) => {}
+        }
+    }
+
+    /// Sends the partial signatures of a job. A validator whose signature was refused stops no other.
+    pub(crate) fn signed(
+        &self,
+        job: Job,
+        signatures: Vec<Result<SignatureBytes, String>>,
+        scene: &mut Scene<'_>,
+    ) {
+        let (signer, mut items, mut counts) = (scene.committee.me, Vec::new(), BTreeMap::new());
+        for (Item { who: (validator, index), duty, root, .. }, signature) in
+            job.items.into_iter().zip(signatures)
+        {
+            match signature {
+                Ok(signature) => {
+                    items.push(Partial { signature, root, signer: signer.get(), validator: index });
+                    *counts.entry(duty).or_insert(0) += 1;
+                }
+                Err(reason) => {
+                    scene
+                        .outcomes
+                        .get(duty)
+                        .into_iter()
+                        .for_each(|outcome| outcome.reach(Stage::Sign, Some(reason.clone())));
+                    scene.out.push(Output::Report(DutyEvent::Refused { duty, validator, reason }));
+                }
+            }
+        }
+        for (duty, validators) in counts {
+            if let Some(outcome) = scene.outcomes.get(duty) {
+                outcome.reach(Stage::Collect, None);
+                scene.out.push(Output::Report(DutyEvent::Signed {
+                    duty,
+                    validators,
+                    after_ms: outcome.after_ms(scene.now),
+                }));
+            }
+        }
+        if !items.is_empty() {
+            let body = Body::Partials(Partials { kind: job.kind, slot: self.id.slot, items });
+            scene.out.push(Output::Send(Box::new(Draft::new(
+                signer,
+                address(self.id, scene),
+                body,
+                Vec::new(),
+            ))));
+        }
+    }
+
+    const fn collection(&mut self, kind: u64) -> &mut Collection {
+        if kind == AFTER_DECISION { &mut self.decided } else { &mut self.first }
+    }
+
+    fn sign_first(&mut self, messages: Vec<(Who, DutyMessage)>, scene: &mut Scene<'_>) {
+        if let Some(kind) = self.id.role.first_type() {
+            self.sign(kind, messages, scene);
+        }
+    }
+
+    fn sign(&mut self, kind: u64, messages: Vec<(Who, DutyMessage)>, scene: &mut Scene<'_>) {
+        let items = messages
+            .into_iter()
+            .filter(|((validator, _), _)| scene.committee.validators.contains_key(validator));
+        let items: Result<Vec<_>, _> =
+            items.map(|(who, message)| Item::new(scene.spec, self.id.slot, who, message)).collect();
+        match items {
+            Ok(items) if items.is_empty() => {}
+            Ok(items) => {
+                self.collection(kind).want(&items);
+                scene.out.push(Output::Sign(Job { run: self.id, kind, items }));
+                self.combine(kind, scene);
+            }
+            Err(error) => self.note(scene, |outcome| outcome.reach(Stage::Sign, Some(error.clone()))),
+        }
+    }
+
+    /// Gives an input to the consensus, and does what follows from it.
+    fn agree(&mut self, input: impl FnOnce(&mut Consensus) -> Vec<Step>, scene: &mut Scene<'_>) {
+        let mut steps = self.consensus.as_mut().map(input).unwrap_or_default();
+        steps.extend(self.answer_proposal(scene));
+        for step in steps {
+            match step {
+                Step::Send(draft) => scene.out.push(Output::Send(draft)),
+                Step::Publish(decision) => scene.out.push(Output::Publish(decision)),
+                Step::Began(round) => {
+                    self.round_ends =
+                        Some(round_end(scene.spec, self.id.role, self.id.slot, round.get(), scene.now));
+                }
+                Step::Decided(round, value) => self.decide(round, &value, scene),
+            }
+        }
+    }
+
+    /// Checks a value. Errors: the objection.
+    fn check(&self, spec: &ChainSpec, value: &[u8]) -> Result<Agreed, String> {
+        let agreed = Agreed::read(spec, self.id.slot, &self.task, value)?;
+        self.own.as_ref().and_then(|own| agreed.contradicts(own)).map_or(Ok(agreed), Err)
+    }
+
+    fn answer_proposal(&mut self, scene: &mut Scene<'_>) -> Option<Step> {
+        // A later source than that of the chain would forbid the following attestations.
+        let can_judge = self.id.role != Role::Committee || self.own.is_some();
+        let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
+        let objection = self.check(scene.spec, &value).err();
+        if let Some(((duty, _), reason)) =
+            self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
+        {
+            scene.out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
+        }
+        self.consensus.as_mut()?.support(objection.is_none())
+    }
+
+    fn decide(&mut self, round: Round, value: &[u8], scene: &mut Scene<'_>) {
+        (self.round_ends, self.fetch_at) = (None, None);
+        let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
+        self.expect(scene);
+        let checked = self.check(scene.spec, value);
+        for (duty, _) in self.task.duties(self.id.slot) {
+            let Some(outcome) = scene.outcomes.get(duty) else { continue };
+            outcome.reach(Stage::Sign, checked.as_ref().err().cloned());
+            scene.out.push(Output::Report(DutyEvent::Decided {
+                duty,
+                round,
+                leader,
+                after_ms: outcome.after_ms(scene.now),
+            }));
+        }
+        let Ok(agreed) = checked else { return };
+        self.report_recipient(&agreed, scene);
+        let messages = agreed.messages(self.id.slot, &self.task);
+        self.agreed = Some(agreed);
+        self.sign(AFTER_DECISION, messages, scene);
+    }
+
+    /// Before Gloas, a builder's block pays in a transaction that operators cannot see.
+    fn report_recipient(&self, agreed: &Agreed, scene: &mut Scene<'_>) {
+        let (Agreed::Block(proposal, _), Some((validator, _))) = (agreed, self.task.who()) else { return };
+        let may_be_of_builder = proposal.blinded && scene.terms.builders && !scene.spec.is_gloas(self.id.slot);
+        let wanted = scene.committee.validators.get(&validator).map(|member| member.fee_recipient);
+        if !may_be_of_builder && !proposal.lacks_payload && wanted != Some(proposal.fee_recipient) {
+            scene.out.push(Output::OtherRecipient(self.id.slot, proposal.fee_recipient));
+        }
+    }
+
+    /// Makes this duty one with a result.
+    fn expect(&mut self, scene: &mut Scene<'_>) {
+        self.is_expected = true;
+        for (duty, validators) in self.task.duties(self.id.slot) {
+            scene.outcomes.expect(scene.spec, duty, validators);
+        }
+    }
+
+    /// Changes the results of this duty.
+    fn note(&self, scene: &mut Scene<'_>, mut change: impl FnMut(&mut Outcome)) {
+        for (duty, _) in self.task.duties(self.id.slot).into_iter().filter(|_| self.is_expected) {
+            scene.outcomes.get(duty).into_iter().for_each(&mut change);
+        }
+    }
+
+    fn ask(&self, query: BeaconRequest, slots: u64, scene: &mut Scene<'_>) {
+        let until = scene.now.saturating_add(slots * scene.spec.slot_ms());
+        scene.out.push(Output::Ask(Some(self.id), Deadlined { query, until }));
+    }
+}
+
+const fn address(id: RunId, scene: &Scene<'_>) -> Address {
+    Address { domain: scene.terms.domain, role: id.role, executor: id.executor }
+}

@@ -1,0 +1,152 @@
+//! Data of our own beacon node for a duty.
+
+use std::sync::Arc;
+
+use hearth_duties::{
+    BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, ProposalBasis, Stage,
+};
+use hearth_types::{
+    AggregateAndProof, AttestationData, ContributionAndProof, PayloadStatus, ProposerPreferences,
+};
+
+use super::{MOST_PREFERENCES, Run, Scene};
+use crate::output::Output;
+use crate::task::Task;
+use crate::value::Agreed;
+
+impl Run {
+    /// Asks for the data. `vote`: that of the same slot, which aggregates and contributions are about.
+    pub(super) fn fetch(&mut self, vote: Option<AttestationData>, scene: &mut Scene<'_>) {
+        let (slot, now) = (self.id.slot, scene.now);
+        let query = match (&self.task, vote, self.proofs.values().next()) {
+            (Task::Votes(..), ..) => BeaconRequest::AttestationData { slot },
+            (Task::Block(_), _, Some(reveal)) => {
+                // The first round of the others begins when they have their block, so it need not wait for ours.
+                let builders_until = scene.terms.builders.then(|| now.saturating_add(scene.spec.slot_ms() / 8));
+                BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until, builders: Vec::new() }
+            }
+            (Task::Aggregate(duty), Some(data), _) => {
+                BeaconRequest::Aggregates { data, committees: [duty.committee_index].into() }
+            }
+            (Task::Contribution(_), Some(data), _) => {
+                let subcommittees = self.proofs.keys().copied().collect();
+                BeaconRequest::Contributions { slot, beacon_block_root: data.beacon_block_root, subcommittees }
+            }
+            (Task::PayloadVote(_), ..) => BeaconRequest::PayloadStatus { slot },
+            (Task::Preferences(_), ..) => {
+                // A late block changes the root that they depend on.
+                let next = scene.spec.slot_at(now).unwrap_or_default().next();
+                self.fetch_at =
+                    (next < slot).then(|| scene.spec.slot_start(next).saturating_add(scene.spec.slot_ms() / 2));
+                BeaconRequest::ProposalBasis { slot }
+            }
+            _ => return self.propose(Err(BeaconFailure::Unusable("the slot has no vote".into())), scene),
+        };
+        if !matches!(self.task, Task::Preferences(_)) {
+            self.note(scene, |outcome| _ = outcome.after_ms(now));
+        }
+        self.ask(query, 1, scene);
+        // The rounds of a block begin with the block. All others follow the clock, whatever our beacon node does.
+        if !matches!(self.task, Task::Block(_)) {
+            self.agree(|consensus| consensus.start(None), scene);
+        }
+    }
+
+    /// Takes the answer to a request of this duty.
+    pub(crate) fn answer(&mut self, response: BeaconResponse, scene: &mut Scene<'_>) {
+        let aggregator_index = self.task.who().map(|(_, index)| index).unwrap_or_default();
+        let none = || BeaconFailure::Unusable("it has nothing to aggregate".into());
+        let own = match response {
+            BeaconResponse::AttestationData { data, .. } => data.map(Agreed::Vote),
+            BeaconResponse::Block { proposal, .. } => proposal.map(|proposal| Agreed::Block(proposal, None)),
+            BeaconResponse::Aggregates { aggregates, .. } => aggregates.and_then(|all| {
+                let (aggregate, proof) = all.into_values().zip(self.proofs.values()).next().ok_or_else(none)?;
+                Ok(Agreed::Aggregate(Arc::new(AggregateAndProof {
+                    aggregator_index,
+                    aggregate,
+                    selection_proof: *proof,
+                })))
+            }),
+            BeaconResponse::Contributions { contributions, .. } => contributions.map(|all| {
+                let whole = |(number, contribution)| {
+                    let selection_proof = *self.proofs.get(&number)?;
+                    Some(Arc::new(ContributionAndProof { aggregator_index, contribution, selection_proof }))
+                };
+                Agreed::Contributions(all.into_iter().filter_map(whole).collect())
+            }),
+            BeaconResponse::PayloadStatus { status, .. } => return self.vote_on_payload(status, scene),
+            BeaconResponse::ProposalBasis { basis, .. } => return self.prefer(basis, scene),
+            BeaconResponse::Submitted { duty, validators, outcome } => {
+                return self.submitted(duty, validators, outcome, scene);
+            }
+            _ => return,
+        };
+        self.propose(own, scene);
+    }
+
+    /// Starts the consensus. Without an own value, this operator can still support that of a leader.
+    fn propose(&mut self, own: Result<Agreed, BeaconFailure>, scene: &mut Scene<'_>) {
+        let (spec, slot, now) = (scene.spec, self.id.slot, scene.now);
+        let written = own.and_then(|own| {
+            let value =
+                own.write(spec, slot, &self.task).ok_or_else(|| "the block lacks its payload".to_owned());
+            let checked = value.and_then(|value| Agreed::read(spec, slot, &self.task, &value).map(|_| value));
+            Ok((own, checked.map_err(BeaconFailure::Unusable)?))
+        });
+        let value = match written {
+            Ok((own, value)) => {
+                self.own = Some(own);
+                self.note(scene, |outcome| {
+                    outcome.fetched_ms = Some(outcome.after_ms(now));
+                    outcome.reach(Stage::Agree, None);
+                });
+                Some(value)
+            }
+            Err(failure) => {
+                self.fail_to_fetch(failure, scene);
+                None
+            }
+        };
+        self.agree(|consensus| consensus.start(value), scene);
+    }
+
+    fn fail_to_fetch(&self, failure: BeaconFailure, scene: &mut Scene<'_>) {
+        self.note(scene, |outcome| outcome.reach(Stage::Fetch, Some(failure.to_string())));
+        scene.out.push(Output::Report(DutyEvent::ChainTrouble { about: "data of a duty", failure }));
+    }
+
+    /// Signs what our own beacon node has seen. Without a block there is nothing to sign.
+    fn vote_on_payload(&mut self, status: Result<Option<PayloadStatus>, BeaconFailure>, scene: &mut Scene<'_>) {
+        let (Some(status), Some(who @ (_, validator_index))) = (status.transpose(), self.task.who()) else {
+            return;
+        };
+        self.expect(scene);
+        match status {
+            Ok(status) => {
+                self.sign_first(vec![(who, DutyMessage::PayloadAttestation { status, validator_index })], scene)
+            }
+            Err(failure) => self.fail_to_fetch(failure, scene),
+        }
+    }
+
+    /// Signs the preferences, unless this operator has signed some for the same root.
+    fn prefer(&mut self, basis: Result<ProposalBasis, BeaconFailure>, scene: &mut Scene<'_>) {
+        let dependent_root = match basis {
+            Ok(basis) => basis.dependent_root,
+            Err(failure) => return self.fail_to_fetch(failure, scene),
+        };
+        let Some(who @ (validator, validator_index)) = self.task.who() else { return };
+        let is_new = self.preferred.len() < MOST_PREFERENCES
+            && self.preferred.iter().all(|known| known.dependent_root != dependent_root);
+        let Some(member) = scene.committee.validators.get(&validator).filter(|_| is_new) else { return };
+        let preferences = ProposerPreferences {
+            dependent_root,
+            proposal_slot: self.id.slot,
+            validator_index,
+            fee_recipient: member.fee_recipient,
+            target_gas_limit: scene.terms.gas_limit,
+        };
+        self.preferred.push(preferences);
+        self.sign_first(vec![(who, DutyMessage::Preferences(preferences))], scene);
+    }
+}

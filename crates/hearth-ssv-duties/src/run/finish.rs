@@ -1,0 +1,153 @@
+//! Group signatures of a duty, and their submission.
+
+use std::sync::Arc;
+
+use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, Stage};
+use hearth_types::{Duty, DutyKind, Proposal, SignatureBytes, SignedObject, is_aggregator, is_sync_aggregator};
+
+use super::{Run, Scene};
+use crate::address::AFTER_DECISION;
+use crate::collection::Combined;
+use crate::output::Output;
+use crate::task::{Item, Task, batches};
+use crate::value::Agreed;
+
+/// Slots for which a submission is repeated.
+const SUBMISSION_SLOTS: u64 = 2;
+
+impl Run {
+    /// Combines partial signatures of this type, and continues with the group signatures.
+    pub(super) fn combine(&mut self, kind: u64, scene: &mut Scene<'_>) {
+        let seats = &scene.committee.seats;
+        let Combined { complete, invalid } = self.collection(kind).combine(scene.committee);
+        for operator in invalid.into_iter().filter_map(|id| seats.position(id)) {
+            let reason = format!("sent an invalid partial signature for slot {}", self.id.slot);
+            scene.out.push(Output::Report(DutyEvent::Misbehaved { operator, reason }));
+        }
+        let is_last = kind == AFTER_DECISION || self.id.role.last_round().is_none();
+        if !is_last {
+            return self.prove(&complete, scene);
+        }
+        let signers: Vec<_> = self.collection(kind).signers().filter_map(|id| seats.position(id)).collect();
+        self.note(scene, |outcome| outcome.signers.extend(signers.iter().map(|operator| operator.share())));
+        for (Item { duty, message, .. }, signature) in &complete {
+            match message {
+                DutyMessage::Block(agreed) => {
+                    let block = Arc::clone(self.own_block().unwrap_or(agreed));
+                    self.submit(*duty, SignedDuty::Block(block, *signature), scene);
+                }
+                DutyMessage::Payload { .. } => {
+                    self.payload.0 =
+                        self.own_block().map(|own| SignedDuty::Payload(Arc::clone(own), *signature));
+                    self.publish_payload(scene);
+                }
+                DutyMessage::Registration(message) => {
+                    let signed = vec![SignedObject { message: *message, signature: *signature }];
+                    self.ask(
+                        BeaconRequest::Announce(Announcement::Registrations(signed)),
+                        SUBMISSION_SLOTS,
+                        scene,
+                    );
+                }
+                _ => {}
+            }
+        }
+        for (duty, finished) in batches(complete) {
+            self.submit(duty, finished, scene);
+        }
+    }
+
+    /// Stores group signatures that the value needs. Once all are there, the duty continues or ends.
+    fn prove(&mut self, complete: &[(Item, SignatureBytes)], scene: &mut Scene<'_>) {
+        for (item, proof) in complete {
+            let number = match (&item.message, &self.task) {
+                (DutyMessage::Selection { .. }, Task::Aggregate(duty)) => {
+                    is_aggregator(duty.committee_length, proof).then_some(0)
+                }
+                (DutyMessage::SyncSelection { subcommittee_index, .. }, _) => {
+                    is_sync_aggregator(&scene.spec.preset, proof).then_some(*subcommittee_index)
+                }
+                _ => Some(0),
+            };
+            self.proofs.extend(number.map(|number| (number, *proof)));
+        }
+        if complete.is_empty() || !self.first.is_complete() || self.agreed.is_some() {
+            return;
+        }
+        if self.proofs.is_empty() {
+            (self.consensus, self.round_ends) = (None, None);
+            return;
+        }
+        self.expect(scene);
+        self.note(scene, |outcome| outcome.lacks_reveal = false);
+        self.fetch_at = self.task.duties(self.id.slot).first().map(|(duty, _)| scene.spec.due(*duty));
+    }
+
+    /// Block of our own beacon node, if it is the agreed one. No other operator has its payload.
+    fn own_block(&self) -> Option<&Arc<Proposal>> {
+        match (&self.own, &self.agreed) {
+            (Some(Agreed::Block(own, _)), Some(Agreed::Block(agreed, _))) if own.header == agreed.header => {
+                Some(own)
+            }
+            _ => None,
+        }
+    }
+
+    fn submit(&self, duty: Duty, finished: SignedDuty, scene: &mut Scene<'_>) {
+        if let Some(outcome) = scene.outcomes.get(duty) {
+            outcome.reach(Stage::Submit, None);
+            let (validators, after_ms) = (finished.count(), outcome.after_ms(scene.now));
+            scene.out.push(Output::Report(DutyEvent::Completed { duty, validators, after_ms }));
+        }
+        self.ask(BeaconRequest::Submit { duty, finished }, SUBMISSION_SLOTS, scene);
+    }
+
+    /// Beacon nodes accept a payload once they have its block.
+    fn publish_payload(&mut self, scene: &mut Scene<'_>) {
+        let has_block = self.payload.1;
+        if let Some(payload) = self.payload.0.take_if(|_| has_block) {
+            let duty = Duty { slot: self.id.slot, kind: DutyKind::Payload };
+            let outcome = scene.outcomes.expect(
+                scene.spec,
+                duty,
+                self.task.who().into_iter().map(|(_, index)| index).collect(),
+            );
+            outcome.signers.extend(
+                self.decided.signers().filter_map(|id| Some(scene.committee.seats.position(id)?.share())),
+            );
+            self.submit(duty, payload, scene);
+        }
+    }
+
+    pub(super) fn submitted(
+        &mut self,
+        duty: Duty,
+        validators: usize,
+        answer: Result<(), BeaconFailure>,
+        scene: &mut Scene<'_>,
+    ) {
+        // The beacon node can complete a blinded block only if a builder made it. The chain shows whether the
+        // operator with the payload has published it.
+        let lacks_payload = matches!(&self.agreed, Some(Agreed::Block(agreed, _)) if agreed.blinded)
+            && self.own_block().is_none()
+            && !scene.spec.is_gloas(duty.slot);
+        let outcome = scene.outcomes.get(duty);
+        match answer {
+            Err(failure) if !lacks_payload => {
+                outcome.into_iter().for_each(|outcome| outcome.reach(Stage::Submit, Some(failure.to_string())));
+                let about = if duty.kind == DutyKind::Exit { "voluntary exit" } else { "submission" };
+                scene.out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
+            }
+            _ => {
+                let after_ms = outcome.map_or(0, |outcome| {
+                    let after_ms = outcome.after_ms(scene.now);
+                    outcome.accept(validators, after_ms);
+                    after_ms
+                });
+                scene.out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
+                self.payload.1 = true;
+                self.publish_payload(scene);
+            }
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Operators and validators of a committee in which this operator sits.
+
+use std::collections::BTreeMap;
+
+use hearth_qbft::Config;
+use hearth_ssv::contract::NetworkState;
+use hearth_ssv::{OperatorId, OperatorPublicKey, OperatorSet};
+use hearth_types::{Epoch, ExecutionAddress, OperatorIndex, Slot, ValidatorPubkey};
+
+use crate::address::CommitteeId;
+
+/// Operators of a committee.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Seats {
+    id: CommitteeId,
+    operators: OperatorSet,
+    /// Keys of those that have not left the network, and have a usable one.
+    keys: BTreeMap<OperatorId, OperatorPublicKey>,
+}
+
+impl Seats {
+    /// Seats of these operators.
+    pub fn new(
+        operators: OperatorSet,
+        mut key_of: impl FnMut(OperatorId) -> Option<OperatorPublicKey>,
+    ) -> Self {
+        let keys = operators.ids().iter().filter_map(|id| Some((*id, key_of(*id)?))).collect();
+        Self { id: CommitteeId::of(&operators), operators, keys }
+    }
+
+    /// Name of the committee.
+    pub const fn id(&self) -> CommitteeId {
+        self.id
+    }
+
+    /// Its operators.
+    pub const fn operators(&self) -> &OperatorSet {
+        &self.operators
+    }
+
+    /// Key of an operator. `None`: no message of it counts here.
+    pub fn key(&self, operator: OperatorId) -> Option<&OperatorPublicKey> {
+        self.keys.get(&operator)
+    }
+
+    /// Position of an operator among the ascending numbers.
+    pub fn position(&self, operator: OperatorId) -> Option<OperatorIndex> {
+        let position = self.operators.ids().iter().position(|id| *id == operator)?;
+        OperatorIndex::new(u8::try_from(position).ok()?)
+    }
+
+    /// Number of operators.
+    pub fn count(&self) -> u8 {
+        u8::try_from(self.operators.ids().len()).unwrap_or(u8::MAX)
+    }
+
+    /// Operators needed for a decision, and for a signature.
+    pub fn quorum(&self) -> usize {
+        self.operators.threshold().count()
+    }
+
+    /// Leaders of the consensus in a slot, for the operator at the position `me`.
+    pub fn config(&self, me: OperatorIndex, slot: Slot) -> Config {
+        let first = u8::try_from(slot.get() % u64::from(self.count())).ok().and_then(OperatorIndex::new);
+        Config { me, operators: self.count(), first_leader: first.unwrap_or(me) }
+    }
+}
+
+/// Validator of a committee.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Member {
+    /// Public keys of its key shares, in the order of the operators. They may not be valid.
+    pub shares: Vec<[u8; 48]>,
+    /// Address that its owner chose for the fees of blocks.
+    pub fee_recipient: ExecutionAddress,
+    /// First epoch with duties.
+    pub first: Epoch,
+}
+
+/// Committee in which this operator sits.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Committee {
+    /// Its operators.
+    pub seats: Seats,
+    /// This operator.
+    pub me: OperatorId,
+    /// Its validators, without liquidated ones.
+    pub validators: BTreeMap<ValidatorPubkey, Member>,
+}
+
+impl Committee {
+    /// Committees of the operator whose state this is. `first`: the first epoch of a validator, or `None` to leave it out.
+    pub fn all_of(state: &NetworkState, first: impl Fn(&ValidatorPubkey) -> Option<Epoch>) -> Vec<Self> {
+        let Some(me) = state.own_operator() else { return Vec::new() };
+        let mut committees: BTreeMap<&OperatorSet, Self> = BTreeMap::new();
+        for (validator, registration, data) in state.own_registrations() {
+            let cluster = &registration.cluster;
+            let Some(first) = first(validator).filter(|_| state.cluster(cluster).is_active) else { continue };
+            let committee = committees.entry(&cluster.operators).or_insert_with(|| Self {
+                seats: Seats::new(cluster.operators.clone(), |id| state.operators().get(&id)?.key.parse().ok()),
+                me,
+                validators: BTreeMap::new(),
+            });
+            let shares = data.shares.iter().map(|share| share.public_key).collect();
+            let fee_recipient = state.fee_recipient(&cluster.owner);
+            committee.validators.insert(*validator, Member { shares, fee_recipient, first });
+        }
+        committees.into_values().collect()
+    }
+}

@@ -1,0 +1,202 @@
+//! Duties, and the messages that validators sign for them.
+//!
+//! Source: ssv-network.md 7, 11.1.
+
+use std::sync::Arc;
+
+use hearth_duties::{DutyMessage, Signable, SignedDuty, signable};
+use hearth_types::{
+    AttesterDuty, ChainSpec, Duty, DutyKind, NonSlashableMessage, PayloadAttestationMessage, SignatureBytes,
+    SignedObject, SigningRoot, SingleAttestation, Slot, SyncCommitteeMessage, SyncDuty, ValidatorIndex,
+    ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
+};
+
+use crate::address::Role;
+
+/// Slots from the block with an owner's request to the slot of its duty.
+pub(crate) const EVENT_DELAY: u64 = 4;
+/// Most positions in the sync committee that fit into a message.
+const MOST_PLACES: usize = 13;
+
+/// Validator with its index.
+pub(crate) type Who = (ValidatorPubkey, ValidatorIndex);
+
+/// Duty of one executor in one slot.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Task {
+    /// Attestations of these validators, and sync committee messages of those.
+    Votes(Vec<AttesterDuty>, Vec<Who>),
+    /// Aggregate, if the validator is selected.
+    Aggregate(AttesterDuty),
+    /// Block.
+    Block(Who),
+    /// Contributions for the subcommittees in which the validator is selected.
+    Contribution(SyncDuty),
+    /// Registration with builders.
+    Registration(ValidatorIndex, ValidatorRegistration),
+    /// Voluntary exit.
+    Exit(ValidatorPubkey, VoluntaryExit),
+    /// Payload attestation.
+    PayloadVote(Who),
+    /// Preferences for a proposal.
+    Preferences(Who),
+}
+
+/// Message of one validator.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Item {
+    pub(crate) who: Who,
+    pub(crate) duty: Duty,
+    pub(crate) message: DutyMessage,
+    pub(crate) signable: Signable,
+    pub(crate) root: SigningRoot,
+}
+
+impl Item {
+    /// Errors: the message does not fit the slot.
+    pub(crate) fn new(spec: &ChainSpec, slot: Slot, who: Who, message: DutyMessage) -> Result<Self, String> {
+        let (kind, slot) = match &message {
+            DutyMessage::Attestation { .. } => (DutyKind::Attester, slot),
+            DutyMessage::Block(_) => (DutyKind::Proposer, slot),
+            DutyMessage::Payload { .. } => (DutyKind::Payload, slot),
+            DutyMessage::PayloadAttestation { .. } => (DutyKind::PayloadAttestation, slot),
+            DutyMessage::Preferences(_) => (DutyKind::ProposerPreferences, slot),
+            DutyMessage::BuilderAuth(_) => (DutyKind::BuilderAuth, slot),
+            DutyMessage::Registration(_) => (DutyKind::BuilderRegistration, slot),
+            DutyMessage::Randao { .. } => (DutyKind::Randao, slot),
+            DutyMessage::Selection { .. } => (DutyKind::PrepareAggregator, slot),
+            DutyMessage::Aggregate(_) => (DutyKind::Aggregator, slot),
+            DutyMessage::SyncVote { .. } => (DutyKind::SyncMessage, slot),
+            DutyMessage::SyncSelection { .. } => (DutyKind::PrepareSyncContribution, slot),
+            DutyMessage::Contribution(_) => (DutyKind::SyncContribution, slot),
+            DutyMessage::Exit(exit) => (DutyKind::Exit, spec.first_slot(exit.epoch)),
+        };
+        let duty = Duty { slot, kind };
+        let signable = match &message {
+            // Obol's protocol has another rule for its time.
+            DutyMessage::Registration(own) => Signable::Free(NonSlashableMessage::ValidatorRegistration(*own)),
+            _ => signable(spec, duty, &message)?,
+        };
+        Ok(Self { who, duty, root: signable.root(spec)?, message, signable })
+    }
+}
+
+impl Task {
+    /// Its role.
+    pub const fn role(&self) -> Role {
+        match self {
+            Self::Votes(..) => Role::Committee,
+            Self::Aggregate(_) => Role::Aggregator,
+            Self::Block(_) => Role::Proposer,
+            Self::Contribution(_) => Role::Contribution,
+            Self::Registration(..) => Role::Registration,
+            Self::Exit(..) => Role::Exit,
+            Self::PayloadVote(_) => Role::PayloadVote,
+            Self::Preferences(_) => Role::Preferences,
+        }
+    }
+
+    /// Its validator. `None`: it is one of the whole committee.
+    pub(crate) const fn who(&self) -> Option<Who> {
+        match self {
+            Self::Votes(..) => None,
+            Self::Aggregate(AttesterDuty { pubkey, validator_index, .. })
+            | Self::Contribution(SyncDuty { pubkey, validator_index, .. })
+            | Self::Registration(validator_index, ValidatorRegistration { pubkey, .. })
+            | Self::Exit(pubkey, VoluntaryExit { validator_index, .. }) => Some((*pubkey, *validator_index)),
+            Self::Block(who) | Self::PayloadVote(who) | Self::Preferences(who) => Some(*who),
+        }
+    }
+
+    /// Duties under which its results are reported, with their validators.
+    pub(crate) fn duties(&self, slot: Slot) -> Vec<(Duty, Vec<ValidatorIndex>)> {
+        let own = |kind| vec![(Duty { slot, kind }, self.who().into_iter().map(|(_, index)| index).collect())];
+        match self {
+            Self::Votes(attesters, members) => {
+                let attesters =
+                    (Duty::attester(slot), attesters.iter().map(|duty| duty.validator_index).collect());
+                let members =
+                    (Duty::sync_message(slot), members.iter().map(|(_, index)| *index).collect::<Vec<_>>());
+                [attesters, members].into_iter().filter(|(_, validators)| !validators.is_empty()).collect()
+            }
+            Self::Aggregate(_) => own(DutyKind::Aggregator),
+            Self::Block(_) => own(DutyKind::Proposer),
+            Self::Contribution(_) => own(DutyKind::SyncContribution),
+            Self::PayloadVote(_) => own(DutyKind::PayloadAttestation),
+            Self::Preferences(_) => own(DutyKind::ProposerPreferences),
+            Self::Registration(..) | Self::Exit(..) => Vec::new(),
+        }
+    }
+
+    /// Messages that are signed at the start of the duty.
+    pub(crate) fn first_messages(&self, spec: &ChainSpec, slot: Slot) -> Vec<(Who, DutyMessage)> {
+        let Some(who @ (_, validator_index)) = self.who() else { return Vec::new() };
+        let messages = match self {
+            Self::Aggregate(_) => vec![DutyMessage::Selection { slot, validator_index }],
+            Self::Block(_) => vec![DutyMessage::Randao { epoch: spec.epoch_of(slot) }],
+            // Peers compare the number of signatures, so two positions in one subcommittee give two.
+            Self::Contribution(duty) => {
+                let size = spec.preset.sync_subcommittee_size().max(1);
+                let selection = |place: &u64| DutyMessage::SyncSelection {
+                    slot,
+                    subcommittee_index: place / size,
+                    validator_index,
+                };
+                duty.places.iter().take(MOST_PLACES).map(selection).collect()
+            }
+            Self::Registration(_, registration) => vec![DutyMessage::Registration(*registration)],
+            Self::Exit(_, exit) => vec![DutyMessage::Exit(*exit)],
+            Self::Votes(..) | Self::PayloadVote(_) | Self::Preferences(_) => Vec::new(),
+        };
+        messages.into_iter().map(|message| (who, message)).collect()
+    }
+}
+
+/// Objects for the beacon nodes, one batch for each duty. Blocks, payloads and registrations are left out.
+pub(crate) fn batches(complete: Vec<(Item, SignatureBytes)>) -> Vec<(Duty, SignedDuty)> {
+    let mut batches: Vec<(Duty, SignedDuty)> = Vec::new();
+    for (Item { duty, message, .. }, signature) in complete {
+        let one = match message {
+            DutyMessage::Attestation { data, committee_index, validator_index: attester_index } => {
+                SignedDuty::Attestations(vec![SingleAttestation {
+                    committee_index,
+                    attester_index,
+                    data,
+                    signature,
+                }])
+            }
+            DutyMessage::SyncVote { slot, beacon_block_root, validator_index } => {
+                SignedDuty::SyncVotes(vec![SyncCommitteeMessage {
+                    slot,
+                    beacon_block_root,
+                    validator_index,
+                    signature,
+                }])
+            }
+            DutyMessage::Aggregate(whole) => {
+                SignedDuty::Aggregates(vec![SignedObject { message: Arc::unwrap_or_clone(whole), signature }])
+            }
+            DutyMessage::Contribution(whole) => SignedDuty::Contributions(vec![SignedObject {
+                message: Arc::unwrap_or_clone(whole),
+                signature,
+            }]),
+            DutyMessage::PayloadAttestation { status: data, validator_index } => {
+                SignedDuty::PayloadAttestations(vec![PayloadAttestationMessage {
+                    validator_index,
+                    data,
+                    signature,
+                }])
+            }
+            DutyMessage::Preferences(message) => SignedDuty::Preferences(SignedObject { message, signature }),
+            DutyMessage::Exit(message) => SignedDuty::Exits(vec![SignedObject { message, signature }]),
+            _ => continue,
+        };
+        match (batches.last_mut().map(|(_, batch)| batch), one) {
+            (Some(SignedDuty::Attestations(all)), SignedDuty::Attestations(more)) => all.extend(more),
+            (Some(SignedDuty::SyncVotes(all)), SignedDuty::SyncVotes(more)) => all.extend(more),
+            (Some(SignedDuty::Contributions(all)), SignedDuty::Contributions(more)) => all.extend(more),
+            (_, one) => batches.push((duty, one)),
+        }
+    }
+    batches
+}

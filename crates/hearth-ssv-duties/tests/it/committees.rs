@@ -1,0 +1,149 @@
+//! Duties of honest committees on the simulated chain.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use hearth_duties::{DutyEvent, SignedDuty};
+use hearth_sim::chain::Chain;
+use hearth_ssv_duties::OwnerEvent;
+use hearth_testkit::chain_spec;
+use hearth_types::{DutyKind, Epoch, ForkName, ForkSchedule, Slot, ValidatorIndex};
+
+use crate::world::{FIRST, RECIPIENT, World};
+
+fn world(fork: ForkName, operators: usize, validators: usize, duties: fn(Chain) -> Chain) -> World {
+    // Registrations and exits are signed for earlier forks.
+    let of_fork = |name| chain_spec(name, 4).forks.forks()[0];
+    let mut spec = chain_spec(fork, 4);
+    spec.forks =
+        ForkSchedule::new([ForkName::Phase0, ForkName::Capella, fork].map(of_fork).into(), Epoch::FAR_FUTURE)
+            .unwrap();
+    World::new(1, spec, operators, validators, duties)
+}
+
+fn has_attested(world: &World, validator: u64, epoch: u64) -> bool {
+    world.chain.has_attested(ValidatorIndex::new(validator), Epoch::new(epoch))
+}
+
+fn assert_all_done(world: &World, slots: Range<u64>) {
+    for slot in slots.map(Slot::new) {
+        for (name, counts) in world.chain.served(slot, false) {
+            assert_eq!(counts.done, counts.due, "{name} in slot {slot}");
+        }
+        assert!(
+            world.chain.committee(slot).iter().all(|validator| world.chain.has_vote(slot, *validator)),
+            "votes in slot {slot}"
+        );
+    }
+}
+
+#[test]
+fn every_role_succeeds_under_every_leader_also_without_one_operator() {
+    let mut world = world(ForkName::Fulu, 4, 4, Chain::with_all_duties);
+    world.run_to(FIRST + 4);
+    world.stop(2);
+    world.run_to(FIRST + 8);
+    assert_all_done(&world, FIRST..FIRST + 8);
+    assert_eq!(world.chain.paid_in(Slot::new(FIRST)), Some(RECIPIENT));
+    let decided = |report: &DutyEvent| match report {
+        DutyEvent::Decided { duty, round, leader, .. } => Some((duty.kind, round.get(), *leader)),
+        _ => None,
+    };
+    let decided: BTreeSet<_> = world.reports.iter().filter_map(decided).collect();
+    for kind in [DutyKind::Attester, DutyKind::Aggregator, DutyKind::Proposer, DutyKind::SyncContribution] {
+        let rounds: Vec<_> =
+            decided.iter().filter(|(of, ..)| *of == kind).map(|(_, round, _)| *round).collect();
+        assert_eq!(rounds, [1, 1, 1, 1, 2], "{kind:?}");
+    }
+}
+
+#[test]
+fn larger_committees_work_with_a_bare_quorum_and_not_with_less() {
+    for operators in [7, 10, 13] {
+        let mut world = world(ForkName::Fulu, operators, 1, |chain| chain);
+        let faulty = operators / 3;
+        // The validator attests in the slots 10 and 15. The first leader of slot 10 is among the stopped ones.
+        (0..faulty).for_each(|step| world.stop((10 + 2 * step) % operators));
+        world.run_to(FIRST + 4);
+        world.stop(11 % operators);
+        world.run_to(FIRST + 9);
+        assert_eq!(
+            [has_attested(&world, 0, 2), has_attested(&world, 0, 3)],
+            [true, false],
+            "{operators} operators"
+        );
+    }
+}
+
+#[test]
+fn owner_gets_an_exit_and_a_registration() {
+    let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
+    world.run_to(FIRST + 1);
+    world.request(0, OwnerEvent::Exit);
+    world.request(1, OwnerEvent::FeeRecipient);
+    world.run_to(FIRST + 13);
+    let [first, second] = [0, 1].map(ValidatorIndex::new);
+    assert_eq!([first, second].map(|validator| world.chain.leaves(validator).is_some()), [true, false]);
+    assert_eq!([first, second].map(|validator| world.chain.registered(validator)), [None, Some(RECIPIENT)]);
+}
+
+#[test]
+fn validator_that_comes_or_goes_stops_no_other() {
+    let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
+    let read = |world: &mut World| (0..4).for_each(|program| world.read_registry(program));
+    world.run_to(12);
+    world.remove(1);
+    read(&mut world);
+    world.run_to(17);
+    world.register(1);
+    read(&mut world);
+    world.run_to(25);
+    let epochs = |validator| [2, 3, 4, 5].map(|epoch| has_attested(&world, validator, epoch));
+    assert_eq!([epochs(0), epochs(1)], [[true; 4], [true, false, false, true]]);
+}
+
+#[test]
+fn operator_that_has_lost_its_data_signs_again_two_epochs_later() {
+    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    world.stop(0);
+    world.run_to(13);
+    world.lose_data(1);
+    world.start(1);
+    world.run_to(25);
+    assert_eq!([2, 3, 4, 5].map(|epoch| has_attested(&world, 0, epoch)), [true, false, false, true]);
+}
+
+#[test]
+fn two_programs_with_one_key_notice_each_other() {
+    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain.with_blocks_every(FIRST + 1));
+    world.add_program(1);
+    world.run_to(FIRST + 4);
+    assert!(!world.copies.is_empty() && world.copies.is_subset(&[1, 4].into()), "{:?}", world.copies);
+}
+
+#[test]
+fn gloas_has_its_payloads_their_votes_and_preferences() {
+    let mut world = world(ForkName::Gloas, 4, 2, Chain::with_all_duties);
+    world.stop(0);
+    world.run_to(FIRST + 4);
+    assert_all_done(&world, FIRST..FIRST + 4);
+    let slots = |slot_of: fn(&SignedDuty) -> Option<Slot>| {
+        world
+            .of_gloas
+            .iter()
+            .filter_map(slot_of)
+            .map(Slot::get)
+            .filter(|slot| *slot >= FIRST)
+            .collect::<BTreeSet<_>>()
+    };
+    let payloads =
+        slots(|one| if let SignedDuty::Payload(block, _) = one { Some(block.header.slot) } else { None });
+    let votes =
+        slots(|one| if let SignedDuty::PayloadAttestations(all) = one { Some(all[0].data.slot) } else { None });
+    let preferences =
+        slots(
+            |one| if let SignedDuty::Preferences(one) = one { Some(one.message.proposal_slot) } else { None },
+        );
+    assert_eq!((payloads, votes), ((FIRST..FIRST + 4).collect(), [FIRST].into()));
+    assert!(preferences.is_superset(&(FIRST + 1..FIRST + 4).collect()), "{preferences:?}");
+}

@@ -1,0 +1,103 @@
+//! Search for a slashable pair. One operator runs two programs that see different chains, and signs changed copies of
+//! any message. The others restart, lose their data, and read the registry at different times.
+
+use hearth_ssv_duties::wire::{Ballot, CONSENSUS, Decode, Encode, Envelope, Partials, few};
+use hearth_testkit::{chain_spec, seeds};
+use hearth_types::{Epoch, ForkName, Root, Slot};
+use rand::RngExt;
+use rand::seq::{IndexedMutRandom, IndexedRandom};
+use sha2::{Digest, Sha256};
+
+use crate::world::{FIRST, World, key};
+
+const CALM: u64 = FIRST + 16;
+
+/// Signs a changed copy of a recent message.
+fn forge(world: &mut World, liar: usize) -> Option<Envelope> {
+    let (recent, rng) = (&world.log[world.log.len().saturating_sub(40)..], &mut world.rng);
+    let (mut message, me) = (recent.choose(rng)?.clone(), world.seats.operators().ids()[liar].get());
+    if message.content.kind == CONSENSUS {
+        let mut ballot = Ballot::from_ssz_bytes(&message.content.data).unwrap();
+        let bare = |one: &Envelope| Envelope { value: Vec::new(), ..one.clone() }.as_ssz_bytes();
+        for _ in 0..rng.random_range(1..4) {
+            match rng.random_range(0..8) {
+                0 => ballot.kind = rng.random_range(0..4),
+                1 => ballot.round = rng.random_range(1..4),
+                2 => ballot.prepared_round = rng.random_range(0..3),
+                3 => ballot.round_change_justification = few(recent.sample(rng, 3).map(bare)),
+                4 => ballot.prepare_justification = few(recent.sample(rng, 3).map(bare)),
+                5 => message.value.clone_from(&recent.choose(rng)?.value),
+                6 => {
+                    let junk = Envelope { value: vec![0; 40_000], ..message.clone() }.as_ssz_bytes();
+                    ballot.round_change_justification = few([junk.clone(), junk]);
+                }
+                _ => message.value.choose_mut(rng).into_iter().for_each(|byte| *byte ^= 1),
+            }
+        }
+        if !message.value.is_empty() {
+            ballot.root = Root::new(Sha256::digest(&message.value).into());
+        }
+        message.value.retain(|_| !matches!(ballot.kind, 1 | 2));
+        message.content.data = ballot.as_ssz_bytes();
+    } else {
+        let mut partials = Partials::from_ssz_bytes(&message.content.data).unwrap();
+        partials.items.iter_mut().for_each(|item| item.signer = me);
+        message.content.data = partials.as_ssz_bytes();
+    }
+    let signature = key(liar).sign_gossip(&message.content.as_ssz_bytes(), rng)?;
+    Some(Envelope { signatures: few([signature.to_vec()]), signers: few([me]), ..message })
+}
+
+fn disturb(world: &mut World) {
+    let (program, validator) = (world.rng.random_range(0..world.programs.len()), world.rng.random_range(0..2));
+    match world.rng.random_range(0..40) {
+        0..=1 => world.start(program),
+        2 => {
+            world.lose_data(program);
+            world.start(program);
+        }
+        3 => world.remove(validator),
+        4..=5 => world.register(validator),
+        6..=17 => world.read_registry(program),
+        18 => world.chain.reorg(world.rng.random_range(1..6), world.rng.random()),
+        19..=22 => world.programs[program].view.old_history = world.rng.random(),
+        23..=26 => world.programs[program].view.other_head = world.rng.random(),
+        27..=30 => world.delay_ms = *[100, 100, 1_500, 5_000].choose(&mut world.rng).unwrap(),
+        _ => {}
+    }
+}
+
+#[test]
+fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
+    for seed in seeds(3) {
+        let mut world =
+            World::new(seed, chain_spec(ForkName::Fulu, 4), 4, 2, |chain| chain.with_blocks_every(3));
+        let liar = world.rng.random_range(0..4);
+        world.add_program(liar);
+        (world.programs[liar].is_honest, world.programs[4].is_honest) = (false, false);
+        world.programs[4].view.other_head = true;
+        for slot in FIRST..CALM + 12 {
+            if slot == CALM {
+                (0..2).for_each(|validator| world.register(validator));
+                (0..5).for_each(|program| world.read_registry(program));
+                let honest = world.programs.iter_mut().filter(|program| program.is_honest);
+                honest.for_each(|program| (program.view.old_history, program.view.other_head) = (false, false));
+                world.delay_ms = 100;
+            }
+            for after_ms in [50, 150, 1_600, 4_050, 4_150, 6_100, 8_100] {
+                world.run_until(world.spec.slot_start(Slot::new(slot)).saturating_add(after_ms));
+                if slot < CALM && world.rng.random_bool(0.5) {
+                    disturb(&mut world);
+                }
+                forge(&mut world, liar).into_iter().for_each(|message| world.send(liar, message));
+            }
+        }
+        world.run_to(CALM + 14);
+        let last = Epoch::new(CALM / 4 + 2);
+        assert!(
+            world.chain.validators().all(|validator| world.chain.has_attested(validator, last)),
+            "seed {seed}"
+        );
+        assert!(world.copies.iter().all(|program| !world.programs[*program].is_honest), "seed {seed}");
+    }
+}

@@ -1,0 +1,12 @@
+//! Tests of an operator: with recorded messages, with published cases, and in a seeded world.
+
+#![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing)]
+
+mod committees;
+mod liar;
+mod operator;
+mod published;
+mod record;
+mod recorded;
+mod validation;
+mod world;

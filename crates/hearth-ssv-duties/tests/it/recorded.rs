@@ -1,0 +1,182 @@
+//! The record of four SSV nodes: its messages, and Hearth in the place of one of these nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, SignedDuty, ValidatorRecord};
+use hearth_signer_process::{HeldShare, HexBytes};
+use hearth_ssv_duties::wire::{Decode, Encode, Envelope, PARTIALS, Partials};
+use hearth_ssv_duties::{Agreed, Body, Committee, Input, OwnerEvent, Task, Verdict};
+use hearth_testkit::bytes;
+use hearth_types::{AttesterDuty, Epoch, SignatureBytes, Slot, ValidatorPubkey};
+
+use crate::operator::Operator;
+use crate::record::{EXIT_BLOCK, Record, SUBNET, lines};
+
+#[test]
+fn recorded_messages_decode_verify_and_pass_validation() {
+    let Some(record) = Record::read() else { return };
+    let (mut gate, mut verdicts) = (record.gate(), BTreeMap::new());
+    for (at, bytes, line) in &record.messages {
+        let (verdict, message) = gate.judge(*at, line["via"].as_u64().unwrap(), SUBNET, bytes);
+        let message = message.unwrap_or_else(|| panic!("{verdict:?}: {line}"));
+        assert_eq!(message.envelope().as_ssz_bytes(), *bytes);
+        assert_eq!(line["slot"], message.body().slot().get());
+        assert_eq!(line["signers"], serde_json::json!(message.envelope().signers.to_vec()));
+        match message.body() {
+            Body::Ballot(_, ballot) => assert_eq!(line["round"], ballot.round),
+            Body::Partials(partials) => assert_eq!(line["type"], partials.kind),
+        }
+        *verdicts.entry(format!("{verdict:?}")).or_insert(0) += 1;
+    }
+    assert_eq!(verdicts, BTreeMap::from([(format!("{:?}", Verdict::Accept), 2_415)]));
+}
+
+/// Beacon node of the record. It makes no blocks or aggregates, so their values come from the recorded leaders.
+fn answer(record: &Record, query: BeaconRequest, submitted: &mut BTreeSet<SignatureBytes>) -> BeaconResponse {
+    let none = || BeaconFailure::Unreachable("not recorded".into());
+    match query {
+        BeaconRequest::Validators { .. } => {
+            let active = |&(pubkey, index)| ValidatorRecord {
+                pubkey,
+                index,
+                active: true,
+                slashed: false,
+                waiting: None,
+                leaves: None,
+                paid_out: false,
+            };
+            BeaconResponse::Validators(Ok(record.validators.iter().map(active).collect()))
+        }
+        BeaconRequest::AttesterDuties { epoch, .. } => {
+            let mut duties: Vec<AttesterDuty> =
+                serde_json::from_value(record.chain["attester_duties"].clone()).unwrap();
+            duties.retain(|duty| record.spec.epoch_of(duty.slot) == epoch);
+            BeaconResponse::AttesterDuties { epoch, duties: Ok(duties) }
+        }
+        BeaconRequest::ProposerDuties { epoch } => {
+            BeaconResponse::ProposerDuties { epoch, duties: Ok(record.proposers(epoch)) }
+        }
+        BeaconRequest::SyncDuties { epoch, .. } => {
+            BeaconResponse::SyncDuties { epoch, duties: Ok(record.members()) }
+        }
+        BeaconRequest::AttestationData { slot } => {
+            let is_vote = |(.., line): &&(_, _, serde_json::Value)| {
+                line["role"] == 0 && line["slot"] == slot.get() && line["kind"] == "decided"
+            };
+            let data = record.messages.iter().find(is_vote).map(|(_, bytes, _)| {
+                let (task, value) = (Task::Votes(Vec::new(), Vec::new()), Envelope::read(bytes).unwrap().value);
+                let Ok(Agreed::Vote(data)) = Agreed::read(&record.spec, slot, &task, &value) else {
+                    panic!("no vote")
+                };
+                data
+            });
+            BeaconResponse::AttestationData { slot, data: data.ok_or_else(none) }
+        }
+        BeaconRequest::Block { slot, .. } => BeaconResponse::Block { slot, proposal: Err(none()) },
+        BeaconRequest::Aggregates { data, .. } => {
+            BeaconResponse::Aggregates { slot: data.slot, aggregates: Err(none()) }
+        }
+        BeaconRequest::Contributions { slot, .. } => {
+            BeaconResponse::Contributions { slot, contributions: Err(none()) }
+        }
+        BeaconRequest::Submit { duty, finished } => {
+            match &finished {
+                SignedDuty::Attestations(all) => submitted.extend(all.iter().map(|one| one.signature)),
+                SignedDuty::SyncVotes(all) => submitted.extend(all.iter().map(|one| one.signature)),
+                SignedDuty::Aggregates(all) => submitted.extend(all.iter().map(|one| one.signature)),
+                SignedDuty::Contributions(all) => submitted.extend(all.iter().map(|one| one.signature)),
+                SignedDuty::Exits(all) => submitted.extend(all.iter().map(|one| one.signature)),
+                SignedDuty::Block(_, signature) => submitted.extend([*signature]),
+                other => panic!("{other:?} before Gloas"),
+            }
+            BeaconResponse::Submitted { duty, validators: finished.count(), outcome: Ok(()) }
+        }
+        BeaconRequest::Announce(announcement) => {
+            if let Announcement::Registrations(all) = announcement {
+                submitted.extend(all.iter().map(|one| one.signature));
+            }
+            BeaconResponse::Announced(Ok(()))
+        }
+        other => panic!("{other:?} is no request of an operator before Gloas"),
+    }
+}
+
+/// From slot 83 on, a second operator is missing, so nothing succeeds without this one.
+#[test]
+fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signatures() {
+    let Some(record) = Record::read() else { return };
+    let (spec, folder, first) = (&record.spec, tempfile::tempdir().unwrap(), Epoch::new(2));
+    let mut operator = Operator::start(spec, &record.keys[0], (folder.path(), None), spec.genesis_time);
+    let state = record.registry(16);
+    let held = state.own_registrations().map(|(validator, _, data)| {
+        let (public, encrypted) = (
+            ValidatorPubkey::new(data.shares[0].public_key),
+            HexBytes(data.shares[0].encrypted.as_bytes().to_vec()),
+        );
+        (*validator, HeldShare { public, encrypted, first })
+    });
+    operator.hold(held.collect(), first);
+    operator.gate = record.gate();
+
+    let committees = |events| Input::Committees(Committee::all_of(&record.registry(events), |_| Some(first)));
+    let at = |slot| spec.slot_start(Slot::new(slot)).saturating_add(6_000);
+    let mut inputs = vec![
+        (at(63), committees(16)),
+        (at(73), Input::Owner(EXIT_BLOCK, record.validators[11].0, OwnerEvent::Exit)),
+    ];
+    inputs.push((at(74), committees(18)));
+    inputs.extend(
+        record
+            .validators
+            .iter()
+            .map(|(key, _)| (at(73), Input::Owner(EXIT_BLOCK.next(), *key, OwnerEvent::FeeRecipient))),
+    );
+    let (own, others): (Vec<_>, Vec<_>) =
+        record.messages.iter().partition(|(.., line)| line["signers"] == serde_json::json!([7]));
+    inputs.extend(
+        others.into_iter().map(|(at, bytes, _)| {
+            (*at, Input::Received(operator.gate.judge(*at, 0, SUBNET, bytes).1.unwrap()))
+        }),
+    );
+    inputs.sort_by_key(|(at, _)| *at);
+
+    let (mut submitted, mut sent) = (BTreeSet::new(), BTreeSet::new());
+    let mut step = |operator: &mut Operator, now, input| {
+        let effects = operator.step(now, input, |query| answer(&record, query, &mut submitted));
+        sent.extend(effects.sent.iter().map(Encode::as_ssz_bytes));
+    };
+    for (now, input) in inputs {
+        while let due = operator.workflow.next_tick()
+            && due <= now
+        {
+            step(&mut operator, due, Input::Tick);
+        }
+        step(&mut operator, now, input);
+    }
+
+    let is_proof = |what: &serde_json::Value| {
+        ["randao", "selection-proof", "sync-selection-proof"].iter().any(|name| what == name)
+    };
+    let mut missing = lines("signatures.jsonl").unwrap();
+    missing.retain(|line| {
+        !is_proof(&line["what"]) && !submitted.contains(&SignatureBytes::new(bytes(&line["signature"])))
+    });
+    let missing: Vec<_> = missing
+        .iter()
+        .map(|line| format!("{} {} of {}", line["what"], line["slot"], line["validator"]))
+        .collect();
+    assert_eq!(missing, [""; 0]);
+
+    let has_one_item = |bytes: &[u8]| {
+        let content = Envelope::read(bytes).unwrap().content;
+        content.kind == PARTIALS && Partials::from_ssz_bytes(&content.data).unwrap().items.len() == 1
+    };
+    let (same, other): (Vec<_>, Vec<_>) = own
+        .into_iter()
+        .filter(|(_, bytes, _)| has_one_item(bytes))
+        .partition(|(_, bytes, _)| sent.contains(bytes));
+    let other: Vec<_> =
+        other.iter().map(|(.., line)| format!("role {} in slot {}", line["role"], line["slot"])).collect();
+    // Hearth sends the owner's new fee recipient four slots later. The last validator has signed it in slot 75 by then.
+    assert_eq!((same.len(), other), (391, vec!["role 4 in slot 70".to_owned()]));
+}

@@ -1,0 +1,162 @@
+//! Rules for gossip. Each case changes a recorded message, and signs it again.
+
+use hearth_ssv_duties::Verdict::{self, Accept, Ignore, Reject};
+use hearth_ssv_duties::wire::{Ballot, Decode, Encode, Envelope, Partials, few};
+use hearth_ssv_duties::{Address, Authentic, Body, Committee, Consensus};
+use hearth_types::{Epoch, Root, Slot, UnixMillis, ValidatorIndex};
+use rand::SeedableRng;
+use sha2::{Digest, Sha256};
+
+use crate::record::{Record, SUBNET};
+
+const OPERATORS: [u64; 4] = [7, 12, 220, 1021];
+
+/// First recorded message of this role and kind.
+fn first(record: &Record, role: u64, kind: &str) -> (UnixMillis, Envelope) {
+    let (at, bytes, _) =
+        record.messages.iter().find(|(.., line)| line["role"] == role && line["kind"] == kind).unwrap();
+    (*at, Envelope::read(bytes).unwrap())
+}
+
+fn signed(record: &Record, mut envelope: Envelope) -> Vec<u8> {
+    let sign = |signer: &u64| {
+        let key = &record.keys[OPERATORS.iter().position(|id| id == signer).unwrap_or(0)];
+        key.sign_gossip(&envelope.content.as_ssz_bytes(), &mut rand_chacha::ChaCha8Rng::seed_from_u64(0))
+            .unwrap()
+            .to_vec()
+    };
+    envelope.signatures = few(envelope.signers.iter().map(sign));
+    envelope.as_ssz_bytes()
+}
+
+fn data<T: Decode + Encode>(envelope: &mut Envelope, change: impl FnOnce(&mut T)) {
+    let mut data = T::from_ssz_bytes(&envelope.content.data).unwrap();
+    change(&mut data);
+    envelope.content.data = data.as_ssz_bytes();
+}
+
+#[test]
+fn message_that_breaks_a_rule_is_not_relayed() {
+    type Case = (u64, &'static str, fn(&mut Envelope), Verdict);
+    let Some(record) = Record::read() else { return };
+    let cases: [Case; 23] = [
+        (0, "prepare", |_| {}, Accept),
+        (0, "prepare", |it| it.signers = few([8]), Ignore("unknown operator")),
+        (0, "prepare", |it| it.content.kind = 2, Reject("unknown kind of message")),
+        (0, "prepare", |it| it.content.address[0] = 1, Ignore("another network")),
+        (0, "prepare", |it| it.content.address[4] = 6, Reject("unknown role")),
+        (0, "prepare", |it| it.content.address[55] ^= 1, Ignore("unknown executor")),
+        (0, "prepare", |it| it.value = vec![1], Reject("wrong value")),
+        (0, "prepare", |it| data(it, |ballot: &mut Ballot| ballot.round = 0), Reject("round 0")),
+        (
+            0,
+            "prepare",
+            |it| data(it, |ballot: &mut Ballot| ballot.round = 5),
+            Ignore("round far from the clock"),
+        ),
+        (0, "prepare", |it| data(it, |ballot: &mut Ballot| ballot.address.clear()), Reject("two addresses")),
+        (0, "prepare", |it| data(it, |ballot: &mut Ballot| ballot.slot = Slot::new(65)), Ignore("early")),
+        (0, "proposal", |it| it.signers = few([12]), Reject("proposal of another than the leader")),
+        (0, "proposal", |it| it.value.clear(), Ignore("no value")),
+        (
+            0,
+            "proposal",
+            |it| data(it, |ballot: &mut Ballot| ballot.root = Root::new([1; 32])),
+            Reject("wrong value"),
+        ),
+        (4, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(29)), Ignore("late")),
+        (0, "decided", |it| it.signers = few([7, 12]), Reject("decision without a quorum")),
+        (0, "decided", |it| it.signers = few([12, 7, 220]), Reject("signers do not ascend")),
+        (0, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(29)), Ignore("late")),
+        (
+            0,
+            "partial",
+            |it| data(it, |all: &mut Partials| all.items = vec![all.items[0]; 3]),
+            Reject("three signatures of a validator"),
+        ),
+        (
+            2,
+            "prepare",
+            |it| data(it, |ballot: &mut Ballot| ballot.round = 3),
+            Ignore("round after the last one"),
+        ),
+        (2, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(65)), Ignore("no such duty")),
+        (
+            2,
+            "partial",
+            |it| data(it, |all: &mut Partials| all.items[0].validator = ValidatorIndex::new(1)),
+            Ignore("index of another validator"),
+        ),
+        (5, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(70)), Ignore("no such duty")),
+    ];
+    for (number, (role, kind, change, verdict)) in cases.into_iter().enumerate() {
+        let (at, mut envelope) = first(&record, role, kind);
+        change(&mut envelope);
+        assert_eq!(record.gate().judge(at, 1, SUBNET, &signed(&record, envelope)).0, verdict, "case {number}");
+    }
+}
+
+#[test]
+fn forged_message_does_not_take_the_place_of_the_real_one() {
+    let Some(record) = Record::read() else { return };
+    let ((at, real), mut gate) = (first(&record, 0, "proposal"), record.gate());
+    let forged = Envelope { signatures: few([vec![1; 256]]), ..real.clone() };
+    let stripped = Envelope { value: Vec::new(), ..real.clone() };
+    assert_eq!(gate.judge(at, 1, SUBNET, &forged.as_ssz_bytes()), (Reject("wrong signature"), None));
+    assert_eq!(gate.judge(at, 1, SUBNET, &stripped.as_ssz_bytes()), (Ignore("no value"), None));
+    assert_eq!(gate.judge(at, 1, SUBNET + 1, &real.as_ssz_bytes()), (Ignore("wrong topic"), None));
+    assert_eq!(gate.judge(at, 1, SUBNET, &real.as_ssz_bytes()).0, Accept);
+}
+
+#[test]
+fn second_vote_of_a_round_counts_only_against_the_peer_that_brought_the_first() {
+    let Some(record) = Record::read() else { return };
+    let ((at, mut vote), mut gate) = (first(&record, 0, "prepare"), record.gate());
+    assert_eq!(gate.judge(at, 1, SUBNET, &vote.as_ssz_bytes()).0, Accept);
+    data(&mut vote, |ballot: &mut Ballot| ballot.root = Root::new([1; 32]));
+    let second = signed(&record, vote);
+    assert_eq!(gate.judge(at, 2, SUBNET, &second).0, Ignore("second message"));
+    assert_eq!(gate.judge(at, 1, SUBNET, &second).0, Reject("second message"));
+}
+
+#[test]
+fn committee_without_stake_or_with_a_large_value_gets_no_memory() {
+    let Some(record) = Record::read() else { return };
+    let ((at, mut decision), mut gate) = (first(&record, 0, "decided"), record.gate());
+    gate.facts = std::sync::Arc::default();
+    assert_eq!(gate.judge(at, 1, SUBNET, &decision.as_ssz_bytes()), (Ignore("validator without duties"), None));
+    decision.value = vec![0; 40_000];
+    let root = Root::new(Sha256::digest(&decision.value).into());
+    data(&mut decision, |ballot: &mut Ballot| ballot.root = root);
+    assert_eq!(
+        record.gate().judge(at, 1, SUBNET, &signed(&record, decision)),
+        (Ignore("value too large"), None)
+    );
+}
+
+#[test]
+fn leader_leaves_out_a_round_change_that_peers_would_reject_in_its_proposal() {
+    let Some(record) = Record::read() else { return };
+    let (_, vote) = first(&record, 0, "prepare");
+    let Committee { seats, .. } = Committee::all_of(&record.registry(16), |_| Some(Epoch::new(0))).remove(0);
+    let (address, me) = (Address::read(&vote.content.address).unwrap(), seats.operators().ids()[1]);
+    let mut leader = Consensus::new(address, Slot::new(64), &seats, me).unwrap();
+    leader.start(Some(vec![1]));
+    leader.time_out();
+    let junk = Envelope { value: vec![0; 40_000], ..vote.clone() }.as_ssz_bytes();
+    let mut proposes = |signer: u64, junk: &[Vec<u8>]| {
+        let mut change = Envelope { signers: few([signer]), ..vote.clone() };
+        data(&mut change, |ballot: &mut Ballot| {
+            (ballot.kind, ballot.round, ballot.root) = (3, 2, Root::new([0; 32]));
+            ballot.round_change_justification = few(junk.to_vec());
+        });
+        let change = Envelope::read(&signed(&record, change)).unwrap();
+        let body = Body::read(&change, &address, 3).unwrap();
+        !leader
+            .receive(&seats, &Authentic::verify((change, address, body), |id| seats.key(id)).unwrap())
+            .is_empty()
+    };
+    let answers =
+        [proposes(7, &[junk.clone(), junk]), proposes(12, &[]), proposes(220, &[]), proposes(1021, &[])];
+    assert_eq!(answers, [false, false, false, true]);
+}

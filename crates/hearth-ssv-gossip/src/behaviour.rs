@@ -1,0 +1,159 @@
+//! Protocols of a connection, and the scores of peers.
+//!
+//! Source: ssv-network.md 4.1, 4.4, 9.
+
+use std::time::Duration;
+
+use libp2p::connection_limits::{self, ConnectionLimits};
+use libp2p::core::upgrade::Version;
+use libp2p::identity::Keypair;
+use libp2p::swarm::NetworkBehaviour;
+use libp2p::{Swarm, Transport, identify, noise, ping, tcp, yamux};
+use libp2p_gossipsub as gossipsub;
+use libp2p_request_response as request_response;
+
+use crate::config::{Config, StartError, Subnets, system};
+use crate::handshake::{self, AGENT};
+
+/// Most peers, and most of them that have opened the connection.
+pub(crate) const MOST_PEERS: usize = 150;
+const MOST_INBOUND: u32 = 30;
+const HEARTBEAT: Duration = Duration::from_millis(700);
+const HANDSHAKE: Duration = Duration::from_secs(10);
+const GRAYLIST: f64 = -16_000.0;
+const TOPIC_WEIGHT: f64 = 4.0 / 128.0;
+const SCORE_CAP: f64 = 32.72;
+const PREFIX: &str = "ssv.v2.";
+
+#[derive(NetworkBehaviour)]
+pub(crate) struct Behaviour {
+    limits: connection_limits::Behaviour,
+    /// Other programs open gossip only after it has named the protocols.
+    identify: identify::Behaviour,
+    ping: ping::Behaviour,
+    pub(crate) handshake: request_response::Behaviour<handshake::Codec>,
+    pub(crate) gossip:
+        gossipsub::Behaviour<gossipsub::IdentityTransform, gossipsub::WhitelistSubscriptionFilter>,
+}
+
+/// Id of a message: xxHash64 of its bytes, and four zeros.
+pub fn message_id(data: &[u8]) -> [u8; 12] {
+    let mut id = [0; 12];
+    id.iter_mut().zip(twox_hash::XxHash64::oneshot(0, data).to_le_bytes()).for_each(|(to, from)| *to = from);
+    id
+}
+
+pub(crate) fn topic(subnet: u8) -> gossipsub::IdentTopic {
+    gossipsub::IdentTopic::new(format!("{PREFIX}{subnet}"))
+}
+
+pub(crate) fn subnet_of(topic: &gossipsub::TopicHash) -> Option<u8> {
+    topic.as_str().strip_prefix(PREFIX)?.parse().ok()
+}
+
+/// Whether gossip no longer reads the messages of a peer with this score.
+pub(crate) fn is_graylisted(score: f64) -> bool {
+    score < GRAYLIST
+}
+
+/// Must run inside a tokio runtime.
+pub(crate) fn swarm(keys: &Keypair, config: &Config) -> Result<Swarm<Behaviour>, StartError> {
+    let peer = keys.public().to_peer_id();
+    let mut streams = yamux::Config::default();
+    streams.set_max_num_streams(32);
+    let transport = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
+        .upgrade(Version::V1)
+        .authenticate(noise::Config::new(keys).map_err(system)?)
+        .multiplex(streams)
+        .timeout(HANDSHAKE)
+        .boxed();
+    let limits = ConnectionLimits::default()
+        .with_max_pending_incoming(Some(16))
+        .with_max_established_incoming(Some(MOST_INBOUND))
+        .with_max_established_per_peer(Some(2));
+    let exchange =
+        request_response::Config::default().with_request_timeout(HANDSHAKE).with_max_concurrent_streams(2);
+    let behaviour = Behaviour {
+        limits: connection_limits::Behaviour::new(limits),
+        identify: identify::Behaviour::new(
+            identify::Config::new("ssv".into(), keys.public())
+                .with_agent_version(AGENT.into())
+                .with_cache_size(0),
+        ),
+        ping: ping::Behaviour::default(),
+        handshake: request_response::Behaviour::new(
+            [(handshake::PROTOCOL, request_response::ProtocolSupport::Full)],
+            exchange,
+        ),
+        gossip: gossip(peer, config)?,
+    };
+    let settings = libp2p::swarm::Config::with_tokio_executor().with_idle_connection_timeout(Duration::MAX);
+    Ok(Swarm::new(transport, behaviour, peer, settings))
+}
+
+fn gossip(
+    peer: libp2p::PeerId,
+    config: &Config,
+) -> Result<
+    gossipsub::Behaviour<gossipsub::IdentityTransform, gossipsub::WhitelistSubscriptionFilter>,
+    StartError,
+> {
+    let settings = gossipsub::ConfigBuilder::default()
+        .mesh_n(8)
+        .mesh_n_low(6)
+        .mesh_n_high(12)
+        .heartbeat_interval(HEARTBEAT)
+        .history_length(6)
+        .history_gossip(4)
+        .max_ihave_messages_heartbeat(32)
+        .duplicate_cache_time(550 * HEARTBEAT)
+        // With room for the topic, the author and the frame.
+        .max_transmit_size(config.most_bytes + 1_024)
+        .validation_mode(gossipsub::ValidationMode::Permissive)
+        .validate_messages()
+        .message_id_fn(|message| gossipsub::MessageId::new(&message_id(&message.data)))
+        .build()
+        .map_err(system)?;
+    let topics = || (0..Subnets::COUNT).map(|subnet| topic(subnet).hash());
+    // Without an author, the SSV node gives all messages one id. With a signature, it relays none.
+    let author = gossipsub::MessageAuthenticity::Author(peer);
+    let filter = gossipsub::WhitelistSubscriptionFilter(topics().collect());
+    let mut gossip =
+        gossipsub::Behaviour::new_with_subscription_filter(author, settings, filter).map_err(system)?;
+    let decay =
+        |epochs: u32| gossipsub::score_parameter_decay_with_base(epochs * config.epoch, config.epoch, 0.01);
+    let of_topic = gossipsub::TopicScoreParams {
+        topic_weight: TOPIC_WEIGHT,
+        time_in_mesh_weight: 10.0 / 300.0,
+        time_in_mesh_quantum: Duration::from_secs(12),
+        time_in_mesh_cap: 300.0,
+        first_message_deliveries_weight: 0.1,
+        first_message_deliveries_decay: decay(4),
+        first_message_deliveries_cap: 800.0,
+        mesh_message_deliveries_weight: 0.0,
+        mesh_failure_penalty_weight: 0.0,
+        // Twenty invalid messages reach the graylist.
+        invalid_message_deliveries_weight: GRAYLIST / (TOPIC_WEIGHT * 20.0 * 20.0),
+        invalid_message_deliveries_decay: decay(100),
+        ..gossipsub::TopicScoreParams::default()
+    };
+    let scores = gossipsub::PeerScoreParams {
+        topics: topics().map(|topic| (topic, of_topic.clone())).collect(),
+        topic_score_cap: SCORE_CAP,
+        ip_colocation_factor_weight: -SCORE_CAP,
+        ip_colocation_factor_threshold: 10.0,
+        behaviour_penalty_threshold: 6.0,
+        behaviour_penalty_decay: decay(10),
+        decay_interval: config.epoch.max(Duration::from_secs(1)),
+        ..gossipsub::PeerScoreParams::default()
+    };
+    let thresholds = gossipsub::PeerScoreThresholds {
+        gossip_threshold: -4_000.0,
+        publish_threshold: -8_000.0,
+        graylist_threshold: GRAYLIST,
+        accept_px_threshold: 100.0,
+        opportunistic_graft_threshold: 5.0,
+    };
+    gossip.with_peer_score(scores, thresholds).map_err(system)?;
+    Ok(gossip)
+}

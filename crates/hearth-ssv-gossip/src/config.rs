@@ -1,0 +1,111 @@
+//! Settings of the connections, and the judge of messages.
+
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use thiserror::Error;
+
+/// Settings of a node in the network.
+#[derive(Clone)]
+pub struct Config {
+    /// Key of this node, on secp256k1. It is not that of the operator.
+    pub secret_key: [u8; 32],
+    /// The network.
+    pub domain: [u8; 4],
+    /// Address for connections, by TCP.
+    pub listen: SocketAddr,
+    /// Search for peers. `None`: there are only those of [`Self::peers`], and those that connect.
+    pub discovery: Option<Discovery>,
+    /// Multiaddrs of peers that stay connected, each with `/p2p/` and its id.
+    pub peers: Vec<String>,
+    /// Length of an epoch.
+    pub epoch: Duration,
+    /// Largest message, in bytes.
+    pub most_bytes: usize,
+}
+
+/// Settings of the search for peers.
+#[derive(Clone, Debug)]
+pub struct Discovery {
+    /// Its port, by UDP.
+    pub port: u16,
+    /// Public address of this node. `None`: peers report it.
+    pub address: Option<IpAddr>,
+    /// Records of the first nodes to ask.
+    pub boot_nodes: Vec<String>,
+}
+
+/// Fate of a message.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Verdict {
+    /// It is relayed.
+    Accept,
+    /// It is dropped.
+    Ignore,
+    /// It is dropped, and counts against its peer.
+    Reject,
+}
+
+/// Reads a message: a number that tells peers apart, the subnet, and the bytes.
+pub type Judge = Box<dyn FnMut(u64, u8, &[u8]) -> Verdict + Send>;
+
+/// Set of subnets.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Subnets(u128);
+
+impl Subnets {
+    /// Number of subnets in the network.
+    pub const COUNT: u8 = 128;
+
+    /// Decodes the bits in a record.
+    pub const fn from_bytes(bytes: [u8; 16]) -> Self {
+        Self(u128::from_le_bytes(bytes))
+    }
+
+    /// Bits for a record.
+    pub const fn to_bytes(self) -> [u8; 16] {
+        self.0.to_le_bytes()
+    }
+
+    /// Whether both have a common subnet.
+    pub const fn meets(self, other: Self) -> bool {
+        self.0 & other.0 != 0
+    }
+
+    /// Its subnets, ascending.
+    pub fn iter(self) -> impl Iterator<Item = u8> {
+        (0..Self::COUNT).filter(move |subnet| self.0 >> subnet & 1 == 1)
+    }
+}
+
+impl FromIterator<u8> for Subnets {
+    fn from_iter<I: IntoIterator<Item = u8>>(subnets: I) -> Self {
+        Self(
+            subnets
+                .into_iter()
+                .filter_map(|subnet| 1_u128.checked_shl(subnet.into()))
+                .fold(0, |all, one| all | one),
+        )
+    }
+}
+
+/// Reason why a node cannot join the network.
+#[derive(Debug, Error)]
+pub enum StartError {
+    /// The text is no multiaddr with an id.
+    #[error("the peer `{0}` is no address such as /ip4/192.168.1.20/tcp/13001/p2p/16Uiu2…")]
+    Peer(String),
+    /// The text is no record with an address.
+    #[error("the boot node `{0}` is no record that begins with enr: and has an address")]
+    BootNode(String),
+    /// A port cannot be opened.
+    #[error("cannot listen at {0}: {1}. Stop the program that uses it, or choose another port")]
+    Listen(SocketAddr, String),
+    /// The system or a library has failed.
+    #[error("cannot join SSV Network: {0}")]
+    System(String),
+}
+
+pub(crate) fn system(error: impl std::fmt::Display) -> StartError {
+    StartError::System(error.to_string())
+}

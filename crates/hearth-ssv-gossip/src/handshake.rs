@@ -1,0 +1,122 @@
+//! Record that peers exchange first: their network and their subnets, with the signature of the node.
+//!
+//! Source: ssv-network.md 4.3.
+
+use std::io;
+
+use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use libp2p::core::SignedEnvelope;
+use libp2p::identity::Keypair;
+use libp2p::{PeerId, StreamProtocol};
+use serde::{Deserialize, Serialize};
+
+use crate::config::Subnets;
+
+pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/ssv/info/0.0.1");
+const DOMAIN: &str = "ssv";
+const KIND: &[u8] = b"ssv/nodeinfo";
+const MOST_BYTES: u64 = 4_096;
+/// Name of this program for peers.
+pub(crate) const AGENT: &str = concat!("Hearth/v", env!("CARGO_PKG_VERSION"));
+
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct Payload {
+    entries: Vec<String>,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(rename_all = "PascalCase", default)]
+struct Metadata {
+    node_version: String,
+    execution_node: String,
+    consensus_node: String,
+    subnets: String,
+}
+
+/// Statement of a node about itself.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct NodeInfo {
+    /// The node.
+    pub peer: PeerId,
+    /// Its network.
+    pub domain: [u8; 4],
+    /// Its subnets.
+    pub subnets: Subnets,
+}
+
+impl NodeInfo {
+    /// Decodes a record. `None`: it is none, or its signature is not valid.
+    pub fn read(bytes: &[u8]) -> Option<Self> {
+        let envelope = SignedEnvelope::from_protobuf_encoding(bytes).ok()?;
+        let (payload, key) = envelope.payload_and_signing_key(DOMAIN.to_owned(), KIND).ok()?;
+        let Payload { entries } = serde_json::from_slice(payload).ok()?;
+        let domain = hex::FromHex::from_hex(entries.get(1)?.strip_prefix("0x")?).ok()?;
+        let metadata: Metadata = serde_json::from_str(entries.get(2)?).ok()?;
+        let subnets =
+            Subnets::from_bytes(hex::FromHex::from_hex(metadata.subnets.trim_start_matches("0x")).ok()?);
+        Some(Self { peer: key.to_peer_id(), domain, subnets })
+    }
+}
+
+/// Record of this node.
+pub(crate) fn record(keys: &Keypair, domain: [u8; 4], subnets: Subnets) -> Option<Vec<u8>> {
+    let metadata = Metadata {
+        node_version: AGENT.to_owned(),
+        subnets: hex::encode(subnets.to_bytes()),
+        ..Metadata::default()
+    };
+    let entries =
+        vec![String::new(), format!("0x{}", hex::encode(domain)), serde_json::to_string(&metadata).ok()?];
+    let payload = serde_json::to_vec(&Payload { entries }).ok()?;
+    Some(SignedEnvelope::new(keys, DOMAIN.to_owned(), KIND.to_vec(), payload).ok()?.into_protobuf_encoding())
+}
+
+/// Each side writes its record and closes its half of the stream.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Codec;
+
+async fn read(stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
+    let mut record = Vec::new();
+    stream.take(MOST_BYTES).read_to_end(&mut record).await.map(|_| record)
+}
+
+impl libp2p_request_response::Codec for Codec {
+    type Protocol = StreamProtocol;
+    type Request = Vec<u8>;
+    type Response = Vec<u8>;
+
+    async fn read_request<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        stream: &mut T,
+    ) -> io::Result<Vec<u8>> {
+        read(stream).await
+    }
+
+    async fn read_response<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        stream: &mut T,
+    ) -> io::Result<Vec<u8>> {
+        read(stream).await
+    }
+
+    async fn write_request<T: AsyncWrite + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        stream: &mut T,
+        record: Vec<u8>,
+    ) -> io::Result<()> {
+        stream.write_all(&record).await
+    }
+
+    async fn write_response<T: AsyncWrite + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        stream: &mut T,
+        record: Vec<u8>,
+    ) -> io::Result<()> {
+        stream.write_all(&record).await
+    }
+}

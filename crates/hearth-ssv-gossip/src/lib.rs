@@ -1,0 +1,29 @@
+//! Connections in SSV Network: discovery, handshake and gossip.
+//!
+//! ```text
+//! config      settings, and the judge of messages
+//! behaviour   protocols of a connection, and the scores of peers
+//! handshake   record that peers exchange first
+//! discovery   search for peers with the same topics
+//! waste       limit on messages that are not relayed
+//! network     event loop
+//! ```
+//!
+//! Anyone may connect. This crate knows no duty and no key of an operator: a [`Judge`] reads each message.
+//!
+//! Invariants: all work happens in one thread of its own, so peers delay no other part of the node. Peers,
+//! the size of a message and the rate of useless ones are limited.
+//!
+//! Source: ssv-network.md 4, 9.
+
+mod behaviour;
+mod config;
+mod discovery;
+pub mod handshake;
+mod network;
+mod waste;
+
+pub use behaviour::message_id;
+pub use config::{Config, Discovery, Judge, StartError, Subnets, Verdict};
+pub use discovery::{Found, read_record};
+pub use network::{Gossip, Status};

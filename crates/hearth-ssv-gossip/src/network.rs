@@ -1,0 +1,372 @@
+//! Event loop of the connections, in a thread of its own.
+
+mod peers;
+
+use std::hash::{BuildHasher, RandomState};
+use std::net::SocketAddr;
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
+use futures::stream::{FuturesUnordered, StreamExt};
+use libp2p::identity::{Keypair, secp256k1};
+use libp2p::multiaddr::Protocol;
+use libp2p::swarm::SwarmEvent;
+use libp2p::swarm::dial_opts::DialOpts;
+use libp2p::{Multiaddr, PeerId, Swarm};
+use libp2p_gossipsub::{self as gossipsub, MessageAcceptance};
+use libp2p_request_response as request_response;
+use tokio::sync::{mpsc, watch};
+
+use crate::behaviour::{self, Behaviour, BehaviourEvent, MOST_PEERS, is_graylisted, subnet_of, topic};
+use crate::config::{Config, Judge, StartError, Subnets, Verdict, system};
+use crate::discovery::{Found, Search, multiaddr};
+use crate::handshake::{self, NodeInfo};
+use crate::waste::Waste;
+use peers::Peers;
+
+/// Time between two reviews of the peers.
+const REVIEW: Duration = Duration::from_secs(2);
+/// Peers that each subnet should have.
+const PEERS_EACH: usize = 6;
+/// Longest pause between two searches while a subnet lacks peers.
+const SEARCH_PAUSE: Duration = Duration::from_secs(60);
+
+/// State of the connections.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Status {
+    /// Address at which other nodes can name this one as a peer.
+    pub address: String,
+    /// Record of this node, if it takes part in discovery.
+    pub record: Option<String>,
+    /// Number of peers.
+    pub peers: usize,
+    /// Number of those that have opened the connection.
+    pub inbound: usize,
+    /// Subnets of this node in which it has a peer.
+    pub reached: Subnets,
+}
+
+enum Command {
+    Subscribe(Subnets),
+    Publish(u8, Vec<u8>),
+}
+
+/// Node in the network. Dropping it closes all connections and ports.
+pub struct Gossip {
+    commands: Option<mpsc::UnboundedSender<Command>>,
+    status: watch::Receiver<Status>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Gossip {
+    /// Opens the ports. Blocks until they are open.
+    pub fn start(config: Config, judge: Judge) -> Result<Self, StartError> {
+        let (commands, orders) = mpsc::unbounded_channel();
+        let (report, status) = watch::channel(Status::default());
+        let (started, outcome) = std::sync::mpsc::channel();
+        let work = move || {
+            let work = async {
+                let network = Network::start(config, judge, report).await?;
+                let _heard = started.send(Ok(()));
+                Box::pin(network.run(orders)).await;
+                Ok(())
+            };
+            let ended = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(system);
+            if let Err(error) = ended.and_then(|runtime| runtime.block_on(Box::pin(work))) {
+                let _heard = started.send(Err(error));
+            }
+        };
+        let thread = std::thread::Builder::new().name("ssv-gossip".into()).spawn(work).map_err(system)?;
+        outcome.recv().map_err(system)??;
+        Ok(Self { commands: Some(commands), status, thread: Some(thread) })
+    }
+
+    /// Replaces the subnets. Without any, this node has no peers.
+    pub fn subscribe(&self, subnets: Subnets) {
+        self.order(Command::Subscribe(subnets));
+    }
+
+    /// Sends a message to the peers of a subnet. It does not come back.
+    pub fn publish(&self, subnet: u8, data: Vec<u8>) {
+        self.order(Command::Publish(subnet, data));
+    }
+
+    /// State of the connections. It closes if the thread ends.
+    pub fn status(&self) -> watch::Receiver<Status> {
+        self.status.clone()
+    }
+
+    fn order(&self, command: Command) {
+        let _has_ended = self.commands.as_ref().map(|commands| commands.send(command));
+    }
+}
+
+impl Drop for Gossip {
+    fn drop(&mut self) {
+        self.commands = None;
+        let _ended = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+struct Network {
+    swarm: Swarm<Behaviour>,
+    keys: Keypair,
+    domain: [u8; 4],
+    subnets: Subnets,
+    judge: Judge,
+    /// Gives each peer a number that no other one can choose.
+    numbers: RandomState,
+    named: Vec<(PeerId, Multiaddr)>,
+    peers: Peers,
+    waste: Waste<PeerId>,
+    search: Option<Search>,
+    searches: FuturesUnordered<BoxFuture<'static, Vec<Found>>>,
+    /// Time of the next search, and the pause after it.
+    next_search: (Instant, Duration),
+    report: watch::Sender<Status>,
+}
+
+impl Network {
+    async fn start(config: Config, judge: Judge, report: watch::Sender<Status>) -> Result<Self, StartError> {
+        let read = |text: &String| match text
+            .parse::<Multiaddr>()
+            .map(|address| (address.iter().last().map(Protocol::acquire), address))
+        {
+            Ok((Some(Protocol::P2p(peer)), address)) => Ok((peer, address)),
+            _ => Err(StartError::Peer(text.clone())),
+        };
+        let named = config.peers.iter().map(read).collect::<Result<_, _>>()?;
+        let secret = secp256k1::SecretKey::try_from_bytes(config.secret_key).map_err(system)?;
+        let keys = Keypair::from(secp256k1::Keypair::from(secret));
+        let mut swarm = behaviour::swarm(&keys, &config)?;
+        // The transport shares its port with any other program that allows it. A plain socket shows such a program.
+        let taken = |error: &dyn std::fmt::Display| StartError::Listen(config.listen, error.to_string());
+        let listen: SocketAddr = std::net::TcpListener::bind(config.listen)
+            .and_then(|probe| probe.local_addr())
+            .map_err(|error| taken(&error))?;
+        swarm.listen_on(multiaddr(listen)).map_err(|error| taken(&error))?;
+        let search = match &config.discovery {
+            Some(discovery) => Some(Search::start(&config, discovery, listen.port()).await?),
+            None => None,
+        };
+        let address = multiaddr(listen).with(Protocol::P2p(*swarm.local_peer_id())).to_string();
+        report.send_modify(|status| {
+            (status.address, status.record) = (address, search.as_ref().map(Search::record))
+        });
+        Ok(Self {
+            swarm,
+            keys,
+            domain: config.domain,
+            subnets: Subnets::default(),
+            judge,
+            numbers: RandomState::new(),
+            named,
+            peers: Peers::default(),
+            waste: Waste::new(),
+            search,
+            searches: FuturesUnordered::new(),
+            next_search: (Instant::now(), REVIEW),
+            report,
+        })
+    }
+
+    async fn run(mut self, mut orders: mpsc::UnboundedReceiver<Command>) {
+        let mut review = tokio::time::interval(REVIEW);
+        review.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                // Own messages come first, whatever peers send.
+                biased;
+                command = orders.recv() => match command {
+                    Some(Command::Subscribe(subnets)) => self.subscribe(subnets),
+                    Some(Command::Publish(subnet, data)) => {
+                        // Two operators with the same quorum make the same decision, so a duplicate is no failure.
+                        if let Err(error) = self.swarm.behaviour_mut().gossip.publish(topic(subnet), data) {
+                            tracing::debug!(%error, subnet, "message not published");
+                        }
+                    }
+                    None => return,
+                },
+                _ = review.tick() => self.review(),
+                Some(found) = self.searches.next() => self.meet(found),
+                event = self.swarm.select_next_some() => self.handle(event),
+            }
+        }
+    }
+
+    fn subscribe(&mut self, subnets: Subnets) {
+        let gossip = &mut self.swarm.behaviour_mut().gossip;
+        for subnet in self.subnets.iter().filter(|subnet| !subnets.meets(Subnets::from_iter([*subnet]))) {
+            gossip.unsubscribe(&topic(subnet));
+        }
+        for subnet in subnets.iter() {
+            let _is_new = gossip.subscribe(&topic(subnet));
+        }
+        if std::mem::replace(&mut self.subnets, subnets) != subnets {
+            self.search.iter().for_each(|search| search.announce(subnets));
+            self.next_search = (Instant::now(), REVIEW);
+            self.review();
+        }
+    }
+
+    fn handle(&mut self, event: SwarmEvent<BehaviourEvent>) {
+        match event {
+            SwarmEvent::ConnectionEstablished { peer_id, endpoint, .. } => {
+                // A peer learns the subnets only once, so it must not learn that there are none.
+                let is_welcome = self.subnets != Subnets::default()
+                    && self.peers.connect(peer_id, &endpoint, Instant::now());
+                match handshake::record(&self.keys, self.domain, self.subnets).filter(|_| is_welcome) {
+                    Some(record) if endpoint.is_dialer() => {
+                        _ = self.swarm.behaviour_mut().handshake.send_request(&peer_id, record)
+                    }
+                    Some(_) => {}
+                    None => _ = self.swarm.disconnect_peer_id(peer_id),
+                }
+            }
+            SwarmEvent::ConnectionClosed { peer_id, num_established: 0, cause, .. } => {
+                tracing::debug!(peer = %peer_id, ?cause, "peer disconnected");
+                self.peers.disconnect(&peer_id);
+            }
+            SwarmEvent::Behaviour(BehaviourEvent::Handshake(request_response::Event::Message {
+                peer,
+                message,
+                ..
+            })) => {
+                self.greet(peer, message);
+            }
+            SwarmEvent::Behaviour(BehaviourEvent::Ping(libp2p::ping::Event {
+                connection,
+                result: Err(libp2p::ping::Failure::Timeout),
+                ..
+            })) => {
+                self.swarm.close_connection(connection);
+            }
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Message {
+                propagation_source,
+                message_id,
+                message,
+            })) => {
+                self.read(propagation_source, &message_id, &message);
+            }
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Subscribed { .. })) => {
+                _ = self.publish_status()
+            }
+            _ => {}
+        }
+    }
+
+    fn greet(&mut self, peer: PeerId, message: request_response::Message<Vec<u8>, Vec<u8>>) {
+        let record = match message {
+            request_response::Message::Request { request, channel, .. } => {
+                let own = handshake::record(&self.keys, self.domain, self.subnets).unwrap_or_default();
+                let _has_left = self.swarm.behaviour_mut().handshake.send_response(channel, own);
+                request
+            }
+            request_response::Message::Response { response, .. } => response,
+        };
+        // Each greeting costs a signature, so it counts as waste.
+        self.count_waste(peer, 256 << 10);
+        match NodeInfo::read(&record).filter(|info| info.peer == peer && info.domain == self.domain) {
+            Some(_) => self.peers.greet(&peer),
+            None => self.ban(peer, "wrong handshake"),
+        }
+    }
+
+    fn read(&mut self, peer: PeerId, id: &gossipsub::MessageId, message: &gossipsub::Message) {
+        let verdict = subnet_of(&message.topic)
+            .map_or(Verdict::Ignore, |subnet| (self.judge)(self.numbers.hash_one(peer), subnet, &message.data));
+        let acceptance = match verdict {
+            Verdict::Accept => MessageAcceptance::Accept,
+            Verdict::Ignore => MessageAcceptance::Ignore,
+            Verdict::Reject => MessageAcceptance::Reject,
+        };
+        self.swarm.behaviour_mut().gossip.report_message_validation_result(id, &peer, acceptance);
+        if verdict != Verdict::Accept {
+            self.count_waste(peer, message.data.len());
+        }
+    }
+
+    fn count_waste(&mut self, peer: PeerId, bytes: usize) {
+        if let Some(worst) = self.waste.add(peer, bytes) {
+            self.ban(worst, "too many useless messages");
+        }
+    }
+
+    fn ban(&mut self, peer: PeerId, reason: &'static str) {
+        tracing::debug!(%peer, reason, "removing peer");
+        self.peers.ban(peer, Instant::now());
+        let _was_connected = self.swarm.disconnect_peer_id(peer);
+    }
+
+    /// Subnets of each peer that this node has too.
+    fn shared(&self) -> Vec<(PeerId, Subnets)> {
+        let ours = |subnet: &u8| self.subnets.meets(Subnets::from_iter([*subnet]));
+        let peers = self.swarm.behaviour().gossip.all_peers();
+        peers
+            .map(|(peer, topics)| (*peer, topics.into_iter().filter_map(subnet_of).filter(ours).collect()))
+            .collect()
+    }
+
+    /// Publishes the status. Returns the subnets that lack peers.
+    fn publish_status(&self) -> Subnets {
+        let shared = self.shared();
+        let with = |subnet: u8| shared.iter().filter(move |(_, of)| of.meets(Subnets::from_iter([subnet])));
+        let (peers, inbound) = self.peers.counts();
+        let reached = self.subnets.iter().filter(|subnet| with(*subnet).next().is_some()).collect();
+        let record = self.search.as_ref().map(Search::record);
+        self.report.send_if_modified(|status| {
+            let new = Status { address: status.address.clone(), record, peers, inbound, reached };
+            std::mem::replace(status, new) != *status
+        });
+        // Anyone can connect and stay silent, so only peers that this node has chosen end the search.
+        let chosen = |subnet| with(subnet).filter(|(peer, _)| self.peers.is_outbound(peer)).count();
+        self.subnets.iter().filter(|subnet| chosen(*subnet) < PEERS_EACH).collect()
+    }
+
+    /// Removes unusable peers, and looks for missing ones.
+    fn review(&mut self) {
+        let (now, shared) = (Instant::now(), self.shared());
+        self.waste = Waste::new();
+        for (peer, _) in &shared {
+            if self.swarm.behaviour().gossip.peer_score(peer).is_some_and(is_graylisted) {
+                self.ban(*peer, "invalid messages");
+            }
+        }
+        let has_topic =
+            |peer: &PeerId| shared.iter().any(|(other, subnets)| other == peer && subnets.meets(self.subnets));
+        for peer in self.peers.useless(now, has_topic) {
+            let _was_connected = self.swarm.disconnect_peer_id(peer);
+        }
+        let lacking = self.publish_status();
+        if self.subnets == Subnets::default() {
+            return;
+        }
+        for (peer, address) in self.named.clone() {
+            self.dial(peer, address, now);
+        }
+        let (at, pause) = self.next_search;
+        if let Some(search) = self
+            .search
+            .as_ref()
+            .filter(|_| lacking != Subnets::default() && now >= at && self.searches.is_empty())
+        {
+            self.searches.push(search.find(lacking));
+            self.next_search = (now + pause, SEARCH_PAUSE.min(2 * pause));
+        }
+    }
+
+    fn meet(&mut self, found: Vec<Found>) {
+        let room = MOST_PEERS.saturating_sub(self.peers.counts().0).min(2 * PEERS_EACH);
+        let now = Instant::now();
+        let _dialed =
+            found.into_iter().filter(|node| self.dial(node.peer, node.address.clone(), now)).take(room).count();
+    }
+
+    /// Dials a peer unless it is connected, or was dialed lately. Returns whether it does.
+    fn dial(&mut self, peer: PeerId, address: Multiaddr, now: Instant) -> bool {
+        let is_named = self.named.iter().any(|(named, _)| *named == peer);
+        let options = DialOpts::peer_id(peer).addresses(vec![address]).allocate_new_port().build();
+        self.peers.may_dial(peer, is_named, now) && self.swarm.dial(options).is_ok()
+    }
+}

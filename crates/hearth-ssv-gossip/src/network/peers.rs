@@ -1,0 +1,115 @@
+//! Connected peers, and those that must wait.
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
+
+use libp2p::PeerId;
+use libp2p::core::ConnectedPoint;
+use libp2p::multiaddr::Protocol;
+
+/// Time for a new peer to shake hands and to name a common topic.
+const GRACE: Duration = Duration::from_secs(30);
+const BAN: Duration = Duration::from_mins(10);
+/// Pause between two dials of a peer from the settings, and of one that was found.
+const REDIAL: [Duration; 2] = [Duration::from_secs(3), Duration::from_mins(5)];
+/// Most peers that connect from one address. Else one computer could take all places.
+const PER_ADDRESS: usize = 4;
+/// Most bans. Each has cost its peer a connection.
+const MOST_BANS: usize = 10_000;
+
+struct Peer {
+    since: Instant,
+    /// Its address, if it has opened the connection.
+    inbound: Option<IpAddr>,
+    has_greeted: bool,
+}
+
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+enum Name {
+    Peer(PeerId),
+    Address(IpAddr),
+}
+
+#[derive(Default)]
+pub(super) struct Peers {
+    connected: HashMap<PeerId, Peer>,
+    /// Ends of bans.
+    banned: HashMap<Name, Instant>,
+    /// Times from which on peers are dialed again.
+    dialed: HashMap<PeerId, Instant>,
+}
+
+impl Peers {
+    /// Adds a connection. Returns whether it may stay.
+    pub(super) fn connect(&mut self, peer: PeerId, endpoint: &ConnectedPoint, now: Instant) -> bool {
+        let inbound =
+            endpoint.get_remote_address().iter().next().filter(|_| endpoint.is_listener()).and_then(|part| {
+                match part {
+                    Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
+                    // One home has a whole prefix.
+                    Protocol::Ip6(ip) if !ip.is_loopback() => {
+                        Some(IpAddr::V6((ip.to_bits() >> 64 << 64).into()))
+                    }
+                    Protocol::Ip6(ip) => Some(IpAddr::V6(ip)),
+                    _ => None,
+                }
+            });
+        let is_crowded = |ip: IpAddr| {
+            let others =
+                self.connected.iter().filter(|(other, known)| **other != peer && known.inbound == Some(ip));
+            self.banned.contains_key(&Name::Address(ip)) || others.count() >= PER_ADDRESS
+        };
+        let may_stay = !self.banned.contains_key(&Name::Peer(peer))
+            && !inbound.is_some_and(|ip| !ip.is_loopback() && is_crowded(ip));
+        if may_stay {
+            self.connected.entry(peer).or_insert(Peer { since: now, inbound, has_greeted: false });
+        }
+        may_stay
+    }
+
+    pub(super) fn disconnect(&mut self, peer: &PeerId) {
+        self.connected.remove(peer);
+    }
+
+    pub(super) fn greet(&mut self, peer: &PeerId) {
+        self.connected.entry(*peer).and_modify(|known| known.has_greeted = true);
+    }
+
+    /// Refuses a peer and its address for a while. A new id costs nothing.
+    pub(super) fn ban(&mut self, peer: PeerId, now: Instant) {
+        let address = self.connected.get(&peer).and_then(|known| known.inbound).map(Name::Address);
+        let names =
+            address.into_iter().chain([Name::Peer(peer)]).take(MOST_BANS.saturating_sub(self.banned.len()));
+        self.banned.extend(names.map(|name| (name, now + BAN)));
+    }
+
+    /// Whether to dial a peer now. Counts as the attempt.
+    pub(super) fn may_dial(&mut self, peer: PeerId, is_named: bool, now: Instant) -> bool {
+        let may = !self.connected.contains_key(&peer)
+            && !self.dialed.contains_key(&peer)
+            && !self.banned.contains_key(&Name::Peer(peer));
+        let [named, found] = REDIAL;
+        self.dialed.extend(may.then(|| (peer, now + if is_named { named } else { found })));
+        may
+    }
+
+    /// Peers without a handshake or a common topic. Also ends the waits that are over.
+    pub(super) fn useless(&mut self, now: Instant, has_topic: impl Fn(&PeerId) -> bool) -> Vec<PeerId> {
+        self.banned.retain(|_, until| now < *until);
+        self.dialed.retain(|_, until| now < *until);
+        let is_useless = |(peer, known): &(&PeerId, &Peer)| {
+            now >= known.since + GRACE && !(known.has_greeted && has_topic(peer))
+        };
+        self.connected.iter().filter(is_useless).map(|(peer, _)| *peer).collect()
+    }
+
+    pub(super) fn is_outbound(&self, peer: &PeerId) -> bool {
+        self.connected.get(peer).is_some_and(|known| known.inbound.is_none())
+    }
+
+    /// Number of peers, and of those that have opened the connection.
+    pub(super) fn counts(&self) -> (usize, usize) {
+        (self.connected.len(), self.connected.values().filter(|known| known.inbound.is_some()).count())
+    }
+}

@@ -1,0 +1,94 @@
+//! State and duties of all validators on the topics of this node, for the validation of their messages.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use hearth_beacon::BeaconNodes;
+use hearth_duties::{BeaconRequest, BeaconResponse, Deadlined};
+use hearth_home::clock;
+use hearth_ssv_duties::{ChainFacts, Directory, Gate};
+use hearth_types::{ChainSpec, Epoch, ProposerDuty, ValidatorPubkey};
+use tokio::sync::watch;
+
+/// Validators in one request.
+const BATCH: usize = 1_000;
+
+/// Reads the facts in each epoch, and for each new directory. Never returns.
+pub(crate) async fn keep(
+    spec: Arc<ChainSpec>,
+    beacon: Arc<BeaconNodes>,
+    mut directory: watch::Receiver<Arc<Directory>>,
+    gate: Arc<Mutex<Gate>>,
+) {
+    loop {
+        let validators: Vec<_> = directory.borrow_and_update().validators().copied().collect();
+        let slot = spec.slot_at(clock::now()).unwrap_or_default();
+        let next = match read(&spec, &beacon, spec.epoch_of(slot), &validators).await {
+            Some(facts) => {
+                gate.lock().unwrap_or_else(PoisonError::into_inner).facts = Arc::new(facts);
+                // The first slot of an epoch is the busiest of a beacon node.
+                spec.first_slot(spec.epoch_of(slot).next()).next()
+            }
+            None => slot.saturating_add(2),
+        };
+        let pause = Duration::from_millis(
+            spec.slot_start(next).millis_since(clock::now()).min(2 * spec.slots_per_epoch() * spec.slot_ms()),
+        );
+        tokio::select! {
+            () = tokio::time::sleep(pause) => {}
+            Ok(()) = directory.changed() => {}
+        }
+    }
+}
+
+/// `None`: the beacon nodes have not shown the validators. Duties that they do not show stay unknown.
+async fn read(
+    spec: &ChainSpec,
+    beacon: &BeaconNodes,
+    epoch: Epoch,
+    validators: &[ValidatorPubkey],
+) -> Option<ChainFacts> {
+    let ask = async |query| {
+        let now = clock::now();
+        beacon.answer(Deadlined { query, until: now.saturating_add(spec.slot_ms()) }, now).await
+    };
+    let mut facts = ChainFacts::default();
+    for pubkeys in validators.chunks(BATCH) {
+        let BeaconResponse::Validators(records) =
+            ask(BeaconRequest::Validators { pubkeys: pubkeys.to_vec() }).await
+        else {
+            return None;
+        };
+        // One that waits may be active before the next read, and one that has left may be in the sync committee.
+        let records = records
+            .ok()?
+            .into_iter()
+            .filter(|record| record.leaves.is_none_or(|left| epoch < spec.serves_until(left)));
+        facts.active.extend(records.map(|record| (record.pubkey, record.index)));
+    }
+    let indexes: Vec<_> = facts.active.values().copied().collect();
+    let slots = |duties: Vec<ProposerDuty>| duties.into_iter().map(|duty| (duty.slot, duty.pubkey)).collect();
+    let mut queries = vec![BeaconRequest::ProposerDuties { epoch }];
+    queries.extend(
+        [epoch, epoch.next()].map(|epoch| BeaconRequest::SyncDuties { epoch, validators: indexes.clone() }),
+    );
+    queries.extend(
+        spec.is_gloas(spec.first_slot(epoch))
+            .then(|| BeaconRequest::PayloadDuties { epoch, validators: indexes.clone() }),
+    );
+    for query in if indexes.is_empty() { Vec::new() } else { queries } {
+        match ask(query).await {
+            BeaconResponse::ProposerDuties { epoch, duties: Ok(duties) } => {
+                _ = facts.proposers.insert(epoch, slots(duties))
+            }
+            BeaconResponse::PayloadDuties { epoch, duties: Ok(duties) } => {
+                _ = facts.payload_voters.insert(epoch, slots(duties))
+            }
+            BeaconResponse::SyncDuties { epoch, duties: Ok(duties) } => {
+                facts.sync_members.insert(epoch, duties.into_iter().map(|duty| duty.pubkey).collect());
+            }
+            _ => {}
+        }
+    }
+    Some(facts)
+}

@@ -1,0 +1,92 @@
+//! Events for the event loop, and the queue that brings them.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use hearth_api::ssv_operator::OperatorTerms;
+use hearth_runtime::DriverError;
+use hearth_signer_process::HeldShare;
+use hearth_ssv::OperatorId;
+use hearth_ssv_duties::{Authentic, Committee, Input};
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
+
+/// Most bytes of gossip that wait for the event loop.
+const MOST_WAITING_BYTES: usize = 32 << 20;
+
+/// Part of the registry that concerns this operator.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Roster {
+    /// Its number and account. `None`: it is not registered.
+    pub(crate) me: Option<(OperatorId, ExecutionAddress)>,
+    pub(crate) committees: Vec<Committee>,
+    pub(crate) shares: BTreeMap<ValidatorPubkey, HeldShare>,
+}
+
+/// Result of a read of the registry.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Reading {
+    /// Many blocks are missing. This percentage is read.
+    Behind(u64),
+    /// All blocks are read.
+    Current,
+    /// The execution client has failed.
+    Failed(String),
+    /// Events are missing, so nothing of the registry counts.
+    Gap(String),
+}
+
+#[expect(clippy::large_enum_variant, reason = "nearly all events are inputs")]
+pub(crate) enum Event {
+    Input(Input),
+    Roster(Roster),
+    Reading(Reading),
+    Terms(OperatorTerms),
+    /// The node stops, or a part has failed.
+    End(Result<(), DriverError>),
+}
+
+/// Sends events to the event loop. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Events {
+    sender: mpsc::Sender<Event>,
+    waiting_bytes: Arc<AtomicUsize>,
+}
+
+/// Events in the order of their arrival.
+pub(crate) struct Queue {
+    receiver: mpsc::Receiver<Event>,
+    waiting_bytes: Arc<AtomicUsize>,
+}
+
+pub(crate) fn queue() -> (Events, Queue) {
+    let ((sender, receiver), waiting_bytes) = (mpsc::channel(), Arc::default());
+    (Events { sender, waiting_bytes: Arc::clone(&waiting_bytes) }, Queue { receiver, waiting_bytes })
+}
+
+impl Events {
+    /// Never waits.
+    pub(crate) fn send(&self, event: Event) {
+        let _has_ended = self.sender.send(event);
+    }
+
+    /// Sends a message of a peer, unless too many wait.
+    pub(crate) fn offer(&self, message: Authentic) {
+        if self.waiting_bytes.load(Ordering::Relaxed) < MOST_WAITING_BYTES {
+            self.waiting_bytes.fetch_add(message.size(), Ordering::Relaxed);
+            self.send(Event::Input(Input::Received(message)));
+        }
+    }
+}
+
+impl Queue {
+    /// Next event. `None`: there was none in this time.
+    pub(crate) fn next(&self, limit: Duration) -> Option<Event> {
+        let event = self.receiver.recv_timeout(limit).ok()?;
+        if let Event::Input(Input::Received(message)) = &event {
+            self.waiting_bytes.fetch_sub(message.size(), Ordering::Relaxed);
+        }
+        Some(event)
+    }
+}

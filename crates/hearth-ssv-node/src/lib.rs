@@ -1,0 +1,32 @@
+//! Runs an operator of SSV Network.
+//!
+//! ```text
+//! folder        files of an operator, and its key
+//! start         opens the signer, and starts the parts below
+//! registry      reads the events of the contract; store has them in SQLite
+//! chain_facts   duties of other committees, for the validation of their messages
+//! event_loop    runs the workflow with the signer, the beacon nodes and gossip
+//! shown         committees and the operator in the status view
+//! requests      commands of the owner: key, backup and transactions
+//! transactions  calls for the wallet of the operator's owner
+//! ```
+//!
+//! The registry, gossip and the event loop each have a thread, so none of them delays another runner.
+//!
+//! Invariants: only the signer has the operator key. No duty begins unless the registry is recent and has no gap.
+
+mod chain_facts;
+mod error;
+mod event;
+mod event_loop;
+pub mod folder;
+mod registry;
+mod requests;
+mod shown;
+mod start;
+mod transactions;
+
+pub use error::OperatorError;
+pub use requests::answer;
+pub use shown::{Observer, Progress};
+pub use start::{OpenOperator, RunningOperator};

@@ -1,0 +1,273 @@
+//! Reads the events of the contract, and tells the other parts what follows from them.
+//!
+//! Source: ssv-network.md 2.
+
+mod store;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use hearth_api::ssv_operator::OperatorTerms;
+use hearth_beacon::{CallOutcome, ExecutionClient};
+use hearth_home::clock;
+use hearth_signer_process::{HeldShare, HexBytes};
+use hearth_ssv::contract::{
+    Event as ContractEvent, Follower, NetworkState, SsvNetwork, View, short_ether, yearly,
+};
+use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
+use hearth_ssv_duties::{Committee, Directory, Gate, Input, OwnerEvent};
+use hearth_ssv_owner::PATIENCE;
+use hearth_ssv_owner::commands::{ChainError, WATCHED_BLOCKS, advance};
+use hearth_types::{ChainSpec, ContractLog, ValidatorPubkey};
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::event::{Event, Events, Reading, Roster};
+use store::Store;
+
+/// Blocks behind the newest one at which the other programs read. All must start and stop a validator together.
+const DISTANCE: u64 = 8;
+/// Blocks for which the request of an owner is performed. Earlier ones have been.
+const RECENT_BLOCKS: u64 = 32;
+/// Time between two questions about the fee and the earnings.
+const TERMS_PAUSE: Duration = Duration::from_mins(5);
+
+/// Reader of the registry.
+pub(crate) struct Registry {
+    pub(crate) path: PathBuf,
+    pub(crate) network: SsvNetwork,
+    pub(crate) key: OperatorPublicKey,
+    pub(crate) client: ExecutionClient,
+    pub(crate) spec: Arc<ChainSpec>,
+    pub(crate) gate: Arc<Mutex<Gate>>,
+    pub(crate) directory: watch::Sender<Arc<Directory>>,
+    pub(crate) events: Events,
+}
+
+/// Reason why a read has ended early.
+enum Stop {
+    Chain(ChainError),
+    /// The database lacks changes of the state in memory.
+    Store(rusqlite::Error),
+}
+
+impl<E: Into<ChainError>> From<E> for Stop {
+    fn from(error: E) -> Self {
+        Self::Chain(error.into())
+    }
+}
+
+/// State between two reads.
+struct Followed {
+    store: Store,
+    state: NetworkState,
+    /// Whether the roster is older than the state.
+    has_changed: bool,
+    /// Logs that may be requests of owners, until the state has reached them.
+    logs: Vec<ContractLog>,
+    terms_at: Option<Instant>,
+}
+
+impl Registry {
+    /// Reads until it is dropped.
+    pub(crate) async fn run(self) {
+        let pause = Duration::from_millis(self.spec.slot_ms() / 2);
+        loop {
+            let error = match Store::open(&self.path, &self.network, &self.key) {
+                Ok((store, state)) => {
+                    self.follow(
+                        Followed { store, state, has_changed: true, logs: Vec::new(), terms_at: None },
+                        pause,
+                    )
+                    .await
+                }
+                Err(error) => error,
+            };
+            self.events.send(Event::Reading(Reading::Failed(format!("{}: {error}", self.path.display()))));
+            sleep(10 * pause).await;
+        }
+    }
+
+    /// Reads until the database fails.
+    async fn follow(&self, mut followed: Followed, pause: Duration) -> rusqlite::Error {
+        loop {
+            let (began, mut pause) = (Instant::now(), pause);
+            let reading = match self.read(&mut followed).await {
+                Ok(()) => Reading::Current,
+                Err(Stop::Store(error)) => return error,
+                // Another client may have the events, or this one later.
+                Err(Stop::Chain(error)) if error.is_of_history() => {
+                    if let Err(error) = followed.store.save(None, &[]) {
+                        return error;
+                    }
+                    (followed.state, followed.has_changed) = (NetworkState::of_operator(&self.key), true);
+                    pause = pause.max(began.elapsed() * PATIENCE);
+                    Reading::Gap(error.to_string())
+                }
+                Err(Stop::Chain(error)) => Reading::Failed(error.to_string()),
+            };
+            self.events.send(Event::Reading(reading));
+            sleep(pause).await;
+        }
+    }
+
+    /// Reads all new events.
+    async fn read(&self, followed: &mut Followed) -> Result<(), Stop> {
+        let (expected, found) = (self.network.chain_id, self.client.chain_id().await?);
+        if found != expected {
+            return Err(ChainError::ClusterChain { expected, found }.into());
+        }
+        let mut follower =
+            Follower::new(self.network, std::mem::take(&mut followed.state)).in_ranges_of(WATCHED_BLOCKS);
+        let caught_up = self.catch_up(&mut follower, followed).await;
+        followed.state = follower.into_state();
+        caught_up?;
+        let state = &followed.state;
+        if let Some(gap) = state.gap(&self.network) {
+            return Err(ChainError::Gap(gap).into());
+        }
+        if state.operators().is_empty() {
+            return Err(ChainError::NoHistory.into());
+        }
+        let asks = followed.has_changed || followed.terms_at.is_none_or(|at| at.elapsed() >= TERMS_PAUSE);
+        // Only the contract knows of an operator after the last one that the events show.
+        if let Some((next, gap)) = state.next_operator().filter(|_| asks && self.network.has_all_numbers)
+            && self.answer(&self.network.validators_of(next), state).await.flatten().is_some()
+        {
+            return Err(ChainError::Gap(gap).into());
+        }
+        if followed.has_changed {
+            self.publish(followed).map_err(Stop::Store)?;
+        }
+        self.pass_requests(followed).await?;
+        if asks {
+            followed.terms_at = Some(Instant::now());
+            self.terms(&followed.state)
+                .await
+                .into_iter()
+                .for_each(|terms| self.events.send(Event::Terms(terms)));
+        }
+        Ok(())
+    }
+
+    async fn catch_up(&self, follower: &mut Follower, followed: &mut Followed) -> Result<(), Stop> {
+        let mut received = Vec::new();
+        while let Some(request) = follower.request() {
+            let (before, began) = (follower.state().position(), Instant::now());
+            let logs = advance(&self.client, follower, request, DISTANCE).await?;
+            if matches!(request, hearth_ssv::contract::Request::Logs { .. }) {
+                received = logs;
+            }
+            let position = follower.state().position();
+            if position == before {
+                continue;
+            }
+            let rows = follower.take_rows();
+            followed.store.save(position, &rows).map_err(Stop::Store)?;
+            followed.has_changed |= !rows.is_empty() || position.is_none();
+            let (number, (done, all)) = (position.map_or(0, |block| block.number), follower.progress());
+            followed.logs.append(&mut received);
+            followed
+                .logs
+                .retain(|log| (number.saturating_sub(RECENT_BLOCKS)..=number).contains(&log.block.number));
+            if all.saturating_sub(done) > RECENT_BLOCKS {
+                self.events.send(Event::Reading(Reading::Behind(done.saturating_mul(100) / all)));
+                // The beacon node needs the execution client as well.
+                sleep(began.elapsed()).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends the roster to the event loop, and the directory to the gate.
+    fn publish(&self, followed: &mut Followed) -> rusqlite::Result<()> {
+        let Followed { store, state, .. } = followed;
+        let me = state.own_operator();
+        let running = state
+            .own_registrations()
+            .filter(|(_, registration, _)| state.cluster(&registration.cluster).is_active);
+        let own = running.filter_map(|(validator, registration, data)| {
+            let position = registration.cluster.operators.ids().iter().position(|id| Some(*id) == me)?;
+            Some((*validator, *data.shares.get(position)?))
+        });
+        let own: BTreeMap<_, _> = own.collect();
+        // The follower has checked that the clock is at most minutes ahead of the chain.
+        let next = self.spec.epoch_of(self.spec.slot_at(clock::now()).unwrap_or_default()).next();
+        let firsts = store.run(
+            own.iter().map(|(validator, share)| (*validator, ValidatorPubkey::new(share.public_key))),
+            next,
+        )?;
+        let shares = own.into_iter().filter_map(|(validator, share)| {
+            let (public, encrypted) =
+                (ValidatorPubkey::new(share.public_key), HexBytes(share.encrypted.as_bytes().to_vec()));
+            Some((validator, HeldShare { public, encrypted, first: *firsts.get(&validator)? }))
+        });
+        let committees = Committee::all_of(state, |validator| firsts.get(validator).copied());
+        let subnets: BTreeSet<u8> = committees.iter().map(|committee| committee.seats.id().subnet()).collect();
+        let directory = Arc::new(Directory::of(state, &subnets));
+        self.gate.lock().unwrap_or_else(PoisonError::into_inner).directory = Arc::clone(&directory);
+        self.directory.send_replace(directory);
+        let me = me.and_then(|me| Some((me, state.operators().get(&me)?.owner)));
+        self.events.send(Event::Roster(Roster { me, committees, shares: shares.collect() }));
+        followed.has_changed = false;
+        Ok(())
+    }
+
+    /// Passes on the recent exits and changes of fee recipients.
+    async fn pass_requests(&self, Followed { state, logs, .. }: &mut Followed) -> Result<(), Stop> {
+        while let Some(log) = logs.first() {
+            let is_of = |owner: OwnerAddress, validator: &ValidatorPubkey| {
+                state.registration(validator).is_some_and(|known| known.cluster.owner == owner)
+            };
+            let (event, validators): (_, Vec<ValidatorPubkey>) = match ContractEvent::decode(log) {
+                Some(ContractEvent::ValidatorExited { owner, validator, .. }) => {
+                    let validator = validator.try_into().ok().map(ValidatorPubkey::new);
+                    (
+                        OwnerEvent::Exit,
+                        validator.into_iter().filter(|validator| is_of(owner, validator)).collect(),
+                    )
+                }
+                Some(ContractEvent::FeeRecipientChanged { owner, .. }) => {
+                    let own = state.own_registrations().map(|(validator, ..)| *validator);
+                    (OwnerEvent::FeeRecipient, own.filter(|validator| is_of(owner, validator)).collect())
+                }
+                _ => (OwnerEvent::Exit, Vec::new()),
+            };
+            let block =
+                if validators.is_empty() { None } else { self.client.block(Some(log.block.number)).await? };
+            if let Some(slot) =
+                block.filter(|found| found.block == log.block).and_then(|found| self.spec.slot_at(found.time))
+            {
+                for validator in validators {
+                    if event == OwnerEvent::Exit {
+                        self.gate.lock().unwrap_or_else(PoisonError::into_inner).expect_exit(validator, slot);
+                    }
+                    self.events.send(Event::Input(Input::Owner(slot, validator, event)));
+                }
+            }
+            logs.remove(0);
+        }
+        Ok(())
+    }
+
+    async fn terms(&self, state: &NetworkState) -> Option<OperatorTerms> {
+        let me: OperatorId = state.own_operator()?;
+        let facts = self.answer(&self.network.operator(me), state).await?;
+        let earnings = short_ether(self.answer(&self.network.earnings(me), state).await?);
+        Some(OperatorTerms {
+            yearly_fee: short_ether(yearly(facts.fee)),
+            earnings,
+            is_private: facts.is_private,
+        })
+    }
+
+    /// Answer of the contract at the block of the state. `None`: there is none, which stops no duty.
+    async fn answer<T>(&self, view: &View<T>, state: &NetworkState) -> Option<T> {
+        match self.client.try_call(&view.call, state.position().map(|block| block.number)).await.ok()? {
+            CallOutcome::Returned(bytes) => view.read(&bytes),
+            CallOutcome::Reverted(_) => None,
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Committees and the operator in the status view.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
+use hearth_api::ssv_operator::SsvOperatorView;
+use hearth_duties::DutyEvent;
+use hearth_monitor::ClusterHost;
+use hearth_monitor::metrics::Metrics;
+use hearth_monitor::status::{
+    ClusterEvent, ClusterStatusSender, Membership, SigningObstacle, StatusEvent, StatusSender,
+};
+use hearth_slashing::SigningReadiness;
+use hearth_ssv_duties::{Committee, CommitteeId};
+use hearth_ssv_gossip::Subnets;
+use hearth_text::{listed, text};
+use hearth_types::typed::checksum_address;
+use hearth_types::{LockHash, OperatorIndex};
+
+/// Event of a committee, for programs that follow the node.
+pub enum Progress<'a> {
+    /// This operator, at this position, is ready for the duties of so many validators.
+    Started(OperatorIndex, usize),
+    /// Another operator is present, or no longer.
+    Present(OperatorIndex, bool),
+    /// Progress of a duty.
+    Duty(&'a DutyEvent),
+}
+
+/// Receives these events. It must return at once.
+pub type Observer = Arc<dyn Fn(LockHash, Progress<'_>) + Send + Sync>;
+
+/// Committee in the view.
+struct Open {
+    /// Own position and the number of validators, until [`Progress::Started`].
+    starting: Option<(OperatorIndex, usize)>,
+    present: BTreeSet<OperatorIndex>,
+    events: ClusterStatusSender,
+    metrics: Metrics,
+    operators: u8,
+    /// Operators that took no part in the last vote.
+    absent: BTreeSet<OperatorIndex>,
+}
+
+/// Part of the view that an operator owns. Dropping it removes that part.
+pub(crate) struct Shown {
+    host: Arc<dyn ClusterHost>,
+    node: StatusSender,
+    observer: Observer,
+    signer_in_node: Option<String>,
+    committees: BTreeMap<CommitteeId, Open>,
+    operator: Option<SsvOperatorView>,
+}
+
+impl Shown {
+    pub(crate) fn new(
+        host: Arc<dyn ClusterHost>,
+        node: StatusSender,
+        observer: Observer,
+        signer_in_node: Option<String>,
+    ) -> Self {
+        Self { host, node, observer, signer_in_node, committees: BTreeMap::new(), operator: None }
+    }
+
+    pub(crate) fn host(&self) -> &dyn ClusterHost {
+        &*self.host
+    }
+
+    /// Shows these committees, and no others.
+    pub(crate) fn set_committees(&mut self, committees: &[Committee]) {
+        let is_gone =
+            |id: &CommitteeId, _: &mut Open| committees.iter().all(|committee| committee.seats.id() != *id);
+        self.committees.extract_if(.., is_gone).for_each(|(id, _)| self.host.close(id.cluster()));
+        for committee in committees {
+            let (id, seats) = (committee.seats.id(), &committee.seats);
+            if let Some(open) = self.committees.get(&id) {
+                open.events.send(ClusterEvent::Members(details(committee)));
+            } else if let Some(membership) = self.membership(committee) {
+                let (starting, present) = (Some((membership.me, committee.validators.len())), BTreeSet::new());
+                let (events, metrics) = self.host.open(membership);
+                let name = |number| text!("ssvOperator.seat", number);
+                events.send(ClusterEvent::Names(seats.operators().ids().iter().map(name).collect()));
+                self.committees.insert(
+                    id,
+                    Open {
+                        starting,
+                        present,
+                        events,
+                        metrics,
+                        operators: seats.count(),
+                        absent: BTreeSet::new(),
+                    },
+                );
+            }
+        }
+    }
+
+    fn membership(&self, committee: &Committee) -> Option<Membership> {
+        let seats = &committee.seats;
+        let numbers: Vec<String> = seats.operators().ids().iter().map(ToString::to_string).collect();
+        let operator = |position: OperatorIndex| OperatorDetail {
+            number: position.share().get(),
+            account: String::new(),
+            enr: String::new(),
+        };
+        let facts = ClusterReply {
+            cluster: seats.id().cluster(),
+            name: text!("ssvOperator.committee", operators = listed(&numbers)),
+            network: None,
+            created: String::new(),
+            lock_version: String::new(),
+            needed: u8::try_from(seats.quorum()).ok()?,
+            words: String::new(),
+            cluster_words: Vec::new(),
+            operators: OperatorIndex::all(seats.count()).map(operator).collect(),
+            validators: details(committee),
+        };
+        let signer_in_node = self.signer_in_node.clone();
+        Some(Membership {
+            me: seats.position(committee.me)?,
+            operators: seats.count(),
+            nickname: String::new(),
+            facts,
+            signer_in_node,
+        })
+    }
+
+    pub(crate) fn send(&self, committee: CommitteeId, event: ClusterEvent) {
+        let Some(open) = self.committees.get(&committee) else { return };
+        if let ClusterEvent::Duty(report) = &event {
+            log(report);
+            (self.observer)(committee.cluster(), Progress::Duty(report));
+            open.metrics.duty(report);
+        }
+        open.events.send(event);
+    }
+
+    pub(crate) fn set_absent(&mut self, committee: CommitteeId, absent: BTreeSet<OperatorIndex>) {
+        self.committees.entry(committee).and_modify(|open| open.absent = absent);
+    }
+
+    /// Shows who is there, and whether this node signs. Messages come through any peer, so an operator counts as
+    /// present while its topic has a peer and it took part in the last vote.
+    pub(crate) fn refresh(&mut self, reached: Subnets, readiness: SigningReadiness, unread: Option<&String>) {
+        for (id, Open { starting, present, events, metrics, operators, absent }) in &mut self.committees {
+            let is_reached = reached.meets(Subnets::from_iter([id.subnet()]));
+            for operator in OperatorIndex::all(*operators) {
+                let is_here = is_reached && !absent.contains(&operator);
+                let has_changed = if is_here { present.insert(operator) } else { present.remove(&operator) };
+                if has_changed {
+                    (self.observer)(id.cluster(), Progress::Present(operator, is_here));
+                }
+                events.send(if is_here {
+                    ClusterEvent::Connected(operator, String::new())
+                } else {
+                    ClusterEvent::Away(operator)
+                });
+            }
+            let is_ready = is_reached && unread.is_none() && matches!(readiness, SigningReadiness::Ready);
+            if let Some((me, validators)) = starting.take_if(|_| is_ready) {
+                (self.observer)(id.cluster(), Progress::Started(me, validators));
+            }
+            metrics.readiness(&readiness);
+            events.send(ClusterEvent::SigningReadiness(readiness));
+            events.send(ClusterEvent::Obstacle(SigningObstacle::Registry, unread.cloned()));
+        }
+    }
+
+    pub(crate) fn set_operator(&mut self, operator: SsvOperatorView) {
+        if self.operator.as_ref() != Some(&operator) {
+            self.node.send(StatusEvent::SsvOperator(Some(Box::new(self.operator.insert(operator).clone()))));
+        }
+    }
+}
+
+impl Drop for Shown {
+    fn drop(&mut self) {
+        self.set_committees(&[]);
+        self.host.claim(BTreeSet::new());
+        self.node.send(StatusEvent::SsvOperator(None));
+    }
+}
+
+/// The validators belong to others, so their withdrawal address does not concern this node.
+fn details(committee: &Committee) -> Vec<ValidatorDetail> {
+    let details = committee.validators.iter().map(|(pubkey, member)| ValidatorDetail {
+        pubkey: *pubkey,
+        index: None,
+        stage: ValidatorStage::Unknown,
+        activation_ms: None,
+        exit_ms: None,
+        paid_out: false,
+        fee_recipient: checksum_address(&member.fee_recipient),
+        withdrawal_address: String::new(),
+        exit: None,
+    });
+    details.collect()
+}
+
+fn log(report: &DutyEvent) {
+    match report {
+        DutyEvent::Submitted { duty, validators, after_ms } => {
+            tracing::info!(%duty, validators, after_ms, "submitted to beacon node")
+        }
+        DutyEvent::Finished { duty, failure: Some(failure), .. } => {
+            tracing::warn!(%duty, reason = failure.detail, "duty missed")
+        }
+        DutyEvent::Refused { duty, validator, reason } => {
+            tracing::warn!(%duty, %validator, reason, "not signed")
+        }
+        DutyEvent::PrepareWithheld { duty, leader, reason } => {
+            tracing::warn!(%duty, %leader, reason, "proposal not supported, withholding PREPARE")
+        }
+        DutyEvent::Misbehaved { operator, reason } => {
+            tracing::warn!(peer = %operator, reason, "rejected message")
+        }
+        DutyEvent::ChainTrouble { about, failure } => {
+            tracing::warn!(about, %failure, "beacon node request failed")
+        }
+        other => tracing::debug!(?other, "duty progressed"),
+    }
+}

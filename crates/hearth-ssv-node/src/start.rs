@@ -1,0 +1,313 @@
+//! Opens the signer of an operator, and starts its parts.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use hearth_beacon::{ChainEvent, ExecutionClient, NodeUrl, block_on};
+use hearth_cluster::settings::Settings;
+use hearth_home::{RollbackMarkerFile, clock};
+use hearth_monitor::Services;
+use hearth_monitor::inclusion::{ChainListener, ChainNews};
+use hearth_p2p::PortMapping;
+use hearth_runtime::DriverError;
+use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
+use hearth_slashing::StoredGap;
+use hearth_ssv::contract::SsvNetwork;
+use hearth_ssv::{OperatorId, OperatorPublicKey};
+use hearth_ssv_duties::{Gate, Input, Terms, Verdict, Workflow, wire};
+use hearth_ssv_gossip::{self as gossip, Gossip};
+use hearth_ssv_owner::serve_ceremonies;
+use hearth_types::{ChainSpec, LockHash, OperatorIndex};
+use sha2::{Digest, Sha256};
+use tokio::sync::watch;
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio_util::sync::CancellationToken;
+
+use crate::error::{OperatorError, refused};
+use crate::event::{Event, Events, Queue, queue};
+use crate::event_loop::{EventLoop, Standing};
+use crate::registry::Registry;
+use crate::shown::{Observer, Shown};
+use crate::{chain_facts, folder};
+
+/// Operator whose signer has its key. It signs nothing yet.
+pub struct OpenOperator {
+    folder: PathBuf,
+    settings: Settings,
+    place: SignerPlace,
+    key: OperatorPublicKey,
+    /// Behind a lock only to be shared.
+    parts: Mutex<Parts>,
+}
+
+struct Parts {
+    signer: SignerHandle,
+    signer_in_node: Option<String>,
+    marker: RollbackMarkerFile,
+    events: Events,
+    queue: Queue,
+}
+
+/// Operator whose ports are open.
+pub struct RunningOperator {
+    /// Receives news of the chain.
+    pub listener: ChainListener,
+    /// Performs the duties until the stop.
+    pub work: BoxFuture<'static, Result<(), DriverError>>,
+}
+
+/// Starts a signer for a use of the key. Returns it with the reason why it is no process, and with the public key.
+fn open_signer(
+    place: &SignerPlace,
+    folder: &Path,
+    request: OpenOperatorKey,
+    ended: impl FnOnce() + Send + 'static,
+) -> Result<(SignerHandle, Option<String>, OperatorPublicKey), OperatorError> {
+    let (mut signer, in_node) = place
+        .start(folder, ended)
+        .map_or_else(|reason| (place.here(folder), Some(reason)), |signer| (signer, None));
+    let key = signer.call(request)?.map_err(refused)?.parse().map_err(refused)?;
+    Ok((signer, in_node, key))
+}
+
+impl OpenOperator {
+    /// Opens the operator in this folder.
+    pub async fn open(folder: PathBuf, settings: Settings, place: SignerPlace) -> Result<Self, OperatorError> {
+        if settings.execution_client.is_none() {
+            return Err(OperatorError::NoExecutionClient);
+        }
+        let open = move || {
+            let (events, queue) = queue();
+            let ending = events.clone();
+            let ended = move || ending.send(Event::End(Err(DriverError::Signer)));
+            let (signer, signer_in_node, key) =
+                open_signer(&place, &folder, OpenOperatorKey::ForDuties, ended)?;
+            let marker = RollbackMarkerFile::of(&place.installation, id_of(&key), OperatorIndex::MAX.share())?;
+            Ok(Self {
+                folder,
+                settings,
+                place,
+                key,
+                parts: Mutex::new(Parts { signer, signer_in_node, marker, events, queue }),
+            })
+        };
+        spawn_blocking(open).await.map_err(|_| DriverError::Fault)?
+    }
+
+    /// Name of the operator among the runners of a node.
+    pub fn id(&self) -> LockHash {
+        id_of(&self.key)
+    }
+
+    /// Opens the signing history and the ports. The duties end after `stop`.
+    pub async fn start(
+        self,
+        services: Services,
+        observer: Observer,
+        stop: CancellationToken,
+    ) -> Result<RunningOperator, OperatorError> {
+        let Self { folder, settings, place, key, parts } = self;
+        let Parts { mut signer, signer_in_node, mut marker, events, queue } =
+            parts.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let Services { spec, beacon, host, events: status, .. } = services;
+        let network = network_of(&spec, &settings).ok_or(OperatorError::NoNetwork)?;
+        let url: NodeUrl = settings.execution_client.as_deref().unwrap_or_default().parse().map_err(refused)?;
+        let client = ExecutionClient::new(url).map_err(refused)?;
+        let ceremonies = match settings.ssv.ceremonies {
+            Some(address) => {
+                let taken = |error: std::io::Error| gossip::StartError::Listen(address, error.to_string());
+                Some(tokio::net::TcpListener::bind(address).await.map_err(taken)?)
+            }
+            None => None,
+        };
+        let gate = Arc::new(Mutex::new(Gate::new(Arc::clone(&spec), network.domain)));
+        let (config, judge) =
+            (gossip_config(&folder, &settings, &network, &spec)?, judge(Arc::clone(&gate), events.clone()));
+        let now = clock::now();
+        let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
+        let (chain, registered) = ((&*spec).into(), Registrations::Unwatched);
+        let request = OpenHistory {
+            chain,
+            marker: marker.mark().cloned(),
+            epoch,
+            now,
+            registered,
+            knows_previous: false,
+        };
+        let open = move || {
+            let gossip = Gossip::start(config, judge)?;
+            let history = signer.call(request)?.map_err(refused)?.history;
+            let past = (history.gap.map(StoredGap::gap), history.mark.signed);
+            marker.set(history.mark);
+            Ok::<_, OperatorError>((gossip, signer, marker, past))
+        };
+        let (gossip, signer, marker, past) = spawn_blocking(open).await.map_err(|_| DriverError::Fault)??;
+        tracing::info!(
+            network = network.name,
+            address = gossip.status().borrow().address,
+            "running an operator of SSV Network"
+        );
+
+        let ((directory, directories), (number, numbers)) =
+            (watch::channel(Arc::default()), watch::channel(None));
+        let mut tasks = JoinSet::new();
+        tasks.spawn(chain_facts::keep(Arc::clone(&spec), Arc::clone(&beacon), directories, Arc::clone(&gate)));
+        if let Some(listener) = ceremonies {
+            tasks.spawn(hold_ceremonies(place, folder.clone(), numbers, listener, stop.clone()));
+        }
+        let path = folder.join(folder::REGISTRY);
+        let registry = Registry {
+            path,
+            network,
+            key: key.clone(),
+            client,
+            spec: Arc::clone(&spec),
+            gate,
+            directory,
+            events: events.clone(),
+        };
+        let gas_limit = settings.gas_limit.unwrap_or(Terms::USUAL_GAS_LIMIT);
+        let event_loop = EventLoop {
+            workflow: Workflow::new(
+                Arc::clone(&spec),
+                Terms { domain: network.domain, gas_limit, builders: settings.builders },
+                now,
+            ),
+            spec,
+            signer,
+            marker,
+            gossip,
+            beacon,
+            runtime: tokio::runtime::Handle::current(),
+            events: events.clone(),
+            shown: Shown::new(host, status.node().clone(), observer, signer_in_node),
+            standing: Standing::new(key.to_string(), past, number),
+        };
+        let (listen, ports) = (settings.ssv.listen, [settings.ssv.listen.port(), settings.ssv.discovery_port]);
+        let ports: Vec<u16> = ports
+            .into_iter()
+            .chain(settings.ssv.ceremonies.map(|address| address.port()))
+            .filter(|port| *port != 0)
+            .collect();
+        let mapping =
+            (settings.map_ports && !listen.ip().is_loopback()).then(|| PortMapping::of_other_program(&ports));
+        let listener = listener(events.clone());
+        let work = async move {
+            let _kept = (tasks, mapping);
+            run(event_loop, queue, registry, &events, &stop).await
+        };
+        Ok(RunningOperator { listener, work: work.boxed() })
+    }
+}
+
+/// Runs both threads until the stop, or until one of them ends.
+async fn run(
+    event_loop: EventLoop,
+    queue: Queue,
+    registry: Registry,
+    events: &Events,
+    stop: &CancellationToken,
+) -> Result<(), DriverError> {
+    let reading = stop.child_token();
+    let _ends = reading.clone().drop_guard();
+    let mut registry = spawn_blocking(move || block_on(reading.run_until_cancelled(Box::pin(registry.run()))));
+    let mut duties = spawn_blocking(move || event_loop.run(&queue));
+    let outcome = tokio::select! {
+        biased;
+        () = stop.cancelled() => Ok(()),
+        _ = &mut registry => Err(DriverError::Part("the registry of SSV Network")),
+        outcome = &mut duties => return outcome.unwrap_or(Err(DriverError::Fault)),
+    };
+    events.send(Event::End(outcome));
+    duties.await.unwrap_or(Err(DriverError::Fault))
+}
+
+fn id_of(key: &OperatorPublicKey) -> LockHash {
+    LockHash::new(Sha256::digest(key.as_str()).into())
+}
+
+/// SSV network on the chain of the beacon nodes. A private one counts on a chain that Hearth does not know, too.
+fn network_of(spec: &ChainSpec, settings: &Settings) -> Option<SsvNetwork> {
+    let networks = settings.verify_options().networks();
+    let known = networks.by_fork_version(spec.forks.forks().first()?.version).map(|network| network.chain_id);
+    settings.ssv.network_on(known.or(settings.ssv.network.map(|network| network.chain_id))?)
+}
+
+/// Source: the public settings of each network, as Anchor has them.
+fn public_boot_nodes(network: &SsvNetwork) -> &'static str {
+    match network.name {
+        "mainnet" => include_str!("boot_nodes/mainnet.txt"),
+        "hoodi" => include_str!("boot_nodes/hoodi.txt"),
+        _ => "",
+    }
+}
+
+fn gossip_config(
+    folder: &Path,
+    settings: &Settings,
+    network: &SsvNetwork,
+    spec: &ChainSpec,
+) -> Result<gossip::Config, OperatorError> {
+    let own = &settings.ssv;
+    let boot_nodes =
+        public_boot_nodes(network).lines().map(str::to_owned).chain(own.boot_nodes.clone()).collect();
+    Ok(gossip::Config {
+        secret_key: folder::network_key(folder)?,
+        domain: network.domain,
+        listen: own.listen,
+        discovery: (own.discovery_port != 0).then_some(gossip::Discovery {
+            port: own.discovery_port,
+            address: own.public_ip,
+            boot_nodes,
+        }),
+        peers: own.peers.clone(),
+        epoch: Duration::from_millis(spec.slot_ms().saturating_mul(spec.slots_per_epoch())),
+        most_bytes: wire::MOST_BYTES,
+    })
+}
+
+fn judge(gate: Arc<Mutex<Gate>>, events: Events) -> gossip::Judge {
+    Box::new(move |peer, subnet, bytes| {
+        let (verdict, message) =
+            gate.lock().unwrap_or_else(PoisonError::into_inner).judge(clock::now(), peer, subnet, bytes);
+        message.into_iter().for_each(|message| events.offer(message));
+        if verdict != Verdict::Accept {
+            tracing::debug!(?verdict, subnet, "message not relayed");
+        }
+        match verdict {
+            Verdict::Accept => gossip::Verdict::Accept,
+            Verdict::Ignore(_) => gossip::Verdict::Ignore,
+            Verdict::Reject(_) => gossip::Verdict::Reject,
+        }
+    })
+}
+
+fn listener(events: Events) -> ChainListener {
+    Arc::new(move |news| match news {
+        ChainNews::Event(ChainEvent::BlockCame(slot)) => events.send(Event::Input(Input::BlockCame(slot))),
+        ChainNews::Event(ChainEvent::ProposersChanged) => events.send(Event::Input(Input::ProposersChanged)),
+        ChainNews::Event(ChainEvent::Head(..)) | ChainNews::Attested(_) => {}
+    })
+}
+
+/// Answers key ceremonies once the operator has a number. They have their own signer, so that none delays a duty.
+async fn hold_ceremonies(
+    place: SignerPlace,
+    folder: PathBuf,
+    mut numbers: watch::Receiver<Option<OperatorId>>,
+    listener: tokio::net::TcpListener,
+    stop: CancellationToken,
+) {
+    let Ok(Some(number)) = numbers.wait_for(Option::is_some).await.map(|number| *number) else { return };
+    let serve = async {
+        let open = move || open_signer(&place, &folder, OpenOperatorKey::ForCeremonies(number), || {});
+        let (signer, ..) = spawn_blocking(open).await.map_err(refused)??;
+        serve_ceremonies(signer, listener, stop).await.map_err(refused)
+    };
+    if let Err(error) = serve.await {
+        tracing::error!(%error, "cannot take part in key ceremonies");
+    }
+}

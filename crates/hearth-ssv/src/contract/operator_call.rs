@@ -1,0 +1,135 @@
+//! Transactions of the owner of an operator, and questions about its fee and earnings.
+//!
+//! Source: ssv-network.md 14.
+
+use hearth_types::{ContractCall, ExecutionAddress};
+
+use super::funding::yearly;
+use super::network::SsvNetwork;
+use super::view::View;
+use crate::abi::{Value, encode, selector};
+use crate::operator_key::OperatorPublicKey;
+use crate::operators::OperatorId;
+
+/// Each fee is a multiple of this, in wei.
+const FEE_STEP: u128 = 100_000;
+
+/// Action of the owner of an operator. Fees are in wei for each block and each 32 ETH of stake.
+#[derive(Clone, Copy, Debug)]
+pub enum OperatorAction<'a> {
+    /// Register an operator with this key and fee. A private one accepts only accounts that it has admitted.
+    Register {
+        /// Its public key.
+        key: &'a OperatorPublicKey,
+        /// Its fee. A fee of 0 can never be raised.
+        fee: u128,
+        /// Whether it is private.
+        is_private: bool,
+    },
+    /// Let these accounts register validators with the operator.
+    Admit(OperatorId, &'a [ExecutionAddress]),
+    /// Revert that. Their validators stay.
+    Dismiss(OperatorId, &'a [ExecutionAddress]),
+    /// Lower the fee, at once.
+    LowerFee(OperatorId, u128),
+    /// Announce a higher fee.
+    AnnounceFee(OperatorId, u128),
+    /// Put an announced fee into effect.
+    ConfirmFee(OperatorId),
+    /// Pay all earnings to the owner.
+    Withdraw(OperatorId),
+}
+
+/// Questions about the fees that the contract allows, except for 0.
+#[derive(Clone, Debug)]
+pub struct FeeLimits {
+    /// Lowest fee.
+    pub least: View<u128>,
+    /// Highest fee.
+    pub most: View<u128>,
+}
+
+/// Highest possible fee with which 32 ETH of stake pay at most this in a year.
+pub fn fee_of_yearly(wei: u128) -> u128 {
+    wei / yearly(FEE_STEP) * FEE_STEP
+}
+
+impl SsvNetwork {
+    /// Transaction for an action, from the account that owns the operator.
+    pub fn operator_transaction(&self, owner: ExecutionAddress, action: OperatorAction<'_>) -> ContractCall {
+        let number = |operator: OperatorId| Value::amount(operator.get().into());
+        let listed = |operator: OperatorId, accounts| {
+            vec![Value::numbers([operator.get()].into_iter()), Value::addresses(accounts)]
+        };
+        let (signature, values) = match action {
+            OperatorAction::Register { key, fee, is_private } => (
+                "registerOperator(bytes,uint256,bool)",
+                vec![Value::bytes(&key.to_contract()), Value::amount(fee), Value::flag(is_private)],
+            ),
+            OperatorAction::Admit(id, accounts) => {
+                ("setOperatorsWhitelists(uint64[],address[])", listed(id, accounts))
+            }
+            OperatorAction::Dismiss(id, accounts) => {
+                ("removeOperatorsWhitelists(uint64[],address[])", listed(id, accounts))
+            }
+            OperatorAction::LowerFee(id, fee) => {
+                ("reduceOperatorFee(uint64,uint256)", vec![number(id), Value::amount(fee)])
+            }
+            OperatorAction::AnnounceFee(id, fee) => {
+                ("declareOperatorFee(uint64,uint256)", vec![number(id), Value::amount(fee)])
+            }
+            OperatorAction::ConfirmFee(id) => ("executeOperatorFee(uint64)", vec![number(id)]),
+            OperatorAction::Withdraw(id) => ("withdrawAllVersionOperatorEarnings(uint64)", vec![number(id)]),
+        };
+        let data = [&selector(signature)[..], &encode(&values)].concat();
+        ContractCall { from: Some(owner), to: self.contract, value_wei: 0, data }
+    }
+
+    /// Ether that the owner of an operator can withdraw, in wei.
+    pub fn earnings(&self, operator: OperatorId) -> View<u128> {
+        self.amount("getOperatorEarnings(uint64)", &[Value::amount(operator.get().into())])
+    }
+
+    /// Fees that the contract allows.
+    pub fn fee_limits(&self) -> FeeLimits {
+        FeeLimits {
+            least: self.amount("getMinimumOperatorEthFee()", &[]),
+            most: self.amount("getMaximumOperatorFee()", &[]),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn calls_have_the_selectors_of_the_contract() {
+        let (network, id) = (SsvNetwork::by_name("hoodi").unwrap(), OperatorId::new(7).unwrap());
+        let friend = [ExecutionAddress::new([9; 20])];
+        let call = |action| hex::encode(network.operator_transaction(friend[0], action).data);
+        let FeeLimits { least, most } = network.fee_limits();
+        let word = |number: u64| format!("{number:064x}");
+        let lists =
+            [word(64), word(128), word(1), word(7), word(1), format!("{:0>64}", "09".repeat(20))].concat();
+        for (data, expected) in [
+            (call(OperatorAction::Admit(id, &friend)), format!("5d06ecb4{lists}")),
+            (call(OperatorAction::Dismiss(id, &friend)), format!("4b2fd45e{lists}")),
+            (call(OperatorAction::LowerFee(id, 5)), format!("190d82e4{}{}", word(7), word(5))),
+            (call(OperatorAction::AnnounceFee(id, 5)), format!("b317c35f{}{}", word(7), word(5))),
+            (call(OperatorAction::ConfirmFee(id)), format!("8932cee0{}", word(7))),
+            (call(OperatorAction::Withdraw(id)), format!("008108d5{}", word(7))),
+            (hex::encode(network.earnings(id).call.data), format!("6d0db0e4{}", word(7))),
+            (hex::encode(least.call.data), "fd8bfb1c".into()),
+            (hex::encode(most.call.data), "df02ef7f".into()),
+        ] {
+            assert_eq!(data, expected);
+        }
+    }
+
+    #[test]
+    fn yearly_amount_is_rounded_down_to_a_possible_fee() {
+        let fee = 17_788 * FEE_STEP;
+        assert_eq!([0, 1].map(|less| fee_of_yearly(yearly(fee) - less)), [fee, fee - FEE_STEP]);
+    }
+}

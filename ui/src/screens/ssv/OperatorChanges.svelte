@@ -1,0 +1,73 @@
+<script lang="ts">
+  import type { OperatorChange } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import Form from "../../components/Form.svelte";
+  import Segmented from "../../components/Segmented.svelte";
+  import SubmitButton from "../../components/SubmitButton.svelte";
+  import Switch from "../../components/Switch.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { gweiIn } from "../../model/currency";
+  import { Query } from "../../model/query.svelte";
+  import { addressIn } from "../forming/plan";
+  import SignTransaction from "../stake/SignTransaction.svelte";
+
+  /** Transactions of the account that owns the operator. */
+  let { isRegistered }: { isRegistered: boolean } = $props();
+  const KINDS = ["admit", "dismiss", "set_fee", "withdraw"] as const;
+  const query = new Query(useApp().backend, "ssv_operator");
+  let chosen = $state<(typeof KINDS)[number]>("admit");
+  let typedAccount = $state("");
+  let typedFee = $state("");
+  let isPublic = $state(false);
+  let stage = $state<"typing" | "signing" | "sent">("typing");
+
+  const kind = $derived(isRegistered ? chosen : "register");
+  const [hasAccount, hasFee] = $derived([kind !== "set_fee" && kind !== "withdraw", kind === "register" || kind === "set_fee"]);
+  const account = $derived(addressIn(typedAccount));
+  const fee = $derived(typedFee.trim() === "0" ? "0" : gweiIn("mainnet", typedFee));
+  const change = $derived.by((): OperatorChange | null => {
+    if (kind === "withdraw") return { kind };
+    if (kind === "set_fee") return fee === null ? null : { kind, yearly_fee: fee };
+    if (account === null) return null;
+    if (kind !== "register") return { kind, account };
+    return fee === null ? null : { kind, owner: account, yearly_fee: fee, is_public: isPublic };
+  });
+  const transaction = $derived(stage !== "typing" && query.answer.kind === "done" ? query.answer.reply.transaction : null);
+
+  async function prepare(): Promise<void> {
+    if (change !== null) await query.ask({ action: "prepare", change });
+    if (query.error === null) stage = "signing";
+  }
+</script>
+
+<Card title={isRegistered ? t("ssvSeat.change") : t("ssvSeat.register")}>
+  {#if transaction === null}
+    <Form>
+      {#if isRegistered}
+        <div>
+          <Segmented legend={t("ssvSeat.change")} options={KINDS.map((value) => ({ value, label: t(`ssvSeat.kind.${value}`) }))} value={chosen} onchange={(one) => { chosen = one; }} />
+        </div>
+      {/if}
+      <p>{t(`ssvSeat.about.${kind}`)}</p>
+      {#if hasAccount}<TextField mono label={isRegistered ? t("ssvSeat.account") : t("ssvSeat.owner")} bind:value={typedAccount} />{/if}
+      {#if hasFee}<TextField label={t("ssvSeat.fee")} hint={t("ssvSeat.feeHint")} bind:value={typedFee} />{/if}
+      {#if !isRegistered}<Switch label={t("ssvSeat.public")} on={isPublic} onchange={(on) => { isPublic = on; }}>{t("ssvSeat.publicText")}</Switch>{/if}
+      <ErrorCard error={query.error} />
+      <SubmitButton kind="first" busy={query.busy} missing={change !== null ? null : hasAccount && account === null ? t("ssvSeat.needsAccount") : t("ssvSeat.needsFee")} onclick={() => void prepare()}>
+        {t("ssvSeat.prepare")}
+      </SubmitButton>
+    </Form>
+  {:else}
+    <div class="stack gap-4">
+      <p><strong>{transaction.title}</strong></p>
+      <SignTransaction {transaction} onresult={(result) => { if (result.kind === "sent" && stage === "signing") stage = "sent"; }} />
+      {#if stage === "sent"}<p role="status">{t("ssvSeat.sent")}</p>{/if}
+      <div><Button onclick={() => { stage = "typing"; }}>{t("setup.back")}</Button></div>
+    </div>
+  {/if}
+</Card>

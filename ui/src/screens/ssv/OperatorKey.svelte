@@ -1,0 +1,48 @@
+<script lang="ts">
+  import ConfirmForm from "../../components/ConfirmForm.svelte";
+  import Segmented from "../../components/Segmented.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
+
+  /** Makes or imports the key of an operator, or writes another backup of it. */
+  let { hasKey }: { hasKey: boolean } = $props();
+  const query = new Query(useApp().backend, "ssv_operator");
+  let way = $state<"create" | "import">("create");
+  let file = $state("");
+  let password = $state("");
+  let again = $state("");
+  const imports = $derived(way === "import");
+  const missing = $derived(file.trim() === "" ? t("ssvSeat.needsFile") : !imports && (password === "" || password !== again) ? t("ssvSeat.needsPassword") : null);
+
+  async function send(): Promise<void> {
+    await query.ask({ action: hasKey ? "backup" : way, file: file.trim(), password });
+    if (query.answer.kind === "done") [password, again] = ["", ""];
+  }
+</script>
+
+<ConfirmForm
+  statement={imports ? t("ssvSeat.hasStopped") : t("ssvSeat.keepsBackup")}
+  {missing}
+  busy={query.busy}
+  error={query.error}
+  act={hasKey ? t("ssvSeat.backUp") : t(`ssvSeat.act.${way}`)}
+  onact={() => void send()}
+>
+  {#if !hasKey}
+    <div>
+      <Segmented
+        legend={t("ssvSeat.key")}
+        options={(["create", "import"] as const).map((value) => ({ value, label: t(`ssvSeat.way.${value}`) }))}
+        value={way}
+        onchange={(chosen) => { way = chosen; }}
+      />
+    </div>
+  {/if}
+  <p>{imports ? t("ssvSeat.importText") : t("ssvSeat.createText")}</p>
+  <TextField mono choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }} label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")} bind:value={file} />
+  <TextField kind="password" label={t("ssvSeat.password")} bind:value={password} />
+  {#if !imports}<TextField kind="password" label={t("ssvSeat.passwordAgain")} bind:value={again} />{/if}
+  {#if query.answer.kind === "done"}<p role="status">{t("ssvSeat.saved")}</p>{/if}
+</ConfirmForm>

@@ -1,0 +1,85 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
+  import Facts, { type Fact } from "../../components/Facts.svelte";
+  import Head from "../../components/Head.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import { count, t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import { followSettings } from "../../model/settings.svelte";
+  import ExecutionClient from "../node/ExecutionClient.svelte";
+  import ListSetting from "../node/ListSetting.svelte";
+  import { numbersIn, operatorOf, toggled } from "./choice";
+  import OperatorChanges from "./OperatorChanges.svelte";
+  import OperatorKey from "./OperatorKey.svelte";
+  import { SsvPlan } from "./plan.svelte";
+
+  /** This node as an operator of SSV Network: the next step on the way there, or its state. */
+  const app = useApp();
+  const [settings, plan] = [followSettings(app), new SsvPlan(app)];
+  const operator = $derived(operatorOf(app.node.view));
+  const failed = $derived(app.node.view?.left_out.find(({ folder }) => folder.endsWith("ssv-operator")));
+  const committees = $derived(app.node.view?.clusters.filter((cluster) => cluster.is_committee) ?? []);
+  const ceremonies = $derived(settings.reply?.settings.ssv_ceremonies ?? null);
+
+  const facts = $derived.by((): Fact[] => {
+    if (operator === null) return [];
+    const { owner, terms, peers, inbound_peers: inbound } = operator;
+    return [
+      { term: t("ssvSeat.peers"), value: t("ssvSeat.peersOf", { peers, inbound }) },
+      ...(terms === null ? [] : [
+        { term: t("ssvSeat.earnings"), value: `${terms.earnings} ETH` },
+        { term: t("ssv.operators.fee"), value: `${terms.yearly_fee} ETH` },
+        { term: t("ssv.operators.accepts"), value: terms.is_private ? t("ssv.operators.admitted") : t("ssv.operators.everyone") },
+      ]),
+      ...(owner === null ? [] : [{ term: t("ssvSeat.owner"), value: owner, mono: true, copy: owner }]),
+    ];
+  });
+
+  /** Opens the choice of operators, with this one among them. */
+  function runValidator(number: number): void {
+    if (!numbersIn(plan.input.operators).includes(number)) plan.input.operators = toggled(plan.input.operators, number);
+    if (ceremonies !== null && plan.server(number) === "") plan.setServer(number, ceremonies.replace(/^0\.0\.0\.0:/, "127.0.0.1:"));
+    app.router.go({ name: "ssv", page: "operators" });
+  }
+</script>
+
+<Head title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")} sentence={operator?.sentence ?? t("ssvSeat.sentence")} />
+<div class="stack gap-5">
+  {#if failed !== undefined}<Notice tone="error"><p>{t("paused.reason", { reason: failed.reason })}</p></Notice>{/if}
+  {#if operator === null}
+    {#if settings.hasExecutionClient}<OperatorKey hasKey={false} />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
+  {:else}
+    {@const { number, problem, unusable } = operator}
+    {#if problem !== null}<Notice tone="error"><p>{t("paused.reason", { reason: problem })}</p></Notice>{/if}
+    {#if unusable > 0}<Notice tone="warning"><p>{count("ssvSeat.unusable", unusable)}</p></Notice>{/if}
+    {#if number !== null}
+      <Card>
+        <div class="stack gap-4">
+          <Facts {facts} />
+          {#each committees as { id, name, validators } (id)}
+            <p><a href={href({ name: "cluster", cluster: id })}>{name}</a> · {count("validators", validators)}</p>
+          {/each}
+          <div><Button onclick={() => { runValidator(number); }}>{t("ssvSeat.run")}</Button></div>
+        </div>
+      </Card>
+    {/if}
+    {#key number}<OperatorChanges isRegistered={number !== null} />{/key}
+    <Disclosure title={t("ssvSeat.ports")}>
+      <div class="stack gap-4">
+        <p>{t("ssvSeat.portsText")}</p>
+        <ListSetting
+          {settings}
+          label={t("ssvSeat.ceremonies")}
+          hint={t("ssvSeat.ceremoniesHint")}
+          kept={ceremonies === null ? [] : [ceremonies]}
+          off={t("obolApi.turnOff")}
+          save={(addresses) => settings.change({ ssv_ceremonies: addresses.join(" ") })}
+        />
+      </div>
+    </Disclosure>
+    <Disclosure title={t("ssvSeat.backup")}><OperatorKey hasKey /></Disclosure>
+  {/if}
+</div>
