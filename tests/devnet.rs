@@ -18,13 +18,17 @@ use hearth_api::client::Client;
 use hearth_api::commands::DutiesRequest;
 use hearth_api::duty::DutyOutcome;
 use hearth_beacon::{BeaconNode, BeaconNodes, BlockId, NodeUrl, Places, connect};
+use hearth_sim::chain::Chain;
+use hearth_sim::demo::committee;
+use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
 use hearth_tests::client_balances::ClientBalances;
 use hearth_tests::inclusion::{InclusionCheck, InclusionResult};
 use hearth_tests::lodestar::{BUILDER, FORK_VERSION, Lodestar, OTHERS, Plan, TIMEOUTS, packages};
 use hearth_tests::proxy::{Proxy, ProxyMode};
 use hearth_tests::{
-    BURN_ADDRESS, Running, create_cluster, form_cluster, node_commands, open_window, pubkeys, sign_exit,
+    BURN_ADDRESS, Running, create_cluster, form_cluster, free_ports, hearth, node_commands, open_window,
+    pubkeys, sign_exit,
 };
 use hearth_types::{ChainSpec, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
 use tokio::time::{Instant, sleep_until};
@@ -127,6 +131,75 @@ async fn all_duties_are_on_a_real_chain_despite_a_fault() {
         "{LATE} {} of {votes} votes were late",
         votes - at_once
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn committee_of_ssv_network_has_all_duties_on_a_real_chain_before_and_after_gloas() {
+    if std::env::var_os("HEARTH_DEVNET_SSV").is_none() {
+        return hearth_testkit::skip("it takes eight minutes, and HEARTH_DEVNET_SSV is not set");
+    }
+    packages().expect("the packages of tests/devnet can be installed");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (keys, logs) = committee::register(folder.path(), 4, 20).expect("the folder is ours");
+    let pubkeys: Vec<_> = keys.iter().map(|key| ValidatorPubkey::new(key.to_bytes())).collect();
+    let plan = Plan {
+        fork: "fulu",
+        gloas_epoch: Some(3),
+        slot_ms: GLOAS_SLOT_MS,
+        max_seconds: 600,
+        ..Plan::default()
+    };
+    let chain = Lodestar::start(folder.path(), &pubkeys, plan);
+    let (beacon, spec) = chain.reach().await;
+
+    // The chain has no execution layer, so a simulated one has the registry.
+    let mut registry = Chain::new(spec.clone(), Vec::new());
+    registry.logs = logs;
+    let (registry, mut clients) = (SharedChain::new(registry), Vec::new());
+    for _ in 0..4 {
+        clients.push(Server::start(registry.clone()).await.expect("loopback has a free port"));
+    }
+    committee::connect(folder.path(), &clients, &free_ports(4)).expect("the folder is ours");
+    let start = |number| {
+        let mut command = std::process::Command::new(hearth());
+        command.args([
+            "run",
+            "--time-servers",
+            "off",
+            "--no-updates",
+            "--beacon-node",
+            &chain.url,
+            "--data-dir",
+        ]);
+        command.arg(folder.path().join(format!("node{number}")));
+        command.env("HEARTH_STATE_DIR", committee::state_folder(folder.path()));
+        Running::start(command, &folder.path().join(format!("node{number}.log")))
+    };
+    let mut nodes: Vec<Running> = (0..4).map(start).collect();
+
+    // The operators wait for two epochs. One of them is missing in the second half of the first epoch of Gloas.
+    let [first, fault, last] = [16, 28, 35].map(Slot::new);
+    let mut watch = Watch::new(&chain.url, &beacon, &spec, &pubkeys).await;
+    for slot in (first.get()..=last.get() + INCLUSION_BLOCKS).map(Slot::new) {
+        sleep_until(moment(&spec, slot, spec.slot_ms() * 7 / 8)).await;
+        if slot == fault {
+            nodes[3].kill();
+        }
+        if slot <= last {
+            watch.note_duties(spec.epoch_of(slot)).await;
+        }
+        watch.note_block(slot).await;
+    }
+    let owner = committee::OWNER.to_string();
+    let paid = [(owner.as_str(), "pays the owner"), (BUILDER, "of a builder")];
+    let InclusionResult { missing, wrong, .. } = watch.inclusion.check(first..=last, Some(fault), &paid);
+    let votes = watch.votes.iter().filter(|vote| vote.0 <= last && !watch.included.contains_key(vote));
+    let votes: Vec<_> = votes.collect();
+    assert!(wrong.is_empty(), "{wrong:?}");
+    assert!(missing.is_empty() && votes.is_empty(), "{LATE} {missing:?} {votes:?}\n{}", nodes[0].log());
+    let mut window = open_window(&folder.path().join("node0"), &mut nodes[0]).await;
+    let missed = print_duties(&mut window, first..=last).await;
+    assert!(missed.is_empty(), "{LATE} missed: {missed:?}");
 }
 
 /// Result of each chain, printed at the end, also after a failure.

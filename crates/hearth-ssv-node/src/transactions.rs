@@ -4,12 +4,13 @@
 
 use hearth_api::ssv_operator::OperatorChange;
 use hearth_api::wallet::{DataPart, Transaction};
-use hearth_beacon::{CallOutcome, ExecutionClient, NodeUrl};
+use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, NodeUrl};
 use hearth_cluster::settings::Settings;
 use hearth_ssv::contract::{
     ContractRefusal, FeeLimits, OperatorAction, SsvNetwork, View, fee_of_yearly, short_ether, yearly,
 };
 use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
+use hearth_ssv_owner::commands::ChainError;
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, ExecutionAddress};
@@ -39,8 +40,10 @@ pub(crate) async fn prepare(
         .parse()
         .map_err(refused)?;
     let client = ExecutionClient::new(url).map_err(refused)?;
-    let network =
-        settings.ssv.network_on(client.chain_id().await.map_err(refused)?).ok_or(OperatorError::NoNetwork)?;
+    let network = settings
+        .ssv
+        .network_on(client.chain_id().await.map_err(unanswered)?)
+        .ok_or(OperatorError::NoNetwork)?;
     let contract = Contract { client, network };
     let (title, call) = match (change, number) {
         (OperatorChange::Register { owner, yearly_fee, is_public }, None) => {
@@ -65,7 +68,7 @@ pub(crate) async fn prepare(
         (_, None) => return Err(refused(text!("ssvOperator.state.unregistered"))),
         (change, Some(number)) => contract.of_registered(number, change).await?,
     };
-    if let CallOutcome::Reverted(reason) = contract.client.try_call(&call, None).await.map_err(refused)? {
+    if let CallOutcome::Reverted(reason) = contract.client.try_call(&call, None).await.map_err(unanswered)? {
         return Err(refused(text!("ssvOperator.change.refused", reason = ContractRefusal::read(&reason))));
     }
     let (function, arguments) = call.data.split_at_checked(4).unwrap_or_default();
@@ -157,8 +160,8 @@ impl Contract {
     }
 
     async fn answer<T>(&self, view: &View<T>) -> Result<T, OperatorError> {
-        let bytes = self.client.call(&view.call.to, &view.call.data).await.map_err(refused)?;
-        view.read(&bytes).ok_or_else(|| refused(hearth_ssv_owner::commands::ChainError::NoAnswer))
+        let bytes = self.client.call(&view.call.to, &view.call.data).await.map_err(unanswered)?;
+        view.read(&bytes).ok_or_else(|| refused(ChainError::NoAnswer))
     }
 }
 
@@ -168,4 +171,8 @@ fn account(text: &str) -> Result<ExecutionAddress, OperatorError> {
 
 fn shown(fee: u128) -> String {
     short_ether(yearly(fee))
+}
+
+fn unanswered(error: BeaconError) -> OperatorError {
+    refused(ChainError::Client(error))
 }

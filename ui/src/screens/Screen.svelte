@@ -1,6 +1,7 @@
 <script lang="ts">
   import Head from "../components/Head.svelte";
   import { t } from "../lib/messages";
+  import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
   import { clusterOf, needsCluster } from "../shell/places";
   import About from "./About.svelte";
@@ -92,6 +93,7 @@
       <Drills {cluster} />
     {:else}
       <Cluster {cluster} />
+      {#if cluster.is_committee}<p><a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>{/if}
     {/if}
   {/key}
 {:else if needsCluster(route)}

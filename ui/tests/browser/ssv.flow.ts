@@ -170,7 +170,8 @@ describe("a staker without friends", () => {
 
 describe("an operator of SSV Network", () => {
   test("makes its key with a backup, and gets a private registration for its wallet", () =>
-    within({ scenario: "empty" }, async ({ page }) => {
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
       const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
       await page.getByRole("link", { name: "Become an operator" }).click();
       await field(page, "Address of the execution client").fill("http://127.0.0.1:8545");
@@ -181,6 +182,8 @@ describe("an operator of SSV Network", () => {
       await field(page, "Password again").fill("a long password");
       await page.getByLabel("I will keep the backup").check();
       await button("Make the key").click();
+      await page.getByText("The key is saved.").waitFor();
+      await window.advance(1_000);
       await field(page, "Account that owns the operator").fill(OWNER);
       await field(page, "Fee in ETH for a year and 32 ETH of stake").fill("0,01");
       await button("Prepare the transaction").click();

@@ -13,15 +13,16 @@ use hearth_ssv_node::folder::{add_operator, network_key, operator_folder};
 use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress};
 
 use super::operator::node_folder;
-use super::{DemoError, Options, system};
+use super::{DemoError, system};
 use crate::http::Server;
 use crate::http::execution::CHAIN_ID;
 
 const CONTRACT: ExecutionAddress = ExecutionAddress::new([0x55; 20]);
-const OWNER: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
+/// Account that owns the operators and validators.
+pub const OWNER: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
 
 /// State folder of all nodes. The keys of the demo must not depend on the keychain of the user.
-pub(super) fn state_folder(folder: &Path) -> PathBuf {
+pub fn state_folder(folder: &Path) -> PathBuf {
     folder.join("state")
 }
 
@@ -30,14 +31,18 @@ fn failed(error: impl ToString) -> DemoError {
 }
 
 /// Makes the keys of the operators and validators. Returns those of the validators, and their registration. Blocks.
-pub(super) fn register(options: &Options) -> Result<(Vec<PublicKey>, Vec<ContractLog>), DemoError> {
-    let (installation, rng) = (Installation::at(state_folder(&options.folder)), &mut rand::rng());
+pub fn register(
+    folder: &Path,
+    count: u8,
+    validators: u16,
+) -> Result<(Vec<PublicKey>, Vec<ContractLog>), DemoError> {
+    let (installation, rng) = (Installation::at(state_folder(folder)), &mut rand::rng());
     let mut operators = Vec::new();
-    for number in 1..=options.operators {
+    for number in 1..=count {
         let (id, key) = OperatorId::new(number.into())
             .zip(OperatorPrivateKey::generate(rng))
             .ok_or_else(|| failed("no key was made"))?;
-        let home = node_folder(&options.folder, number);
+        let home = node_folder(folder, number);
         Installation::make(Some(&home)).map_err(system("writing an operator's folder"))?;
         add_operator(&home, &installation, &key).map_err(failed)?;
         operators.push(Operator { id, key: key.public_key().clone() });
@@ -47,7 +52,7 @@ pub(super) fn register(options: &Options) -> Result<(Vec<PublicKey>, Vec<Contrac
         OwnerAddress::new(OWNER).ok_or_else(|| failed("no owner"))?,
     );
     let registration = Registration { operators, owner, first_nonce: OwnerNonce::after(0) };
-    let keys: Vec<_> = (0..options.validators).map(|_| SecretKey::generate(rng)).collect();
+    let keys: Vec<_> = (0..validators).map(|_| SecretKey::generate(rng)).collect();
     let file = split_keys(&keys, &registration, rng, &mut |_done, _total| true).map_err(failed)?;
     let genesis = BlockRef { number: 0, hash: BlockHash::new([0; 32]) };
     let events = first_events((CONTRACT, genesis), (&OWNER, &registration.operators), file.validators());
@@ -55,7 +60,7 @@ pub(super) fn register(options: &Options) -> Result<(Vec<PublicKey>, Vec<Contrac
 }
 
 /// Writes the settings of each operator: its execution client, its port, and the addresses of the earlier ones.
-pub(super) fn connect(folder: &Path, clients: &[Server], ports: &[u16]) -> Result<(), DemoError> {
+pub fn connect(folder: &Path, clients: &[Server], ports: &[u16]) -> Result<(), DemoError> {
     let mut peers = Vec::new();
     for (number, (client, port)) in (1..).zip(clients.iter().zip(ports)) {
         let home = node_folder(folder, number);

@@ -3,7 +3,7 @@
 //! The nodes are ordinary `hearth run` processes without code for the demo. The demo creates their folders,
 //! acts as the beacon node, reads their events, and stops and starts them.
 
-mod committee;
+pub mod committee;
 mod junk;
 mod operator;
 mod origin;
@@ -158,8 +158,12 @@ impl Demo {
         }
         let (group_keys, logs) = if options.ssv {
             progress("Registering operators and validators in a simulated SSV Network");
-            let options = options.clone();
-            origin::run_blocking("registering operators", move || committee::register(&options)).await??
+            let (folder, operators, validators) =
+                (options.folder.clone(), options.operators, options.validators);
+            origin::run_blocking("registering operators", move || {
+                committee::register(&folder, operators, validators)
+            })
+            .await??
         } else {
             (origin::make(&options, &progress).await?, Vec::new())
         };

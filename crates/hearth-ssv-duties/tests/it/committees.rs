@@ -103,6 +103,15 @@ fn validator_that_comes_or_goes_stops_no_other() {
 }
 
 #[test]
+fn slashed_validator_stops_no_other() {
+    let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
+    world.run_to(10);
+    world.chain.slash(ValidatorIndex::new(0));
+    world.run_to(21);
+    assert_eq!([0, 1].map(|validator| has_attested(&world, validator, 4)), [false, true]);
+}
+
+#[test]
 fn operator_that_has_lost_its_data_signs_again_two_epochs_later() {
     let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
     world.stop(0);

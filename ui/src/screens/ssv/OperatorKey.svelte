@@ -18,31 +18,34 @@
 
   async function send(): Promise<void> {
     await query.ask({ action: hasKey ? "backup" : way, file: file.trim(), password });
-    if (query.answer.kind === "done") [password, again] = ["", ""];
+    if (query.error === null) [password, again] = ["", ""];
   }
 </script>
 
-<ConfirmForm
-  statement={imports ? t("ssvSeat.hasStopped") : t("ssvSeat.keepsBackup")}
-  {missing}
-  busy={query.busy}
-  error={query.error}
-  act={hasKey ? t("ssvSeat.backUp") : t(`ssvSeat.act.${way}`)}
-  onact={() => void send()}
->
-  {#if !hasKey}
-    <div>
-      <Segmented
-        legend={t("ssvSeat.key")}
-        options={(["create", "import"] as const).map((value) => ({ value, label: t(`ssvSeat.way.${value}`) }))}
-        value={way}
-        onchange={(chosen) => { way = chosen; }}
-      />
-    </div>
-  {/if}
-  <p>{imports ? t("ssvSeat.importText") : t("ssvSeat.createText")}</p>
-  <TextField mono choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }} label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")} bind:value={file} />
-  <TextField kind="password" label={t("ssvSeat.password")} bind:value={password} />
-  {#if !imports}<TextField kind="password" label={t("ssvSeat.passwordAgain")} bind:value={again} />{/if}
-  {#if query.answer.kind === "done"}<p role="status">{t("ssvSeat.saved")}</p>{/if}
-</ConfirmForm>
+{#if query.answer.kind === "done"}
+  <p role="status">{t("ssvSeat.saved")}</p>
+{:else}
+  <ConfirmForm
+    statement={imports ? t("ssvSeat.hasStopped") : t("ssvSeat.keepsBackup")}
+    {missing}
+    busy={query.busy}
+    error={query.error}
+    act={hasKey ? t("ssvSeat.backUp") : t(`ssvSeat.act.${way}`)}
+    onact={() => void send()}
+  >
+    {#if !hasKey}
+      <div>
+        <Segmented
+          legend={t("ssvSeat.key")}
+          options={(["create", "import"] as const).map((value) => ({ value, label: t(`ssvSeat.way.${value}`) }))}
+          value={way}
+          onchange={(chosen) => { way = chosen; }}
+        />
+      </div>
+    {/if}
+    <p>{imports ? t("ssvSeat.importText") : t("ssvSeat.createText")}</p>
+    <TextField mono choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }} label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")} bind:value={file} />
+    <TextField kind="password" label={t("ssvSeat.password")} bind:value={password} />
+    {#if !imports}<TextField kind="password" label={t("ssvSeat.passwordAgain")} bind:value={again} />{/if}
+  </ConfirmForm>
+{/if}

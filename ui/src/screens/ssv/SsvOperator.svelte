@@ -50,6 +50,9 @@
 <div class="stack gap-5">
   {#if failed !== undefined}<Notice tone="error"><p>{t("paused.reason", { reason: failed.reason })}</p></Notice>{/if}
   {#if operator === null}
+    {#if app.node.view?.beacons.length === 0}
+      <p>{t("beacons.none")} <a href={href({ name: "setup", step: "beacon" })}>{t("checks.fixBeacon")}</a></p>
+    {/if}
     {#if settings.hasExecutionClient}<OperatorKey hasKey={false} />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
   {:else}
     {@const { number, problem, unusable } = operator}
