@@ -60,6 +60,7 @@ const fn punctual(program: &'static str, at_once: usize) -> Run {
 const JUDGING: &[&str] = &[
     "cluster_of_a_key_ceremony",
     "cluster_stops_without_two",
+    "committee_of_ssv_network",
     "demo_includes_every",
     "invalid_messages_cost_no_duty",
     "killing_one_operator",

@@ -255,16 +255,18 @@ impl Run {
     }
 
     /// Checks a value. Errors: the objection.
-    fn check(&self, spec: &ChainSpec, value: &[u8]) -> Result<Agreed, String> {
+    fn check(&self, spec: &ChainSpec, value: &[u8], is_strict: bool) -> Result<Agreed, String> {
         let agreed = Agreed::read(spec, self.id.slot, &self.task, value)?;
-        self.own.as_ref().and_then(|own| agreed.contradicts(own)).map_or(Ok(agreed), Err)
+        self.own.as_ref().and_then(|own| agreed.contradicts(own, is_strict)).map_or(Ok(agreed), Err)
     }
 
     fn answer_proposal(&mut self, scene: &mut Scene<'_>) -> Option<Step> {
         // A later source than that of the chain would forbid the following attestations.
         let can_judge = self.id.role != Role::Committee || self.own.is_some();
         let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
-        let objection = self.check(scene.spec, &value).err();
+        // False roots would cost the attestations. Later rounds accept them, because beacon nodes differ after a late block.
+        let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
+        let objection = self.check(scene.spec, &value, is_first).err();
         if let Some(((duty, _), reason)) =
             self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
         {
@@ -277,7 +279,7 @@ impl Run {
         (self.round_ends, self.fetch_at) = (None, None);
         let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
         self.expect(scene);
-        let checked = self.check(scene.spec, value);
+        let checked = self.check(scene.spec, value, false);
         for (duty, _) in self.task.duties(self.id.slot) {
             let Some(outcome) = scene.outcomes.get(duty) else { continue };
             outcome.reach(Stage::Sign, checked.as_ref().err().cloned());

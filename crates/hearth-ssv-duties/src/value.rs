@@ -126,9 +126,12 @@ impl Agreed {
         messages.into_iter().filter_map(|message| Some((task.who()?, message))).collect()
     }
 
-    /// Reason why a value contradicts that of our own beacon node. Heads and roots may differ.
-    pub fn contradicts(&self, own: &Self) -> Option<String> {
+    /// Reason why a value contradicts that of our own beacon node. Heads may differ, and roots unless `is_strict`.
+    pub fn contradicts(&self, own: &Self, is_strict: bool) -> Option<String> {
         let (Self::Vote(proposed), Self::Vote(own)) = (self, own) else { return None };
+        if is_strict && (proposed.source, proposed.target) != (own.source, own.target) {
+            return Some("our beacon node has another source or target".into());
+        }
         let epochs = |data: &AttestationData| (data.source.epoch, data.target.epoch);
         (epochs(proposed) != epochs(own)).then(|| {
             format!(

@@ -112,6 +112,17 @@ fn slashed_validator_stops_no_other() {
 }
 
 #[test]
+fn leader_with_a_false_target_loses_its_round() {
+    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    world.run_to(10);
+    // The validator attests in slot 10, which the third operator leads.
+    world.chain.reorg(3, true);
+    world.programs[2].view.old_history = true;
+    world.run_to(12);
+    assert!(has_attested(&world, 0, 2));
+}
+
+#[test]
 fn operator_that_has_lost_its_data_signs_again_two_epochs_later() {
     let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
     world.stop(0);
