@@ -20,7 +20,9 @@ use tracing_subscriber::util::SubscriberInitExt;
 use crate::given::path;
 use crate::line_queue::LineQueue;
 
-const USUAL_FILTER: &str = "info,libp2p_swarm=warn,libp2p_gossipsub=error,discv5=error";
+const USUAL_FILTER: &str = "info,libp2p_swarm=warn";
+/// Libraries that warn about ordinary traffic of SSV Network. The usual filter hides that.
+const QUIET: &str = "libp2p_gossipsub=error,discv5=error";
 
 static QUEUE: OnceLock<LineQueue> = OnceLock::new();
 /// Whether another program may have renamed the log file.
@@ -95,6 +97,7 @@ fn filter(given: &str) -> anyhow::Result<EnvFilter> {
     if !is_module && text.parse::<LevelFilter>().is_err() {
         anyhow::bail!("--log-level {given}: use error, warn, info, debug or trace");
     }
+    let text = if given == USUAL_FILTER { format!("{text},{QUIET}") } else { text };
     EnvFilter::try_new(text).map_err(|error| anyhow::anyhow!("--log-level {given}: {error}"))
 }
 
@@ -199,6 +202,12 @@ mod tests {
         ] {
             assert_eq!(filter(given).ok().and_then(|filter| filter.max_level_hint()), most, "{given}");
         }
+    }
+
+    #[test]
+    fn only_the_usual_filter_hides_warnings_about_gossip() {
+        let hides = |given| filter(given).unwrap().to_string().contains("libp2p_gossipsub=error");
+        assert_eq!(["", USUAL_FILTER, "debug"].map(hides), [true, true, false]);
     }
 
     #[test]
