@@ -7,7 +7,7 @@ mod duties;
 
 use std::path::Path;
 
-use hearth_crypto::{PublicKey, SecretKey};
+use hearth_crypto::SecretKey;
 use hearth_signer::folder::{LockedValidator, load};
 use hearth_types::{
     AttestationData, ChainSpec, ForkName, Slot, ValidatorIndex, ValidatorPubkey, unsigned_attestation,
@@ -113,10 +113,9 @@ pub fn read_shares(node: &Path) -> Vec<SecretKey> {
         |text: &Value| -> ValidatorPubkey { text.as_str().and_then(|text| text.parse().ok()).expect("a key") };
     let known = lock["distributed_validators"].as_array().expect("it lists them").iter().map(|validator| {
         let shares = validator["public_shares"].as_array().expect("it lists them").iter();
-        let share = |text| PublicKey::from_bytes(parsed(text).as_bytes()).expect("a point");
         LockedValidator {
             validator: parsed(&validator["distributed_public_key"]),
-            public_shares: shares.map(share).collect(),
+            public_shares: shares.map(parsed).collect(),
         }
     });
     let keys = node.join("validator_keys");

@@ -174,7 +174,7 @@ fn facts(lock: &UsableLock) -> ClusterReply {
 pub(crate) fn locked_validators(lock: &UsableLock) -> Vec<LockedValidator> {
     let locked = |keys: &ClusterValidator| LockedValidator {
         validator: ValidatorPubkey::new(keys.group.to_bytes()),
-        public_shares: keys.shares.clone(),
+        public_shares: keys.shares.iter().map(|share| ValidatorPubkey::new(share.to_bytes())).collect(),
     };
     lock.validators().iter().map(locked).collect()
 }

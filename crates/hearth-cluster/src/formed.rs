@@ -9,13 +9,11 @@ use hearth_home::draft::{CopyError, Draft, Unwritable, put};
 use hearth_home::folder::{LOCK, SIGNING_HISTORY};
 use hearth_obol::ceremony::CeremonyOutput;
 use hearth_signer::SealingKey;
-use hearth_signer::folder::{
-    self, FOLDER_NAME, KeystoreFolder, LockedValidator, Passwords, WriteError, is_sealed, load,
-};
+use hearth_signer::folder::{self, FOLDER_NAME, KeystoreFolder, Passwords, WriteError, is_sealed, load};
 use hearth_signer::identity::IdentityError;
 use hearth_signer::keystore::Cost;
 use hearth_text::text;
-use hearth_types::{Network, ValidatorPubkey};
+use hearth_types::Network;
 use thiserror::Error;
 
 use crate::copied_history::HistoryError;
@@ -235,12 +233,12 @@ fn holds_shares(folder: &Path, formed: &CeremonyOutput, keystores: Keystores<'_>
         Some(key) if is_sealed(folder) => Passwords::Sealed(key),
         _ => Passwords::TextFiles,
     };
-    let locked = formed.lock.validators().iter().map(|validator| LockedValidator {
-        validator: ValidatorPubkey::new(validator.group.to_bytes()),
-        public_shares: validator.shares.clone(),
-    });
     let own: BTreeSet<_> = formed.shares.iter().map(|share| share.public_key().to_bytes()).collect();
-    let loaded = load(KeystoreFolder { folder, passwords }, &locked.collect::<Vec<_>>(), |_| {});
+    let loaded = load(
+        KeystoreFolder { folder, passwords },
+        &crate::cluster_member::locked_validators(&formed.lock),
+        |_| {},
+    );
     loaded.is_ok_and(|loaded| loaded.iter().all(|share| own.contains(&share.secret.public_key().to_bytes())))
 }
 

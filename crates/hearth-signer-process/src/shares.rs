@@ -1,6 +1,5 @@
 //! Request to open the key shares.
 
-use hearth_crypto::PublicKey;
 use hearth_home::key_shares::open_key_shares;
 use hearth_signer::folder::LockedValidator;
 use hearth_types::{Root, ShareIndex, ValidatorPubkey};
@@ -32,19 +31,13 @@ impl Perform for OpenShares {
     type Reply = Result<Option<String>, String>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        let locked = |PublicShares { validator, shares, .. }: PublicShares| -> Result<LockedValidator, String> {
-            let shares = shares.iter().map(|share| PublicKey::from_bytes(share.as_bytes()));
-            let public_shares = shares.collect::<Result<Vec<_>, _>>().map_err(|error| error.to_string())?;
-            Ok(LockedValidator { validator, public_shares })
-        };
         signer.plan_deposits(self.validators.iter().filter_map(|it| Some((it.validator, it.credentials?))));
-        let validators: Result<Vec<LockedValidator>, String> =
-            self.validators.into_iter().map(locked).collect();
-        Ok(validators.and_then(|validators| {
-            let opened = open_key_shares(signer.folder(), &validators, self.own, signer.installation());
-            let (keyring, copies) = opened.map_err(|error| error.to_string())?;
+        let locked = |it: PublicShares| LockedValidator { validator: it.validator, public_shares: it.shares };
+        let validators: Vec<_> = self.validators.into_iter().map(locked).collect();
+        let opened = open_key_shares(signer.folder(), &validators, self.own, signer.installation());
+        Ok(opened.map_err(|error| error.to_string()).map(|(keyring, copies)| {
             signer.keep(keyring);
-            Ok(copies)
+            copies
         }))
     }
 }

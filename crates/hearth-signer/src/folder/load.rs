@@ -30,8 +30,8 @@ const MOST_SCRYPT_LANES: usize = 4;
 pub struct LockedValidator {
     /// Its group public key.
     pub validator: ValidatorPubkey,
-    /// Public keys of its shares, in the order of the operators.
-    pub public_shares: Vec<PublicKey>,
+    /// Public keys of its shares, in the order of the operators. They are only compared, so they stay encoded.
+    pub public_shares: Vec<ValidatorPubkey>,
 }
 
 /// Key share with its validator and its operator.
@@ -149,10 +149,10 @@ pub enum LoadError {
         validator: ValidatorPubkey,
     },
     /// The lock lists one public share twice.
-    #[error("the cluster lock lists the public share 0x{} twice", hex::encode(public_share.to_bytes()))]
+    #[error("the cluster lock lists the public share {public_share} twice")]
     AmbiguousLock {
         /// The public share.
-        public_share: PublicKey,
+        public_share: ValidatorPubkey,
     },
 }
 
@@ -236,7 +236,7 @@ pub(super) fn open_all(
 }
 
 /// Validator and share index of each public share in the lock.
-type Owners = BTreeMap<PublicKey, (ValidatorPubkey, ShareIndex)>;
+type Owners = BTreeMap<ValidatorPubkey, (ValidatorPubkey, ShareIndex)>;
 
 fn owners(validators: &[LockedValidator]) -> Result<Owners, LoadError> {
     let mut owners = Owners::new();
@@ -398,7 +398,7 @@ impl Closed {
             Err(source) => return Err(LoadError::Keystore { path, source }),
         };
         let public_key = secret.public_key();
-        match (owners.get(&public_key), own) {
+        match (owners.get(&ValidatorPubkey::new(public_key.to_bytes())), own) {
             (None, _) => Err(LoadError::UnknownKey { path, public_key }),
             (Some((_, found)), Some(own)) if *found != own => {
                 Err(LoadError::OtherOperator { path, found: *found, own })

@@ -34,7 +34,9 @@ fn lock() -> Vec<LockedValidator> {
     (0..VALIDATORS)
         .map(|validator| LockedValidator {
             validator: group(validator),
-            public_shares: (0..4).map(|operator| share(validator, operator).public_key()).collect(),
+            public_shares: (0..4)
+                .map(|operator| ValidatorPubkey::new(share(validator, operator).public_key().to_bytes()))
+                .collect(),
         })
         .collect()
 }
@@ -396,7 +398,8 @@ fn foreign_node_folders_load_only_for_their_operators() {
             let signature = keyring.sign_non_slashable(validator, &message, &spec).unwrap();
             let signature = hearth_crypto::Signature::from_bytes(signature.as_bytes()).unwrap();
             let root = message.signing_root(&spec).unwrap();
-            assert!(signature.verify(&public_shares[usize::from(own - 1)], &root), "{node}");
+            let public_share = PublicKey::from_bytes(public_shares[usize::from(own - 1)].as_bytes()).unwrap();
+            assert!(signature.verify(&public_share, &root), "{node}");
         }
         let other = index(own % 3 + 1);
         assert!(matches!(
@@ -428,7 +431,7 @@ fn any_two_nodes_of_a_foreign_cluster_recover_its_keys() {
 /// Public shares of a `cluster-lock.json`.
 fn locked(path: &Path) -> Vec<LockedValidator> {
     let file = json(path);
-    let public_key = |share: &serde_json::Value| PublicKey::from_bytes(&bytes(share)).unwrap();
+    let public_key = |share: &serde_json::Value| ValidatorPubkey::new(bytes(share));
     let validator = |validator: &serde_json::Value| LockedValidator {
         validator: ValidatorPubkey::new(bytes(&validator["distributed_public_key"])),
         public_shares: validator["public_shares"].as_array().unwrap().iter().map(public_key).collect(),
