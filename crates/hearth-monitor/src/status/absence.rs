@@ -51,7 +51,9 @@ impl StatusTask {
                     validators: validators.clone(),
                 });
                 let Some(pause) = away else {
-                    tracing::warn!(epoch = %first, validators = validators.len(), "attester duties unknown");
+                    if !state.epochs().has_waited(last) {
+                        tracing::warn!(epoch = %first, validators = validators.len(), "attester duties unknown");
+                    }
                     continue;
                 };
                 let attestations = |first: Epoch, end: Epoch| {

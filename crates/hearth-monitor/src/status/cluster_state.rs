@@ -198,6 +198,9 @@ impl ClusterState {
                 self.obstacles.extend(error.map(|error| (obstacle, error)));
             }
             ClusterEvent::SigningReadiness(readiness) => {
+                if let SigningReadiness::Waiting { last, .. } = readiness {
+                    self.epochs.wait_until(last);
+                }
                 let since = self.readiness.filter(|(before, _)| {
                     matches!(
                         (before, readiness),
@@ -429,6 +432,8 @@ mod tests {
             });
             assert!(is_expected, "{expected:?}: {refuses:?}");
         }
+        let waited = [last, last.next()].map(|epoch| state.epochs().has_waited(epoch));
+        assert_eq!(waited, [true, false], "the wait still explains its epochs when it has ended");
     }
 
     #[test]

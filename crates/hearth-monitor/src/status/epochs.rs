@@ -54,9 +54,21 @@ pub(super) struct EpochCheck {
     polled: Option<UnixMillis>,
     /// Last pause of this node.
     pause: Option<Pause>,
+    /// Last epoch in which this node does not sign on purpose.
+    waited: Option<Epoch>,
 }
 
 impl EpochCheck {
+    /// Notes that this node does not sign until the end of this epoch.
+    pub(super) const fn wait_until(&mut self, last: Epoch) {
+        self.waited = Some(last);
+    }
+
+    /// Whether a planned wait explains the missing results of this epoch.
+    pub(super) fn has_waited(&self, epoch: Epoch) -> bool {
+        Some(epoch) <= self.waited
+    }
+
     /// Whether there was no check yet.
     pub(super) const fn is_new(&self) -> bool {
         self.next.is_none()
