@@ -59,14 +59,6 @@ pub(crate) fn is_graylisted(score: f64) -> bool {
 /// Must run inside a tokio runtime.
 pub(crate) fn swarm(keys: &Keypair, config: &Config) -> Result<Swarm<Behaviour>, StartError> {
     let peer = keys.public().to_peer_id();
-    let mut streams = yamux::Config::default();
-    streams.set_max_num_streams(32);
-    let transport = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
-        .upgrade(Version::V1)
-        .authenticate(noise::Config::new(keys).map_err(system)?)
-        .multiplex(streams)
-        .timeout(HANDSHAKE)
-        .boxed();
     let limits = ConnectionLimits::default()
         .with_max_pending_incoming(Some(16))
         .with_max_established_incoming(Some(MOST_INBOUND))
@@ -87,8 +79,20 @@ pub(crate) fn swarm(keys: &Keypair, config: &Config) -> Result<Swarm<Behaviour>,
         ),
         gossip: gossip(peer, config)?,
     };
+    swarm_of(keys, behaviour)
+}
+
+fn swarm_of<B: NetworkBehaviour>(keys: &Keypair, behaviour: B) -> Result<Swarm<B>, StartError> {
+    let mut streams = yamux::Config::default();
+    streams.set_max_num_streams(32);
+    let transport = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
+        .upgrade(Version::V1)
+        .authenticate(noise::Config::new(keys).map_err(system)?)
+        .multiplex(streams)
+        .timeout(HANDSHAKE)
+        .boxed();
     let settings = libp2p::swarm::Config::with_tokio_executor().with_idle_connection_timeout(Duration::MAX);
-    Ok(Swarm::new(transport, behaviour, peer, settings))
+    Ok(Swarm::new(transport, behaviour, keys.public().to_peer_id(), settings))
 }
 
 fn gossip(
@@ -111,7 +115,7 @@ fn gossip(
         // which includes up to 8 KiB of the next messages, and then drops the stream.
         .max_transmit_size(config.most_bytes + (9 << 10))
         // An SSV node may announce 32 lists of 1,500 ids at once. The library's own limit is below one list.
-        .max_control_message_size(32 * 1_500 * 14)
+        .max_control_message_size(32 * (1_500 * 14 + 64))
         .validation_mode(gossipsub::ValidationMode::Permissive)
         .validate_messages()
         .message_id_fn(|message| gossipsub::MessageId::new(&message_id(&message.data)))
@@ -159,4 +163,80 @@ fn gossip(
     };
     gossip.with_peer_score(scores, thresholds).map_err(system)?;
     Ok(gossip)
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::StreamExt;
+    use libp2p::StreamProtocol;
+    use libp2p::swarm::SwarmEvent;
+
+    use super::*;
+
+    /// Bytes with their length, as protobuf writes it.
+    fn sized(bytes: &[u8]) -> Vec<u8> {
+        let (mut length, mut all) = (bytes.len(), Vec::new());
+        while length > 127 {
+            all.push(length as u8 | 128);
+            length >>= 7;
+        }
+        [&all[..], &[length as u8], bytes].concat()
+    }
+
+    fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
+        [vec![number << 3 | 2], sized(bytes)].concat()
+    }
+
+    #[tokio::test]
+    async fn message_after_the_longest_announcements_of_an_ssv_node_arrives() {
+        let config = Config {
+            secret_key: [1; 32],
+            domain: [0; 4],
+            listen: "127.0.0.1:0".parse().unwrap(),
+            discovery: None,
+            peers: Vec::new(),
+            epoch: Duration::from_secs(384),
+            most_bytes: 1 << 20,
+        };
+        let mut node = swarm(&Keypair::generate_secp256k1(), &config).unwrap();
+        node.behaviour_mut().gossip.subscribe(&topic(5)).unwrap();
+        node.listen_on(crate::discovery::multiaddr(config.listen)).unwrap();
+
+        let name = topic(5).to_string();
+        let list = field(1, &[field(1, name.as_bytes()), field(2, &[7; 12]).repeat(1_500)].concat());
+        let announcements = sized(&field(3, &list.repeat(32)));
+        let message = sized(&field(2, &[field(2, b"duty"), field(4, name.as_bytes())].concat()));
+        // The codec of the handshake writes its bytes unchanged.
+        let protocol = (StreamProtocol::new("/meshsub/1.1.0"), request_response::ProtocolSupport::Full);
+        let writer = request_response::Behaviour::<handshake::Codec>::new([protocol], Default::default());
+        let mut peer = swarm_of(&Keypair::generate_secp256k1(), writer).unwrap();
+
+        let arrived = async {
+            loop {
+                let event = tokio::select! {
+                    event = node.select_next_some() => event,
+                    _ = peer.select_next_some() => continue,
+                };
+                match event {
+                    SwarmEvent::NewListenAddr { address, .. } => {
+                        let bytes = [&announcements[..], &message].concat();
+                        peer.behaviour_mut().send_request_with_addresses(
+                            node.local_peer_id(),
+                            bytes,
+                            vec![address],
+                        );
+                    }
+                    SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Message {
+                        message,
+                        ..
+                    })) => {
+                        return message.data;
+                    }
+                    _ => {}
+                }
+            }
+        };
+        let arrived = tokio::time::timeout(Duration::from_secs(60), arrived).await;
+        assert_eq!(arrived.expect(hearth_testkit::LATE), b"duty");
+    }
 }

@@ -99,6 +99,11 @@ impl Search {
         self.service.local_enr().to_base64()
     }
 
+    /// Public address of this node, once it is known.
+    pub(crate) fn address(&self) -> Option<Multiaddr> {
+        found(&self.service.local_enr(), self.domain).map(|own| own.address)
+    }
+
     /// Searches nodes that have one of these subnets.
     pub(crate) fn find(&self, wanted: Subnets) -> BoxFuture<'static, Vec<Found>> {
         // The table loses them while this computer is offline.

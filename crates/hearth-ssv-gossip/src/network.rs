@@ -111,6 +111,7 @@ impl Drop for Gossip {
 
 struct Network {
     swarm: Swarm<Behaviour>,
+    listen: SocketAddr,
     keys: Keypair,
     domain: [u8; 4],
     subnets: Subnets,
@@ -143,12 +144,9 @@ impl Network {
             Some(discovery) => Some(Search::start(&config, discovery, listen.port()).await?),
             None => None,
         };
-        let address = multiaddr(listen).with(Protocol::P2p(*swarm.local_peer_id())).to_string();
-        report.send_modify(|status| {
-            (status.address, status.record) = (address, search.as_ref().map(Search::record))
-        });
-        Ok(Self {
+        let network = Self {
             swarm,
+            listen,
             keys,
             domain: config.domain,
             subnets: Subnets::default(),
@@ -161,7 +159,9 @@ impl Network {
             searches: FuturesUnordered::new(),
             next_search: (Instant::now(), REVIEW),
             report,
-        })
+        };
+        network.publish_status();
+        Ok(network)
     }
 
     async fn run(mut self, mut orders: mpsc::UnboundedReceiver<Command>) {
@@ -308,8 +308,12 @@ impl Network {
         let (peers, inbound) = self.peers.counts();
         let reached = self.subnets.iter().filter(|subnet| with(*subnet).next().is_some()).collect();
         let record = self.search.as_ref().map(Search::record);
+        let public =
+            self.search.as_ref().and_then(Search::address).filter(|_| self.listen.ip().is_unspecified());
+        let address = public.unwrap_or_else(|| multiaddr(self.listen));
+        let address = address.with(Protocol::P2p(*self.swarm.local_peer_id())).to_string();
         self.report.send_if_modified(|status| {
-            let new = Status { address: status.address.clone(), record, peers, inbound, reached };
+            let new = Status { address, record, peers, inbound, reached };
             std::mem::replace(status, new) != *status
         });
         // Anyone can connect and stay silent, so only peers that this node has chosen end the search.

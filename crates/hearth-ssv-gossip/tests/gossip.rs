@@ -91,6 +91,15 @@ async fn node_finds_a_peer_by_its_record() {
 }
 
 #[test]
+fn node_that_listens_everywhere_shows_its_public_address() {
+    let discovery = Discovery { port: 0, address: "192.0.2.9".parse().ok(), boot_nodes: Vec::new() };
+    let (gossip, _) =
+        node(Config { listen: "0.0.0.0:0".parse().unwrap(), discovery: Some(discovery), ..config(1, &[]) });
+    let address = gossip.status().borrow().address.clone();
+    assert!(address.starts_with("/ip4/192.0.2.9/tcp/"), "{address}");
+}
+
+#[test]
 fn port_of_another_program_and_a_wrong_peer_are_refused() {
     let start = |config| Gossip::start(config, Box::new(|_, _, _| Verdict::Ignore)).err();
     let other = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
