@@ -285,9 +285,12 @@ impl<V: Copy + Ord, P: Clone> Qbft<V, P> {
         let commits = commits.into_iter().cloned().collect();
         self.enter(round);
         self.armed = None;
-        self.buffer.take();
         self.phase = Phase::Decided(Decision { value, commits, answered: BTreeMap::new() });
         self.outputs.push(Output::Decide { round, value });
+        // An operator that has left this round may never get its COMMITs, such as one without its leader.
+        for message in self.buffer.take().iter().filter(|message| message.signed.vote.round > round) {
+            self.answer(&message.signed.vote);
+        }
     }
 
     /// R4. Among `F + 1` operators that are ahead, one is correct. Its round or a lower one is safe to join.

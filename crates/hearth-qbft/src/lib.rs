@@ -14,6 +14,7 @@
 //! * A quorum of COMMITs decides in any round. It is the same evidence as in a DECIDED message, which is
 //!   accepted in any round too. Otherwise an operator that left a round just before its last COMMIT arrived
 //!   would need a peer's DECIDED.
+//! * A ROUND_CHANGE for a later round is answered also if it came before the decision, as if it had been slower.
 //! * Early PREPAREs are counted when their round begins, not only when another one arrives.
 //! * A vote is stored once, so that replays cannot push an author's other votes out of the buffer.
 //! * Leaders do not propose again because of ROUND_CHANGEs for round 1. No correct operator sends these.

@@ -369,6 +369,17 @@ fn late_operator_receives_the_decision_once_per_round() {
 }
 
 #[test]
+fn operator_that_has_left_the_round_receives_its_decision_at_once() {
+    for (decided_in, expected) in [(1, vec![vote(Decided, 0, 1, A)]), (2, vec![])] {
+        let mut instance = running();
+        let _buffered = receive(&mut instance, change(1, 2, NONE), &[]);
+        let [.., outputs] =
+            [1, 2, 3].map(|from| receive(&mut instance, vote(Commit, from, decided_in, A), &[]));
+        assert_eq!(broadcast_votes(&outputs), expected);
+    }
+}
+
+#[test]
 fn one_author_gets_sixteen_answers() {
     let mut instance = decided();
     let mut answers = |from| {

@@ -259,6 +259,9 @@ impl Model {
                 self.change_round(wire.round);
                 self.decided = Some((wire.round, wire.value, commits));
                 self.outputs.push(ModelOutput::Decide(wire.round, wire.value));
+                // Hearth: buffered ROUND_CHANGEs for later rounds are answered too.
+                let later = self.buffer().into_iter().filter(|(kept, _)| kept.round > wire.round);
+                later.for_each(|(kept, _)| self.answer(kept));
                 return;
             }
         }
@@ -407,6 +410,13 @@ impl Model {
 
     /// Buffered messages and their justifications in one list.
     fn all(&self) -> Vec<Wire> {
+        self.buffer()
+            .into_iter()
+            .flat_map(|(wire, justification)| [vec![wire], justification].concat())
+            .collect()
+    }
+
+    fn buffer(&self) -> Vec<Full> {
         // Hearth: a vote is buffered only once.
         let mut buffer: Vec<Full> = Vec::new();
         for full in &self.history {
@@ -419,7 +429,7 @@ impl Model {
             }
             buffer.push(full.clone());
         }
-        buffer.into_iter().flat_map(|(wire, justification)| [vec![wire], justification].concat()).collect()
+        buffer
     }
 
     fn change_round(&mut self, round: u64) {
