@@ -223,6 +223,8 @@ impl StatusTask {
             StatusEvent::ClusterOpened(membership) => self.open(*membership, false),
             StatusEvent::CommitteeOpened(membership) => self.open(*membership, true),
             StatusEvent::ClusterClosed(id) => {
+                // Its last events may still have to raise an alert.
+                self.show(now);
                 self.states.remove(&id);
                 self.view.clusters.retain(|cluster| cluster.id != id);
                 self.alerts.close(now.get(), id);

@@ -341,6 +341,17 @@ async fn slow_start_has_an_alert_unless_the_owner_has_set_no_beacon_node() {
 
 // Shows: names-as-text
 #[tokio::test]
+async fn last_event_of_a_cluster_that_closes_raises_its_alert() {
+    let (mut node, now) = (TestNode::new(None, vec![beacon("http://one")]), UnixMillis::new(SLOT_MS));
+    let contradicted = ClusterEvent::Contradicted(hearth_types::OperatorIndex::new(2).unwrap());
+    node.task.handle(StatusEvent::Cluster(ID, contradicted), now);
+    node.task.handle(StatusEvent::ClusterClosed(ID), now);
+    node.task.show(now);
+    let alerts = &node.task.view.alerts;
+    assert!(alerts.iter().any(|alert| alert.title.contains("perator 3")), "{alerts:?}");
+}
+
+#[tokio::test]
 async fn alerts_contain_no_control_characters_from_names() {
     let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1")]);
     let seat = &mut node.task.view.clusters[0].seats[2];
