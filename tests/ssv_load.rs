@@ -109,12 +109,14 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     for _ in 0..SENDERS {
         senders.push(unknown_peer(&address, subnets, Box::new(|_, _, _| Verdict::Accept)).await);
     }
+    // The node listens for a whole epoch before it signs.
+    let epoch = spec.epoch_of(spec.slot_at(now()).expect("after genesis").next()).saturating_add(2);
     let worked = || children(node).into_iter().chain([node]).filter_map(processor_ms).sum::<u64>();
     let until = async |slot: u64, thirds: u64| {
         let at = spec.slot_start(Slot::new(slot)).saturating_add(thirds * SLOT_MS / 3);
         tokio::time::sleep(Duration::from_millis(at.millis_since(now()))).await;
     };
-    let (crowd, first) = (Arc::new(crowd), spec.slot_at(now()).expect("after genesis").get() + 3);
+    let (crowd, first) = (Arc::new(crowd), spec.first_slot(epoch).get());
     let sign = |slot| {
         let crowd = Arc::clone(&crowd);
         tokio::task::spawn_blocking(move || crowd.messages(Slot::new(slot)))
@@ -142,11 +144,9 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
         slot_ms / 120
     );
 
-    // Duties begin with the second epoch after the start, and the first one after the registration is read.
-    let from = spec.first_slot(spec.epoch_of(Slot::new(first)).next()).max(Slot::new(HISTORY_BLOCKS + 64));
     let (chain, own) = (chains[0].lock(), (0..(TOPICS * OWN) as u64).map(ValidatorIndex::new));
     let duties: Vec<_> =
-        own.flat_map(|own| chain.inclusions(own, from..=Slot::new(first + SLOTS - 3))).collect();
+        own.flat_map(|own| chain.inclusions(own, Slot::new(first)..=Slot::new(first + SLOTS - 3))).collect();
     let missed: Vec<_> = duties.iter().filter(|duty| duty.included_in != Some(duty.slot.next())).collect();
     println!("{} of {} attestations in the next block", duties.len() - missed.len(), duties.len());
     assert!(!duties.is_empty() && missed.is_empty() && 100 * relayed >= 99 * sent, "{missed:?}");

@@ -11,7 +11,7 @@ use hearth_runtime::DriverError;
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{Encode, Envelope};
 use hearth_ssv_duties::{Committee, CommitteeId, Input, Output};
-use hearth_ssv_gossip::Gossip;
+use hearth_ssv_gossip::{Gossip, Subnets};
 use hearth_types::{Epoch, Slot, UnixMillis, ValidatorPubkey};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -78,6 +78,10 @@ impl Surroundings for EventLoop {
 
     fn head(&self) -> Slot {
         self.beacon.status().borrow().iter().filter_map(|status| status.head_slot).max().unwrap_or_default()
+    }
+
+    fn hears(&self) -> bool {
+        self.gossip.status().borrow().reached != Subnets::default()
     }
 
     fn claim(&mut self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey> {

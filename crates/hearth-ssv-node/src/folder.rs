@@ -50,12 +50,19 @@ pub fn add_operator(
     key: &OperatorPrivateKey,
 ) -> Result<(), OperatorError> {
     let folder = home.join(FOLDER);
-    if public_key(home).is_ok_and(|known| known != *key.public_key()) {
+    let sealed_key = || open_operator_key(&folder, installation).ok().map(|known| known.public_key().clone());
+    if public_key(home).ok().or_else(sealed_key).is_some_and(|known| known != *key.public_key()) {
         return Err(OperatorError::Exists(folder));
     }
     let sealed = seal_operator_key(key, &installation.sealing_key().map_err(refused)?);
     Installation::make(Some(&folder)).map_err(of_file(&folder))?;
-    let files = [(OPERATOR_KEY, sealed.as_slice()), (PUBLIC_KEY, key.public_key().as_str().as_bytes())];
+    // The folder may be a copy, and gossip passes no messages between two nodes with one network key.
+    let network_key = hex::encode(rand::random::<[u8; 32]>());
+    let files = [
+        (NETWORK_KEY, network_key.as_bytes()),
+        (OPERATOR_KEY, sealed.as_slice()),
+        (PUBLIC_KEY, key.public_key().as_str().as_bytes()),
+    ];
     files.into_iter().try_for_each(|(name, bytes)| {
         replace_private(&folder.join(name), bytes).map_err(of_file(folder.join(name)))
     })
@@ -80,8 +87,23 @@ pub fn network_key(folder: &Path) -> Result<[u8; 32], OperatorError> {
     )
 }
 
-/// Replaces the key of the node among its peers, in a data folder with an operator.
-pub(crate) fn set_network_key(home: &Path, key: [u8; 32]) -> Result<(), OperatorError> {
-    let path = existing(home)?.join(NETWORK_KEY);
-    replace_private(&path, hex::encode(key).as_bytes()).map_err(of_file(&path))
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_same_key_repairs_a_folder_and_the_node_gets_another_name_among_its_peers() {
+        let home = tempfile::tempdir().unwrap();
+        let (folder, installation) = (home.path().join(FOLDER), Installation::at(home.path().join("state")));
+        let [key, other] = [(); 2].map(|()| OperatorPrivateKey::generate(&mut rand::rng()).unwrap());
+        let add = |key| add_operator(home.path(), &installation, key);
+        add(&key).unwrap();
+        let before = network_key(&folder).unwrap();
+        assert!(matches!(add(&other), Err(OperatorError::Exists(_))));
+        std::fs::write(folder.join(PUBLIC_KEY), "damaged").unwrap();
+        assert!(matches!(add(&other), Err(OperatorError::Exists(_))));
+        add(&key).unwrap();
+        assert_eq!(public_key(home.path()).unwrap(), *key.public_key());
+        assert_ne!(network_key(&folder).unwrap(), before);
+    }
 }

@@ -1,5 +1,7 @@
 //! Key and settings in `config.yaml` of the SSV node.
 //!
+//! Its network key stays behind: gossip would hide the messages of that program from a node with the same key.
+//!
 //! Source: the manual and the help of that program, version 2.3.
 
 use std::collections::BTreeMap;
@@ -11,7 +13,7 @@ use hearth_beacon::NodeUrl;
 use hearth_cluster::settings::{Settings, check_gas_limit};
 use hearth_files::read::read_text;
 use hearth_ssv::OperatorPrivateKey;
-use hearth_ssv_gossip::{is_secret_key, read_boot_node, read_peer};
+use hearth_ssv_gossip::{read_boot_node, read_peer};
 use hearth_ssv_owner::commands::OperatorKeyFile;
 use hearth_text::text;
 use toml::{Table, Value};
@@ -60,14 +62,6 @@ impl NodeConfig {
         OperatorKeyFile::read(&sealed).and_then(|file| file.open(&password)).map_err(refused)
     }
 
-    /// Key of the node among its peers. With it, those that name this node still find it.
-    pub(crate) fn network_key(&self) -> Result<Option<[u8; 32]>, OperatorError> {
-        let key = self.parsed("NetworkPrivateKey", |text| {
-            hex::FromHex::from_hex(text.trim_start_matches("0x")).ok().filter(is_secret_key)
-        })?;
-        Ok(key.into_iter().next())
-    }
-
     /// Its settings in the form of `settings.toml`. Those of the whole node would change its clusters, if it has some.
     pub(crate) fn settings(&self, own: &Settings, has_clusters: bool) -> Result<Table, OperatorError> {
         let text_if =
@@ -104,6 +98,8 @@ impl NodeConfig {
                 ("beacon-nodes", all(beacon_nodes)),
                 ("gas-limit", first(self.parsed("ssv.ValidatorOptions.ExperimentalGasLimit", limit)?)),
                 ("graffiti", graffiti),
+                // The SSV node has no such setting, and takes a builder's block from its beacon node.
+                ("builders", Some(true.into())),
             ]));
         }
         Ok(settings)
@@ -208,7 +204,7 @@ Graffiti: one; two
         let ssv = "[ssv]\nlisten = '0.0.0.0:13002'\ndiscovery-port = 12002\n\
                    peers = ['/ip4/192.0.2.1/tcp/13001/p2p/16Uiu2HAmLsiTAmvp2Ng6fzB3BhfpZERuyP151T18bDEZHrqPuy2z']";
         let all = "beacon-nodes = ['http://localhost:5052', 'https://beacon.example']\n\
-                   gas-limit = 60000000\ngraffiti = 'one; two'\n";
+                   builders = true\ngas-limit = 60000000\ngraffiti = 'one; two'\n";
         let windows = format!("\u{feff}{}", CONFIG.replace('\n', "\r\n"));
         let utf16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for content in [CONFIG.into(), windows.into_bytes(), utf16] {
@@ -246,15 +242,12 @@ Graffiti: one; two
         let folder = tempfile::tempdir().unwrap();
         let error = |content: &str| {
             let config = read(folder.path(), content);
-            let all = config.and_then(|it| {
-                Ok((it.network_key()?, it.settings(&Settings::default(), false)?, it.key(&"".into())?))
-            });
+            let all =
+                config.and_then(|it| Ok((it.settings(&Settings::default(), false)?, it.key(&"".into())?)));
             all.unwrap_err().to_string()
         };
         for (content, place) in [
-            ("NetworkPrivateKey: secret", "NetworkPrivateKey"),
             ("OperatorPrivateKey: secret", "OperatorPrivateKey"),
-            (&format!("NetworkPrivateKey: '{:064}'", 0), "NetworkPrivateKey"),
             ("KeyStore: {PrivateKeyFile: key.json, PasswordFile: secret}", "PasswordFile"),
             ("p2p: {TrustedPeers: [/ip4/192.0.2.1/tcp/1/p2p/secret]}", "p2p.TrustedPeers"),
             ("p2p: {Bootnodes: 'enr:-secret'}", "p2p.Bootnodes"),

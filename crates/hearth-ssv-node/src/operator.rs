@@ -22,6 +22,8 @@ pub trait Surroundings {
     fn now(&self) -> UnixMillis;
     /// Newest slot of the beacon nodes.
     fn head(&self) -> Slot;
+    /// Whether it has a peer in a topic of its committees.
+    fn hears(&self) -> bool;
     /// Reserves these validators for the operator. Returns those that another runner has.
     fn claim(&mut self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey>;
     /// Learns of all committees that have duties.

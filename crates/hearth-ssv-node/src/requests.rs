@@ -15,7 +15,7 @@ use hearth_text::text;
 use toml::Table;
 
 use crate::error::{OperatorError, refused};
-use crate::folder::{add_operator, operator_folder, private_key, public_key, set_network_key, write_backup};
+use crate::folder::{add_operator, operator_folder, private_key, public_key, write_backup};
 use crate::moving_in::NodeConfig;
 use crate::transactions::prepare;
 
@@ -82,9 +82,8 @@ fn use_key(
             let path = path(file)?;
             if let Some(config) = NodeConfig::read(&path)? {
                 let has_clusters = !cluster_folders(home).is_ok_and(|folders| folders.is_empty());
-                let (settings, network_key) = (config.settings(own, has_clusters)?, config.network_key()?);
+                let settings = config.settings(own, has_clusters)?;
                 add_operator(home, installation, &config.key(password)?)?;
-                network_key.map_or(Ok(()), |key| set_network_key(home, key))?;
                 return Ok(settings);
             }
             let key = OperatorKeyFile::read(&path).and_then(|file| file.open(password)).map_err(refused)?;

@@ -176,13 +176,15 @@ impl Shown {
                     ClusterEvent::Away(operator)
                 });
             }
-            let is_ready = is_reached && unread.is_none() && matches!(readiness, SigningReadiness::Ready);
+            let is_free = unread.is_none() && standing.unwritten.is_none();
+            let is_ready = is_reached && is_free && matches!(readiness, SigningReadiness::Ready);
             if let Some((me, validators)) = starting.take_if(|_| is_ready) {
                 (self.observer)(id.cluster(), Progress::Started(me, validators));
             }
             metrics.readiness(&readiness);
             events.send(ClusterEvent::SigningReadiness(readiness));
             events.send(ClusterEvent::Obstacle(SigningObstacle::Registry, unread.clone()));
+            events.send(ClusterEvent::Obstacle(SigningObstacle::Record, standing.unwritten.clone()));
         }
         let operator = self.view(standing, peers);
         if self.operator.as_ref() != Some(&operator) {
@@ -191,16 +193,21 @@ impl Shown {
     }
 
     fn view(&self, standing: &Standing, peers: &Status) -> SsvOperatorView {
-        let Standing { roster, reading, is_read, left_out, gap, .. } = standing;
+        let Standing { roster, reading, is_read, left_out, gap, unwritten, .. } = standing;
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let validators = roster.shares.len().saturating_sub(left_out.len());
         let sentence = match (reading, roster.me) {
             (Reading::Behind(percent), _) if !is_read => text!("ssvOperator.state.reading", percent),
             _ if !is_read => text!("ssvOperator.state.unread"),
             (_, None) => text!("ssvOperator.state.unregistered"),
-            (_, Some((number, _))) if validators == 0 => text!("ssvOperator.state.idle", number),
+            (_, Some((number, _))) if roster.shares.is_empty() => text!("ssvOperator.state.idle", number),
+            (_, Some((number, _))) if validators == 0 || unwritten.is_some() => {
+                text!("ssvOperator.state.unable", number)
+            }
+            (_, Some((number, _))) if peers.reached == Subnets::default() => {
+                text!("ssvOperator.state.alone", number)
+            }
             (_, Some((number, _))) if gap.is_some() => text!("ssvOperator.state.waiting", number),
-            (_, Some((number, _))) if peers.peers == 0 => text!("ssvOperator.state.alone", number),
             (_, Some((number, _))) => text!("ssvOperator.state.running", number, n = validators),
         };
         SsvOperatorView {
@@ -214,7 +221,7 @@ impl Shown {
             inbound_peers: count(peers.inbound),
             address: peers.address.clone(),
             terms: self.terms.clone(),
-            problem: standing.problem(),
+            problem: standing.problem().or_else(|| standing.is_missed().then(|| text!("ssvOperator.reading"))),
         }
     }
 }

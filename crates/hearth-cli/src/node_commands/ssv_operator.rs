@@ -32,8 +32,8 @@ pub(crate) enum Command {
     Create(BackupArguments),
     /// Take the key of an operator from a backup, or from the SSV node or Anchor.
     ///
-    /// Stop the other program first, permanently. Hearth sends nothing for the rest of the epoch and the next one,
-    /// and for as long as it hears that program.
+    /// Stop the other program first, permanently. Once Hearth has peers, it listens for the rest of the epoch and the
+    /// next one. It sends nothing until then, and for as long as it hears that program.
     Import {
         /// The key: encrypted_private_key.json, or a file with its text. With config.yaml of the SSV node, Hearth also
         /// takes its ports, peers and other settings, unless you have set them.

@@ -166,6 +166,27 @@ fn operator_waits_after_a_sleep_of_more_than_an_epoch_and_not_after_a_short_one(
 }
 
 #[test]
+fn time_without_peers_counts_as_a_pause() {
+    let alone = |program: &mut Program, is_faulty| program.operator.as_mut().unwrap().is_alone = is_faulty;
+    let until = |end| attested_with(end, alone);
+    assert_eq!([until(14), until(17)], [[true; 5], [true, false, false, false, true]]);
+}
+
+#[test]
+fn operator_that_has_moved_in_listens_for_a_whole_epoch_however_long_it_reads_the_registry() {
+    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    world.stop(0);
+    world.run_to(9);
+    world.lose_data(1);
+    world.programs[1].reading = Some(Reading::Behind(50));
+    world.start(1);
+    world.run_to(15);
+    world.programs[1].reading = Some(Reading::Current);
+    world.run_to(25);
+    assert_eq!([3, 4, 5].map(|epoch| has_attested(&world, 0, epoch)), [false, false, true]);
+}
+
+#[test]
 fn validator_of_another_runner_signs_nothing_until_a_whole_epoch_after_that_one_has_gone() {
     let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
     world.contest(Some(1));

@@ -22,6 +22,10 @@ pub(crate) struct Operator {
     pub(crate) marker: RollbackMarker,
     /// Validators that another runner of its node has.
     pub(crate) contested: BTreeSet<ValidatorPubkey>,
+    /// Whether it finds no peers.
+    pub(crate) is_alone: bool,
+    /// Number of the committees whose topics it has.
+    committees: usize,
     spec: Arc<ChainSpec>,
     real: operator::Operator,
 }
@@ -74,6 +78,8 @@ impl Operator {
             gate: Gate::new(Arc::clone(spec), TERMS.domain),
             marker: history.mark,
             contested: BTreeSet::new(),
+            is_alone: false,
+            committees: 0,
             spec: Arc::clone(spec),
             real: operator::Operator::new((Arc::clone(spec), TERMS), signer, past, now),
         }
@@ -90,9 +96,10 @@ impl Operator {
         news: News,
         beacon: impl FnMut(BeaconRequest) -> BeaconResponse,
     ) -> Effects {
-        let Self { spec, marker, contested, real, .. } = self;
+        let Self { spec, marker, contested, is_alone, committees, real, .. } = self;
         let (asked, effects) = Default::default();
-        let mut around = Around { spec, now, beacon, marker, contested, asked, effects };
+        let mut around =
+            Around { spec, now, beacon, marker, contested, is_alone: *is_alone, committees, asked, effects };
         match news {
             News::Input(input) => real.step(input, &mut around),
             News::Roster(roster) => real.set_roster(roster, &mut around),
@@ -109,6 +116,8 @@ struct Around<'a, B> {
     beacon: B,
     marker: &'a mut RollbackMarker,
     contested: &'a BTreeSet<ValidatorPubkey>,
+    is_alone: bool,
+    committees: &'a mut usize,
     /// Messages that the signer has been asked for.
     asked: BTreeMap<SigningRoot, Signable>,
     effects: Effects,
@@ -127,7 +136,13 @@ impl<B: FnMut(BeaconRequest) -> BeaconResponse> Surroundings for Around<'_, B> {
         &validators & self.contested
     }
 
-    fn set_committees(&mut self, _: &[Committee]) {}
+    fn hears(&self) -> bool {
+        *self.committees > 0 && !self.is_alone
+    }
+
+    fn set_committees(&mut self, committees: &[Committee]) {
+        *self.committees = committees.len();
+    }
 
     fn has_signed(&mut self, target: Epoch) {
         self.marker.signed = self.marker.signed.max(target);

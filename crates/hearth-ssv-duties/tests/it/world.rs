@@ -38,7 +38,7 @@ pub(crate) fn key(position: usize) -> &'static OperatorPrivateKey {
 pub(crate) struct Program {
     pub(crate) position: usize,
     /// `None`: it is stopped.
-    operator: Option<Operator>,
+    pub(crate) operator: Option<Operator>,
     folder: TempDir,
     marker: Option<hearth_slashing::RollbackMarker>,
     pub(crate) view: ChainView,
@@ -281,7 +281,7 @@ impl World {
     fn deliver(&mut self) {
         let (_, (from, to, bytes)) = self.travelling.pop_first().unwrap();
         let (is_honest, subnet) = (self.programs[from].is_honest, self.seats.id().subnet());
-        let Some(operator) = &mut self.programs[to].operator else { return };
+        let Some(operator) = self.programs[to].operator.as_mut().filter(|it| !it.is_alone) else { return };
         // A liar uses another peer for each message.
         let peer = if is_honest { from as u64 } else { self.rng.random() };
         let (verdict, message) = operator.gate.judge(self.now, peer, subnet, &bytes);

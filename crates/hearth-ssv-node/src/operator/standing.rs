@@ -47,9 +47,13 @@ pub(crate) struct Standing {
     /// Validators that the signer cannot sign for, or that another runner has.
     pub(crate) left_out: BTreeSet<ValidatorPubkey>,
     pub(crate) gap: Option<Gap>,
+    /// Reason why the signing history cannot be written.
+    pub(crate) unwritten: Option<String>,
+    /// Whether the signing history had validators at the start.
+    has_past: bool,
     /// Latest slot in which the registry was complete.
     read_in: Option<Slot>,
-    /// Latest epoch in which the signing history was in use.
+    /// Latest epoch in which this node would have heard another program with its key.
     in_use: Epoch,
     /// Epoch up to which the signer has the roster. `None`: it lacks the latest one.
     held_in: Option<Epoch>,
@@ -61,9 +65,25 @@ pub(crate) struct Standing {
 
 impl Standing {
     pub(super) fn new((gap, in_use): (Option<Gap>, Epoch)) -> Self {
-        let (roster, left_out, reading) = (Roster::default(), BTreeSet::new(), Reading::Behind(0));
-        let (read_in, held_in, reviewed) = (None, None, None);
-        Self { roster, reading, is_read: false, left_out, gap, read_in, in_use, held_in, reviewed, reviews: 0 }
+        Self {
+            roster: Roster::default(),
+            reading: Reading::Behind(0),
+            is_read: false,
+            left_out: BTreeSet::new(),
+            gap,
+            unwritten: None,
+            has_past: in_use > Epoch::default(),
+            read_in: None,
+            in_use,
+            held_in: None,
+            reviewed: None,
+            reviews: 0,
+        }
+    }
+
+    /// Whether validators may be without their duties until the registry is read.
+    pub(crate) fn is_missed(&self) -> bool {
+        !self.is_read && (self.has_past || !self.roster.shares.is_empty())
     }
 
     /// Reason why the registry cannot be read, or is incomplete.
@@ -117,21 +137,17 @@ impl Operator {
         let (slot, epoch_slots) = (self.slot(around), self.spec.slots_per_epoch());
         // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
         let reached = self.spec.epoch_of(slot.min(around.head().saturating_add(epoch_slots)));
-        // Another program may have signed while this one was stopped, asleep, or at a wrong time.
-        let in_use = self.standing.in_use;
-        self.standing.in_use = in_use.max(reached);
-        if reached > in_use.next() {
-            self.wait(Gap { reason: HistoryGap::Paused, since: reached })?;
-        }
+        let is_read =
+            self.standing.read_in.is_some_and(|read| slot < read.saturating_add(BLIND_EPOCHS * epoch_slots));
+        let is_idle = is_read && self.standing.roster.committees.is_empty();
+        self.count_time(reached, is_idle || around.hears())?;
         if self.standing.reviewed == Some(slot) {
             return Ok(());
         }
-        let is_read =
-            self.standing.read_in.is_some_and(|read| slot < read.saturating_add(BLIND_EPOCHS * epoch_slots));
         // The fence must cover all validators, so a gap stays open until they are known.
         let holds = self.standing.held_in != Some(reached) && (is_read || self.standing.gap.is_none());
         let ends_epoch = holds && self.standing.held_in.is_some();
-        let committees = if holds { self.hold(reached, around)? } else { None };
+        let committees = if holds { Some(self.hold(reached, around)?) } else { None };
         let may_send = is_read && self.standing.gap.is_none() && self.standing.held_in.is_some();
         // Before any other input, which would begin the duties of this slot.
         self.run(Input::SendsFrom(if may_send { slot } else { Slot::new(u64::MAX) }), around)?;
@@ -147,26 +163,40 @@ impl Operator {
         Ok(())
     }
 
+    /// Another program may have signed while this one was stopped, asleep, at a wrong time, or could not hear it.
+    fn count_time(&mut self, now: Epoch, would_hear: bool) -> Result<(), DriverError> {
+        let Standing { in_use, gap, reviews, .. } = self.standing;
+        // A start has no peers for some seconds, which must not lengthen its pause.
+        if would_hear || reviews == 0 {
+            self.standing.in_use = in_use.max(now);
+            if now > in_use.next() {
+                self.wait(Gap { reason: HistoryGap::Paused, since: now })?;
+            }
+        } else if let Some(gap) = gap.filter(|gap| gap.since < now) {
+            self.wait(Gap { since: now, ..gap })?;
+        }
+        Ok(())
+    }
+
     /// Gives the roster to the signer. Returns the committees with the validators that it can sign for.
-    fn hold(
-        &mut self,
-        now: Epoch,
-        around: &mut impl Surroundings,
-    ) -> Result<Option<Vec<Committee>>, DriverError> {
+    fn hold(&mut self, now: Epoch, around: &mut impl Surroundings) -> Result<Vec<Committee>, DriverError> {
         let Roster { mut committees, mut shares, .. } = self.standing.roster.clone();
         let mut left_out = around.claim(shares.keys().copied().collect());
         // The fence stays ahead of the other runner, also for the time after that one has gone.
         let contested = shares.iter_mut().filter(|(validator, _)| left_out.contains(*validator));
         contested.for_each(|(_, share)| share.first = now.saturating_add(2));
-        let Held { unusable, gap } = match self.call(Hold { shares, now })? {
-            Ok(held) => held,
+        match self.call(Hold { shares, now })? {
+            Ok(Held { unusable, gap }) => {
+                left_out.extend(unusable);
+                let unstored = self.standing.gap.filter(|known| now < known.first_epoch());
+                self.standing.gap = gap.or(unstored);
+                (self.standing.held_in, self.standing.unwritten) = (Some(now), None);
+            }
             Err(error) => {
                 tracing::error!(%error, "cannot write signing history");
-                self.standing.held_in = None;
-                return Ok(None);
+                (self.standing.held_in, self.standing.unwritten) = (None, Some(error.to_string()));
             }
-        };
-        left_out.extend(unusable);
+        }
         for validator in left_out.difference(&self.standing.left_out) {
             tracing::warn!(%validator, "validator left out");
         }
@@ -174,9 +204,20 @@ impl Operator {
             .iter_mut()
             .for_each(|committee| committee.validators.retain(|validator, _| !left_out.contains(validator)));
         committees.retain(|committee| !committee.validators.is_empty());
-        let unstored = self.standing.gap.filter(|known| now < known.first_epoch());
-        (self.standing.left_out, self.standing.gap) = (left_out, gap.or(unstored));
-        self.standing.held_in = Some(now);
-        Ok(Some(committees))
+        self.standing.left_out = left_out;
+        Ok(committees)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_read_of_the_registry_is_a_problem_only_for_an_operator_that_has_signed() {
+        let mut standings = [0, 7].map(|signed| Standing::new((None, Epoch::new(signed))));
+        assert_eq!(standings.each_ref().map(Standing::is_missed), [false, true]);
+        standings[1].is_read = true;
+        assert!(!standings[1].is_missed());
     }
 }
