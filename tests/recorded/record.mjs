@@ -1,21 +1,29 @@
-// Records the interfaces of a built `hearth` next to this file. README.md has the command.
+// Records the interfaces of a built `hearth`. README.md has the command.
 //
-//     node record.mjs PROGRAM FOLDER
+//     node record.mjs PROGRAM FOLDER RECORD
 //
-// FOLDER is new, and receives the operators of the demo. All sockets are on this computer.
-import { execFileSync, spawn } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+// Both folders are new. FOLDER receives the operators of the demos, and RECORD the files to keep. All sockets are on
+// this computer.
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { createHash, generateKeyPairSync, sign } from "node:crypto";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { connect } from "node:net";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { machine } from "node:os";
+import { join, resolve } from "node:path";
 
-const [program, folder] = process.argv.slice(2);
-if (folder === undefined || existsSync(folder)) {
-  console.error("node record.mjs PROGRAM FOLDER (a new folder)");
+const [program, folder, record] = process.argv.slice(2).map((path) => resolve(path));
+if (record === undefined || existsSync(folder) || existsSync(record)) {
+  console.error("node record.mjs PROGRAM FOLDER RECORD (two new folders)");
   process.exit(2);
 }
-const here = dirname(fileURLToPath(import.meta.url));
+/** Sealed files open only with the id of the computer that has sealed them. */
+const machineId = "1".repeat(32);
+if (readFileSync("/etc/machine-id", "utf8").trim() !== machineId) {
+  console.error(`/etc/machine-id must be ${machineId}`);
+  process.exit(2);
+}
 const metricsPort = 3620;
 const slotMs = 6000;
 const slotsPerEpoch = 2;
@@ -27,7 +35,9 @@ const someone = "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359";
 const environment = { ...process.env, HEARTH_STATE_DIR: join(folder, "state") };
 
 const hearth = (...args) => execFileSync(program, args, { env: environment, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
-const write = (name, lines) => writeFileSync(join(here, name), lines.join("\n") + "\n");
+const write = (name, lines) => writeFileSync(join(record, name), lines.join("\n") + "\n");
+const sha256 = (bytes) => createHash("sha256").update(bytes).digest("hex");
+const isStored = (path) => !/hearth\.log|\/run(\/|$)/.test(path);
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
 /** Lines for a command and the commands below it: one for each argument. */
@@ -35,9 +45,8 @@ function options(command) {
   const help = hearth(...command, "--help");
   const name = command.join(" ");
   const lines = [name];
-  for (const part of help.split(/\n(?=Arguments:|Options:|Commands:)/).slice(1)) {
-    const kind = part.slice(0, part.indexOf(":"));
-    if (kind === "Commands") {
+  for (const part of help.slice(help.indexOf("Usage:")).split(/\n(?=[A-Z].*:\n)/).slice(1)) {
+    if (/^.*\n {2}[a-z]/.test(part)) {
       for (const [, below] of part.matchAll(/^ {2}([a-z][\w-]*)/gm)) {
         if (below !== "help") lines.push(...options([...command, below]));
       }
@@ -69,7 +78,7 @@ class Connection {
   #last = 0;
   events = [];
 
-  constructor(path) {
+  constructor(path, hello) {
     this.#socket = connect(path);
     this.#socket.on("data", (bytes) => {
       this.#bytes = Buffer.concat([this.#bytes, bytes]);
@@ -82,7 +91,7 @@ class Connection {
     this.#socket.on("error", () => {});
     this.#socket.on("close", () => this.#waiting.forEach((done) => done({ closed: true })));
     this.hello = new Promise((done) => this.#waiting.set("hello", done));
-    this.send({ hello: { protocol: 1, build: "0.1.0", role: "window" } });
+    this.send({ hello });
   }
 
   #read(message) {
@@ -118,16 +127,25 @@ class Connection {
   }
 }
 
-async function api(node, beacon, mock) {
+/** A connection to the node of a folder, and the lines of its calls. */
+async function session(node) {
   const socket = join(node, "run/hearth.sock");
-  const connection = new Connection(socket);
-  const hello = await connection.hello;
-  const lines = [{ hello: { protocol: 1, build: "0.1.0", role: "window" } }, hello];
+  // A window of the same version has the level of the node.
+  const first = new Connection(socket, { protocol: 1, build: "0.1.0", role: "window" });
+  const hello = { ...(await first.hello).hello, role: "window" };
+  first.close();
+  const connection = new Connection(socket, hello);
+  const lines = [{ hello }, await connection.hello];
   const call = async (command, request = {}) => {
     const pair = await connection.call(command, request);
     lines.push(...pair);
     return pair[1].reply?.reply;
   };
+  return { connection, lines, call };
+}
+
+async function api(node, beacon, mock) {
+  const { connection, lines, call } = await session(node);
   const view = await call("status");
   const cluster = view.clusters[0].id;
   await call("duties", { cluster, validator: "0", only_misses: true, before: "100", limit: 3 });
@@ -156,6 +174,33 @@ async function api(node, beacon, mock) {
   await call("remove_channel", { id });
   await call("set_quiet_hours", { hours: null });
   for (const until_ms of [4_000_000_000_000, null]) await call("snooze", { kind: alert.kind, cluster: alert.cluster, until_ms });
+
+  await call("set_heartbeat", { url: `${mock}/heartbeat` });
+  await call("set_heartbeat", { url: null });
+
+  const [missed] = (await call("duties", { cluster, only_misses: true, limit: 1 })).duties;
+  if (missed) await call("explain_duty", { cluster, slot: missed.slot, kind: missed.kind });
+  await call("trends", { cluster, validators: true });
+  await call("performance", { cluster, since_ms: null });
+  await call("watch", { add: [], remove: [] });
+  const { draft } = await call("charter", { cluster });
+  await call("change_charter", { cluster, change: { kind: "propose", form: draft } });
+  await call("monthly_report", { cluster, month: null, notes_from: null });
+  await call("describe_operator", { cluster, operator: 2, on: "country", value: "PT" });
+  await call("diversity", { cluster, what_if: null });
+  await call("what_if", { cluster, operators: [2], client: null });
+  await call("disclosure", { cluster });
+  await call("disclose", { cluster, changes: [{ fact: "country", told: true, value: "PT" }] });
+  await call("logs", { level: "info", component: null, slot: null, text: "submitted", before: null, after: null, limit: 2 });
+  await call("change_display", { labels: [{ pubkey: lock.validators[0].pubkey, label: "first" }], explorer: null });
+  await call("display");
+  await call("away", { until_ms: null });
+  await call("drill", { cluster, choice: { kind: "show" } });
+  await call("restart", { choice: "show" });
+  await call("ssv");
+  await call("confirm_operator", { cluster, seat: 2, confirmed: true });
+  await call("plan_deposits", { cluster, validators: [lock.validators[0].pubkey], amounts: ["32000000000"] });
+  await stake(call);
 
   await call("keys", { cluster });
   const file = join(folder, "api.hearthbackup");
@@ -218,6 +263,124 @@ async function api(node, beacon, mock) {
   return lines;
 }
 
+/** Two transactions in `stake.json`. A wallet reports the first one as sent. */
+async function stake(call) {
+  await call("stake", { validator: "0" });
+  await call("stake_address", { address, network: null });
+  const prepare = async (validator) => {
+    const order = { kind: "compound", validator, amount: null, target: null, anyway: false };
+    const { hash } = await call("prepare_stake", { ...order, seen: null });
+    return (await call("prepare_stake", { ...order, seen: hash })).request;
+  };
+  await call("report_stake", { request: await prepare("0"), result: { kind: "sent", hash: `0x${"2".repeat(64)}` } });
+  await prepare("1");
+}
+
+/** An operator of SSV Network that has lost its signing history once, and has signed since. */
+async function ssv() {
+  const operators = join(folder, "ssv");
+  const node = join(operators, "node0");
+  const logged = (pattern) => readFileSync(join(node, "hearth.log"), "utf8").match(pattern).length;
+  const attestations = () => logged(/submitted.*attester/g);
+  const demo = held(operators, "--ssv");
+  try {
+    await until("an attestation", attestations);
+    demo.stdin.write("1\n");
+    await ended(node);
+    for (const ending of ["", "-wal"]) rmSync(join(node, `ssv-operator/slashing.sqlite${ending}`), { force: true });
+    const before = attestations();
+    demo.stdin.write("1\n");
+    await until("a second start", () => logged(/running an operator/g) > 1);
+    await pause(500);
+    demo.stdin.write("1\n");
+    await ended(node);
+    keep(join(node, "ssv-operator"), "ssv/waiting", (path) => /ssv-operator(\/slashing\.sqlite(-wal)?)?$/.test(path));
+    demo.stdin.write("1\n");
+    await until("attestations with a new history", () => attestations() > before + 2);
+
+    const { connection, lines, call } = await session(node);
+    const view = await call("status");
+    const backup = join(folder, "ssv-key.json");
+    await call("ssv_operator", { action: "backup", file: backup, password: words });
+    await call("ssv_operator", { action: "prepare", change: { kind: "admit", account: someone } });
+    connection.close();
+    hearth("stop", "--yes", "--data-dir", node);
+    await ended(node);
+    keep(backup, "ssv/key.json");
+    keep(node, "ssv/folder", isStored);
+    const id = sha256(readFileSync(join(node, "ssv-operator/operator-key.pub")));
+    keep(join(operators, "state"), "ssv/state", (path) => !path.includes("/records/") || path.includes(id));
+    return lines.map((line) => neutral(line, view.at_ms - Number(view.slot) * view.network.slot_ms));
+  } finally {
+    demo.stdin.end();
+    await once(demo, "exit");
+  }
+}
+
+/** A catalogue as a publisher signs it with two new keys, and those keys. Source: The Update Framework, 4.3 and 4.5. */
+function signed(catalogue) {
+  const sorted = (_, value) => (value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value);
+  const canonical = (value) => Buffer.from(JSON.stringify(value, sorted));
+  const signers = [1, 2].map(() => {
+    const { publicKey, privateKey } = generateKeyPairSync("ed25519");
+    const keyval = { public: Buffer.from(publicKey.export({ format: "jwk" }).x, "base64url").toString("hex") };
+    const key = { keytype: "ed25519", scheme: "ed25519", keyval };
+    return { key, keyid: sha256(canonical(key)), privateKey };
+  });
+  const signatures = (value) => signers.map(({ keyid, privateKey }) => ({ keyid, sig: sign(null, canonical(value), privateKey).toString("hex") }));
+  const common = { spec_version: "1.0.0", version: 1, expires: "2200-01-01T00:00:00Z" };
+  const role = { keyids: signers.map(({ keyid }) => keyid), threshold: 2 };
+  const keys = Object.fromEntries(signers.map(({ keyid, key }) => [keyid, key]));
+  const root = { _type: "root", ...common, consistent_snapshot: false, keys, roles: { root: role, targets: role } };
+  const manifest = JSON.stringify(catalogue);
+  const targets = { "hearth-client-catalogue": { length: manifest.length, hashes: { sha256: sha256(manifest) } } };
+  const statement = { _type: "targets", ...common, targets, delegations: { keys: {}, roles: [] } };
+  const text = JSON.stringify({ manifest, certificates: [{ signed: root, signatures: signatures(root) }], signatures: signatures(statement) });
+  return { text, keys: signers.map(({ key }) => key.keyval.public).join(",") };
+}
+
+/** A node with two scripts as its clients: one from a catalogue, and one from its owner. */
+async function clients(mock, served) {
+  const [node, own] = [join(folder, "with-clients"), join(folder, "geth")];
+  const script = "#!/bin/sh\necho started\nexec sleep 120\n";
+  writeFileSync(own, script, { mode: 0o755 });
+  const system = `linux-${machine()}`;
+  const file = { name: "beacon-chain", url: `${mock}/beacon-chain`, bytes: script.length, sha256: sha256(script) };
+  const recipe = (name, layer, program, always) => {
+    const places = { sources: { [system]: `${mock}/${program}` }, arguments: { always, devnet: ["--devnet"] } };
+    return { name, layer, program, version: "1.0.0", license: "GPL-3.0", tried: true, ...places };
+  };
+  const geth = recipe("Geth", "execution", "geth", ["--datadir={data}", "--authrpc.jwtsecret={jwt}", "--http.port={api_port}"]);
+  const prysm = { ...recipe("Prysm", "consensus", "beacon-chain", ["--datadir={data}", "--jwt-secret={jwt}", "--http-port={api_port}"]), files: { [system]: file } };
+  const networks = [{ name: "devnet", size_percent: 0, providers: ["a", "b", "c"].map((name) => `${mock}/${name}`) }];
+  const { text, keys } = signed({ counter: 10, expires_ms: 4_000_000_000_000, clients: [geth, prysm], networks });
+  served.set("/clients.json", text).set("/beacon-chain", script);
+
+  mkdirSync(node, { mode: 0o700 });
+  writeFileSync(join(node, "settings.toml"), "map-ports = false\n");
+  const env = { ...environment, HEARTH_CATALOGUE_URL: `${mock}/clients.json`, HEARTH_CATALOGUE_KEYS: keys };
+  const running = spawn(program, ["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir", node], { env, stdio: "ignore" });
+  try {
+    await until("a socket", () => existsSync(join(node, "run/hearth.sock")));
+    const { connection, lines, call } = await session(node);
+    const options = { network: "devnet", folder: join(folder, "clients"), clients: ["prysm"], programs: [own], seat: null };
+    await call("suggest_clients", options);
+    const installed = await call("change_clients", { order: { kind: "install", options, anyway: true }, confirmed: true });
+    if (!installed) throw new Error(JSON.stringify(lines.at(-1)));
+    await until("running clients", () => shown(node).node.clients.clients.every((client) => client.running));
+    const view = await call("status");
+    await call("client_log", { layer: "execution", lines: 1 });
+    keep(node, "clients", (path) => path === node || /\/clients[\w-]*\.json$/.test(path));
+    await call("change_clients", { order: { kind: "stop" }, confirmed: true });
+    await until("stopped clients", () => shown(node).node.clients.clients.every((client) => !client.running));
+    connection.close();
+    return lines.map((line) => neutral(line, view.at_ms));
+  } finally {
+    running.kill();
+    await once(running, "exit");
+  }
+}
+
 /** Metrics of an operator that misses duties, with a peer that sends junk. */
 async function metrics() {
   const operators = join(folder, "flooded");
@@ -231,12 +394,12 @@ async function metrics() {
     await pause(500);
     demo.stdin.write("2\n");
     await seen("core_bcast_broadcast_delay_seconds_sum");
+    await seen("core_tracker_success_duties_total");
     demo.stdin.write("1\n");
     return await seen("core_tracker_failed_duties_total");
   } finally {
     demo.stdin.end();
-    await pause(1000);
-    demo.kill();
+    await once(demo, "exit");
   }
 }
 
@@ -306,13 +469,32 @@ async function until(what, look) {
   throw new Error(`never seen: ${what}`);
 }
 
-/** A folder of this record in the place of an earlier one. */
-function keep(from, name, wanted = () => true) {
-  rmSync(join(here, name), { recursive: true, force: true });
-  cpSync(from, join(here, name), { recursive: true, filter: wanted });
+/** Waits for the end of a node and its signer. */
+async function ended(node) {
+  const status = () => spawnSync(program, ["status", "--data-dir", node], { env: environment, encoding: "utf8" });
+  await until("the end of a node", () => status().stderr.includes("No node was found"));
+  await pause(3000);
 }
 
-mkdirSync(folder, { recursive: true });
+/** Copies a file or folder into the record. */
+function keep(from, name, wanted = () => true) {
+  cpSync(from, join(record, name), { recursive: true, filter: wanted });
+}
+
+/** Gives the folder another name in all text files of the record. */
+function replacePaths() {
+  for (const name of readdirSync(record, { recursive: true })) {
+    const path = join(record, name);
+    if (statSync(path).isDirectory()) continue;
+    const bytes = readFileSync(path);
+    if (!bytes.includes(folder)) continue;
+    if (bytes.includes(0)) throw new Error(`${name} has a path, and is no text`);
+    writeFileSync(path, bytes.toString().replaceAll(folder, "/hearth"));
+  }
+}
+
+for (const path of [folder, record]) mkdirSync(path, { recursive: true });
+write("machine-id.txt", [machineId]);
 write("options.txt", options([]).filter(Boolean));
 write("metrics.txt", await metrics());
 
@@ -321,12 +503,15 @@ hearth("create", "cluster", "--cluster-dir", cluster, "--name", "recorded", "--n
 keep(cluster, "cluster");
 cpSync(join(cluster, "node1"), join(folder, "charon"), { recursive: true });
 
+const served = new Map();
 const mock = createServer((request, response) => {
   request.resume();
   response.setHeader("content-type", "application/json");
-  response.end('{"ok":true}');
+  response.end(served.get(request.url) ?? '{"ok":true}');
 });
 await new Promise((done) => mock.listen(0, "127.0.0.1", done));
+const mockUrl = `http://127.0.0.1:${mock.address().port}`;
+const later = [...(await clients(mockUrl, served)), ...(await ssv())];
 
 const operators = join(folder, "operators");
 const demo = held(operators, "--validators", "2", "--slot-ms", `${slotMs}`, "--slots-per-epoch", `${slotsPerEpoch}`);
@@ -339,24 +524,25 @@ try {
   demo.stdin.write("3\n4\n");
   await until("an alert", () => status().alerts.length > 0);
   demo.stdin.write("3\n4\n");
-  const lines = await api(node, view.beacons[0].url, `http://127.0.0.1:${mock.address().port}`);
-  write("api.jsonl", lines.map((line) => neutral(line, genesis)));
+  const lines = await api(node, view.beacons[0].url, mockUrl);
+  write("api.jsonl", [...lines.map((line) => neutral(line, genesis)), ...later]);
 
-  writeFileSync(join(here, "passphrase.txt"), `${words}\n`);
-  rmSync(join(here, "backup.hearthbackup"), { force: true });
-  hearth("backup", "create", join(here, "backup.hearthbackup"), "--data-dir", node, "--passphrase-file", join(here, "passphrase.txt"));
+  writeFileSync(join(record, "passphrase.txt"), `${words}\n`);
+  const backup = join(folder, "backup.hearthbackup");
+  hearth("backup", "create", backup, "--data-dir", node, "--passphrase-file", join(record, "passphrase.txt"));
+  keep(backup, "backup.hearthbackup");
   hearth("stop", "--yes", "--data-dir", node);
   await pause(3000);
   write("slashing.json", [hearth("slashing", "show", "--data-dir", node, "--json").trim()]);
-  const lock = join(node, "charon-enr-private-key.lock");
-  if (existsSync(lock)) {
+  for (const name of readdirSync(node, { recursive: true }).filter((name) => name.endsWith("charon-enr-private-key.lock"))) {
+    const lock = join(node, name);
     const text = readFileSync(lock, "utf8").replace(/("timestamp": ")[^"]*/, "$12023-11-14T22:13:20.000000000Z");
     writeFileSync(lock, text.replace(/("machine": ")[^"]*/, "$10000000000000000"));
   }
-  keep(node, "folder", (path) => !/hearth\.log|\/run(\/|$)/.test(path));
+  keep(node, "folder", isStored);
   keep(environment.HEARTH_STATE_DIR, "state", (path) => !/-[2-4]\.json$/.test(path));
-  rmSync(join(here, "charon"), { recursive: true, force: true });
-  hearth("export", "charon", join(here, "charon"), "--data-dir", node, "--yes");
+  hearth("export", "charon", join(record, "charon"), "--data-dir", node, "--yes");
+  replacePaths();
 } finally {
   demo.stdin.end();
   mock.close();
