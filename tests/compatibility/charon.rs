@@ -1,6 +1,6 @@
 //! Messages that Charon nodes sent to an operator of their cluster, and the files of their key ceremony.
 //!
-//! `tests/interop/record.rs` recorded them in the folders `tests/recorded/charon-VERSION`.
+//! `tests/external/interop/record.rs` recorded them in the folders `tests/recorded/charon-VERSION`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -42,7 +42,7 @@ pub(super) fn recordings() -> Vec<PathBuf> {
     let is_recording = |name: &str| name.starts_with("charon-");
     let folders = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_recording));
     let folders: Vec<PathBuf> = folders.map(|entry| entry.path()).collect();
-    assert!(!folders.is_empty(), "nothing of Charon is recorded. See tests/interop/record.rs");
+    assert!(!folders.is_empty(), "nothing of Charon is recorded. See tests/external/interop/record.rs");
     folders
 }
 

@@ -1,6 +1,6 @@
 //! Key ceremonies of one operator with Hearth and three with Charon, from the messages that Hearth received.
 //!
-//! `tests/interop/record/key_ceremony.rs` recorded them. The messages fit only the secrets that Hearth drew from the
+//! `tests/external/interop/record/key_ceremony.rs` recorded them. The messages fit only the secrets that Hearth drew from the
 //! recorded seed. If a ceremony draws its secrets in another order, record them again.
 
 use std::fs;

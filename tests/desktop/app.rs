@@ -9,10 +9,10 @@ use fantoccini::{Client, ClientBuilder, Locator};
 use hearth_tests::{free_ports, hearth};
 use serde_json::{Value, json};
 
-use super::{Desktop, eventually, eventually_or};
+use crate::session::{Desktop, eventually, eventually_or};
 
 /// Reason to skip a test of the app.
-pub(crate) const NO_APP: &str = "HEARTH_APP is not set to a built app, as cargo xtask test does";
+pub(crate) const NO_APP: &str = "HEARTH_APP is not set to a built app, as cargo xtask test --long does";
 
 /// Process group that ends with its test.
 pub(crate) struct Group(Child);

@@ -159,7 +159,7 @@ mod tests {
         let workspace = workspace();
         for (file, owner) in [
             ("crates/types/src/lib.rs", Some("types")),
-            ("tests/shell.rs", Some("tests")),
+            ("tests/desktop/shell.rs", Some("tests")),
             ("tests/fuzz/src/lib.rs", Some("fuzz")),
             ("README.md", None),
         ] {

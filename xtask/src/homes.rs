@@ -71,7 +71,7 @@ fn percentage(text: &str) -> Result<f64, &'static str> {
     text.parse().ok().filter(|percent| (0.0..=50.0).contains(percent)).ok_or("expected a number from 0 to 50")
 }
 
-/// Builds and runs the measurement, which is a part of `tests/realchain`.
+/// Builds and runs the measurement, which is a part of `tests/external/realchain`.
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "--homes needs the network namespaces of Linux");
     let chain =
@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
         )?;
     }
-    runner.step("Building the measurement", cargo(["build", "--workspace", "--test", "realchain"]))?;
+    runner.step("Building the measurement", cargo(["build", "--workspace", "--test", "external"]))?;
 
     let condition = json!({
         "delay_ms": arguments.delay_ms,
@@ -108,10 +108,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         "slots": arguments.slots,
         "slot_seconds": arguments.slot_seconds,
     });
-    let test = cargo(["test", "--quiet", "--offline", "--workspace", "--test", "realchain", "--"]);
+    let test = cargo(["test", "--quiet", "--offline", "--workspace", "--test", "external", "--"]);
     let mut command = Command::new("unshare");
     command.args(UNSHARE).args(["sh", "-c", INSIDE, "sh"]).arg(test.get_program()).args(test.get_args());
-    command.args(["--ignored", "--nocapture", "homes::"]).current_dir(steps::root());
+    command.args(["--ignored", "--nocapture", "realchain::homes::"]).current_dir(steps::root());
     command.env("HEARTH_HOMES", condition.to_string()).env("HEARTH_CHAIN_PROGRAMS", chain);
     command.env("HEARTH_PROGRAM", given.map_or_else(|| steps::released("hearth"), Ok)?);
     for (name, program) in others {

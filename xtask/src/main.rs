@@ -9,7 +9,7 @@ mod compatibility;
 mod fuzz;
 mod homes;
 mod job;
-#[path = "../../tests/kit/marks.rs"]
+#[path = "../../tests/support/kit/marks.rs"]
 #[allow(unreachable_pub, reason = "the crate of this file exports them")]
 mod marks;
 mod prepare;

@@ -75,25 +75,21 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
         "Building hearth as it is released",
         cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
     )?;
-    runner.step("Building the test", cargo(["build", "--workspace", "--test", "realchain"]))?;
+    runner.step("Building the test", cargo(["build", "--workspace", "--test", "external"]))?;
     let mut screens = Command::new("sh");
     screens.args(["-c", "npm ci && npm run build:test"]).current_dir(steps::root().join("ui"));
     runner.step("Building the screens", screens)?;
     for part in parts {
-        let test = cargo([
-            "test",
-            "--offline",
-            "--workspace",
-            "--test",
-            "realchain",
-            "--",
-            "--ignored",
-            "--nocapture",
-        ]);
+        let test =
+            cargo(["test", "--offline", "--workspace", "--test", "external", "--", "--ignored", "--nocapture"]);
         // The clients have fixed ports, and must not reach the internet.
         let mut command = Command::new("unshare");
         command.args(["--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);
-        command.arg(test.get_program()).args(test.get_args()).arg(part.test()).current_dir(steps::root());
+        command
+            .arg(test.get_program())
+            .args(test.get_args())
+            .arg(format!("realchain::{}", part.test()))
+            .current_dir(steps::root());
         command.envs(test.get_envs().filter_map(|(name, value)| Some((name, value?))));
         command.env("HEARTH_CHAIN_PROGRAMS", &programs).env("HEARTH_PROGRAM", steps::released("hearth")?);
         runner.step(&format!("The part {}", part.test().trim_end_matches(':')), command)?;

@@ -4,7 +4,7 @@
 //! that Rust code writes: alerts, checks, errors, notifications and the tray. [`text!`] returns the latter.
 //! `en.log.json` explains the lines of the log.
 //!
-//! Invariants, which `tests/texts.rs` checks: each use of [`text!`] has a text, and gives the values that it
+//! Invariants, which `tests/tidy/texts.rs` checks: each use of [`text!`] has a text, and gives the values that it
 //! needs. Each warning and each error in the log has an explanation.
 
 use std::collections::BTreeMap;

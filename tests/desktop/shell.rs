@@ -1,0 +1,235 @@
+//! Desktop app in WebKitGTK, controlled through WebDriver, with a tray icon and notifications on a separate
+//! desktop.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use fantoccini::Locator;
+use fantoccini::key::Key;
+use hearth_tests::{free_ports, hearth, output_text, run};
+use serde_json::{Value, json};
+
+use crate::app::{AppSession, Group, NO_APP, Setup, is_at, shows};
+use crate::session::eventually;
+
+/// Starts a demo. The app shows one of its nodes.
+async fn with_demo(app: PathBuf) -> (Setup, Group) {
+    let mut setup = Setup::empty(app).await;
+    let cluster = setup.home.path().join("cluster");
+    let mut demo = Command::new(hearth());
+    demo.args(["demo", "--slots", "1000", "--json", "--keep"]).arg(&cluster);
+    let demo = Group::start(demo, &setup.home.path().join("demo.log"));
+    setup.node = cluster.join("node0").display().to_string();
+    eventually("a node that signs", async || {
+        run(&["status", "--data-dir", &setup.node]).status.success().then_some(())
+    })
+    .await;
+    (setup, demo)
+}
+
+impl Setup {
+    fn app_log(&self) -> String {
+        std::fs::read_to_string(self.home.path().join("app.log")).unwrap_or_default()
+    }
+
+    /// Waits for the end of the app. One that starts before would pass its arguments to it and end.
+    async fn app_has_ended(&self) {
+        let has_ended = async || self.desktop().tooltip().await.is_none() && !self.desktop().has_app().await;
+        eventually("the end of the app", async || has_ended().await.then_some(())).await;
+    }
+
+    /// Number of duties that the node has sent.
+    fn duties_done(&self) -> usize {
+        let output = run(&["duties", "--json", "--data-dir", &self.node]);
+        let reply: Value =
+            serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+        let duties = reply["duties"].as_array().expect("a list");
+        duties.iter().filter(|duty| duty["outcome"]["kind"] == "sent").count()
+    }
+
+    /// Kills the node of an operator.
+    fn stop_operator(&self, position: usize) {
+        let folder = self.node.replace("node0", &format!("node{position}"));
+        let output =
+            Command::new("pkill").args(["-KILL", "-f", "--", &format!("--data-dir {folder} ")]).status();
+        assert!(output.is_ok_and(|status| status.success()), "operator {position} is not running");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn app_shows_the_node_state_and_can_crash_without_it() {
+    let Some(app) = std::env::var_os("HEARTH_APP") else {
+        return hearth_testkit::missing(NO_APP);
+    };
+    let (setup, _demo) = with_demo(app.into()).await;
+    let (driver, client) = setup.window(&[]).await;
+    shows(&client, "4 of 4 operators online").await;
+    eventually("the same state in the tray", async || {
+        (setup.desktop().tooltip().await? == "Hearth: OK. 4 of 4 operators online.").then_some(())
+    })
+    .await;
+    assert!(setup.desktop().has_app().await);
+    if let Some(folder) = std::env::var_os("HEARTH_SHELL_PICTURES") {
+        let picture = client.screenshot().await.expect("a picture");
+        std::fs::write(Path::new(&folder).join("app.png"), picture).expect("the folder is there");
+        std::fs::write(Path::new(&folder).join("tray.json"), json!(setup.desktop().icon().await).to_string())
+            .expect("the folder is there");
+    }
+
+    // With an operator offline, window and tray show the same warning.
+    setup.stop_operator(3);
+    shows(&client, "3 of 4 operators online, none to spare").await;
+    eventually("a warning in the tray", async || {
+        let tooltip = setup.desktop().tooltip().await?;
+        (tooltip == "Hearth: Warning. 3 of 4 operators online, none to spare.").then_some(())
+    })
+    .await;
+    let lines = setup.desktop().menu().await;
+    assert_eq!(lines.first().map(String::as_str), Some("Warning. 3 of 4 operators online, none to spare."));
+    assert!(lines.iter().any(|line| line == "Quit app (the node keeps running)"), "{lines:?}");
+
+    // The tray menu opens a screen, and the dialog that stops the node.
+    setup.desktop().choose("Settings").await;
+    is_at(&client, "General").await;
+    setup.desktop().choose("Stop node…").await;
+    eventually("the dialog", async || client.find(Locator::Css("dialog")).await.ok().map(drop)).await;
+
+    // SIGKILL ends the app, which is in the driver's process group. The node continues.
+    let before = setup.duties_done();
+    drop((driver, client));
+    setup.app_has_ended().await;
+    eventually("further duties", async || (setup.duties_done() > before + 1).then_some(())).await;
+
+    let (driver, client) = setup.window(&[]).await;
+    shows(&client, "3 of 4 operators online").await;
+
+    // Below the threshold, the app shows a notification and a short state.
+    setup.stop_operator(2);
+    shows(&client, "Not signing").await;
+    let notified =
+        async || setup.desktop().notes().contains(&"Not enough operators to sign".to_owned()).then_some(());
+    eventually("a notification", notified).await;
+
+    drop((driver, client));
+    setup.app_has_ended().await;
+
+    // At login the app starts without a window, and its icon is in the tray.
+    let mut hidden = Command::new(&setup.app);
+    hidden.arg("--hidden");
+    setup.configure(&mut hidden);
+    let _hidden = Group::start(hidden, &setup.home.path().join("app.log"));
+    eventually("the state in the tray", async || {
+        let tooltip = setup.desktop().tooltip().await;
+        let is_shown = tooltip.as_deref() == Some("Hearth: Not signing: 2 of 4 operators online, 3 needed.");
+        if !is_shown {
+            // Explains a failed test.
+            println!("tooltip {tooltip:?}, log of the app {:?}", setup.app_log());
+        }
+        is_shown.then_some(())
+    })
+    .await;
+    assert!(!setup.desktop().has_window("Hearth"));
+    setup.desktop().choose("Open Hearth").await;
+    eventually("a window", async || setup.desktop().has_window("Hearth").then_some(())).await;
+
+    // The app keeps running without its window, and a link opens it again.
+    setup.desktop().close_window("Hearth");
+    eventually("no window", async || (!setup.desktop().has_window("Hearth")).then_some(())).await;
+    let mut link = Command::new(&setup.app);
+    link.arg("hearth://join/anything");
+    setup.configure(&mut link);
+    assert!(link.status().expect("the app starts").success(), "the second app does not pass on its link");
+    eventually("a window for the link", async || setup.desktop().has_window("Hearth").then_some(())).await;
+    setup.desktop().choose("Quit app (the node keeps running)").await;
+    eventually("the app's end", async || (!setup.desktop().has_window("Hearth")).then_some(())).await;
+    assert!(output_text(&run(&["status", "--data-dir", &setup.node])).contains("2 of 4 operators online"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn app_opens_a_demo_and_returns_to_its_own_node() {
+    let Some(app) = std::env::var_os("HEARTH_APP") else { return hearth_testkit::missing(NO_APP) };
+    let setup = Setup::empty(app.into()).await;
+    let (driver, client) = setup.window(&[]).await;
+    shows(&client, "No cluster yet.").await;
+    let press = async |name: &str| {
+        let button = format!("//button[contains(normalize-space(.), '{name}')]");
+        let found = eventually(name, async || client.find(Locator::XPath(&button)).await.ok()).await;
+        found.click().await.expect("it can be clicked");
+    };
+    press("Look around first").await;
+    shows(&client, "4 of 4 operators online").await;
+    press("Stop Maya").await;
+    shows(&client, "3 of 4 operators online, none to spare").await;
+    press("Start Maya").await;
+    shows(&client, "4 of 4 operators online").await;
+    press("Leave the demo").await;
+    shows(&client, "No cluster yet.").await;
+
+    // The node continues without the app that started it.
+    drop((driver, client));
+    let status = run(&["status", "--data-dir", &setup.node]);
+    assert!(output_text(&status).contains("No cluster yet."), "{}", output_text(&status));
+    assert!(run(&["stop", "--yes", "--data-dir", &setup.node]).status.success());
+}
+
+/// Enters the operator's name, and an address that peers reach only through a relay.
+async fn enter_own_data(operator: &AppSession, name: &str, relay: &str) {
+    operator.fill("Your name", name).await;
+    let summary = operator
+        .client
+        .find(Locator::XPath("//summary[contains(., 'How the others reach this computer')]"))
+        .await
+        .expect("network options");
+    // The bar with the main button can cover it.
+    summary.send_keys(&char::from(Key::Enter).to_string()).await.expect("it opens");
+    operator.fill("Public address", "127.0.0.1:1").await;
+    operator.fill("Listen on", &format!("127.0.0.1:{}", free_ports(1)[0])).await;
+    if !relay.is_empty() {
+        operator.fill("Relay", relay).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn four_apps_form_a_cluster_through_a_relay() {
+    let Some(app) = std::env::var_os("HEARTH_APP").map(PathBuf::from) else { return };
+    let place = tempfile::tempdir().expect("a temporary folder");
+    let mut command = Command::new(hearth());
+    command.args(["relay", "--p2p-tcp-address", "127.0.0.1:0", "--data-dir"]).arg(place.path().join("relay"));
+    let mut relay = hearth_tests::Running::start(command, &place.path().join("relay.log"));
+    relay.wait_for("/p2p/");
+    let log = relay.log();
+    let relay_at = log.lines().map(str::trim).find(|line| line.contains("/p2p/")).expect("an address");
+
+    let mut all = Vec::new();
+    for _ in 0..4 {
+        all.push(AppSession::new(Setup::empty(app.clone()).await, &[]).await);
+    }
+    let [sam, friends @ ..] = &all[..] else { unreachable!("there are four") };
+    sam.plan().await;
+    enter_own_data(sam, "Sam", relay_at).await;
+    sam.press("Create invitations").await;
+    for ((friend, name), seat) in friends.iter().zip(["Maya", "Priya", "Tomás"]).zip(2..) {
+        let link = sam.invitation(seat).await;
+        friend.press("Join a cluster").await;
+        friend.fill("Link", &link).await;
+        friend.wait_for_text("Sam invites you to").await;
+        enter_own_data(friend, name, "").await;
+        friend.confirm().await;
+        friend.press("Take this seat").await;
+    }
+    let words = sam.words().await;
+    for one in &all {
+        assert_eq!(one.words().await, words);
+        one.press("They match").await;
+    }
+    for one in &all {
+        one.press("I am ready").await;
+    }
+    sam.press("Start the key ceremony").await;
+    for one in &all {
+        one.wait_for_text("The keys are made").await;
+        let lock = Path::new(&one.setup.node).join("clusters");
+        let folders = std::fs::read_dir(lock).expect("clusters").flatten();
+        assert!(folders.into_iter().any(|folder| folder.path().join("cluster-lock.json").exists()));
+    }
+}

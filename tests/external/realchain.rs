@@ -1,0 +1,25 @@
+//! The life of a cluster on a private chain of Geth and Prysm. Each part prints a table that compares what the nodes
+//! show with the chain. `cargo xtask realchain` runs it.
+
+mod browser;
+mod chain;
+mod clients;
+mod compare;
+mod deposit;
+mod duties;
+mod genesis;
+mod guards;
+#[cfg(target_os = "linux")]
+mod homes;
+mod http;
+mod life;
+mod link;
+mod managed;
+mod moving;
+mod owner;
+mod refusals;
+mod renewal;
+mod safe;
+mod stake;
+mod stalled;
+mod wallet;

@@ -1,0 +1,78 @@
+//! Four operators let Hearth run Geth and Prysm, attest with them, and update them in turn.
+
+use std::process::Command;
+
+use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_clients::Fork;
+use hearth_tests::output_text;
+use hearth_update::Version;
+
+use crate::realchain::chain::{SLOTS, now_ms};
+use crate::realchain::compare::{Blocks, Vote};
+use crate::realchain::life::OPERATORS;
+use crate::realchain::managed::{all_are, await_checkpoint, begin, end, install};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
+async fn clients_from_empty_folders_to_an_update() {
+    let (mut life, mut servers) = begin().await;
+    let (publisher, catalogue) = (&servers.publisher, &mut servers.catalogue);
+    await_checkpoint(&mut life).await;
+    for operator in 0..OPERATORS {
+        install(&mut life, operator).await;
+    }
+    all_are(&mut life, "all clients follow the chain", 2, |view| view.stage == ClientsStage::Ready).await;
+    let sockets = output_text(&Command::new("ss").arg("-Hltn").output().expect("ss starts"));
+    let public = sockets
+        .lines()
+        .filter_map(|line| line.split_whitespace().nth(3))
+        .filter(|it| !it.starts_with("127.0.0.1:"));
+    let public = Vec::from_iter(public.filter_map(|address| address.rsplit_once(':')?.1.parse::<u16>().ok()));
+    // The first Geth of the chain has port 8553 for its peers.
+    let is_for_peers =
+        |port: &u16| *port == 8_553 || [30_303, 9_000].iter().any(|usual| (*usual..usual + 400).contains(port));
+    life.row(
+        "only ports for peers are public",
+        public.len() > OPERATORS && public.iter().all(is_for_peers),
+        &public,
+    );
+    let begun = life.chain.slot();
+    life.expect("the cluster attests", begun + 5 * SLOTS, async |life| {
+        let blocks = Blocks::read(life);
+        let vote = life.attesters.iter().find(|((slot, _), position)| blocks.vote(*slot, **position).is_some());
+        (vote.is_some(), vote.map(|(duty, _)| *duty))
+    })
+    .await;
+
+    // Before a fork, no operator waits for the end of a trial.
+    let from = life.chain.slot();
+    catalogue.counter += 1;
+    catalogue.networks[0].forks.push(Fork { name: "heze".into(), from_ms: now_ms() + 2 * 86_400_000 });
+    for recipe in &mut catalogue.clients {
+        recipe.version = Version::new(1, 1, 0);
+        recipe.forks.push("heze".into());
+    }
+    publisher.publish(catalogue);
+    for operator in 0..OPERATORS {
+        let told = life.ask(operator, "clients update");
+        life.row("hearth clients update", told.contains("1.1.0"), &told);
+    }
+    let is_new =
+        |view: &ClientsView| view.clients.iter().all(|it| it.version.as_deref() == Some("1.1.0") && it.running);
+    all_are(&mut life, "all four have updated", 10, |view| is_new(view) && view.stage == ClientsStage::Ready)
+        .await;
+    let updated = from..life.chain.slot();
+
+    // The last attestations need their blocks.
+    life.until_slot(updated.end + 4).await;
+    let blocks = Blocks::read(&life);
+    let lost = Vec::from_iter(
+        life.proposers
+            .range(updated.clone())
+            .filter(|(slot, _)| !blocks.0.contains_key(slot))
+            .map(|(slot, _)| *slot),
+    );
+    life.row("during the updates: blocks, if any were due", lost.is_empty(), &lost);
+    blocks.expect_votes(&mut life, "during the updates", &updated, Vote::Included);
+    end(life, "clients");
+}

@@ -1,0 +1,192 @@
+//! Compares the results and earnings that each node shows with the blocks of the chain.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use hearth_api::commands::DutiesRequest;
+use hearth_api::duty::DutyRecord;
+use hearth_types::{DutyKind, Slot};
+use serde_json::Value;
+
+use crate::realchain::chain::{FILLERS, SLOTS, get};
+use crate::realchain::http::{bytes, items, number};
+use crate::realchain::life::{Life, OPERATORS};
+
+/// Results by kind, slot and validator.
+type Results = BTreeMap<(DutyKind, u64, u64), bool>;
+
+/// Demand on each attestation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Vote {
+    Included,
+    /// It is included, and votes for the head of its slot.
+    ForHead,
+}
+
+/// The blocks of the chain so far, by slot.
+pub(crate) struct Blocks(pub(crate) BTreeMap<u64, Value>);
+
+fn has_bit(bits: &Value, position: u64) -> bool {
+    let byte = bytes(bits).get(usize::try_from(position / 8).expect("few")).copied();
+    byte.is_some_and(|byte| byte >> (position % 8) & 1 == 1)
+}
+
+impl Blocks {
+    pub(crate) fn read(life: &Life) -> Self {
+        let block =
+            |slot| Some((slot, get(&format!("/eth/v1/beacon/blinded_blocks/{slot}"))?["message"].take()));
+        Self((1..life.chain.slot()).filter_map(block).collect())
+    }
+
+    /// Head that an attester voted for, if a block has the vote.
+    pub(crate) fn vote(&self, slot: u64, position: u64) -> Option<&Value> {
+        let later = self
+            .0
+            .range(slot + 1..slot + 2 * SLOTS)
+            .flat_map(|(_, block)| items(&block["body"]["attestations"]));
+        let mut own = later.filter(|vote| {
+            number(&vote["data"]["slot"]) == slot && has_bit(&vote["aggregation_bits"], position)
+        });
+        Some(&own.next()?["data"]["beacon_block_root"])
+    }
+
+    fn results(&self, life: &Life, slots: &Range<u64>) -> Results {
+        let votes = life.attesters.iter().map(|((slot, index), position)| {
+            ((DutyKind::Attester, *slot, *index), self.vote(*slot, *position).is_some())
+        });
+        let blocks = life
+            .proposers
+            .iter()
+            .map(|(slot, index)| ((DutyKind::Proposer, *slot, *index), self.0.contains_key(slot)));
+        votes.chain(blocks).filter(|((_, slot, _), _)| slots.contains(slot)).collect()
+    }
+
+    /// Whether the block after `slot` has the sync committee message of a validator. `None`: there is no such block.
+    fn has_sync_message(&self, life: &Life, slot: u64, index: u64) -> Option<bool> {
+        let seat = index * 512 / (FILLERS + life.keys.len()) as u64;
+        Some(has_bit(&self.0.get(&(slot + 1))?["body"]["sync_aggregate"]["sync_committee_bits"], seat))
+    }
+
+    /// Adds a row for blocks and one for attestations: none is missing.
+    pub(crate) fn expect_no_miss(&self, life: &mut Life, situation: &str, slots: &Range<u64>, vote: Vote) {
+        let due: Vec<u64> = life.proposers.range(slots.clone()).map(|(slot, _)| *slot).collect();
+        let lost: Vec<_> = due.iter().filter(|slot| !self.0.contains_key(slot)).collect();
+        life.row(
+            &format!("{situation}: blocks"),
+            lost.is_empty() && !due.is_empty(),
+            &format_args!("{} due, lost {lost:?}", due.len()),
+        );
+        self.expect_votes(life, situation, slots, vote);
+    }
+
+    /// Adds the row for attestations.
+    pub(crate) fn expect_votes(&self, life: &mut Life, situation: &str, slots: &Range<u64>, vote: Vote) {
+        let head = |slot: u64| Some(&self.0.range(slot + 1..).next()?.1["parent_root"]);
+        let votes = life.attesters.range((slots.start, 0)..(slots.end, 0));
+        let wrong = votes.clone().filter(|((slot, _), position)| match (vote, self.vote(*slot, **position)) {
+            (Vote::Included, found) => found.is_none(),
+            (Vote::ForHead, found) => found != head(*slot),
+        });
+        let (due, wrong): (_, Vec<_>) = (votes.count(), wrong.map(|((slot, _), _)| *slot).collect());
+        life.row(
+            &format!(
+                "{situation}: {}",
+                if matches!(vote, Vote::ForHead) { "head votes" } else { "attestations" }
+            ),
+            wrong.is_empty() && due > 0,
+            &format_args!("{due} due, missing or wrong {wrong:?}"),
+        );
+    }
+
+    /// Adds a row for each operator: it has the result of each attestation and block, and no other one than the chain.
+    pub(crate) async fn expect_same_results(&self, life: &mut Life, slots: &Range<u64>) {
+        let real = self.results(life, slots);
+        for operator in 0..OPERATORS {
+            let mut shown = Results::new();
+            for record in
+                records(life, operator).await.iter().filter(|record| slots.contains(&record.slot.get()))
+            {
+                for (position, index) in record.validators.iter().enumerate() {
+                    let key = (record.kind, record.slot.get(), index.get());
+                    shown.extend(record.was_done(position).map(|is_done| (key, is_done)));
+                }
+            }
+            let on_chain = |key @ (kind, slot, index): &(DutyKind, u64, u64)| match kind {
+                DutyKind::SyncMessage => self.has_sync_message(life, *slot, *index),
+                DutyKind::Attester | DutyKind::Proposer => Some(real.get(key).copied().unwrap_or_default()),
+                _ => None,
+            };
+            let keys: BTreeSet<_> =
+                real.keys().chain(shown.keys()).filter(|key| on_chain(key).is_some()).collect();
+            let differing: Vec<_> = keys
+                .iter()
+                .filter(|key| shown.get(key).copied() != on_chain(key))
+                .map(|key| (key, shown.get(key)))
+                .collect();
+            let missed = keys.iter().filter(|key| on_chain(key) == Some(false)).count();
+            let seen =
+                format!("{} results, {missed} missed, {} differ {differing:?}", keys.len(), differing.len());
+            let passed = differing.is_empty() && !real.is_empty();
+            life.row(
+                &format!("results at operator {} equal the chain's", operator + 1),
+                passed,
+                &format_args!("{seen}"),
+            );
+        }
+    }
+
+    /// Adds a row for each operator: balance and payments are exact, and no stake counts as a gain or loss.
+    pub(crate) async fn expect_same_earnings(&self, life: &mut Life) {
+        for operator in 0..OPERATORS {
+            let shown = life.cluster(operator).await.expect("it runs").earnings;
+            let [from, to] = [shown.since_ms, shown.at_ms].map(|time| life.chain.slot_at(time));
+            let sum = |entries: &[Value], index: &str, amount: &str| -> u64 {
+                entries
+                    .iter()
+                    .filter(|entry| life.is_ours(number(&entry[index])))
+                    .map(|entry| number(&entry[amount]))
+                    .sum()
+            };
+            let [before, after] = [from, to].map(|slot| {
+                let balances =
+                    get(&format!("/eth/v1/beacon/states/{slot}/validator_balances")).unwrap_or_default();
+                sum(items(&balances), "index", "balance")
+            });
+            let paid_in = |slot: &u64| {
+                let block = get(&format!("/eth/v2/beacon/blocks/{slot}")).expect("the block was there");
+                sum(
+                    items(&block["message"]["body"]["execution_payload"]["withdrawals"]),
+                    "validator_index",
+                    "amount",
+                )
+            };
+            let paid: u64 = self.0.keys().filter(|slot| (from + 1..=to).contains(slot)).map(paid_in).sum();
+            let total = &shown.total;
+            let left = before + total.deposited.get() - total.withdrawn.get() - total.moved.get();
+            let passed = shown.balance.is_some_and(|balance| balance.get() == after)
+                && (total.withdrawn.get(), total.unknown_hours) == (paid, 0)
+                && left.checked_add_signed(total.gwei) == Some(after)
+                && total.gwei.unsigned_abs() < 16_000_000_000;
+            let seen = format!("chain: {before} to {after}, paid {paid}; node: {total:?}");
+            life.row(
+                &format!("earnings at operator {} equal the chain's", operator + 1),
+                passed,
+                &format_args!("{seen}"),
+            );
+        }
+    }
+}
+
+/// All duties that a node remembers. Some appear twice.
+pub(crate) async fn records(life: &mut Life, operator: usize) -> Vec<DutyRecord> {
+    let (mut window, mut all) = (life.window(operator).await, Vec::<DutyRecord>::new());
+    loop {
+        let before = all.last().map(|oldest| Slot::new(oldest.slot.get() + 1));
+        let request = DutiesRequest { before, limit: Some(500), ..DutiesRequest::default() };
+        let reply = window.duties(request).await.expect("the node responds");
+        all.extend(reply.duties);
+        if !reply.more {
+            return all;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Changes to the two genesis files that Prysm's tool makes.
+
+use std::path::Path;
+
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use serde_json::{Value, json};
+
+use crate::realchain::chain::{CHAIN_ID, FILLERS};
+use crate::realchain::wallet::ACCOUNT;
+
+// Positions in a state of Fulu in SSZ, with the mainnet preset.
+const FIRST_OFFSET: usize = 8 + 32 + 8 + 16 + 112 + 2 * 8_192 * 32;
+const VALIDATORS_OFFSET: usize = FIRST_OFFSET + 4 + 72 + 4 + 8;
+const SYNC_COMMITTEES: usize = VALIDATORS_OFFSET + 8 + 65_536 * 32 + 8_192 * 8 + 8 + 1 + 3 * 40 + 4;
+const COMMITTEE_BYTES: usize = 513 * 48;
+const FIRST_DEPOSIT_REQUEST: usize = SYNC_COMMITTEES + 2 * COMMITTEE_BYTES + 4 + 8 + 8 + 4;
+const VALIDATOR_BYTES: usize = 121;
+const PLANNED_PROPOSERS: usize = 64;
+const USUAL_ETH: usize = 32;
+const LARGE_ETH: usize = 2_048;
+
+/// The validators that are not ours.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Fillers {
+    Usual,
+    /// Ours then rarely propose, as on a public network. No operator restarts shortly before a block.
+    Large,
+    /// For a measurement: they have half of the stake, and the sync committee has only this many of our validators.
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux runs the measurement"))]
+    Half(usize),
+    /// The last one has this withdrawal address.
+    LastPaysTo(ExecutionAddress),
+}
+
+/// Adds Geth's system contracts from `development`, and the ether of the test account.
+pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
+    let read = |json: &[u8]| serde_json::from_slice::<Value>(json).expect("a genesis is JSON");
+    let (mut genesis, development) = (read(&std::fs::read(path).expect("it was made")), read(development));
+    let accounts = [&genesis, &development].into_iter().filter_map(|file| file["alloc"].as_object()).flatten();
+    let contracts = accounts.filter(|(_, account)| account.get("code").is_some());
+    genesis["alloc"] = contracts.map(|(address, account)| (address.clone(), account.clone())).collect();
+    genesis["alloc"][&ACCOUNT[2..]] = json!({ "balance": format!("{:#x}", 10_u128.pow(24)) });
+    genesis["config"]["chainId"] = CHAIN_ID.into();
+    genesis["baseFeePerGas"] = "0x3b9aca00".into();
+    for name in ["difficulty", "excessBlobGas", "blobGasUsed"] {
+        genesis[name] = "0x0".into();
+    }
+    std::fs::write(path, genesis.to_string()).expect("the folder is ours");
+}
+
+/// Puts our validators behind the fillers, and lets all pay to the test account. The state has one more validator,
+/// which is never active.
+pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fillers) {
+    let mut state = std::fs::read(path).expect("it was made");
+    let offset = |at: usize| u32::from_le_bytes(state[at..at + 4].try_into().expect("four bytes")) as usize;
+    let [fixed_end, validators, balances] =
+        [FIRST_OFFSET, VALIDATORS_OFFSET, VALIDATORS_OFFSET + 4].map(offset);
+    let active = FILLERS + ours.len();
+    assert_eq!(balances - validators, (active + 1) * VALIDATOR_BYTES, "the state has another layout");
+    assert_eq!(state[FIRST_DEPOSIT_REQUEST..][..8], [0xff; 8], "the state has another layout");
+    let mut put = |at: usize, bytes: &[u8]| state[at..at + bytes.len()].copy_from_slice(bytes);
+    let record = |index: usize| validators + index * VALIDATOR_BYTES;
+
+    let credentials = hex::decode(format!("01{:0>62}", &ACCOUNT[2..])).expect("hexadecimal digits");
+    (0..active).for_each(|index| put(record(index) + 48, &credentials));
+    (FILLERS..).zip(ours).for_each(|(index, key)| put(record(index), key.as_bytes()));
+    let stake_eth = |is_filler: bool| match (fillers, is_filler) {
+        (Fillers::Large, true) => LARGE_ETH,
+        (Fillers::Half(_), true) => USUAL_ETH * ours.len() / FILLERS,
+        (Fillers::Half(_), false) => USUAL_ETH * FILLERS / ours.len(),
+        _ => USUAL_ETH,
+    };
+    for (index, eth) in (0..active).map(|at| (at, stake_eth(at < FILLERS))).filter(|(_, eth)| *eth > USUAL_ETH)
+    {
+        let gwei = eth.min(LARGE_ETH) as u64 * 1_000_000_000;
+        put(record(index) + 48, &[2]);
+        put(record(index) + 80, &gwei.to_le_bytes());
+        put(balances + 8 * index, &gwei.to_le_bytes());
+    }
+    if let Fillers::LastPaysTo(address) = fillers {
+        put(record(FILLERS - 1) + 60, address.as_bytes());
+    }
+    put(record(active) + 80, &[&[0; 9][..], &[0xff; 16]].concat());
+    put(balances + 8 * active, &[0; 8]);
+    // Prysm takes no deposit while this index is unset, and Fulu never sets it.
+    put(FIRST_DEPOSIT_REQUEST, &[0; 8]);
+    // The tool leaves the first two epochs to validator 0. We get every other block, four slots in a row, so that
+    // each operator leads some.
+    for slot in (8..PLANNED_PROPOSERS).filter(|slot| slot % 8 < 4 && !ours.is_empty()) {
+        let proposer = (FILLERS + slot % ours.len()) as u64;
+        put(fixed_end - 8 * (PLANNED_PROPOSERS - slot), &proposer.to_le_bytes());
+    }
+    // One seat for each active validator, because 512 would keep a core busy. The inactive one gets the others.
+    let (first, seated) = if let Fillers::Half(ours) = fillers { (FILLERS, ours) } else { (0, active) };
+    for seat in 0..512 {
+        let holder = record((0..seated).find(|at| at * 512 / seated == seat).map_or(active, |at| first + at));
+        for committee in [SYNC_COMMITTEES, SYNC_COMMITTEES + COMMITTEE_BYTES] {
+            state.copy_within(holder..holder + 48, committee + 48 * seat);
+        }
+    }
+    std::fs::write(path, state).expect("the folder is ours");
+}

@@ -1,0 +1,151 @@
+//! Percentiles, and the table of the figures.
+
+use crate::realchain::life::OPERATORS;
+
+/// Time of a duty that never arrived.
+pub(super) const MISSED: f64 = f64::INFINITY;
+
+/// Figures of a program with a number of running operators.
+pub(super) struct Column {
+    pub(super) name: String,
+    figures: Vec<Figure>,
+    pub(super) warnings: Vec<String>,
+}
+
+struct Figure {
+    name: String,
+    /// `None`: not measured.
+    value: Option<f64>,
+    /// Limit that the value is compared with.
+    limit: Option<f64>,
+    /// Whether the ratio of two programs means something.
+    is_comparable: bool,
+}
+
+/// Smallest value that this percentage of all values does not exceed.
+pub(super) fn percentile(values: &[f64], percent: usize) -> Option<f64> {
+    let mut values = values.to_vec();
+    values.sort_by(f64::total_cmp);
+    values.get((values.len() * percent).div_ceil(100).saturating_sub(1)).copied()
+}
+
+impl Column {
+    pub(super) fn new(program: &str, running: usize) -> Self {
+        Self { name: format!("{program}, {running} of {OPERATORS}"), figures: Vec::new(), warnings: Vec::new() }
+    }
+
+    pub(super) fn add(&mut self, name: &str, value: Option<f64>) {
+        self.figures.push(Figure { name: name.into(), value, limit: None, is_comparable: true });
+    }
+
+    /// Adds a figure that has no ratio between the programs.
+    pub(super) fn add_condition(&mut self, name: &str, value: Option<f64>) {
+        self.figures.push(Figure { name: name.into(), value, limit: None, is_comparable: false });
+    }
+
+    /// Adds the percentiles of times in milliseconds.
+    pub(super) fn add_times(&mut self, name: &str, times: &[f64], limit: f64) {
+        self.figures.extend([50, 90, 99].map(|percent| Figure {
+            name: format!("{name}, p{percent}, ms (× limit)"),
+            value: percentile(times, percent),
+            limit: Some(limit),
+            is_comparable: true,
+        }));
+    }
+
+    /// Adds the ratio of each p90 to that with all operators.
+    pub(super) fn compare_with(&mut self, all: &Self) {
+        for figure in &all.figures {
+            if let Some((name, _)) = figure.name.split_once(", p90") {
+                let ratio = self.value(&figure.name).zip(all.value(&figure.name)).map(|(own, all)| own / all);
+                self.add_condition(&format!("{name}, p90 / p90 with all operators"), ratio);
+            }
+        }
+    }
+
+    fn figure(&self, name: &str) -> Option<&Figure> {
+        self.figures.iter().find(|figure| figure.name == name)
+    }
+
+    fn value(&self, name: &str) -> Option<f64> {
+        self.figure(name)?.value.filter(|value| value.is_finite())
+    }
+
+    fn cell(&self, name: &str) -> String {
+        match self.figure(name) {
+            Some(Figure { value: Some(MISSED), limit: Some(_), .. }) => "missed".into(),
+            Some(Figure { value: Some(value), limit: Some(limit), .. }) => {
+                format!("{value:.0} ({:.2})", value / limit)
+            }
+            _ => shown(self.value(name)),
+        }
+    }
+}
+
+/// Table in Markdown. Each program has two columns. The last columns compare the first program with each other one.
+pub(super) fn table(columns: &[Column]) -> String {
+    type Cell<'a> = &'a dyn Fn(&Column) -> String;
+    let line = |name: &str, cell: Cell<'_>, ratio: Cell<'_>| {
+        let cells: Vec<String> =
+            columns.iter().map(cell).chain(columns.iter().step_by(2).skip(1).map(ratio)).collect();
+        format!("| {name} | {} |\n", cells.join(" | "))
+    };
+    let mut text = line("figure", &|column| column.name.clone(), &|other| format!("Hearth / {}", other.name));
+    text += &line("---", &|_| "---:".into(), &|_| "---:".into());
+    let mut listed = Vec::new();
+    for Figure { name, is_comparable, .. } in columns.iter().flat_map(|column| &column.figures) {
+        if !listed.contains(&name) {
+            listed.push(name);
+            let ratio = |other: &Column| {
+                let both = columns[0].value(name).zip(other.value(name)).filter(|_| *is_comparable);
+                shown(both.map(|(own, other)| own / other))
+            };
+            text += &line(name, &|column| column.cell(name), &ratio);
+        }
+    }
+    text
+}
+
+fn shown(value: Option<f64>) -> String {
+    match value.filter(|value| value.is_finite()) {
+        None => "–".into(),
+        Some(value) if value.fract() == 0.0 || value >= 100.0 => format!("{value:.0}"),
+        Some(value) if value >= 10.0 => format!("{value:.1}"),
+        Some(value) => format!("{value:.2}"),
+    }
+}
+
+#[test]
+fn percentile_is_one_of_the_values() {
+    let values: Vec<f64> = (1..=32).rev().map(f64::from).collect();
+    assert_eq!([50, 90, 99].map(|percent| percentile(&values, percent)), [16.0, 29.0, 32.0].map(Some));
+    assert_eq!(percentile(&[7.0], 50), Some(7.0));
+    assert_eq!(percentile(&[], 50), None);
+}
+
+#[test]
+fn table_has_ratios_to_the_limit_to_all_operators_and_to_the_other_program() {
+    let program = |name, all_ms: f64, three_ms: &[f64]| {
+        let (mut all, mut three) = (Column::new(name, 4), Column::new(name, 3));
+        all.add_times("block", &[all_ms], 100.0);
+        all.add_condition("load", Some(12.34));
+        three.add_times("block", three_ms, 100.0);
+        three.compare_with(&all);
+        [all, three]
+    };
+    let columns: Vec<_> =
+        [program("Hearth", 130.0, &[140.0, 195.0]), program("Charon", 520.0, &[600.0, MISSED])]
+            .into_iter()
+            .flatten()
+            .collect();
+    let expected = "\
+        | figure | Hearth, 4 of 4 | Hearth, 3 of 4 | Charon, 4 of 4 | Charon, 3 of 4 | Hearth / Charon, 4 of 4 |\n\
+        | --- | ---: | ---: | ---: | ---: | ---: |\n\
+        | block, p50, ms (× limit) | 130 (1.30) | 140 (1.40) | 520 (5.20) | 600 (6.00) | 0.25 |\n\
+        | block, p90, ms (× limit) | 130 (1.30) | 195 (1.95) | 520 (5.20) | missed | 0.25 |\n\
+        | block, p99, ms (× limit) | 130 (1.30) | 195 (1.95) | 520 (5.20) | missed | 0.25 |\n\
+        | load | 12.3 | – | 12.3 | – | – |\n\
+        | block, p90 / p90 with all operators | – | 1.50 | – | – | – |\n";
+    assert_eq!(table(&columns), expected);
+    assert!(table(&columns[..2]).starts_with("| figure | Hearth, 4 of 4 | Hearth, 3 of 4 |\n"));
+}

@@ -1,0 +1,150 @@
+//! Four operators without clients, and a publisher that offers them Geth and Prysm.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_clients::Catalogue;
+use hearth_tests::proxy::Proxy;
+use hearth_tests::{hearth, node_commands, pubkeys};
+
+use crate::realchain::chain::{BEACON, CHAIN_ID, Chain, PEERS, SLOTS, get};
+use crate::realchain::genesis::Fillers;
+use crate::realchain::http::number;
+use crate::realchain::life::{Life, OPERATORS, create};
+use crate::realchain::link::Link;
+use hearth_tests::publisher::{NETWORK, Publisher, archive};
+
+/// Ends the supervisors and clients in a folder, which outlive their nodes.
+pub(crate) struct Leftovers(PathBuf);
+
+impl Drop for Leftovers {
+    fn drop(&mut self) {
+        let _none = Command::new("pkill").args(["-KILL", "-f", "--"]).arg(&self.0).status();
+    }
+}
+
+/// The built-in recipes, with the arguments that a private chain on loopback needs.
+fn catalogue(publisher: &Publisher, chain: &Chain, folder: &Path, providers: Vec<String>) -> Catalogue {
+    let read = |path: PathBuf| std::fs::read(path).expect("it was made");
+    let geth =
+        publisher.file("geth.tar.gz", archive("geth-linux-amd64/geth", &read(chain.programs.join("geth"))));
+    let id = format!("--networkid={CHAIN_ID}");
+    let private =
+        ["--config={network}/geth.toml", &id, "--syncmode=full", "--nodiscover", "--bootnodes=", "--cache=256"];
+    let mut geth = Publisher::recipe("Geth", geth, &private);
+    geth.prepare.0.insert(
+        NETWORK.into(),
+        ["init", "--datadir={data}", "{network}/genesis.json"].map(String::from).into(),
+    );
+    let prysm = publisher.file("beacon-chain-linux-amd64", read(chain.programs.join("beacon-chain")));
+    // Prysm dials its peer before it is ready to greet it. On loopback the dial can win, and it then never has a peer.
+    let link = Link::slow(PEERS, Duration::from_millis(1_500));
+    let private = format!(
+        "--chain-config-file={{network}}/config.yaml --contract-deployment-block=0 --no-discovery --bootstrap-node= \
+         --p2p-local-ip=127.0.0.1 --disable-peer-scorer --min-sync-peers=1 --p2p-colocation-whitelist=127.0.0.0/8 \
+         --minimum-peers-per-subnet=0 --peer={}",
+        chain
+            .first_beacon()
+            .expect("it runs")
+            .replace(&format!("/tcp/{PEERS}/"), &format!("/tcp/{}/", link.port))
+    );
+    let prysm = Publisher::recipe("Prysm", prysm, &Vec::from_iter(private.split(' ')));
+    let mut files =
+        Vec::from(["config.yaml", "genesis.json"].map(|name| publisher.file(name, read(folder.join(name)))));
+    files.push(publisher.file("geth.toml", chain.geth_peers().into_bytes()));
+    Publisher::catalogue(vec![geth, prysm], providers, files)
+}
+
+pub(crate) async fn clients(life: &mut Life, operator: usize) -> ClientsView {
+    life.view(operator).await.node.clients.expect("they are installed")
+}
+
+/// Adds a row that passes once the clients of all operators meet a condition.
+pub(crate) async fn all_are(life: &mut Life, what: &str, epochs: u64, wanted: impl Fn(&ClientsView) -> bool) {
+    let last = life.chain.slot() + epochs * SLOTS;
+    life.expect(what, last, async |life| {
+        for operator in 0..OPERATORS {
+            let view = clients(life, operator).await;
+            if !wanted(&view) {
+                return (false, format!("operator {operator}: {view:?}"));
+            }
+        }
+        (true, clients(life, 0).await.sentence)
+    })
+    .await;
+}
+
+/// Servers from which the nodes get their clients.
+pub(crate) struct Servers {
+    pub(crate) publisher: Publisher,
+    /// It is published.
+    pub(crate) catalogue: Catalogue,
+    _providers: [Proxy; 3],
+    _leftovers: Leftovers,
+}
+
+/// Starts the chain and the nodes.
+pub(crate) async fn begin() -> (Life, Servers) {
+    let (folder, publisher) = (create(1), Publisher::start());
+    let (place, leftovers) = (folder.path().to_owned(), Leftovers(folder.path().to_owned()));
+    let chain = Chain::start_with(&place, &pubkeys(&place), 3, 1, Fillers::Large);
+    let base = format!("http://127.0.0.1:{BEACON}");
+    let providers = [Proxy::start(&base).await, Proxy::start(&base).await, Proxy::start(&base).await];
+    let catalogue = catalogue(&publisher, &chain, &place, providers.iter().map(|it| it.url.clone()).collect());
+    publisher.publish(&catalogue);
+    let without_beacon_node = |given: Command| {
+        let mut command = Command::new(hearth());
+        command.args(given.get_args().filter(|argument| !argument.is_empty() && *argument != "--beacon-node"));
+        publisher.lend_to(command.arg("--wait-for-cluster"));
+        command
+    };
+    let commands = node_commands(&place, OPERATORS, |_| "").into_iter().map(without_beacon_node).collect();
+    let servers = Servers { publisher, catalogue, _providers: providers, _leftovers: leftovers };
+    (Life::with(folder, chain, commands), servers)
+}
+
+pub(crate) async fn await_checkpoint(life: &mut Life) {
+    life.expect("the chain has a checkpoint", 5 * SLOTS, async |_| {
+        let epoch =
+            get("/eth/v1/beacon/states/head/finality_checkpoints").map(|it| number(&it["finalized"]["epoch"]));
+        (epoch > Some(0), epoch)
+    })
+    .await;
+}
+
+/// Adds a row that passes once the clients of one operator meet a condition.
+pub(crate) async fn one_is(
+    life: &mut Life,
+    operator: usize,
+    what: &str,
+    epochs: u64,
+    wanted: impl Fn(&ClientsView) -> bool,
+) {
+    life.expect(what, life.chain.slot() + epochs * SLOTS, async |life| {
+        let view = clients(life, operator).await;
+        (wanted(&view), (view.sentence, view.problems, view.updates))
+    })
+    .await;
+}
+
+pub(crate) fn is_confirmed(view: &ClientsView) -> bool {
+    matches!(view.stage, ClientsStage::CatchingUp | ClientsStage::Ready)
+}
+
+/// Installs the clients of one operator. The next one on this computer then finds the ports taken.
+pub(crate) async fn install(life: &mut Life, operator: usize) {
+    let told = life.ask(operator, "clients install --yes --anyway --no-wait");
+    life.row("hearth clients install", told.starts_with("exit status: 0"), &told);
+    one_is(life, operator, "the checkpoint is confirmed", 2, is_confirmed).await;
+}
+
+/// Keeps the logs of all clients, and fails if a row has.
+pub(crate) fn end(life: Life, name: &str) {
+    for operator in 0..OPERATORS {
+        let (file, logs) = (format!("clients{operator}.log"), life.ask(operator, "clients logs -n 2000"));
+        std::fs::write(life.home(0).with_file_name(file), logs).expect("the folder is ours");
+    }
+    life.end(name);
+}

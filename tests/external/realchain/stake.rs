@@ -1,0 +1,232 @@
+//! The owner's wallet changes the stake, by the transactions that Hearth prepares and follows.
+
+use hearth_api::alerts::{AlertKind, Severity};
+use hearth_api::stake::{FollowedRequest, RequestStage};
+use hearth_tests::{node_commands, pubkeys};
+
+use crate::realchain::chain::{BEACON, Chain, EXECUTION, FILLERS, SLOTS, validator};
+use crate::realchain::genesis::Fillers;
+use crate::realchain::http::number;
+use crate::realchain::life::{Life, OPERATORS, create};
+use crate::realchain::refusals::{Request, expect_ignored};
+use crate::realchain::{browser, deposit, safe, wallet};
+
+/// Validators of the cluster. Its fourth one has no deposit.
+const TARGET: usize = FILLERS;
+const FORCED_OUT: usize = FILLERS + 1;
+const STOLEN: usize = FILLERS + 2;
+/// Validators of Prysm's client. The second one belongs to a Safe, or else to an unknown account.
+const SOLO: usize = 3;
+const FOREIGN: usize = FILLERS - 1;
+/// It has no withdrawal address, and is never active.
+const BARE: usize = FILLERS + 3;
+const ETHER: u64 = 1_000_000_000;
+
+async fn followed(life: &mut Life, title: &str) -> Option<FollowedRequest> {
+    life.view(0).await.node.stake.requests.into_iter().find(|request| request.title.starts_with(title))
+}
+
+/// Adds a row that passes once a transaction has one of these stages, with these words.
+async fn reaches(life: &mut Life, title: &str, stages: &[RequestStage], words: &str, epochs: u64) {
+    life.expect(&format!("{title}: {stages:?} {words}"), life.chain.slot() + epochs * SLOTS, async |life| {
+        let request = followed(life, title).await.map(|it| (it.stage, it.text));
+        (request.as_ref().is_some_and(|(stage, text)| stages.contains(stage) && text.contains(words)), request)
+    })
+    .await;
+}
+
+/// Signs in the browser, and waits until the beacon chain has accepted it. Returns the data.
+async fn sign(life: &mut Life, line: &str, title: &str) -> String {
+    let is_request = !line.starts_with("add") && !line.starts_with("deposit");
+    let is_simulated = !is_request || Request::of(line).is_accepted_in_simulation(life);
+    let (told, sent) = browser::sign(life, &format!("stake {line}"));
+    life.row(
+        &format!("hearth stake {line} in a browser"),
+        told.starts_with("exit status: 0") && is_simulated,
+        &told,
+    );
+    reaches(life, title, &[RequestStage::Accepted], "", 1).await;
+    sent.and_then(|sent| Some(sent["data"].as_str()?.to_owned())).unwrap_or_default()
+}
+
+fn refuses(life: &mut Life, line: &str, words: &str) {
+    let told = life.ask(0, &format!("stake {line} --yes"));
+    life.row(
+        &format!("hearth stake {line} is refused"),
+        told.starts_with("exit status: 1") && told.contains(words),
+        &told,
+    );
+}
+
+/// Severity of the alert about unannounced requests at the second operator.
+async fn unannounced(life: &mut Life) -> Option<(Severity, String)> {
+    let mut alerts = life.view(1).await.alerts.into_iter();
+    alerts
+        .find(|alert| matches!(alert.kind, AlertKind::UnannouncedRequest { .. }))
+        .map(|it| (it.severity, it.text))
+}
+
+async fn first_epoch(life: &mut Life) {
+    let unknown = life.keys[3].to_string();
+    expect_ignored(
+        life,
+        &[
+            (format!("force-exit {FORCED_OUT}"), "must be active for"),
+            (format!("force-exit {unknown}"), "does not have this validator"),
+            (format!("compound {BARE}"), "has no withdrawal address"),
+        ],
+    )
+    .await;
+    sign(life, &format!("compound {TARGET}"), "Switch").await;
+    sign(life, &format!("add {TARGET} 3"), "Add 3 ETH").await;
+    deposit::test_backups(life);
+    life.expect("the first deposit may start", 3 * SLOTS, async |life| {
+        let told = life.ask(0, "deposit");
+        (told.contains("Ready."), told)
+    })
+    .await;
+    sign(life, "deposit", "Deposit 1 ETH").await;
+    refuses(life, "deposit", "");
+}
+
+async fn with_safe(life: &mut Life, address: &str) {
+    let told = life.ask(0, &format!("stake address {address}"));
+    life.row(
+        "the Safe is recognized, with its owner",
+        told.contains("Safe") && told.contains(wallet::ACCOUNT),
+        &told,
+    );
+    wallet::transact(Some(address), 5 * 10_u128.pow(18), &[]);
+    for (line, title) in [(format!("compound {FOREIGN}"), "Switch"), (format!("add {FOREIGN} 1"), "Add 1 ETH")]
+    {
+        let file = life.folder.path().join(format!("{}.json", &line[..3]));
+        let told = life.ask(0, &format!("stake {line} --yes --safe {}", file.display()));
+        life.row(&format!("hearth stake {line} for a Safe"), file.is_file(), &told);
+        if file.is_file() {
+            safe::execute(address, &file);
+        }
+        reaches(life, title, &[RequestStage::Accepted], "", 1).await;
+    }
+}
+
+async fn consolidation(life: &mut Life) {
+    let unknown = life.keys[3].to_string();
+    expect_ignored(
+        life,
+        &[
+            (format!("compound {TARGET}"), "already compound"),
+            (format!("withdraw {FORCED_OUT} 1"), "do not compound"),
+            (format!("move {SOLO} {FORCED_OUT}"), "target validator do not compound"),
+            (format!("move {SOLO} {unknown}"), "does not have the target"),
+        ],
+    )
+    .await;
+    life.until_slot(2 * SLOTS + 2).await;
+    refuses(life, &format!("move {FOREIGN} {TARGET}"), "would give the stake away");
+    sign(life, &format!("move {SOLO} {TARGET}"), "Move").await;
+    let before = followed(life, "Move").await;
+    life.nodes[0].terminate();
+    life.restart(0);
+    life.expect("a restart shows the same request", life.chain.slot() + 8, async |life| {
+        let after = followed(life, "Move").await;
+        (after.is_some() && after == before, after)
+    })
+    .await;
+    life.until_slot(life.chain.slot() + 4).await;
+    expect_ignored(life, &[(format!("force-exit {SOLO}"), "exits or has exited")]).await;
+
+    life.ask(0, &format!("stake force-exit {FOREIGN} --yes"));
+    refuses(life, &format!("force-exit {FOREIGN}"), "An earlier transaction");
+    Request::of(&format!("force-exit {FOREIGN}")).send();
+}
+
+async fn withdrawal(life: &mut Life) {
+    reaches(life, "Add 3 ETH", &[RequestStage::Done], "", 4).await;
+    refuses(life, &format!("withdraw {TARGET} 0"), "above 0");
+    // The wallet keeps this exit until the withdrawal waits.
+    life.ask(0, &format!("stake force-exit {TARGET} --yes"));
+    let data = sign(life, &format!("withdraw {TARGET} 1.5"), "Withdraw 1.5 ETH").await;
+    life.row("its data are the key and the amount", data == format!("{}0000000059682f00", life.keys[0]), &data);
+    expect_ignored(
+        life,
+        &[(format!("force-exit {TARGET}"), "partial withdrawal of this validator is waiting")],
+    )
+    .await;
+    reaches(life, "Deposit 1 ETH", &[RequestStage::Queued, RequestStage::Done], "", 4).await;
+    life.expect("the second deposit may start", life.chain.slot() + 2 * SLOTS, async |life| {
+        let told = life.ask(0, "deposit");
+        (told.contains("The rest is 31 ETH") && told.contains("Ready."), told)
+    })
+    .await;
+    sign(life, "deposit", "Deposit 31 ETH").await;
+    refuses(life, "deposit", "");
+}
+
+async fn theft(life: &mut Life, has_safe: bool) {
+    let alert = unannounced(life).await;
+    life.row("announced requests raise no alert at another operator", alert.is_none(), &alert);
+    let line = if has_safe { format!("move {STOLEN} {FOREIGN}") } else { format!("compound {STOLEN}") };
+    Request::of(&line).send();
+    life.expect("an unannounced one does", life.chain.slot() + 2 * SLOTS, async |life| {
+        let alert = unannounced(life).await;
+        (alert.as_ref().is_some_and(|(severity, _)| (*severity == Severity::Critical) == has_safe), alert)
+    })
+    .await;
+}
+
+async fn ends(life: &mut Life) {
+    reaches(
+        life,
+        &format!("Exit validator {FOREIGN}"),
+        &[RequestStage::Ignored],
+        "not the withdrawal address",
+        4,
+    )
+    .await;
+    reaches(life, &format!("Exit validator {TARGET}"), &[RequestStage::Ignored], "partial withdrawal", 4).await;
+    for title in ["Deposit 31 ETH", "Move", "Withdraw 1.5 ETH", &format!("Exit validator {FORCED_OUT}")] {
+        reaches(life, title, &[RequestStage::Done], "", 8).await;
+    }
+    let balances = [TARGET, FORCED_OUT, BARE + 1]
+        .map(|index| (number(&validator(index)["balance"]) + ETHER / 4) / (ETHER / 2));
+    life.row("the balances are 65.5, 0 and 32 ETH", balances == [131, 0, 64], &balances);
+    let total = life.cluster(0).await.expect("it runs").earnings.total;
+    let is_neutral = total.gwei.unsigned_abs() < ETHER / 2 && total.deposited.get() > 34 * ETHER;
+    life.row("none of it is a gain or a loss", is_neutral, &total);
+}
+
+#[tokio::test]
+#[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
+async fn stake_by_the_wallet() {
+    // The genesis needs the address of the Safe. The same transactions give it on every chain.
+    let address = std::env::var_os("HEARTH_SAFE_CONTRACTS").and_then(|_| {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let _chain = Chain::start(folder.path(), &[], 3, 1);
+        safe::deploy()
+    });
+    let foreign = address.clone().unwrap_or_else(|| format!("0x{:040x}", 0xbad));
+    let folder = create(4);
+    let fillers = Fillers::LastPaysTo(foreign.parse().expect("an address"));
+    let chain = Chain::start_with(folder.path(), &pubkeys(folder.path())[..3], 3, 1, fillers);
+    let url = format!("http://127.0.0.1:{BEACON}");
+    let mut commands = node_commands(folder.path(), OPERATORS, |_| &url);
+    commands[0].args(["--execution-client-rpc-endpoint", &format!("http://127.0.0.1:{EXECUTION}")]);
+    let mut life = Life::with(folder, chain, commands);
+    let deployed = address.as_ref().and_then(|_| safe::deploy());
+    assert_eq!(deployed, address);
+    life.until_slot(4).await;
+
+    first_epoch(&mut life).await;
+    match &address {
+        Some(address) => with_safe(&mut life, address).await,
+        None => println!("| | the Safe | skipped | HEARTH_SAFE_CONTRACTS is not set |"),
+    }
+    life.until_slot(SLOTS + 1).await;
+    consolidation(&mut life).await;
+    withdrawal(&mut life).await;
+    theft(&mut life, address.is_some()).await;
+    life.nodes[1..].iter_mut().for_each(|node| node.terminate());
+    sign(&mut life, &format!("force-exit {FORCED_OUT}"), &format!("Exit validator {FORCED_OUT}")).await;
+    ends(&mut life).await;
+    life.end("stake");
+}

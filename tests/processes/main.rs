@@ -1,0 +1,18 @@
+//! Tests of the `hearth` program: file commands, key ceremonies, changes of a running cluster, a node without a
+//! cluster, the keychain, updates, and the validator API.
+
+mod ceremony;
+mod changes;
+mod commands;
+mod end_to_end;
+#[cfg(unix)]
+mod followed_output;
+mod forming;
+mod keychain;
+mod replaced;
+mod saved_files;
+mod separate_signer;
+mod setup;
+#[cfg(unix)]
+mod updated_program;
+mod validator_client;

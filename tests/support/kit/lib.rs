@@ -1,0 +1,232 @@
+//! Shared helpers of tests: shared vectors, a chain, commands, home networks, and requirements that a machine may
+//! lack.
+//!
+//! A test without its requirements, such as vectors, npm packages or root, calls [`missing`] and returns. With
+//! `HEARTH_COMPLETE=1`, as in `.ci/run`, it fails instead. `cargo xtask test` sets `HEARTH_SKIPPED` to a file for
+//! skipped tests, and counts and lists them at the end.
+//!
+//! Only tests depend on this crate. It depends on `hearth-types`, so Cargo builds that crate twice
+//! for its own unit tests, and the types of both builds differ. These tests have their own helpers in
+//! `src/testing.rs`. From here they use only functions without types of `hearth-types`. For the same reason,
+//! unit tests of `hearth-api` have their own `cluster_view` in `src/view.rs`.
+
+mod marks;
+#[cfg(target_os = "linux")]
+pub mod network;
+pub mod search;
+
+use std::ffi::OsStr;
+use std::fmt::Display;
+use std::fs::OpenOptions;
+use std::io::Write as _;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+#[cfg(unix)]
+use std::process::Stdio;
+
+#[cfg(feature = "view")]
+use hearth_api::view::{ClusterStage, ClusterView};
+use hearth_types::{
+    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, OperatorIndex, Root, ScheduledFork, UnixMillis,
+};
+use serde_json::Value;
+
+pub use marks::{LATE, NEVER_REPEAT};
+
+/// [`LATE`] if a timeout has caused the failure, for assertions that also fail for other reasons.
+pub const fn late_if(has_timed_out: bool) -> &'static str {
+    if has_timed_out { LATE } else { "" }
+}
+
+/// Whether tests fail if a requirement is missing.
+pub fn is_complete() -> bool {
+    std::env::var("HEARTH_COMPLETE").is_ok_and(|value| !matches!(value.as_str(), "" | "0"))
+}
+
+/// Reports that the machine lacks a requirement, so that the test is skipped or incomplete.
+///
+/// Panics with `HEARTH_COMPLETE=1`.
+#[allow(clippy::panic, reason = "a test fails")]
+pub fn missing(what: impl Display) {
+    if is_complete() {
+        panic!("{what}. Without HEARTH_COMPLETE=1 this test would be skipped");
+    }
+    skip(what);
+}
+
+/// Reports that the test is skipped or incomplete on machines like this one. The thread of the test must call it,
+/// because it has the name of the test.
+pub fn skip(why: impl Display) {
+    let thread = std::thread::current();
+    // Written at once, because other tests write as well.
+    let line = format!("{}: {why}\n", thread.name().unwrap_or("a test"));
+    // Written directly, because the test harness hides the output of passing tests.
+    let _unread = std::io::stderr().write_all(format!("skipped: {line}").as_bytes());
+    if let Some(list) = std::env::var_os("HEARTH_SKIPPED") {
+        let list = OpenOptions::new().append(true).create(true).open(list);
+        let _unlisted = list.and_then(|mut list| list.write_all(line.as_bytes()));
+    }
+}
+
+/// Command that runs in a test's folder. The files of the installation and of the app's node are there as well.
+/// Otherwise the command could reach the node of the app on this computer.
+pub fn command_in(folder: &Path, program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    command.current_dir(folder);
+    command.env("HEARTH_STATE_DIR", folder.join("state")).env("HEARTH_DATA_DIR", folder.join("app"));
+    command
+}
+
+/// Fails unless a page of the repository has this text. With `UPDATE=1`, writes it first.
+pub fn assert_generated(page: &str, text: &str) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join(page);
+    let text =
+        format!("<!-- Made from the program. To refresh: UPDATE=1 cargo test manual_lists -->\n\n{text}");
+    if std::env::var_os("UPDATE").is_some() {
+        std::fs::write(&path, &text).expect("the repository is writable");
+    }
+    let saved = std::fs::read_to_string(path).unwrap_or_default().replace('\r', "");
+    assert!(saved == text, "{page} is stale. Refresh it: UPDATE=1 cargo test manual_lists");
+}
+
+/// Writes a program that the test runs.
+///
+/// Another process does it. The system runs no file that is open for writing, and each process that another test
+/// starts meanwhile has the open files of this one for a moment.
+#[cfg(unix)]
+pub fn write_program(path: &Path, text: &str) {
+    let mut writer = Command::new("sh");
+    writer.args(["-c", "cat >\"$0\" && chmod 755 \"$0\""]).arg(path).stdin(Stdio::piped());
+    let mut writer = writer.spawn().expect("a shell starts");
+    writer.stdin.take().expect("it is a pipe").write_all(text.as_bytes()).expect("the shell reads it");
+    assert!(writer.wait().expect("it was started here").success(), "{} cannot be written", path.display());
+}
+
+/// Seeds of a simulation: the first `usual` ones, or those in `HEARTH_SEEDS`, such as 1000 or 1000..2000.
+#[track_caller]
+pub fn seeds(usual: u64) -> Range<u64> {
+    let Ok(named) = std::env::var("HEARTH_SEEDS") else { return 0..usual };
+    let (first, end) = named.split_once("..").unwrap_or(("0", &named));
+    let number = |text: &str| text.parse().expect("HEARTH_SEEDS is a number, or two as in 1000..2000");
+    number(first)..number(end)
+}
+
+/// Path of shared vectors, in `HEARTH_VECTORS` or in `shared/vectors` next to the checkout.
+///
+/// Returns `None` and calls [`missing`] if it does not exist. Panics if `HEARTH_VECTORS` names the folder.
+#[track_caller]
+pub fn vectors(name: &str) -> Option<PathBuf> {
+    let named = std::env::var_os("HEARTH_VECTORS").filter(|folder| !folder.is_empty());
+    vectors_in(named.map(PathBuf::from), name)
+}
+
+/// As [`vectors`], with the folder that `HEARTH_VECTORS` names.
+#[track_caller]
+fn vectors_in(named: Option<PathBuf>, name: &str) -> Option<PathBuf> {
+    if let Some(folder) = named {
+        let path = folder.join(name);
+        assert!(path.exists(), "HEARTH_VECTORS is set, but {} does not exist", path.display());
+        return Some(path);
+    }
+    let path = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../shared/vectors")).join(name);
+    if path.exists() {
+        return Some(path);
+    }
+    missing(format_args!(
+        "{} not found. Set HEARTH_VECTORS to the folder of the shared vectors",
+        path.display()
+    ));
+    None
+}
+
+/// Reads a file of the shared vectors. `None` as for [`vectors`].
+pub fn vector(name: &str) -> Option<Vec<u8>> {
+    let path = vectors(name)?;
+    let content = std::fs::read(&path);
+    if let Err(error) = &content {
+        missing(format_args!("{}: {error}", path.display()));
+    }
+    content.ok()
+}
+
+/// Reads a JSON file of the shared vectors. `None` as for [`vectors`].
+#[track_caller]
+pub fn vector_json(name: &str) -> Option<Value> {
+    let content = vector(name)?;
+    Some(serde_json::from_slice(&content).expect("the vector is JSON"))
+}
+
+/// Decodes a text of hex digits, with or without `0x`, to exactly `N` bytes.
+#[track_caller]
+pub fn bytes<const N: usize>(text: &Value) -> [u8; N] {
+    let text = text.as_str().expect("hex digits are a text");
+    let bytes = hex::decode(text.strip_prefix("0x").unwrap_or(text)).expect("the text has only hex digits");
+    bytes.try_into().expect("the text has the expected length")
+}
+
+/// Chain that has this fork from genesis on. Its genesis is at time 0, and a slot lasts 12 seconds.
+///
+/// Each byte of the fork version is the fork's number.
+#[track_caller]
+pub fn chain_spec(fork: ForkName, slots_per_epoch: u64) -> ChainSpec {
+    let number = u8::try_from(fork.number()).expect("few forks");
+    let fork = ScheduledFork { name: fork, epoch: Epoch::new(0), version: ForkVersion::new([number; 4]) };
+    let forks = ForkSchedule::new(vec![fork], Epoch::FAR_FUTURE).expect("one fork is a schedule");
+    ChainSpec::new(UnixMillis::new(0), Root::new([7; 32]), 12_000, slots_per_epoch, forks)
+        .expect("an epoch has a valid length")
+}
+
+/// Operator at this position, counted from 0.
+#[track_caller]
+pub fn operator(position: u8) -> OperatorIndex {
+    OperatorIndex::new(position).expect("a cluster has this position")
+}
+
+/// Cluster with an active validator and without operators. Signing takes three operators.
+#[cfg(feature = "view")]
+pub fn cluster_view() -> ClusterView {
+    ClusterView {
+        needed_until_ms: None,
+        pause: None,
+        gloas: hearth_api::view::GloasView::default(),
+        id: hearth_types::LockHash::new([1; 32]),
+        name: "four".into(),
+        stage: ClusterStage::Active,
+        refuses: None,
+        silent: false,
+        needed: 3,
+        threshold: 3,
+        seats: Vec::new(),
+        validators: 1,
+        slashed: 0,
+        signed_elsewhere: 0,
+        other_chain: 0,
+        leaving: None,
+        fee_wish: None,
+        absences: Default::default(),
+        is_committee: false,
+        asks_disclosure: false,
+        budget: None,
+        deposit: Default::default(),
+        next_duty: None,
+        upcoming: Default::default(),
+        strip: Vec::new(),
+        effectiveness: Default::default(),
+        earnings: Default::default(),
+        router: Default::default(),
+        diversity: Default::default(),
+        health: Default::default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[should_panic(expected = "HEARTH_VECTORS is set, but")]
+    fn missing_vector_fails_in_a_named_folder() {
+        let _path = vectors_in(Some(PathBuf::from(env!("CARGO_MANIFEST_DIR"))), "absent");
+    }
+}

@@ -1,0 +1,534 @@
+//! Checks the dependencies of the crates against the rules in ARCHITECTURE.md.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
+
+/// Hearth crates that each Hearth crate may use in shipped code. A crate that is missing here fails the test.
+const MAY_KNOW: &[(&str, &[&str])] = &[
+    ("hearth-types", &[]),
+    ("hearth-files", &[]),
+    ("hearth-text", &[]),
+    // Changes programs, so it knows neither keys nor duties.
+    ("hearth-update", &["files", "text"]),
+    ("hearth-crypto", &["types"]),
+    ("hearth-qbft", &["types"]),
+    ("hearth-duties", &["types", "crypto", "qbft"]),
+    ("hearth-slashing", &["types", "text", "crypto", "files"]),
+    ("hearth-keystore", &["crypto", "files"]),
+    ("hearth-signer", &["crypto", "files", "keystore", "slashing", "types"]),
+    // The signer uses it.
+    ("hearth-home", &["types", "text", "files", "slashing", "signer"]),
+    ("hearth-runtime", &["api", "files", "home", "text"]),
+    // No network and no messages of other operators.
+    ("hearth-signer-process", &["crypto", "home", "signer", "slashing", "ssv", "text", "types"]),
+    ("hearth-dkg", &["types", "crypto"]),
+    ("hearth-obol", &["types", "text", "crypto", "qbft", "dkg", "duties"]),
+    ("hearth-lobby", &["types", "text", "crypto", "obol"]),
+    ("hearth-p2p", &["types"]),
+    ("hearth-beacon", &["types", "duties"]),
+    ("hearth-api", &["types", "text"]),
+    ("hearth-status", &["types", "api", "text"]),
+    ("hearth-channels", &["api", "text"]),
+    // Has no key. The command and the app use it, and the node never does.
+    ("hearth-wallet", &["api", "text", "types"]),
+    // Starts other programs, so it knows neither keys nor clusters.
+    ("hearth-clients", &["api", "files", "status", "text", "types", "update"]),
+    // Has neither a wallet nor a key.
+    ("hearth-stake", &["api", "beacon", "cluster", "crypto", "files", "home", "runtime", "text", "types"]),
+    ("hearth-history", &["types", "text", "beacon", "api", "status"]),
+    // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
+    ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),
+    ("hearth-ssv-client", &["types", "ssv"]),
+    ("hearth-ssv-duties", &["crypto", "duties", "qbft", "ssv", "types"]),
+    // Unknown peers connect to it, so it knows neither keys nor duties.
+    ("hearth-ssv-gossip", &[]),
+    (
+        "hearth-ssv-node",
+        &[
+            "api",
+            "beacon",
+            "cluster",
+            "duties",
+            "files",
+            "home",
+            "keystore",
+            "monitor",
+            "p2p",
+            "runtime",
+            "signer-process",
+            "slashing",
+            "ssv",
+            "ssv-duties",
+            "ssv-gossip",
+            "ssv-owner",
+            "text",
+            "types",
+        ],
+    ),
+    (
+        "hearth-cluster",
+        &[
+            "api", "beacon", "crypto", "duties", "files", "home", "obol", "signer", "slashing", "ssv", "text",
+            "types",
+        ],
+    ),
+    (
+        "hearth-setup",
+        &[
+            "types", "text", "files", "crypto", "signer", "obol", "lobby", "p2p", "beacon", "api", "home",
+            "runtime", "cluster",
+        ],
+    ),
+    // Knows no protocol.
+    (
+        "hearth-monitor",
+        &[
+            "api", "beacon", "channels", "crypto", "duties", "files", "history", "home", "runtime", "slashing",
+            "status", "text", "types",
+        ],
+    ),
+    (
+        "hearth-ssv-owner",
+        &[
+            "api",
+            "beacon",
+            "cluster",
+            "crypto",
+            "duties",
+            "files",
+            "home",
+            "monitor",
+            "obol",
+            "p2p",
+            "runtime",
+            "setup",
+            "signer",
+            "signer-process",
+            "slashing",
+            "ssv",
+            "ssv-client",
+            "status",
+            "text",
+            "types",
+        ],
+    ),
+    (
+        "hearth-obol-node",
+        &[
+            "api",
+            "beacon",
+            "channels",
+            "cluster",
+            "crypto",
+            "duties",
+            "files",
+            "history",
+            "home",
+            "monitor",
+            "obol",
+            "p2p",
+            "runtime",
+            "setup",
+            "signer",
+            "signer-process",
+            "slashing",
+            "ssv",
+            "ssv-owner",
+            "status",
+            "text",
+            "types",
+        ],
+    ),
+    (
+        "hearth-node",
+        &[
+            "api",
+            "beacon",
+            "clients",
+            "cluster",
+            "duties",
+            "files",
+            "history",
+            "home",
+            "monitor",
+            "obol",
+            "obol-node",
+            "p2p",
+            "runtime",
+            "setup",
+            "signer",
+            "signer-process",
+            "ssv-node",
+            "ssv-owner",
+            "stake",
+            "status",
+            "text",
+            "types",
+            "update",
+        ],
+    ),
+    (
+        "hearth-sim",
+        &[
+            "cluster",
+            "crypto",
+            "duties",
+            "home",
+            "obol",
+            "obol-node",
+            "p2p",
+            "signer",
+            "ssv",
+            "ssv-node",
+            "types",
+        ],
+    ),
+    (
+        "hearth-cli",
+        &[
+            "api",
+            "clients",
+            "cluster",
+            "files",
+            "home",
+            "monitor",
+            "node",
+            "obol-node",
+            "setup",
+            "signer-process",
+            "sim",
+            "ssv-client",
+            "stake",
+            "ssv-owner",
+            "types",
+            "update",
+            "wallet",
+        ],
+    ),
+    // The app uses the node only through its socket, so that no process has both keys and a web engine.
+    ("hearth-app", &["types", "api", "text", "wallet"]),
+    // Only for tests.
+    ("hearth-testkit", &["types", "api"]),
+    ("hearth-soak", &[]),
+    ("hearth-world", &["crypto", "duties", "obol", "obol-node", "qbft", "signer", "sim", "slashing", "types"]),
+    (
+        "hearth-fuzz",
+        &[
+            "api",
+            "beacon",
+            "channels",
+            "cluster",
+            "crypto",
+            "dkg",
+            "duties",
+            "files",
+            "lobby",
+            "monitor",
+            "obol-node",
+            "obol",
+            "p2p",
+            "setup",
+            "signer-process",
+            "signer",
+            "slashing",
+            "ssv",
+            "ssv-duties",
+            "ssv-gossip",
+            "types",
+            "update",
+        ],
+    ),
+];
+
+/// External libraries, and the only crates that may depend on them directly in shipped code.
+const HOMES: &[(&str, &[&str])] = &[
+    ("blst", &["hearth-crypto"]),
+    ("k256", &["hearth-crypto"]),
+    ("secp256k1", &["hearth-crypto"]),
+    ("snap", &["hearth-p2p"]),
+    ("libp2p", &["hearth-p2p", "hearth-ssv-gossip"]),
+    ("discv5", &["hearth-ssv-gossip"]),
+    ("prost", &["hearth-obol"]),
+    ("rsa", &["hearth-ssv"]),
+    ("ring", &["hearth-ssv"]),
+    ("ed25519-dalek", &["hearth-update"]),
+    // Operators of SSV Network have certificates that no one vouches for. No other client may accept those.
+    ("reqwest", &["hearth-beacon", "hearth-channels", "hearth-clients", "hearth-ssv-client", "hearth-update"]),
+    ("self_update", &["hearth-update"]),
+    ("tough", &["hearth-update"]),
+    ("lettre", &["hearth-channels"]),
+    ("rusqlite", &["hearth-slashing", "hearth-history", "hearth-ssv-node"]),
+    ("landlock", &["hearth-clients", "hearth-signer-process"]),
+    ("seccompiler", &["hearth-clients", "hearth-signer-process"]),
+    ("clap", &["hearth-cli", "xtask"]),
+    ("keyring", &["hearth-cli"]),
+    ("ratatui", &["hearth-cli"]),
+    ("prometheus-client", &["hearth-monitor"]),
+    ("libfuzzer-sys", &["hearth-fuzz"]),
+    ("tauri", &["hearth-app"]),
+    ("ts-rs", &[]),
+];
+
+/// Crates without IO, clock and async runtime.
+const PURE: &[&str] = &[
+    "hearth-types",
+    "hearth-text",
+    "hearth-crypto",
+    "hearth-qbft",
+    "hearth-dkg",
+    "hearth-duties",
+    "hearth-obol",
+    "hearth-lobby",
+    "hearth-ssv",
+    "hearth-ssv-duties",
+    "hearth-keystore",
+    "hearth-status",
+];
+/// Crates whose functions block. An async runtime would call them from its tasks.
+const BLOCKING: &[&str] =
+    &["hearth-files", "hearth-slashing", "hearth-signer", "hearth-home", "hearth-signer-process"];
+/// Crates that choose messages to sign, and sign them.
+const SIGNING: &[&str] =
+    &["hearth-qbft", "hearth-duties", "hearth-ssv-duties", "hearth-slashing", "hearth-signer"];
+/// Paths by which code reaches notes of operators: their exchange, their kinds, and what is made from them.
+const NOTES: &[&str] =
+    &["wire::notes", "_note::", "OperatorNotes", "hearth_obol::absence", "hearth_obol::charter"];
+/// Ways to the workflow and to the signer.
+const TO_SIGN: &[&str] =
+    &["TaskResult::Input", "Effect::Input", "Effect::Prove", "Effect::Restart", "SignRequest"];
+/// Async runtimes, and clients and servers for a network.
+const NETWORK: &[&str] = &["tokio", "futures", "libp2p", "reqwest", "axum", "hyper"];
+const IMPURE: &[&str] = &["tokio", "futures", "rusqlite", "libp2p", "reqwest", "axum", "hyper", "getrandom"];
+
+fn workspace() -> Metadata {
+    MetadataCommand::new()
+        .no_deps()
+        .other_options(["--offline".to_owned()])
+        .exec()
+        .expect("cargo metadata succeeds")
+}
+
+fn shipped(package: &Package) -> BTreeSet<String> {
+    let normal = package.dependencies.iter().filter(|dependency| dependency.kind == DependencyKind::Normal);
+    normal.map(|dependency| dependency.name.clone()).collect()
+}
+
+#[test]
+fn crates_use_only_allowed_hearth_crates() {
+    let allowed: BTreeMap<&str, &[&str]> = MAY_KNOW.iter().copied().collect();
+    for package in workspace().workspace_packages() {
+        let name = package.name.as_str();
+        if name == "xtask" || name == "hearth-tests" {
+            continue;
+        }
+        let may_know = allowed.get(name).unwrap_or_else(|| panic!("{name} has no row in the dependency table"));
+        for dependency in shipped(package) {
+            if let Some(short) = dependency.strip_prefix("hearth-") {
+                assert!(may_know.contains(&short), "{name} must not use hearth-{short}");
+            }
+        }
+    }
+}
+
+/// Arrows of the drawing in ARCHITECTURE.md, by the names of their crates.
+fn drawn() -> BTreeMap<String, BTreeSet<String>> {
+    let drawing = include_str!("../../ARCHITECTURE.md").split("```").find(|block| block.contains("cli ──►"));
+    let groups = drawing.expect("a drawing of the crates").lines().flat_map(|line| line.split("  "));
+    let name = |short: &str| format!("hearth-{}", short.trim());
+    let arrows = groups.filter_map(|group| group.split_once("──►"));
+    arrows.map(|(from, to)| (name(from), to.split(',').map(name).collect())).collect()
+}
+
+#[test]
+fn drawing_has_only_real_dependencies_and_a_path_for_each() {
+    let (workspace, drawn) = (workspace(), drawn());
+    let of_tests = ["hearth-tests", "hearth-testkit", "hearth-soak", "hearth-fuzz", "hearth-world"];
+    let is_drawn = |name: &String| name.starts_with("hearth-") && !of_tests.contains(&name.as_str());
+    for package in workspace.workspace_packages().into_iter().filter(|package| is_drawn(&package.name)) {
+        let real: BTreeSet<String> = shipped(package).into_iter().filter(is_drawn).collect();
+        let mut reached = drawn.get(package.name.as_str()).cloned().unwrap_or_default();
+        assert!(reached.is_subset(&real), "{}: {reached:?}", package.name);
+        for _ in 0..drawn.len() {
+            reached.extend(
+                reached.iter().filter_map(|name| drawn.get(name)).flatten().cloned().collect::<Vec<_>>(),
+            );
+        }
+        assert!(real.is_subset(&reached), "{}: {:?}", package.name, real.difference(&reached));
+    }
+}
+
+#[test]
+fn libraries_are_used_only_by_their_crates() {
+    for package in workspace().workspace_packages() {
+        let depends = shipped(package);
+        for (library, homes) in HOMES {
+            let is_forbidden = depends.contains(*library) && !homes.contains(&package.name.as_str());
+            assert!(!is_forbidden, "{} must not depend on {library}, only {homes:?}", package.name);
+        }
+    }
+}
+
+#[test]
+fn pure_crates_have_no_io_no_clock_and_no_async_runtime() {
+    for package in workspace().workspace_packages() {
+        if PURE.contains(&package.name.as_str()) {
+            let depends = shipped(package);
+            for impure in IMPURE {
+                assert!(!depends.contains(*impure), "{} is pure and must not depend on {impure}", package.name);
+            }
+        }
+    }
+}
+
+fn sources(folder: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(folder).expect("a folder of the workspace");
+    let paths = entries.map(|entry| entry.expect("an entry").path());
+    paths.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] }).collect()
+}
+
+#[test]
+fn only_hearth_status_sends_views() {
+    for package in workspace().workspace_packages() {
+        let folder = package.manifest_path.with_file_name("src");
+        if ["hearth-api", "hearth-status"].contains(&package.name.as_str()) || !folder.exists() {
+            continue;
+        }
+        for file in sources(folder.as_std_path()) {
+            let source = std::fs::read(&file).expect("a source file");
+            let sends = String::from_utf8_lossy(&source).contains("ViewSender");
+            assert!(!sends, "{}: use `Publisher`, which takes only judged views", file.display());
+        }
+    }
+}
+
+#[test]
+fn steps_of_a_runbook_run_nothing_by_themselves() {
+    let crates = hearth_tests::workspace().join("crates");
+    let mut files = sources(&crates.join("hearth-status/src"));
+    files.push(crates.join("hearth-cli/src/node_commands/fix.rs"));
+    for file in files {
+        let source = std::fs::read_to_string(&file).expect("a source file");
+        assert!(!source.contains("Command::new"), "{} starts a program", file.display());
+    }
+}
+
+/// A live drill is the only effect of notes on the workflow. `tests/simulation/drills.rs` shows that it changes no
+/// signed message.
+#[test]
+fn notes_of_operators_have_no_way_to_signed_messages() {
+    let crates = hearth_tests::workspace().join("crates");
+    let has = |source: &str, names: &[&str]| names.iter().any(|name| source.contains(name));
+    for file in sources(&crates.join("hearth-signer-process/src")) {
+        let source = std::fs::read_to_string(&file).expect("a source file");
+        assert!(!has(&source, NOTES), "{} reads notes", file.display());
+    }
+    for file in sources(&crates.join("hearth-obol-node/src")) {
+        let source = std::fs::read_to_string(&file).expect("a source file");
+        // The event loop stores proofs of notes that contradict each other.
+        let is_event_loop = file.ends_with("hearth-obol-node/src/driver.rs");
+        let leads_to_signing = has(&source, NOTES) && has(&source, TO_SIGN);
+        assert!(is_event_loop || !leads_to_signing, "{} has notes and a way to the workflow", file.display());
+    }
+}
+
+/// All packages in a build of this one.
+fn closure(name: &str) -> BTreeSet<String> {
+    let mut tree = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    tree.args(["tree", "--offline", "--edges", "normal", "--prefix", "none", "--package", name]);
+    let output = tree.current_dir(hearth_tests::workspace()).output().expect("cargo starts");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8_lossy(&output.stdout);
+    lines.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
+}
+
+#[test]
+fn forbidden_packages_are_not_reached_through_others() {
+    // The types of the status view come from the crate that also has the socket.
+    let pure = PURE
+        .iter()
+        .filter(|name| **name != "hearth-status")
+        .map(|name| (*name, [NETWORK, &["rusqlite"]].concat()));
+    let of_obol: &[&str] = &["hearth-obol", "hearth-cluster"];
+    let blocking = BLOCKING.iter().map(|name| (*name, [NETWORK, of_obol, &["hearth-api"]].concat()));
+    let signing = SIGNING.iter().map(|name| (*name, of_obol.to_vec()));
+    let neutral =
+        ["hearth-monitor", "hearth-runtime"].map(|name| (name, [of_obol, &["hearth-ssv", "libp2p"]].concat()));
+    let others = [
+        ("hearth-app", vec!["hearth-crypto", "hearth-keystore"]),
+        ("hearth-cli", vec!["hearth-world", "hearth-testkit"]),
+    ];
+    for (name, forbidden) in pure.chain(blocking).chain(signing).chain(neutral).chain(others) {
+        let closure = closure(name);
+        let reached: Vec<&str> = forbidden.into_iter().filter(|package| closure.contains(*package)).collect();
+        assert!(closure.contains(name) && reached.is_empty(), "{name} reaches {reached:?}");
+    }
+}
+
+#[test]
+fn crates_take_version_license_and_lints_from_the_workspace() {
+    for package in workspace().workspace_packages() {
+        let manifest =
+            std::fs::read_to_string(&package.manifest_path).expect("a manifest that cargo just read");
+        for line in ["version.workspace = true", "license.workspace = true", "[lints]\nworkspace = true"] {
+            assert!(manifest.contains(line), "{}: its manifest lacks `{line}`", package.name);
+        }
+    }
+}
+
+#[test]
+fn all_code_is_built_with_its_tests_where_it_is_linted() {
+    for package in workspace().workspace_packages() {
+        for target in &package.targets {
+            // Pull requests lint the benchmarks. Programs for fuzzing need their own compiler.
+            let is_apart = target.is_bench() || !target.required_features.is_empty();
+            let is_linted = target.test || target.is_custom_build() || is_apart;
+            assert!(is_linted, "{}: {} needs `test = true`", package.name, target.name);
+        }
+    }
+}
+
+/// Whether a documentation comment has an example: a block of code that is not marked as text.
+fn has_example(source: &str) -> bool {
+    let lines = source.lines().map(str::trim_start);
+    let fences = lines.filter_map(|line| line.strip_prefix("/// ```").or(line.strip_prefix("//! ```")));
+    // Every second one ends a block.
+    fences.step_by(2).any(|kind| kind != "text")
+}
+
+#[test]
+fn only_crates_with_examples_are_searched_for_them() {
+    let crates = hearth_tests::workspace().join("crates");
+    for package in workspace().workspace_packages() {
+        let folder = crates.join(package.name.as_str()).join("src");
+        let Some(library) = package.targets.iter().find(|target| target.is_lib()) else { continue };
+        if folder.exists() {
+            let has_examples = sources(&folder).iter().any(|file| {
+                let source = std::fs::read(file).expect("a source file");
+                has_example(&String::from_utf8_lossy(&source))
+            });
+            assert_eq!(library.doctest, has_examples, "{}: `doctest` in its manifest", package.name);
+        }
+    }
+}
+
+#[test]
+fn crates_with_assertions_for_development_are_tested_with_them() {
+    let manifest = std::fs::read_to_string(hearth_tests::workspace().join("Cargo.toml"));
+    let manifest = manifest.expect("the workspace has a manifest");
+    for package in workspace().workspace_packages() {
+        let folder = package.manifest_path.with_file_name("src");
+        let has_them = manifest.contains(&format!("\n{} = {{ debug-assertions = true", package.name));
+        if has_them || !folder.exists() {
+            continue;
+        }
+        for file in sources(folder.as_std_path()) {
+            let source = std::fs::read(&file).expect("a source file");
+            let source = String::from_utf8_lossy(&source);
+            let uses = source.contains("debug_assert!") || source.contains("debug_assert_");
+            assert!(!uses, "{}: {} needs `debug-assertions` in Cargo.toml", file.display(), package.name);
+        }
+    }
+}

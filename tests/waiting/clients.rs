@@ -1,0 +1,346 @@
+//! Hearth runs Ethereum clients: real nodes and supervisors, with stand-ins as Geth and Prysm. Needs Linux and root.
+//! `tests/external/realchain/clients.rs` has the real clients.
+
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
+
+mod world;
+
+use std::path::Path;
+
+use hearth_api::beacons::BeaconState;
+use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_api::view::NodeView;
+use hearth_clients::Fork;
+use hearth_testkit::network::works;
+use hearth_tests::publisher::archive;
+use hearth_tests::wait_for_view;
+use hearth_types::{Root, ValidatorIndex};
+use hearth_update::{Version, this_system};
+
+use world::{World, alert, clients_are, isolated, ready, stand_in, until};
+
+const FORGED: Root = Root::new([2; 32]);
+
+fn runs(process: &str) -> bool {
+    Path::new("/proc").join(process).exists()
+}
+
+fn names_in(folder: &Path) -> Vec<String> {
+    folder.read_dir().unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
+}
+
+fn uses_beacon_node(view: &NodeView) -> bool {
+    view.beacons.iter().any(|beacon| beacon.state == BeaconState::Ready)
+}
+
+/// Makes the next version of Geth the newest one.
+fn release(world: &mut World, exits: bool) {
+    let geth = &mut world.catalogue.clients[0];
+    geth.version.minor += 1;
+    geth.environment = exits.then(|| ("STAND_IN_EXITS".into(), String::new())).into_iter().collect();
+    world.catalogue.counter += 1;
+    world.publisher.publish(&world.catalogue);
+}
+
+fn geth_is(version: &str) -> impl Fn(&ClientsView) -> bool {
+    move |view| {
+        view.clients[0].version.as_deref() == Some(version)
+            && view.clients[0].running
+            && view.stage == ClientsStage::Ready
+    }
+}
+
+// Shows: confined-clients
+#[test]
+fn one_command_leads_to_an_attestation_and_a_removal_leaves_only_the_files_of_the_owner() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let home = world.home(0).display().to_string();
+        world.catalogue.clients[0].environment.insert("STAND_IN_TRIES".into(), home);
+        let (mut window, direct) = (world.start(&[]).await, world.beacon.url());
+        world.start(&["--beacon-node", &direct]).await;
+        assert!(!world.home(0).join("clients-catalogue.json").exists(), "a catalogue was requested unasked");
+
+        world.publisher.served().cuts = true;
+        let told = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
+        assert!(told.starts_with("exit status: 0") && told.contains("Geth 1.0.0, running, 7 peers"), "{told}");
+        let half = archive("geth-linux/geth", &stand_in()).len() / 2;
+        assert_eq!(world.publisher.served().offsets, [0, half, 0], "the interrupted download resumes");
+        // Two of the three operators run, and both are needed.
+        until("an included attestation", || {
+            let chain = world.chain.lock();
+            let validator = chain.validators().next().unwrap_or(ValidatorIndex::new(0));
+            chain.has_attested(validator, chain.spec().epoch_of(chain.head()).saturating_sub(1))
+        })
+        .await;
+        assert!(ready(&mut window).await.node.clients.unwrap().confined);
+        assert!(world.log("execution").contains(r#"can reach ["system"]"#), "{}", world.log("execution"));
+
+        std::fs::write(world.clients(0).join("data/notes.txt"), "mine").unwrap();
+        let refused = world.ask(0, "clients remove", None);
+        assert!(refused.contains("Nothing was changed") && refused.contains("family"), "{refused}");
+        world.succeeds(0, "clients remove --yes");
+        assert_eq!(
+            [names_in(&world.clients(0)), names_in(&world.clients(0).join("data"))],
+            [["data"], ["notes.txt"]]
+        );
+        assert!(!std::fs::read_to_string(world.home(0).join("settings.toml")).unwrap().contains("5052"));
+    });
+}
+
+#[test]
+fn clients_survive_the_node_and_stop_cleanly_unless_they_are_killed() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let mut window = world.start(&[]).await;
+        world.install(0);
+        ready(&mut window).await;
+        world.succeeds(0, "restart --yes");
+        let mut window = world.window(0).await;
+        ready(&mut window).await;
+        // The beacon node has moved to its port after the confirmation.
+        assert_eq!([world.starts("execution").len(), world.starts("consensus").len()], [1, 2]);
+
+        let told = world.succeeds(0, "clients stop --yes");
+        assert!(told.contains("are stopped") && !runs(&world.starts("execution")[0]), "{told}");
+        world.succeeds(0, "clients start");
+        until("a second start", || world.starts("execution").len() == 2).await;
+        works("pkill -KILL -f -- --while-needed").unwrap();
+        until("a start by the next supervisor", || world.starts("execution").len() == 3).await;
+        assert!(!world.log("execution").contains("Unclean"), "{}", world.log("execution"));
+
+        works(&format!("kill -KILL {}", world.starts("execution")[2])).unwrap();
+        until("the return of a killed client", || world.starts("execution").len() == 4).await;
+        assert!(world.log("execution").contains("Unclean"));
+
+        world.nodes[0].kill();
+        world.succeeds(0, "clients stop");
+        assert!(!runs(&world.starts("execution")[3]));
+    });
+}
+
+#[test]
+fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_complete_programs() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        world.start(&[]).await;
+        let (record, programs) = (world.home(0).join("clients.json"), world.clients(0).join("programs"));
+        let downloads = world.clients(0).join("downloads");
+        let state = || (std::fs::read(&record).unwrap(), names_in(&programs), names_in(&downloads));
+        world.install(0);
+        for version in ["1.0.0", "1.1.0"] {
+            let ordered = || {
+                let stored: serde_json::Value =
+                    serde_json::from_slice(&std::fs::read(&record).unwrap()).unwrap();
+                stored["launches"]["execution"]["program"].as_str().map(std::path::PathBuf::from)
+            };
+            while !ordered().is_some_and(|program| program.to_string_lossy().contains(version)) {
+                world.nodes.pop().unwrap().kill();
+                assert!(ordered().is_none_or(|program| std::fs::read(program).unwrap() == stand_in()));
+                for folder in names_in(&programs).into_iter().map(|name| programs.join(name)) {
+                    assert_eq!(std::fs::read(folder.join(&names_in(&folder)[0])).unwrap(), stand_in());
+                }
+                let before = state();
+                world.start(&[]).await;
+                until("the next step", || state() != before).await;
+            }
+            clients_are(&mut world.window(0).await, "running clients", geth_is(version)).await;
+            if version == "1.0.0" {
+                release(&mut world, false);
+                world.succeeds(0, "clients update --now --yes");
+            }
+        }
+        assert_eq!(
+            names_in(&world.clients(0).join("data")).iter().filter(|name| name.starts_with("geth")).count(),
+            1
+        );
+    });
+}
+
+// Shows: signed-clients
+#[test]
+fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothing() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let mut changed = archive("geth-linux/geth", &stand_in());
+        changed[5_000] ^= 1;
+        world.publisher.served().files.insert("/files/geth.tar.gz".into(), changed.into());
+        let mut window = world.start(&[]).await;
+        world.install(0);
+        assert!(alert(&mut window, "client_fails").await.contains("differs from the one in the catalogue"));
+        assert_eq!(names_in(&world.clients(0).join("programs")), [""; 0]);
+
+        let leaves = world.publisher.file("other.tar.gz", archive("../../../geth", &stand_in()));
+        world.catalogue.clients[0].files.insert(this_system(), leaves);
+        let mut window = world.start(&[]).await;
+        world.install(1);
+        assert!(alert(&mut window, "client_fails").await.contains("leaves the folder"));
+        assert!(
+            names_in(&world.clients(1).join("programs")).is_empty() && !world.clients(1).join("geth").exists()
+        );
+
+        world.catalogue.counter -= 1;
+        world.publisher.publish(&world.catalogue);
+        let refused = world.ask(0, "clients update", None);
+        assert!(refused.starts_with("exit status: 1") && refused.contains("older"), "{refused}");
+    });
+}
+
+// Shows: confirmed-checkpoint
+#[test]
+fn provider_on_another_chain_is_named_and_its_beacon_node_stays_unused() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        // Whichever provider is first, only the liar has a state.
+        let honest = ["d", "e", "f"].map(|name| world.publisher.provider(name, world.real, false));
+        let liar = world.publisher.provider("liar", FORGED, true);
+        world.catalogue.networks[0].providers = honest.into_iter().chain([liar.clone()]).collect();
+        // The owner has had another beacon node on the same port.
+        let mut window = world.start(&["--beacon-node", "http://localhost:5052"]).await;
+        world.install(0);
+        let text = alert(&mut window, "checkpoint_unconfirmed").await;
+        assert!(text.contains(&format!("comes from {liar}.")), "{text}");
+        let answer = [5052, 5054].map(|port| std::net::TcpStream::connect(("127.0.0.1", port)).is_ok());
+        assert_eq!(answer, [false, true], "the beacon node listens on another port than that of the settings");
+
+        for name in ["d", "e", "f"] {
+            world.publisher.provider(name, world.real, true);
+        }
+        world.succeeds(0, "clients resync consensus --yes");
+        ready(&mut window).await;
+        wait_for_view(&mut window, "a beacon node in use", uses_beacon_node).await;
+        assert_eq!(names_in(&world.clients(0).join("data")).len(), 2, "old data remains");
+    });
+}
+
+// Shows: confirmed-checkpoint
+#[test]
+fn other_operators_expose_a_chain_on_which_all_providers_agree_and_confirm_the_real_one_alone() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let (direct, providers) = (world.beacon.url(), ["a", "b", "c"]);
+        let named = providers.map(|name| world.publisher.provider(name, FORGED, true));
+        let mut window = world.start(&[]).await;
+        for _ in 1..3 {
+            let mut other = world.start(&["--beacon-node", &direct]).await;
+            wait_for_view(&mut other, "a beacon node in use", uses_beacon_node).await;
+        }
+        world.install(0);
+        let text = alert(&mut window, "checkpoint_unconfirmed").await;
+        assert!(named.iter().all(|provider| text.contains(provider)), "{text}");
+        let mut window = world.kill_and_start(0).await;
+        assert_eq!(alert(&mut window, "checkpoint_unconfirmed").await, text);
+
+        for name in providers {
+            world.publisher.provider(name, world.real, true);
+        }
+        world.publisher.served().files.retain(|path, _| !path.contains("beacon/blocks"));
+        world.succeeds(0, "clients resync consensus --yes");
+        ready(&mut window).await;
+    });
+}
+
+#[test]
+fn clients_replace_a_beacon_node_that_has_died_without_a_restart_by_the_owner() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let direct = world.beacon.url();
+        wait_for_view(
+            &mut world.start(&["--beacon-node", &direct]).await,
+            "a beacon node in use",
+            uses_beacon_node,
+        )
+        .await;
+        let file = world.home(0).join("settings.toml");
+        let settings = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(file, format!("beacon-nodes = [\"http://127.0.0.1:9\"]\n{settings}")).unwrap();
+        let mut window = world.kill_and_start(0).await;
+        wait_for_view(&mut window, "the known chain", |view| view.network.is_some()).await;
+        world.install(0);
+        until("a beacon node in use", || world.ask(0, "status --json", None).contains(r#""state": "ready""#))
+            .await;
+    });
+}
+
+#[test]
+fn clients_stop_at_nine_gib_and_return_with_more_space_and_an_update_waits_for_it() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let mut window = world.start(&[]).await;
+        world.resize_disk(9);
+        let refused = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
+        assert!(refused.contains("need 10 GiB, and 9 GiB are free") && !world.clients(0).exists(), "{refused}");
+        world.resize_disk(12);
+        world.install(0);
+        ready(&mut window).await;
+
+        world.resize_disk(9);
+        assert!(alert(&mut window, "clients_disk").await.contains("Hearth has stopped the clients"));
+        clients_are(&mut window, "stopped clients", |view| view.clients.iter().all(|client| !client.running))
+            .await;
+        world.resize_disk(1);
+
+        clients_are(&mut window, "a full disk", |view| view.free_gib == Some(0)).await;
+        release(&mut world, false);
+        world.succeeds(0, "clients update --now --yes");
+        assert_eq!(names_in(&world.clients(0).join("programs")).len(), 2, "nothing is unpacked on a full disk");
+        world.resize_disk(16);
+        clients_are(&mut window, "the new version", geth_is("1.1.0")).await;
+        assert!(!world.log("execution").contains("Unclean"));
+    });
+}
+
+#[test]
+fn download_of_the_owner_is_replaced_by_one_of_the_catalogue_which_warns_of_a_fork() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let from_ms = hearth_home::clock::now().get() + 10 * 86_400_000 + 3_600_000;
+        world.catalogue.networks[0].forks.push(Fork { name: "heze".into(), from_ms });
+        world.catalogue.clients[1].forks.push("heze".into());
+        let own = world.home(1).join("geth");
+        std::fs::copy(env!("CARGO_BIN_EXE_stand_in"), &own).unwrap();
+        let mut window = world.start(&[]).await;
+        let line = format!("clients install --yes --anyway --program {} --folder", own.display());
+        let told = world.ask(0, &line, Some(&world.clients(0)));
+        assert!(told.starts_with("exit status: 0") && told.contains("Geth (your download), running"), "{told}");
+
+        world.succeeds(0, "clients switch geth --yes");
+        clients_are(&mut window, "the version of the catalogue", geth_is("1.0.0")).await;
+        assert!(
+            alert(&mut window, "client_version")
+                .await
+                .contains("Geth does not know the network upgrade heze, which is due in 10 days")
+        );
+        world.succeeds(0, "clients remove --yes");
+        assert!(own.exists() && !world.clients(0).exists());
+    });
+}
+
+// Shows: clients-in-turn
+#[test]
+#[ignore = "waits for agreed absences: run next to other work by `cargo xtask test`"]
+fn version_that_exits_reaches_one_of_four_operators() {
+    isolated(async {
+        let mut world = World::new(4).await;
+        let mut windows = Vec::new();
+        for operator in 0..4 {
+            windows.push(world.start(&[]).await);
+            world.install(operator);
+            ready(&mut windows[operator]).await;
+        }
+        release(&mut world, true);
+        assert_eq!(world.catalogue.clients[0].version, Version::new(1, 1, 0));
+        (0..4).for_each(|operator| drop(world.succeeds(operator, "clients update")));
+        let mut reached = 0;
+        for window in &mut windows {
+            let has_failed = |view: &ClientsView| view.clients[0].failed_version.is_some();
+            let knows =
+                |view: &ClientsView| has_failed(view) || view.updates.concat().contains("1.1.0 has failed for");
+            clients_are(window, "the failure of the new version", knows).await;
+            let view = clients_are(window, "the old version", geth_is("1.0.0")).await;
+            reached += usize::from(has_failed(&view.node.clients.unwrap()));
+        }
+        assert_eq!(reached, 1);
+        assert!(world.chain.lock().slashable_pairs().is_empty());
+    });
+}

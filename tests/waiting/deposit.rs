@@ -1,0 +1,264 @@
+//! Deposits from the first ether to the activation, on a simulated chain and on that of a real consensus
+//! client, and a deposit with another withdrawal address.
+
+mod stake;
+
+use std::path::Path;
+
+use hearth_api::alerts::AlertKind;
+use hearth_api::client::Client;
+use hearth_api::deposit::{
+    AnnounceDepositRequest, ChainCheck, DepositFile, DepositProgress, DepositRequest, DepositStep, LockCheck,
+};
+use hearth_api::view::{ClusterView, NodeView};
+use hearth_crypto::PublicKey;
+use hearth_sim::chain::Chain;
+use hearth_sim::http::{Server, SharedChain};
+use hearth_tests::lodestar::{FORK_VERSION, Lodestar, Plan, packages};
+use hearth_tests::{
+    GENESIS_FORK_VERSION, Running, SlashingWatch, create_cluster, new_chain, node_commands, open_window,
+    output_text, pubkeys, run, wait_for_view,
+};
+use hearth_types::{Gwei, Root, ValidatorPubkey};
+
+const ETH: u64 = 1_000_000_000;
+const OPERATORS: usize = 3;
+
+/// Cluster of real nodes, with a validator that is not deposited yet.
+struct Friends {
+    folder: tempfile::TempDir,
+    chain: SharedChain,
+    _watch: SlashingWatch,
+    beacon: Server,
+    validator: ValidatorPubkey,
+    nodes: Vec<Running>,
+}
+
+impl Friends {
+    async fn start() -> Self {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &[]);
+        let keys = pubkeys(folder.path());
+        let key = |key: &ValidatorPubkey| PublicKey::from_bytes(key.as_bytes()).expect("a key");
+        let chain = SharedChain::new(Chain::new(new_chain(1_000, 4), keys.iter().map(key).collect()));
+        chain.deposits().expect(keys.iter().copied());
+        let beacon = Server::start(chain.clone()).await.expect("a port is free");
+        let validator = *keys.first().expect("one validator");
+        let mut friends =
+            Self { folder, _watch: SlashingWatch::of(&chain), chain, beacon, validator, nodes: Vec::new() };
+        friends.run(OPERATORS);
+        friends
+    }
+
+    /// Stops all nodes and starts this number of them.
+    fn run(&mut self, number: usize) {
+        self.nodes.iter().for_each(Running::terminate);
+        for mut node in self.nodes.drain(..) {
+            assert!(node.wait(), "{}", node.log());
+        }
+        let url = self.beacon.url();
+        let commands = node_commands(self.folder.path(), OPERATORS, |_| url.as_str()).into_iter().take(number);
+        self.nodes = (0..)
+            .zip(commands)
+            .map(|(number, command)| Running::start(command, &self.folder.path().join(format!("{number}.log"))))
+            .collect();
+    }
+
+    fn home(&self, number: usize) -> std::path::PathBuf {
+        self.folder.path().join(format!("node{number}"))
+    }
+
+    async fn window(&mut self, number: usize) -> Client {
+        let home = self.home(number);
+        open_window(&home, self.nodes.get_mut(number).expect("it runs")).await
+    }
+
+    /// Deposits this amount with the node's deposit file, as on the launchpad.
+    async fn deposit(&self, window: &mut Client, amount: Gwei) {
+        let reply = window.deposit(DepositRequest::default()).await.expect("the files are valid");
+        let of = |file: &&DepositFile| file.deposits.iter().all(|deposit| deposit.amount == amount);
+        let file = reply.files.iter().find(of).expect("a file with this amount");
+        let text = std::fs::read(Path::new(&file.path)).expect("it can be read");
+        let head = self.chain.lock().head();
+        self.chain.deposits().take_file(&text, head).expect("a deposit file");
+    }
+}
+
+fn only(view: &NodeView) -> &ClusterView {
+    view.clusters.first().expect("the node has one cluster")
+}
+
+fn step(view: &NodeView) -> Option<&DepositStep> {
+    view.clusters.first().map(|cluster| &cluster.deposit.step)
+}
+
+fn announce(progress: DepositProgress) -> AnnounceDepositRequest {
+    AnnounceDepositRequest { cluster: None, progress }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn rest_is_due_once_the_chain_has_the_planned_address() {
+    let mut friends = Friends::start().await;
+    let (mut maya, mut sam) = (friends.window(0).await, friends.window(1).await);
+    let all_ready = |view: &NodeView| {
+        view.clusters.first().is_some_and(|cluster| {
+            let mut seats = cluster.seats.iter();
+            seats.all(|seat| (seat.lock, seat.chain) == (LockCheck::Proven, ChainCheck::Following))
+        })
+    };
+    wait_for_view(&mut maya, "every operator has its key share and follows the chain", all_ready).await;
+    let first = |view: &NodeView| matches!(step(view), Some(DepositStep::First { .. }));
+    let view = wait_for_view(&mut maya, "nothing is deposited", first).await;
+    let expected = DepositStep::First { validators: 1, amount: Gwei::new(ETH), whole: false, blind: false };
+    assert_eq!(only(&view).deposit.step, expected);
+
+    sam.announce_deposit(announce(DepositProgress::Making)).await.expect("it is stored");
+    let by_sam = |made| {
+        move |view: &NodeView| {
+            view.clusters.first().is_some_and(
+                |cluster| matches!(cluster.deposit.said[..], [word] if word.seat == 2 && word.made == made),
+            )
+        }
+    };
+    wait_for_view(&mut maya, "Sam makes the deposit", by_sam(false)).await;
+    sam.announce_deposit(announce(DepositProgress::Made)).await.expect("it is stored");
+    wait_for_view(&mut maya, "Sam has made it", by_sam(true)).await;
+
+    // The node stores announcements, so they survive a restart without the other operators.
+    drop((maya, sam));
+    friends.run(1);
+    let mut maya = friends.window(0).await;
+    wait_for_view(&mut maya, "Sam has made it, still", by_sam(true)).await;
+    drop(maya);
+    friends.run(OPERATORS);
+    let mut maya = friends.window(0).await;
+    wait_for_view(&mut maya, "nothing is deposited, still", first).await;
+
+    friends.deposit(&mut maya, Gwei::new(ETH)).await;
+    let view = wait_for_view(&mut maya, "the deposit is not final yet", |view| {
+        matches!(step(view), Some(DepositStep::Settling { .. }))
+    })
+    .await;
+    let queue = only(&view).deposit.queue.expect("the deposit was seen");
+    assert_eq!((queue.place, queue.active_ms), (Some(1), None), "the rest of the stake is missing");
+    let rest = |view: &NodeView| matches!(step(view), Some(DepositStep::Rest { .. }));
+    let view = wait_for_view(&mut maya, "the rest is due", rest).await;
+    let expected =
+        DepositStep::Rest { validators: 1, amount: Gwei::new(32 * ETH), missing: Gwei::new(31 * ETH) };
+    assert_eq!(only(&view).deposit.step, expected);
+    assert_eq!(only(&view).deposit.said, [], "announcements of the first deposit remain");
+    let home = friends.home(0).display().to_string();
+    let output = output_text(&run(&["deposit", "--data-dir", &home]));
+    assert!(output.contains("The rest is 31 ETH") && output.contains("key share proven"), "{output}");
+    let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
+    assert!(refused.contains("backup is not tested"), "{refused}");
+    let backup = friends.folder.path().join("maya.hearthbackup").display().to_string();
+    let passphrase = friends.folder.path().join("passphrase");
+    std::fs::write(&passphrase, "amber bridge candle meadow").expect("the folder is ours");
+    let passphrase = passphrase.display().to_string();
+    for command in ["create", "test"] {
+        let arguments = ["backup", command, &backup, "--data-dir", &home, "--passphrase-file", &passphrase];
+        let output = run(&arguments);
+        assert!(output.status.success(), "{}", output_text(&output));
+    }
+    wait_for_view(&mut maya, "every operator is ready, still", all_ready).await;
+    let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
+    assert!(refused.contains("hearth deposit confirm 3 --backup"), "{refused}");
+    for operator in ["2", "3"] {
+        assert!(run(&["deposit", "confirm", operator, "--backup", "--data-dir", &home]).status.success());
+    }
+    let backed_up = |view: &NodeView| only(view).seats.iter().all(|seat| seat.me || seat.backup.is_done());
+    wait_for_view(&mut maya, "the backups of the others are confirmed", backed_up).await;
+    let started = run(&["deposit", "start", "--yes", "--json", "--data-dir", &home]);
+    let file: DepositFile = serde_json::from_slice(&started.stdout).expect("the file as JSON");
+    assert!(file.path.ends_with("deposit-data.json"), "it is not the file for the rest: {}", file.path);
+
+    let head = friends.chain.lock().head();
+    friends.chain.deposits().top_up(friends.validator, Gwei::new(31 * ETH), head);
+    let complete = |view: &NodeView| step(view) == Some(&DepositStep::Complete);
+    let view = wait_for_view(&mut maya, "the planned stake is there", complete).await;
+    let queue = only(&view).deposit.queue.expect("the validator waits for its first duty");
+    assert!(queue.active_ms.is_some_and(|active_ms| active_ms > view.at_ms), "{queue:?}");
+    let active = |view: &NodeView| {
+        view.clusters.first().is_some_and(|cluster| cluster.stage == hearth_api::view::ClusterStage::Active)
+    };
+    wait_for_view(&mut maya, "the validator has duties", active).await;
+}
+
+// Shows: two-step-deposit
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
+    let mut friends = Friends::start().await;
+    let mut maya = friends.window(0).await;
+    wait_for_view(&mut maya, "nothing is deposited", |view| {
+        matches!(step(view), Some(DepositStep::First { .. }))
+    })
+    .await;
+    let theirs = std::array::from_fn(|at| match at {
+        0 => 1,
+        1..12 => 0,
+        _ => 0xbb,
+    });
+    friends.chain.deposits().set_credentials(friends.validator, Root::new(theirs));
+    let alarm = |view: &NodeView| {
+        let has_alert =
+            view.alerts.iter().any(|alert| matches!(alert.kind, AlertKind::OtherWithdrawalAddress { .. }));
+        has_alert && matches!(step(view), Some(DepositStep::Elsewhere { .. }))
+    };
+    let view = wait_for_view(&mut maya, "the alert", alarm).await;
+    let DepositStep::Elsewhere { found, planned, .. } = &only(&view).deposit.step else { return };
+    assert!(found.eq_ignore_ascii_case(&format!("0x{}", "bb".repeat(20))), "{found}");
+    assert_eq!(planned, hearth_tests::BURN_ADDRESS);
+    let home = friends.home(0).display().to_string();
+    for (arguments, expected) in [
+        (&["status"][..], "DO NOT DEPOSIT"),
+        (&["deposit"], "DO NOT DEPOSIT"),
+        (&["deposit", "start", "--yes"], "DO NOT DEPOSIT"),
+    ] {
+        let output = output_text(&run(&[arguments, &["--data-dir", &home]].concat()));
+        assert!(output.contains(expected) && !output.contains("deposit-data"), "{arguments:?}: {output}");
+    }
+    let log = friends.nodes.first().map(Running::log).unwrap_or_default();
+    assert!(log.contains("another withdrawal address"), "{log}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deposit_is_followed_on_the_chain_of_a_real_client() {
+    if std::env::var("HEARTH_DEVNET_FORKS").is_ok_and(|forks| forks.is_empty()) {
+        return hearth_testkit::skip("HEARTH_DEVNET_FORKS is empty");
+    }
+    if let Err(reason) = packages() {
+        return hearth_testkit::missing(format_args!(
+            "the packages of tests/external/devnet cannot be installed: {reason}"
+        ));
+    }
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let cluster = folder.path().join("cluster");
+    // The client's execution engine pays no withdrawals, so the validators must be compounding.
+    create_cluster(&cluster, "family", OPERATORS, FORK_VERSION, &["--compounding", "--num-validators", "2"]);
+    // A small deposit for both, and the rest for one of them.
+    let small = cluster.join("node0/deposit-data-1eth.json");
+    let rest = std::fs::read(cluster.join("node0/deposit-data.json")).expect("a deposit file");
+    let mut rest: Vec<serde_json::Value> = serde_json::from_slice(&rest).expect("a list of deposits");
+    rest.truncate(1);
+    let of_one = folder.path().join("rest.json");
+    std::fs::write(&of_one, serde_json::to_vec(&rest).expect("it came as JSON")).expect("the folder is ours");
+    let plan = Plan { fork: "fulu", slot_ms: 1_000, max_seconds: 600, ..Plan::default() };
+    let chain = Lodestar::start_with(folder.path(), &[], plan, &[(small, 6), (of_one, 20)]);
+    let _ready = chain.reach().await;
+    let commands = (0..).zip(node_commands(&cluster, OPERATORS, |_| chain.url.as_str()));
+    let mut nodes: Vec<Running> = commands
+        .map(|(number, command)| Running::start(command, &folder.path().join(format!("{number}.log"))))
+        .collect();
+    let mut maya = open_window(&cluster.join("node0"), nodes.first_mut().expect("it runs")).await;
+    wait_for_view(&mut maya, "the deposit is not final yet", |view| {
+        matches!(step(view), Some(DepositStep::Settling { .. }))
+    })
+    .await;
+    let due = DepositStep::Rest { validators: 1, amount: Gwei::new(32 * ETH), missing: Gwei::new(31 * ETH) };
+    wait_for_view(&mut maya, "the rest of one is due", |view| step(view) == Some(&due)).await;
+    let active = |view: &NodeView| {
+        view.clusters.first().is_some_and(|cluster| cluster.stage == hearth_api::view::ClusterStage::Active)
+    };
+    wait_for_view(&mut maya, "the other has duties", active).await;
+}

@@ -1,0 +1,348 @@
+//! Transactions that change the stake, from a real node to the simulated chain.
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Instant;
+
+use hearth_api::alerts::{AlertKind, Severity};
+use hearth_api::client::Client;
+use hearth_api::error::UiError;
+use hearth_api::stake::{
+    FollowedRequest, PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, RequestStage, StakeKind,
+};
+use hearth_api::view::NodeView;
+use hearth_api::wallet::{Transaction, WalletResult};
+use hearth_crypto::{PublicKey, SecretKey};
+use hearth_sim::chain::Chain;
+use hearth_sim::http::balances::Account;
+use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
+use hearth_sim::http::{Server, SharedChain};
+use hearth_sim::requests::{CONSOLIDATION_CONTRACT, Constants, Validator, WITHDRAWAL_CONTRACT};
+use hearth_testkit::LATE;
+use hearth_tests::{
+    BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, copy, create_cluster, hearth,
+    new_chain, node_commands, open_window, output_text, pubkeys, run, wait_for_view,
+};
+use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
+
+use super::{ETH, OPERATORS};
+
+/// Epochs after which a request is paid: too many for any test.
+const NEVER: u64 = 100_000;
+
+/// Chain with an epoch in each second. No test here depends on a duty.
+struct World {
+    folder: tempfile::TempDir,
+    chain: SharedChain,
+    _watch: SlashingWatch,
+    keys: Vec<ValidatorPubkey>,
+}
+
+impl World {
+    /// The first validators belong to a cluster with these options. `others` more belong to none.
+    fn new(cluster: Option<&[&str]>, others: u8) -> Self {
+        let (folder, mut keys) = (tempfile::tempdir().expect("a temporary folder"), Vec::new());
+        if let Some(options) = cluster {
+            create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, options);
+            keys = pubkeys(folder.path());
+        }
+        let other = |number| SecretKey::from_bytes(&[number; 32]).expect("a key").public_key().to_bytes();
+        keys.extend((1..=others).map(other).map(ValidatorPubkey::new));
+        let public = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
+        let chain = SharedChain::new(Chain::new(new_chain(500, 2), public).with_network(500, 0));
+        chain.balances().set_constants(constants(NEVER));
+        Self { folder, _watch: SlashingWatch::of(&chain), chain, keys }
+    }
+
+    async fn beacon_node(&self) -> Server {
+        Server::start(self.chain.clone()).await.expect("a port is free")
+    }
+
+    fn home(&self, number: usize) -> PathBuf {
+        self.folder.path().join(format!("node{number}"))
+    }
+
+    /// Starts a node, and waits until it can read the chain.
+    async fn start(&self, number: usize, command: &Command) -> (Running, Client) {
+        let mut node = Running::start(copy(command), &self.folder.path().join(format!("{number}.log")));
+        let mut window = open_window(&self.home(number), &mut node).await;
+        let last = order(StakeKind::Withdraw, self.keys.len(), 1);
+        let is_read =
+            |reply: &Result<_, UiError>| reply.as_ref().is_err_and(|it| it.remedy.contains("not have"));
+        until("the node reads the chain", async || is_read(&window.prepare_stake(last.clone()).await)).await;
+        (node, window)
+    }
+
+    fn key(&self, validator: usize) -> ValidatorPubkey {
+        *self.keys.get(validator).expect("the chain has it")
+    }
+
+    fn validator(&self, validator: u64) -> Validator {
+        self.chain.validator(ValidatorIndex::new(validator)).expect("the chain has it")
+    }
+
+    /// Gives a validator 40 ETH and compounding, with this withdrawal address.
+    fn compound(&self, validator: usize, address: ExecutionAddress) {
+        let credentials = [&[2][..], &[0; 11], address.as_bytes()].concat().try_into().expect("32 bytes");
+        self.chain.deposits().set_stake(self.key(validator), Root::new(credentials), Gwei::new(40 * ETH));
+    }
+
+    /// Sends a transaction as the owner's wallet does.
+    fn send(&self, transaction: &Transaction) -> Slot {
+        assert!(transaction.from.as_ref().is_none_or(|from| from == BURN_ADDRESS), "{transaction:?}");
+        assert_eq!(transaction.chain_id, 3_735_928);
+        let (to, value) = (transaction.to.parse().expect("an address"), transaction.value_wei.parse());
+        let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
+        self.chain.send(owner(), to, value.expect("a number"), &data).expect("the contract takes it")
+    }
+
+    /// Sends a request that no node has prepared.
+    fn request(&self, contract: ExecutionAddress, validator: usize, last: &[u8]) {
+        let data = [&self.key(validator).as_bytes()[..], last].concat();
+        self.chain.send(owner(), contract, ETH.into(), &data).expect("the contract takes it");
+    }
+
+    fn withdraw(&self, validator: usize, gwei: u64) {
+        self.request(WITHDRAWAL_CONTRACT, validator, &gwei.to_be_bytes());
+    }
+
+    fn consolidate(&self, source: usize, target: usize) {
+        self.request(CONSOLIDATION_CONTRACT, source, self.key(target).as_bytes());
+    }
+}
+
+fn owner() -> ExecutionAddress {
+    BURN_ADDRESS.parse().expect("an address")
+}
+
+/// Constants with which a small and new chain takes every request.
+fn constants(withdrawability_delay: u64) -> Constants {
+    let (shard_committee_period, max_seed_lookahead, min_churn) = (0, 1, 512 * ETH);
+    Constants {
+        shard_committee_period,
+        max_seed_lookahead,
+        withdrawability_delay,
+        min_churn,
+        ..Constants::default()
+    }
+}
+
+fn order(kind: StakeKind, validator: impl ToString, gwei: u64) -> PrepareStakeRequest {
+    let (validator, amount) = (validator.to_string(), (gwei > 0).then_some(Gwei::new(gwei)));
+    PrepareStakeRequest { kind, validator, amount, target: None, anyway: false, seen: None }
+}
+
+async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !is_so().await {
+        assert!(Instant::now() < deadline, "{LATE} timeout, expected: {what}");
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Reads the explanation and confirms it. Returns the transaction with its number, or the reason against it.
+async fn try_prepare(window: &mut Client, order: &PrepareStakeRequest) -> Result<(u32, Transaction), String> {
+    let explained = window.prepare_stake(order.clone()).await.map_err(|error| error.remedy)?;
+    assert_eq!(explained.transaction, None, "the owner has not confirmed it");
+    let confirmed = PrepareStakeRequest { seen: Some(explained.hash), ..order.clone() };
+    let PrepareStakeReply { request, transaction, .. } =
+        window.prepare_stake(confirmed).await.map_err(|error| error.remedy)?;
+    Ok(request.zip(transaction).expect("the node follows the transaction"))
+}
+
+/// Repeats an order while the node refuses it for one of these reasons, or for an answer that came late.
+async fn prepare_after(
+    window: &mut Client,
+    order: &PrepareStakeRequest,
+    reasons: &[&str],
+) -> Result<(u32, Transaction), String> {
+    let mut result = Err(String::new());
+    let passing = [reasons, &["cannot check this", "disagree"]].concat();
+    until("an answer to the order", async || {
+        result = try_prepare(window, order).await;
+        !result.as_ref().is_err_and(|refusal| passing.iter().any(|reason| refusal.contains(reason)))
+    })
+    .await;
+    result
+}
+
+async fn prepare(window: &mut Client, order: PrepareStakeRequest) -> (u32, Transaction) {
+    prepare_after(window, &order, &["address is not final"]).await.expect("the order is possible")
+}
+
+async fn assert_refused(window: &mut Client, order: PrepareStakeRequest, reason: &str) {
+    let refusal = prepare_after(window, &order, &[]).await.expect_err(reason);
+    assert!(refusal.contains(reason), "{refusal}");
+}
+
+/// Waits until a transaction has this stage or a later one.
+async fn reaches(window: &mut Client, id: u32, stage: RequestStage) -> FollowedRequest {
+    let find =
+        |view: &NodeView| view.node.stake.requests.iter().find(|it| it.id == id && it.stage >= stage).cloned();
+    let view = wait_for_view(window, &format!("request {id} is {stage:?}"), |view| find(view).is_some()).await;
+    let request = find(&view).expect("it was found");
+    assert!(request.stage != RequestStage::Unknown, "{LATE} the node has not looked in time");
+    request
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_without_a_cluster_follows_each_request_to_its_end() {
+    let world = World::new(None, 4);
+    (0..2).for_each(|validator| world.compound(validator, owner()));
+    world.chain.balances().set_constants(constants(6));
+    let (beacon, home) = (world.beacon_node().await, world.home(0).display().to_string());
+    std::fs::create_dir(&home).expect("the folder is ours");
+    let mut command = Command::new(hearth());
+    command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir", &home]);
+    command.args(["--beacon-node", &beacon.url(), "--execution-client-rpc-endpoint", &beacon.execution_url()]);
+    let (mut node, mut window) = world.start(0, &command).await;
+
+    let (id, withdrawal) = prepare(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2)).await;
+    assert_eq!(
+        (withdrawal.data(), withdrawal.fee_unread),
+        (format!("{}0000000059682f00", world.key(0)), false)
+    );
+    let hash = Some(Root::new([5; 32]));
+    let sent = ReportStakeRequest { request: id, result: WalletResult::Sent { hash } };
+    let before = window.report_stake(sent).await.expect("it is stored").requests;
+    node.kill();
+    let (_node, mut window) = world.start(0, &command).await;
+    assert_eq!([reaches(&mut window, id, RequestStage::Sent).await], before[..]);
+    let again = run(&["stake", "withdraw", "0", "1.5", "--yes", "--json", "--data-dir", &home]);
+    let text = output_text(&again);
+    assert!(!again.status.success() && !text.contains("59682f00"), "{text}");
+    assert_refused(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2), "earlier transaction").await;
+    world.send(&withdrawal);
+    reaches(&mut window, id, RequestStage::Accepted).await;
+
+    // A withdrawal overtakes the exit, and stays in its queue.
+    let limits = Constants { withdrawals_limit: 2, consolidations_limit: 1, ..constants(NEVER) };
+    world.chain.balances().set_constants(limits);
+    let (ignored, exit) = prepare(&mut window, order(StakeKind::ForceExit, 1, 0)).await;
+    let (switched, switch) = prepare(&mut window, order(StakeKind::Compound, 3, 0)).await;
+    world.withdraw(1, ETH);
+    world.send(&exit);
+    world.send(&switch);
+    world.consolidate(2, 0);
+    let ignored = reaches(&mut window, ignored, RequestStage::Done).await;
+    assert_eq!((ignored.stage, world.validator(1).exit_epoch), (RequestStage::Ignored, Epoch::FAR_FUTURE));
+    assert!(ignored.text.contains("partial withdrawal of this validator is waiting"), "{}", ignored.text);
+    assert_eq!(reaches(&mut window, switched, RequestStage::Done).await.stage, RequestStage::Done);
+    assert!(world.validator(3).withdrawal_credentials.as_bytes().starts_with(&[2]));
+    assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
+    assert_eq!(world.validator(0).balance.div_ceil(ETH / 2), 77, "38.5 ETH are left, less some penalties");
+
+    world.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
+    assert_refused(&mut window, order(StakeKind::Withdraw, 0, ETH), "partial withdrawals is full").await;
+    let moving = PrepareStakeRequest { target: Some("0".into()), ..order(StakeKind::Move, 3, 0) };
+    assert_refused(&mut window, moving, "consolidations is full").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lone_operator_makes_both_deposits_and_forces_exits() {
+    let world = World::new(Some(&["--num-validators", "2"]), 0);
+    world.chain.deposits().expect([world.key(0)]);
+    let (first, second) = (world.beacon_node().await, world.beacon_node().await);
+    let urls = format!("{},{}", first.url(), second.url());
+    let mut command = node_commands(world.folder.path(), OPERATORS, |_| &urls).swap_remove(0);
+    command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
+    command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
+    let (_node, mut window) = world.start(0, &command).await;
+
+    second.stall(true);
+    let stalled = world.chain.lock().head();
+    until("the second beacon node is behind", async || world.chain.lock().head() > stalled.saturating_add(9))
+        .await;
+    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let is_behind = |refusal: &str| refusal.contains("behind the chain");
+    until("the deposit is refused for that", async || {
+        is_behind(&try_prepare(&mut window, &deposit).await.expect_err("a beacon node is behind"))
+    })
+    .await;
+    let (exited, exit) = prepare(&mut window, order(StakeKind::ForceExit, world.key(1), 0)).await;
+    world.send(&exit);
+    second.stall(false);
+
+    let (_, small) = prepare_after(&mut window, &deposit, &["running cluster"]).await.expect("it is due");
+    assert_refused(&mut window, deposit.clone(), "earlier transaction").await;
+    let block = world.send(&small);
+    let waits = ["earlier transaction", "Wait until that is final"];
+    let (id, rest) = prepare_after(&mut window, &deposit, &waits).await.expect("the rest is due");
+    assert!(world.chain.lock().head() >= block.saturating_add(4), "the first deposit is not final");
+    assert_eq!([&small.value_wei, &rest.value_wei], ["1000000000000000000", "31000000000000000000"]);
+    world.send(&rest);
+    assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
+    assert_refused(&mut window, deposit, "Do not deposit again").await;
+    let Validator { withdrawal_credentials, balance, .. } = world.validator(0);
+    assert_eq!((withdrawal_credentials, balance.div_ceil(ETH)), (DEFAULT_CREDENTIALS, 32));
+    assert_eq!(reaches(&mut window, exited, RequestStage::Queued).await.stage, RequestStage::Queued);
+    assert_ne!(world.validator(1).exit_epoch, Epoch::FAR_FUTURE);
+
+    // The chain continues behind a beacon node that the node does not know.
+    let _unknown = world.beacon_node().await;
+    drop((first, second));
+    let blind = order(StakeKind::ForceExit, world.key(0), 0);
+    let is_blind = |reply: PrepareStakeReply| reply.warnings.concat().contains("No beacon node has checked");
+    until("no beacon node answers", async || window.prepare_stake(blind.clone()).await.is_ok_and(is_blind))
+        .await;
+    let (_, exit) = prepare(&mut window, blind).await;
+    let epoch = || world.chain.lock().head().get() / 2;
+    until("the validator is active", async || world.validator(0).activation_epoch.get() <= epoch()).await;
+    world.send(&exit);
+    until("it exits", async || world.validator(0).exit_epoch != Epoch::FAR_FUTURE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert() {
+    let world = World::new(Some(&["--num-validators", "4", "--compounding"]), 1);
+    (0..3).for_each(|validator| world.compound(validator, owner()));
+    world.compound(4, ExecutionAddress::new([0xbb; 20]));
+    world.chain.balances().set_constants(constants(1));
+    let beacon = world.beacon_node().await;
+    let url = beacon.url();
+    let mut commands = node_commands(world.folder.path(), OPERATORS, |_| &url).into_iter();
+    let mut next = || commands.next().expect("one for each operator");
+    let (first, second) = (next(), next());
+    let ((_maya, mut maya), (_sam, mut sam)) = tokio::join!(world.start(0, &first), world.start(1, &second));
+
+    let earnings = |view: &NodeView| view.clusters.first().map(|it| it.earnings.clone()).unwrap_or_default();
+    wait_for_view(&mut maya, "the first balance", |view| earnings(view).balance.is_some()).await;
+    world.send(&prepare(&mut maya, order(StakeKind::Add, 2, 2 * ETH)).await.1);
+    world.withdraw(0, 3 * ETH / 2);
+    world.consolidate(3, 1);
+    let sum_at = |at_ms, of: fn(&Account) -> i64| {
+        let slot = world.chain.lock().spec().slot_at(UnixMillis::new(at_ms))?;
+        Some(world.chain.balances().at(slot)?.values().take(4).map(of).sum::<i64>())
+    };
+    let has_all = |view: &NodeView| {
+        let has =
+            |of: fn(&Account) -> i64, gwei: u64| sum_at(earnings(view).at_ms, of) >= Some(gwei.cast_signed());
+        has(|it| it.deposited.cast_signed(), 154 * ETH)
+            && has(|it| it.withdrawn.cast_signed(), 3 * ETH / 2)
+            && has(|it| it.moved.max(0), 31 * ETH)
+    };
+    let total = earnings(&wait_for_view(&mut maya, "balances after all three", has_all).await).total;
+    let halves = [total.deposited, total.withdrawn, total.moved].map(|it| (it.get() + ETH / 4) / (ETH / 2));
+    assert_eq!((halves, total.unknown_hours), ([2 * 34, 3, 2 * 32], 0), "{total:?}");
+    assert!(total.gwei.unsigned_abs() < ETH / 4, "{total:?}");
+
+    // Sam cannot see the second withdrawal before the first.
+    world.chain.balances().set_constants(constants(NEVER));
+    world.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * ETH)).await.1);
+    world.withdraw(1, 3 * ETH);
+    let alert = |severity, expected: &'static str| {
+        move |view: &NodeView| {
+            let kind = AlertKind::UnannouncedRequest { reason: expected.into() };
+            view.alerts.iter().any(|alert| alert.kind == kind && alert.severity == severity)
+        }
+    };
+    let warning = alert(Severity::Warning, "3 ETH leave validator 1 for its withdrawal address.");
+    wait_for_view(&mut sam, "an alert about the second withdrawal only", warning).await;
+    world.consolidate(2, 4);
+    let critical = alert(
+        Severity::Critical,
+        "The stake of validator 2 moves to validator 4, which has another withdrawal address. \
+         3 ETH leave validator 1 for its withdrawal address.",
+    );
+    wait_for_view(&mut sam, "a critical alert", critical).await;
+}
