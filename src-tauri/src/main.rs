@@ -46,6 +46,7 @@ use wallet::WalletHandle;
 use window::PendingNavigation;
 
 fn main() -> ExitCode {
+    hearth_text::embed!("../../ui/messages");
     tracing_subscriber::fmt().with_writer(std::io::stderr).init();
     if !has_screen() {
         tracing::error!(

@@ -203,6 +203,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
             "ssv-client",
             "stake",
             "ssv-owner",
+            "text",
             "types",
             "update",
             "wallet",

@@ -204,3 +204,26 @@ fn wrong_keys_and_values_are_found() {
         assert_eq!(faults(&texts, &uses(source)), expected, "{source}");
     }
 }
+
+#[test]
+fn only_programs_embed_the_catalogue_and_each_begins_with_it() {
+    let mut embedding = BTreeSet::new();
+    for folder in ["crates", "src-tauri/src"] {
+        read_sources(&workspace().join(folder), &mut |path, source| {
+            let name = path.strip_prefix(workspace()).expect("it is in the workspace").display().to_string();
+            let is_included = |line: &str| line.contains("include_str!") && line.contains("ui/messages");
+            assert!(!source.lines().any(is_included), "{name}: a changed text would compile it and its users");
+            let main = source.split_once("\nfn main() ").and_then(|(_, main)| main.lines().nth(1));
+            if main.is_some_and(|first| first.trim_start().starts_with("hearth_text::embed!(")) {
+                embedding.insert(name.replace('\\', "/"));
+            }
+        });
+    }
+    let programs = [
+        "crates/hearth-cli/src/main.rs",
+        "crates/hearth-clients/examples/catalogue/main.rs",
+        "crates/hearth-update/examples/release_manifest/main.rs",
+        "src-tauri/src/main.rs",
+    ];
+    assert_eq!(Vec::from_iter(embedding), programs);
+}

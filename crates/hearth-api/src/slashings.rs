@@ -5,12 +5,11 @@
 
 use std::sync::LazyLock;
 
+use hearth_text::Catalogue;
 use serde::{Deserialize, Serialize};
 
-/// The list in the language of this build. The window reads the same file.
-const FILE: &str = include_str!("../../../ui/messages/en.slashings.json");
-
-static KNOWN: LazyLock<Vec<KnownSlashing>> = LazyLock::new(|| serde_json::from_str(FILE).unwrap_or_default());
+/// The window reads the same file.
+static KNOWN: LazyLock<Vec<KnownSlashing>> = LazyLock::new(|| serde_json::from_str(Catalogue::current().slashings).unwrap_or_default());
 
 /// Slashing of distributed validators with a public report.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

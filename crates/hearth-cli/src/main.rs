@@ -282,6 +282,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    hearth_text::embed!("../../../ui/messages");
     let variable = |name: &str| std::env::var_os(name);
     let program = help::in_groups(Cli::command());
     let arguments = match charon_options::translate(&program, std::env::args_os(), variable) {

@@ -5,22 +5,20 @@
 //! `en.log.json` explains the lines of the log.
 //!
 //! Invariants, which `tests/tidy/texts.rs` checks: each use of [`text!`] has a text, and gives the values that it
-//! needs. Each warning and each error in the log has an explanation.
+//! needs. Each warning and each error in the log has an explanation. Each program begins with [`embed!`].
+
+mod catalogue;
 
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write as _};
 use std::sync::LazyLock;
 
-/// Texts in the language of this build.
-const CATALOGUE: &str = include_str!("../../../ui/messages/en.node.json");
-
-/// Explanations of log lines in the language of this build.
-const LOG_CATALOGUE: &str = include_str!("../../../ui/messages/en.log.json");
+pub use catalogue::Catalogue;
 
 static TEXTS: LazyLock<BTreeMap<String, String>> =
-    LazyLock::new(|| serde_json::from_str(CATALOGUE).unwrap_or_default());
+    LazyLock::new(|| serde_json::from_str(Catalogue::current().texts).unwrap_or_default());
 static EXPLANATIONS: LazyLock<BTreeMap<String, String>> =
-    LazyLock::new(|| serde_json::from_str(LOG_CATALOGUE).unwrap_or_default());
+    LazyLock::new(|| serde_json::from_str(Catalogue::current().explanations).unwrap_or_default());
 
 /// Text with this key, with its `{placeholders}` filled in. A variable with the name of a placeholder needs no
 /// value.

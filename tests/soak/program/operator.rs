@@ -12,6 +12,9 @@ use rustix::process::{Pid, Signal};
 use crate::connections::{Connections, sockets};
 use crate::node::{Order, Start};
 
+/// Variable with the folder from which tests read the texts.
+const TEXTS: &str = "HEARTH_MESSAGES";
+
 pub(crate) struct Operator {
     pub(crate) number: u8,
     pub(crate) start: Start,
@@ -43,6 +46,7 @@ impl Operator {
             .arg(serde_json::to_string(&self.start)?)
             // The node starts no tools that check the setup of this computer.
             .env_clear()
+            .envs(std::env::var_os(TEXTS).map(|folder| (TEXTS, folder)))
             // The system kills stopped processes whose process group has lost its shell.
             .process_group(0)
             .stdin(Stdio::piped())

@@ -57,6 +57,7 @@ struct Arguments {
 }
 
 fn main() -> Result<()> {
+    hearth_text::embed!("../../../../ui/messages");
     println!("\n{}", run(&Arguments::parse(), Timestamp::now())?);
     Ok(())
 }

@@ -47,6 +47,7 @@ enum Task {
 }
 
 fn main() -> Result<()> {
+    hearth_text::embed!("../../../../ui/messages");
     println!("{}", run(Arguments::parse(), Timestamp::now())?);
     Ok(())
 }
