@@ -130,7 +130,8 @@ enum Command {
     Beacons(node_commands::BeaconsArguments),
     /// Let Hearth choose, install and update an execution client and a beacon node, or show their state.
     ///
-    /// Start the node first: hearth run --wait-for-cluster. If you have clients already, you need none of this.
+    /// Start the node before you install: hearth run --wait-for-cluster. If you have clients already, you need none
+    /// of this.
     Clients(node_commands::ClientsArguments),
     /// Show, export or import the signing history, which protects the validators from slashing.
     #[command(subcommand)]

@@ -7,11 +7,13 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use anyhow::Context;
 use clap::builder::FalseyValueParser;
 use clap::{Args, ValueEnum};
 use hearth_api::view::Mode;
 use hearth_cluster::KeyGuardError;
 use hearth_cluster::settings::Settings;
+use hearth_home::Installation;
 use hearth_home::folder::{FolderError, cluster_folders};
 use hearth_node::{Control, LeaderMismatchPolicy, RunError, Updates};
 use hearth_obol_node::{NodeEvent, ObolError, Observer};
@@ -95,7 +97,7 @@ pub(crate) struct Arguments {
     /// Response to a leader that proposes a source or target that your beacon nodes do not see. Default: refuse
     #[arg(long, value_name = "WHAT")]
     if_leader_differs: Option<IfLeaderDiffers>,
-    /// Start without a cluster or beacon node, and wait until the app has set them up.
+    /// Start without a cluster or beacon node, and wait until they are set up. Creates the data folder.
     #[arg(long)]
     wait_for_cluster: bool,
     /// Do not look for releases of Hearth, and never replace this program.
@@ -130,11 +132,22 @@ enum IfLeaderDiffers {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let given = arguments.data_dir.as_deref();
+    // Before the log, whose file may be in the new folder.
+    let data_dir = if arguments.wait_for_cluster { created(new_folder(given))? } else { data_folder(given) };
     logging::start_for_node(&arguments.log)?;
-    let data_dir =
-        if arguments.wait_for_cluster { new_folder } else { data_folder }(arguments.data_dir.as_deref());
     let updates = this_program(path_of_this_program(), &data_dir, arguments.no_updates);
     with_updates(updates, |control| run_node(arguments, &data_dir, control))
+}
+
+/// Creates a data folder, unless something is at its path.
+fn created(folder: PathBuf) -> anyhow::Result<PathBuf> {
+    if folder.symlink_metadata().is_err() {
+        Installation::make(Some(&folder)).with_context(|| {
+            format!("cannot create the data folder {}. Name another one with --data-dir", folder.display())
+        })?;
+    }
+    Ok(folder)
 }
 
 /// Runs a node. Then runs the program again if its file has changed. `None`: the program is not updated.

@@ -54,7 +54,7 @@ mod volume;
 pub use catalogue::{Catalogue, Fork, Network, publisher};
 pub use keeper::keep;
 pub use log::client_log;
-pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, stop_without_node};
+pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, offer_without_node, stop_without_node};
 pub use recipe::{Layer, Proof, Recipe};
 pub use removal::{clients_folder, remove_without_node};
 pub use supervisor::{LONGEST_STOP, Lifetime, supervise};

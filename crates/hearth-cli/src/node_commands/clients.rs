@@ -11,10 +11,13 @@ use anyhow::Context;
 use clap::{Args, Subcommand, ValueEnum};
 use hearth_api::client::Client;
 use hearth_api::clients::{
-    ChangeClientsRequest, ClientLayer, ClientsOptions, ClientsOrder, ClientsStage, ClientsView,
+    ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder, ClientsStage, ClientsView,
 };
 use hearth_api::commands::StatusRequest;
-use hearth_clients::{Lifetime, client_log, keep, supervise};
+use hearth_api::error::ErrorCode;
+use hearth_clients::{Lifetime, client_log, keep, offer_without_node, supervise};
+use hearth_cluster::VerifyOptions;
+use hearth_home::folder::{LOCK, cluster_folders};
 
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::given::path;
@@ -39,6 +42,8 @@ pub(crate) struct Arguments {
 #[derive(Subcommand)]
 enum Command {
     /// Show the pair of clients that suits this computer and your cluster, and what it needs.
+    ///
+    /// This also works without a running node.
     Suggest(Options),
     /// Download and start that pair. The node then uses it as its beacon node.
     ///
@@ -256,7 +261,13 @@ fn logs(layer: Option<Layer>, lines: u16, node: &NodeArguments) -> anyhow::Resul
 }
 
 async fn suggest(options: ClientsOptions, node: &NodeArguments) -> anyhow::Result<ExitCode> {
-    let offer = node.connect().await?.suggest_clients(options).await?;
+    let offer = match node.connect().await {
+        Ok(mut client) => client.suggest_clients(options).await?,
+        Err(error) if error.code == ErrorCode::NotRunning => {
+            suggest_without_node(options, &node.folder()).await?
+        }
+        Err(error) => return Err(error.into()),
+    };
     if node.json {
         print_json(&offer);
     } else {
@@ -264,6 +275,18 @@ async fn suggest(options: ClientsOptions, node: &NodeArguments) -> anyhow::Resul
         text::against(&offer).iter().for_each(output::line);
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Offer for a node that does not run. Of its first cluster, only the network is known.
+async fn suggest_without_node(mut options: ClientsOptions, folder: &Path) -> anyhow::Result<ClientsOffer> {
+    let clusters = cluster_folders(folder).unwrap_or_default();
+    if let Some(cluster) = clusters.first() {
+        output::stderr_line("The node does not run, so this ignores your seat and the clients of the others.");
+        let facts = hearth_cluster::show(&cluster.join(LOCK), &VerifyOptions::default());
+        options.network = options.network.or_else(|| facts.ok()?.network);
+    }
+    let folder = std::path::absolute(folder).with_context(|| folder.display().to_string())?;
+    Ok(offer_without_node(&folder, options).await?)
 }
 
 async fn install(

@@ -1,6 +1,6 @@
 //! Questions and decisions of the owner.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use hearth_api::clients::{
     ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder,
@@ -12,8 +12,9 @@ use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 
 use super::files::{create_all, remove_new};
+use super::shelf::Shelf;
 use super::updates::newer;
-use super::{Host, Manager, blocking};
+use super::{ClusterPlace, Host, Manager, blocking};
 
 use crate::choice::space_gib;
 use crate::offer::{Circumstances, Plan, plan, wanted};
@@ -74,6 +75,35 @@ fn clients_of_others(view: &NodeView) -> Vec<(u8, String)> {
     view.clusters.iter().flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me).flat_map(names).collect()
 }
 
+/// Clients that Hearth would install for a node that does not run, or that has no data folder. Writes no file.
+pub async fn offer_without_node(data_folder: &Path, options: ClientsOptions) -> Result<ClientsOffer, UiError> {
+    let mut shelf = Shelf::read_only(data_folder);
+    let plan = plan_for(&mut shelf, data_folder, ClusterPlace::default(), Vec::new(), options).await?;
+    Ok(plan.offer)
+}
+
+/// `others`: numbers of the other operators with the names of their clients.
+async fn plan_for(
+    shelf: &mut Shelf,
+    data_folder: &Path,
+    place: ClusterPlace,
+    others: Vec<(u8, String)>,
+    options: ClientsOptions,
+) -> Result<Plan, UiError> {
+    shelf.refresh(if shelf.error.is_some() { 0 } else { MINUTE_MS }, now_ms()).await;
+    let mut default_folder = data_folder.as_os_str().to_owned();
+    default_folder.push("-clients");
+    let node = Circumstances {
+        network: place.network,
+        seat: place.seat,
+        others,
+        default_folder: PathBuf::from(default_folder),
+        no_downloads: shelf.lack(now_ms()),
+    };
+    let catalogue = shelf.recipes(now_ms());
+    blocking(move || plan(&catalogue, &options, &node)).await.map_err(unwritable)?.map_err(refused)
+}
+
 impl<H: Host> Manager<H> {
     pub(super) async fn answer(&mut self, command: Command) {
         match command {
@@ -83,19 +113,9 @@ impl<H: Host> Manager<H> {
     }
 
     async fn plan(&mut self, options: ClientsOptions) -> Result<Plan, UiError> {
-        self.shelf.refresh(if self.shelf.error.is_some() { 0 } else { MINUTE_MS }, now_ms()).await;
-        let (view, place) = (self.host.view(), self.host.place().await);
-        let mut default_folder = self.places.data_folder.clone().into_os_string();
-        default_folder.push("-clients");
-        let node = Circumstances {
-            network: place.network,
-            seat: place.seat,
-            others: clients_of_others(&view),
-            default_folder: PathBuf::from(default_folder),
-            no_downloads: self.shelf.lack(now_ms()),
-        };
-        let catalogue = self.shelf.recipes(now_ms());
-        blocking(move || plan(&catalogue, &options, &node)).await.map_err(unwritable)?.map_err(refused)
+        let others = clients_of_others(&self.host.view());
+        let place = self.host.place().await;
+        plan_for(&mut self.shelf, &self.places.data_folder, place, others, options).await
     }
 
     async fn change(

@@ -1,5 +1,6 @@
 //! The newest catalogue. Nothing is requested before the owner asks for clients.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use hearth_files::state::{CLIENTS_CATALOGUE, StateFile};
@@ -7,12 +8,14 @@ use hearth_text::text;
 use hearth_update::Publisher;
 
 use super::{Places, blocking};
-use crate::catalogue::{Catalogue, MOST_BYTES, Seen};
+use crate::catalogue::{Catalogue, MOST_BYTES, Seen, publisher};
 use crate::probe::Web;
 
 pub(super) struct Shelf {
     publisher: Option<Publisher>,
     seen: StateFile<Seen>,
+    /// Whether that file is written. Only the node does that, which holds the data folder.
+    writes_seen: bool,
     web: Option<Web>,
     signed: Option<Arc<Catalogue>>,
     built_in: std::sync::OnceLock<Arc<Catalogue>>,
@@ -24,9 +27,15 @@ pub(super) struct Shelf {
 
 impl Shelf {
     pub(super) fn new(places: &Places) -> Self {
+        Self { publisher: places.publisher.clone(), writes_seen: true, ..Self::read_only(&places.data_folder) }
+    }
+
+    /// For a command that installs nothing.
+    pub(super) fn read_only(data_folder: &Path) -> Self {
         Self {
-            publisher: places.publisher.clone(),
-            seen: StateFile::new(&places.data_folder, CLIENTS_CATALOGUE),
+            publisher: publisher(),
+            seen: StateFile::new(data_folder, CLIENTS_CATALOGUE),
+            writes_seen: false,
             web: None,
             signed: None,
             built_in: std::sync::OnceLock::new(),
@@ -58,11 +67,12 @@ impl Shelf {
         let Some(publisher) = self.publisher.clone() else { return Ok(()) };
         let (signed, file) =
             (self.web().await?.file(&publisher.url(false), MOST_BYTES).await?, self.seen.clone());
+        let writes_seen = self.writes_seen;
         let read = move || {
             let before = file.read_or_default().map_err(|error| error.to_string())?;
             let read = Catalogue::read(&signed, &publisher, &before, now_ms);
             let (catalogue, seen) = read.map_err(|error| error.to_string().trim_end_matches('.').to_owned())?;
-            if seen != before {
+            if writes_seen && seen != before {
                 file.write(&seen).map_err(|error| error.to_string())?;
             }
             Ok::<_, String>(catalogue)
