@@ -325,10 +325,16 @@ mod linux {
         ] {
             hearth_testkit::write_program(&folder.path().join(name), script);
         }
+        // Only these programs of the system, because it may have an installed `hearth` next to them.
+        for name in ["cat", "dirname", "mktemp", "realpath", "rm", "seq", "setsid", "sh", "sleep", "touch"] {
+            let places = ["/usr/bin", "/bin"].map(|folder| Path::new(folder).join(name));
+            let program = places.iter().find(|path| path.exists()).unwrap();
+            std::os::unix::fs::symlink(program, folder.path().join(name)).unwrap();
+        }
         let script = workspace().join("installers/linux/try-out.sh");
         let output = Command::new("sh")
             .args([&script, &script])
-            .env("PATH", format!("{}:/usr/bin:/bin", folder.path().display()))
+            .env("PATH", folder.path())
             .env("TMPDIR", folder.path())
             .output()
             .unwrap();
