@@ -1,7 +1,7 @@
 //! Shared helpers of tests: shared vectors, a chain, commands, home networks, and requirements that a machine may
 //! lack.
 //!
-//! A test without its requirements, such as vectors, npm packages or root, calls [`missing`] and returns. With
+//! A test without its requirements, such as npm packages or root, calls [`missing`] and returns. With
 //! `HEARTH_COMPLETE=1`, as in `.ci/run`, it fails instead. `cargo xtask test` sets `HEARTH_SKIPPED` to a file for
 //! skipped tests, and counts and lists them at the end.
 //!
@@ -41,7 +41,11 @@ pub const fn late_if(has_timed_out: bool) -> &'static str {
 
 /// Whether tests fail if a requirement is missing.
 pub fn is_complete() -> bool {
-    std::env::var("HEARTH_COMPLETE").is_ok_and(|value| !matches!(value.as_str(), "" | "0"))
+    is_on("HEARTH_COMPLETE")
+}
+
+fn is_on(variable: &str) -> bool {
+    std::env::var(variable).is_ok_and(|value| !matches!(value.as_str(), "" | "0"))
 }
 
 /// Reports that the machine lacks a requirement, so that the test is skipped or incomplete.
@@ -78,9 +82,13 @@ pub fn command_in(folder: &Path, program: impl AsRef<OsStr>) -> Command {
     command
 }
 
+fn workspace() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
+}
+
 /// Fails unless a page of the repository has this text. With `UPDATE=1`, writes it first.
 pub fn assert_generated(page: &str, text: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join(page);
+    let path = workspace().join(page);
     let text =
         format!("<!-- Made from the program. To refresh: UPDATE=1 cargo test manual_lists -->\n\n{text}");
     if std::env::var_os("UPDATE").is_some() {
@@ -114,30 +122,34 @@ pub fn seeds(usual: u64) -> Range<u64> {
 
 /// Path of shared vectors, in `HEARTH_VECTORS` or in `shared/vectors` next to the checkout.
 ///
-/// Returns `None` and calls [`missing`] if it does not exist. Panics if `HEARTH_VECTORS` names the folder.
+/// Returns `None` and skips the test if its suite, the first folder of `name`, is absent. That is a failure if
+/// `HEARTH_VECTORS` or `HEARTH_COMPLETE` is set, unless `HEARTH_SKIP_MISSING_VECTORS` is set as well.
 #[track_caller]
 pub fn vectors(name: &str) -> Option<PathBuf> {
     let named = std::env::var_os("HEARTH_VECTORS").filter(|folder| !folder.is_empty());
-    vectors_in(named.map(PathBuf::from), name)
+    let may_skip = is_on("HEARTH_SKIP_MISSING_VECTORS") || (named.is_none() && !is_complete());
+    let folder = named.map_or_else(|| workspace().join("../shared/vectors"), PathBuf::from);
+    let path = vectors_in(&folder, name, may_skip);
+    if path.is_none() {
+        skip("they need test vectors of other projects (tests/README.md)");
+    }
+    path
 }
 
-/// As [`vectors`], with the folder that `HEARTH_VECTORS` names.
+/// `None`: the suite is absent and `may_skip`. A suite that is there must be complete.
 #[track_caller]
-fn vectors_in(named: Option<PathBuf>, name: &str) -> Option<PathBuf> {
-    if let Some(folder) = named {
-        let path = folder.join(name);
-        assert!(path.exists(), "HEARTH_VECTORS is set, but {} does not exist", path.display());
-        return Some(path);
+fn vectors_in(folder: &Path, name: &str, may_skip: bool) -> Option<PathBuf> {
+    let suite = name.split('/').next().unwrap_or(name);
+    if may_skip && !folder.join(suite).exists() {
+        return None;
     }
-    let path = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../shared/vectors")).join(name);
-    if path.exists() {
-        return Some(path);
-    }
-    missing(format_args!(
-        "{} not found. Set HEARTH_VECTORS to the folder of the shared vectors",
+    let path = folder.join(name);
+    assert!(
+        path.exists(),
+        "{} does not exist. Name the folder of the vectors in HEARTH_VECTORS, or set HEARTH_SKIP_MISSING_VECTORS=1",
         path.display()
-    ));
-    None
+    );
+    Some(path)
 }
 
 /// Reads a file of the shared vectors. `None` as for [`vectors`].
@@ -225,8 +237,12 @@ mod tests {
     use super::*;
 
     #[test]
-    #[should_panic(expected = "HEARTH_VECTORS is set, but")]
-    fn missing_vector_fails_in_a_named_folder() {
-        let _path = vectors_in(Some(PathBuf::from(env!("CARGO_MANIFEST_DIR"))), "absent");
+    fn only_an_absent_suite_may_be_skipped() {
+        let folder = workspace();
+        assert_eq!(vectors_in(&folder, "absent/case.json", true), None);
+        assert_eq!(vectors_in(&folder, "tests/README.md", false), Some(folder.join("tests/README.md")));
+        for (name, may_skip) in [("absent/case.json", false), ("tests/absent.json", true)] {
+            assert!(std::panic::catch_unwind(|| vectors_in(&folder, name, may_skip)).is_err(), "{name}");
+        }
     }
 }
