@@ -264,7 +264,7 @@ const HOMES: &[(&str, &[&str])] = &[
     ("rusqlite", &["hearth-slashing", "hearth-history", "hearth-ssv-node"]),
     ("landlock", &["hearth-clients", "hearth-signer-process"]),
     ("seccompiler", &["hearth-clients", "hearth-signer-process"]),
-    ("clap", &["hearth-cli", "xtask"]),
+    ("clap", &["hearth-cli", "xtask", "xtask-tools"]),
     ("keyring", &["hearth-cli"]),
     ("ratatui", &["hearth-cli"]),
     ("prometheus-client", &["hearth-monitor"]),
@@ -322,7 +322,7 @@ fn crates_use_only_allowed_hearth_crates() {
     let allowed: BTreeMap<&str, &[&str]> = MAY_KNOW.iter().copied().collect();
     for package in workspace().workspace_packages() {
         let name = package.name.as_str();
-        if name == "xtask" || name == "hearth-tests" {
+        if name.starts_with("xtask") || name == "hearth-tests" {
             continue;
         }
         let may_know = allowed.get(name).unwrap_or_else(|| panic!("{name} has no row in the dependency table"));
@@ -532,4 +532,38 @@ fn crates_with_assertions_for_development_are_tested_with_them() {
             assert!(!uses, "{}: {} needs `debug-assertions` in Cargo.toml", file.display(), package.name);
         }
     }
+}
+
+/// Each package of a build with its features. Macros and build scripts can have a second line.
+fn features(arguments: &[&str]) -> BTreeSet<String> {
+    let mut tree = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    tree.args(["tree", "--prefix", "none", "--format", "{p} {f}"]).args(arguments);
+    let output = tree.current_dir(hearth_tests::workspace()).output().expect("cargo starts");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout)
+        .lines()
+        .map(|line| line.trim_end_matches(" (*)").to_owned())
+        .collect()
+}
+
+#[test]
+fn libraries_have_the_same_features_in_each_development_build() {
+    let of_all = features(&["--workspace", "--features", "xtask-features/all,xtask-features/app"]);
+    let hearth = ["--edges", "no-dev", "-p", "hearth-cli", "-p", "xtask-features", "-F", "xtask-features/all"];
+    let app = [&hearth[..], &["-p", "hearth-app", "-F", "xtask-features/app"]].concat();
+    for build in [&hearth[..], &app] {
+        let of_build = features(build);
+        let other = of_build.difference(&of_all).filter(|line| !line.starts_with("xtask-features "));
+        let names = BTreeSet::from_iter(other.filter_map(|line| line.split(' ').next()));
+        let has_name = |line: &&String| line.split(' ').next().is_some_and(|name| names.contains(name));
+        let wanted = Vec::from_iter(of_all.difference(&of_build).filter(has_name));
+        assert!(names.is_empty(), "xtask/features/Cargo.toml needs these features: {wanted:#?}");
+    }
+}
+
+#[test]
+fn features_for_development_reach_no_release() {
+    let of_release = features(&["--edges", "no-dev", "--workspace"]);
+    let tokio = of_release.iter().find(|line| line.starts_with("tokio ")).expect("the node uses it");
+    assert!(!tokio.contains("test-util"), "{tokio}");
 }

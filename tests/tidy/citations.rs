@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use hearth_tests::workspace;
 
 /// Folders with sources.
-const SOURCES: [&str; 5] = ["crates", "src-tauri/src", "tests", "ui/src", "xtask/src"];
+const SOURCES: [&str; 5] = ["crates", "src-tauri/src", "tests", "ui/src", "xtask"];
 /// Folders of pages that are cited by name alone.
 const PAGES: [&str; 4] = ["", "docs", "docs/internals", "docs/protocol"];
 

@@ -3,8 +3,7 @@
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
-
-use crate::steps::{cargo, print_line, released};
+use xtask::steps::{cargo, print_line, released};
 
 /// Benchmarks of single crates: the start of their paths, and their target.
 const TARGETS: &[(&str, &str)] = &[

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
-
-use crate::steps::{self, Runner, cargo, root};
+use xtask::compile;
+use xtask::steps::{self, Runner, root};
 
 /// Commit whose formats and interfaces every later version keeps.
 const OLDEST: &str = "da9f37d";
@@ -35,7 +35,7 @@ pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
         }
         None => built(&mut runner)?,
     };
-    runner.step("Building hearth", cargo(["build", "--workspace", "--bin", "hearth"]))?;
+    runner.step("Building hearth", compile::hearth())?;
 
     let folder = tempfile::Builder::new().prefix("hearth-compatibility-").tempdir()?.keep();
     let mut demo = Command::new(steps::sibling("hearth")?);

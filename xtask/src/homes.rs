@@ -6,9 +6,9 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use clap::{Args, value_parser};
 use serde_json::json;
+use xtask::steps::{self, Runner, cargo};
 
 use crate::realchain;
-use crate::steps::{self, Runner, cargo};
 
 /// Namespaces without a way out. All processes and the names of the homes' namespaces end with them.
 const UNSHARE: [&str; 5] = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
         )?;
     }
-    runner.step("Building the measurement", cargo(["build", "--workspace", "--test", "external"]))?;
+    runner.step("Building the measurement", realchain::external_tests("build"))?;
 
     let condition = json!({
         "delay_ms": arguments.delay_ms,
@@ -108,10 +108,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         "slots": arguments.slots,
         "slot_seconds": arguments.slot_seconds,
     });
-    let test = cargo(["test", "--quiet", "--offline", "--workspace", "--test", "external", "--"]);
+    let mut test = realchain::external_tests("test");
+    test.args(["--quiet", "--offline", "--"]);
     let mut command = Command::new("unshare");
     command.args(UNSHARE).args(["sh", "-c", INSIDE, "sh"]).arg(test.get_program()).args(test.get_args());
     command.args(["--ignored", "--nocapture", "realchain::homes::"]).current_dir(steps::root());
+    command.envs(test.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.env("HEARTH_HOMES", condition.to_string()).env("HEARTH_CHAIN_PROGRAMS", chain);
     command.env("HEARTH_PROGRAM", given.map_or_else(|| steps::released("hearth"), Ok)?);
     for (name, program) in others {

@@ -1,42 +1,27 @@
 //! `cargo xtask …`: sets up, runs, tests, measures and fuzzes Hearth, the same way on every system.
 
 mod bench;
-#[cfg(unix)]
-mod bundle;
 mod catalogue;
 mod check;
 mod compatibility;
-mod fuzz;
+mod demo;
+mod devnet;
 mod homes;
-mod job;
-#[path = "../../tests/support/kit/marks.rs"]
-#[allow(unreachable_pub, reason = "the crate of this file exports them")]
-mod marks;
-mod prepare;
 mod realchain;
-mod release;
-mod report;
-mod reproduce;
-mod speed;
-mod steps;
-mod suite;
-mod summary;
+mod test;
 #[cfg(target_os = "linux")]
 mod update_demo;
 mod window;
 mod windows;
-mod words;
 
 use std::ffi::OsString;
 use std::process::{Command, ExitCode};
 
-use anyhow::{Context, Result};
-use clap::{Parser, Subcommand};
-
-use job::Job;
-use speed::has_time_for_browsers;
-use steps::{Runner, cargo, linting_cargo, sibling};
-use suite::Suite;
+use anyhow::{Context, Result, ensure};
+use clap::{Args, Parser, Subcommand};
+use xtask::compile;
+use xtask::prepare::{self, Need};
+use xtask::steps::{self, Runner, cargo};
 
 /// Tasks for the development of Hearth.
 #[derive(Parser)]
@@ -48,12 +33,18 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Check the required tools. On Debian and Ubuntu, install missing ones.
-    Setup,
+    /// Check the tools of the app and of the long tests. As root on Debian and Ubuntu, install missing ones.
+    ///
+    /// The demo in the terminal and the everyday tests need none of them.
+    Setup {
+        /// Only the tools that build the app.
+        #[arg(long)]
+        app: bool,
+    },
     /// Run the demo: four operators run one validator on a simulated chain.
     ///
-    /// If there is a screen, the app opens. Otherwise, or with arguments for the demo, it runs in the terminal.
-    /// Without a terminal, it runs a few slots and prints the verdict.
+    /// The app opens if there is a screen and its tools are installed. Otherwise, or with arguments for the demo, it
+    /// runs in the terminal. Without a terminal, it runs a few slots and prints the verdict.
     Run {
         /// Arguments for `hearth demo`, after `--`.
         #[arg(last = true)]
@@ -68,25 +59,16 @@ enum Task {
         #[arg(long)]
         built: bool,
     },
-    /// Run all checks, as CI does: format, lints, tests and the examples of the documentation.
+    /// Run the everyday tests: the rules that protect the stake, and one cluster of real processes.
     ///
-    /// Tests that lack something on this machine are skipped, and listed at the end. With HEARTH_COMPLETE=1,
-    /// they fail. Tests that were only late run a second time, and are listed as well.
-    Test {
-        /// Skip the test with a real consensus client.
-        #[arg(long)]
-        no_devnet: bool,
-    },
-    /// Check what a change touches: format, words, lints and tests.
-    ///
-    /// Lints cover the crate and those that are built with it.
-    Check {
-        /// Crate, such as `duties`. Default: those of the changed files
-        #[arg(value_name = "CRATE")]
-        name: Option<String>,
-    },
+    /// They need only Rust and a C compiler. --long runs all other tests and checks. Tests that lack something on
+    /// this machine are skipped, and listed at the end. With HEARTH_COMPLETE=1, they fail.
+    Test(test::Arguments),
+    /// Check what a change touches: format, words, and the lints and tests of its crates.
+    Check(check::Arguments),
     /// Find words that the glossary replaces.
-    Words,
+    #[command(disable_help_flag = true)]
+    Words(Passed),
     /// Run the benchmarks of single parts, and compare each figure with its limit.
     Bench {
         /// Run only benchmarks whose name contains this text.
@@ -99,20 +81,11 @@ enum Task {
         homes: homes::Arguments,
     },
     /// Fuzz the parsers of untrusted data. Inputs that reach new code go into the corpus.
-    Fuzz {
-        /// Parser to fuzz. Default: all
-        target: Option<fuzz::Target>,
-        /// Minutes for each parser.
-        #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_080))]
-        minutes: u64,
-    },
+    #[command(disable_help_flag = true)]
+    Fuzz(Passed),
     /// Run four nodes for a month of simulated time, in less than an hour. For its options, add --help.
     #[command(disable_help_flag = true)]
-    Soak {
-        /// Arguments for the simulation, after `soak`.
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        arguments: Vec<String>,
-    },
+    Soak(Passed),
     /// Build packages in target/packages: .deb and .rpm for Linux, an installer for Windows.
     Bundle {
         /// Pack development builds of the programs, which is faster.
@@ -125,7 +98,8 @@ enum Task {
         tools: windows::Tools,
     },
     /// Write the checksums and the list of libraries of a release, and sign it.
-    Release(release::Arguments),
+    #[command(disable_help_flag = true)]
+    Release(Passed),
     /// Build the programs for Windows, run their tests, and use the node as an operator does.
     ///
     /// On Linux, this needs a cross compiler and Wine. On Windows, it uses the compiler there.
@@ -140,25 +114,14 @@ enum Task {
         tools: windows::Tools,
     },
     /// Build hearth as a release does, and compare it with a program that another person has built. Needs Linux.
-    Reproduce {
-        /// The other program. Default: only print the hash
-        #[arg(value_name = "FILE")]
-        other: Option<std::path::PathBuf>,
-    },
+    #[command(disable_help_flag = true)]
+    Reproduce(Passed),
     /// Build the tool for the publisher's keys, or run it with arguments. See docs/internals/release-manifest.md.
     #[command(disable_help_flag = true)]
-    ReleaseManifest {
-        /// Arguments of the tool. --help lists them.
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        arguments: Vec<String>,
-    },
+    ReleaseManifest(Passed),
     /// Download and check all Ethereum clients, and write an unsigned catalogue. See docs/internals/catalogue.md.
     #[command(disable_help_flag = true)]
-    Catalogue {
-        /// Arguments of the tool. --help lists them.
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        arguments: Vec<OsString>,
-    },
+    Catalogue(Passed),
     /// Save pictures of all screens in both themes to ui/screens.
     Screens,
     /// Run a cluster with two nodes of the oldest compatible version and two of this one.
@@ -180,157 +143,111 @@ enum Task {
     /// Run a cluster of four on a chain of a real consensus client (Lodestar).
     ///
     /// An operator loses power half-way. The blocks must have every duty of the validators.
-    Devnet {
-        /// Run six epochs of each fork in four situations, six to twelve minutes each.
-        ///
-        /// The situations: no problem, an offline operator, a killed beacon node, and a beacon node that
-        /// freezes for two slots.
-        #[arg(long)]
-        all_duties: bool,
-        /// Forks to run, with one chain each. Fulu and Gloas begin half-way, after the fork before.
-        #[arg(long, value_delimiter = ',', default_value = "electra,fulu,gloas")]
-        forks: Vec<String>,
-        /// Use this beacon node instead of starting one. Needs --keys.
-        #[arg(long, requires = "keys")]
-        beacon_node: Option<String>,
-        /// Keystores (`*.json` with `*.txt` passwords) of an active validator on that chain.
-        #[arg(long, requires = "beacon_node")]
-        keys: Option<String>,
-    },
+    Devnet(devnet::Arguments),
+}
+
+/// Arguments of a task that another program performs.
+#[derive(Args)]
+struct Passed {
+    /// Arguments of the task. --help lists them.
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    arguments: Vec<OsString>,
 }
 
 fn main() -> ExitCode {
-    match perform(Cli::parse().task) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            steps::print_line(&format!("\n{error:#}"));
-            ExitCode::FAILURE
-        }
-    }
+    steps::exit_code(perform(Cli::parse().task))
 }
 
 fn perform(task: Task) -> Result<()> {
     match task {
-        Task::Setup => {
-            prepare::check(prepare::Need::Everything)?;
-            steps::print_line("This machine has everything that Hearth needs. Next: cargo xtask run");
+        Task::Setup { app } => setup(app),
+        Task::Run { demo } => demo::run(&demo),
+        Task::App { data_dir, built } => window::app(data_dir, built),
+        Task::Test(arguments) => test::run(&arguments),
+        Task::Check(arguments) => check::run(&arguments),
+        Task::Bench { homes, .. } if homes.homes => homes::run(&homes),
+        Task::Bench { unknown_peers: true, .. } => bench::unknown_peers(),
+        Task::Bench { filter, .. } => bench::run(&filter),
+        Task::Bundle { debug, windows: true, tools } => windows::bundle(debug, &tools),
+        Task::Bundle { debug, .. } => {
+            ensure!(
+                cfg!(unix),
+                "packages for Linux are built on Linux. For Windows: cargo xtask bundle --windows"
+            );
+            // Before the first build, so that no one waits for a refusal.
+            prepare::check(Need::APP)?;
+            in_tools("bundle", debug.then(|| "--debug".into()).as_slice())
         }
-        Task::Run { demo } => {
-            if demo.is_empty() && window::has_screen() {
-                return window::demo();
-            }
-            prepare::check(prepare::Need::Rust)?;
-            Runner::new(1).step("Building hearth", cargo(["build", "--workspace", "--bin", "hearth"]))?;
-            let mut command = Command::new(steps::sibling("hearth")?);
-            command.arg("demo").args(demo);
-            steps::run_in_terminal(command)?;
-        }
-        Task::App { data_dir, built } => window::app(data_dir, built)?,
-        Task::Test { no_devnet } => test(no_devnet)?,
-        Task::Check { name } => check::run(name.as_deref())?,
-        Task::Words => words::check()?,
-        Task::Bench { homes, .. } if homes.homes => homes::run(&homes)?,
-        Task::Bench { unknown_peers: true, .. } => bench::unknown_peers()?,
-        Task::Bench { filter, .. } => bench::run(&filter)?,
-        Task::Bundle { debug, windows: true, tools } => windows::bundle(debug, &tools)?,
-        #[cfg(unix)]
-        Task::Bundle { debug, .. } => bundle::run(debug)?,
-        #[cfg(not(unix))]
-        Task::Bundle { .. } => {
-            anyhow::bail!("packages for Linux are built on Linux. For Windows: cargo xtask bundle --windows")
-        }
-        Task::Release(arguments) => release::run(&arguments)?,
-        Task::Reproduce { other } => reproduce::run(other.as_deref())?,
-        Task::ReleaseManifest { arguments } => release::run_tool(arguments)?,
-        Task::Catalogue { arguments } => catalogue::run(&arguments)?,
-        Task::Windows { installer, only, tools } => windows::run(installer, only, &tools)?,
-        Task::Screens => window::screens()?,
-        Task::Fuzz { target, minutes } => fuzz::run(target, minutes)?,
-        Task::Soak { arguments } => {
-            prepare::check(prepare::Need::Rust)?;
-            let build = ["build", "--package", "hearth-soak", "--example", "soak", "--profile", "soak"];
-            Runner::new(1).step("Building four nodes", cargo(build))?;
-            let mut command = Command::new(steps::built("soak", "examples/soak")?);
-            command.args(arguments);
-            steps::run_in_terminal(command)?;
-        }
-        Task::Compatibility { program } => {
-            prepare::check(prepare::Need::Rust)?;
-            compatibility::run(program)?;
-        }
+        Task::Words(Passed { arguments }) => in_tools("words", &arguments),
+        Task::Fuzz(Passed { arguments }) => in_tools("fuzz", &arguments),
+        // The parser would drop a `--` at the start of the arguments.
+        Task::Release(_) => in_tools("release", &Vec::from_iter(std::env::args_os().skip(2))),
+        Task::Reproduce(Passed { arguments }) => in_tools("reproduce", &arguments),
+        Task::ReleaseManifest(Passed { arguments }) => in_tools("release-manifest", &arguments),
+        Task::Catalogue(Passed { arguments }) => catalogue::run(&arguments),
+        Task::Soak(Passed { arguments }) => soak(&arguments),
+        Task::Windows { installer, only, tools } => windows::run(installer, only, &tools),
+        Task::Screens => window::screens(),
+        Task::Compatibility { program } => compatibility::run(program),
         #[cfg(target_os = "linux")]
-        Task::UpdateDemo => {
-            prepare::check(prepare::Need::Rust)?;
-            update_demo::run()?;
-        }
+        Task::UpdateDemo => update_demo::run(),
         #[cfg(not(target_os = "linux"))]
         Task::UpdateDemo => anyhow::bail!("only Linux runs the changed program of this task"),
-        Task::Realchain(arguments) => realchain::run(&arguments)?,
-        Task::Devnet { all_duties, forks, beacon_node, keys } => {
-            prepare::check(prepare::Need::Everything)?;
-            let mut runner = Runner::new(if all_duties { 3 } else { 2 });
-            // Both builds cover the whole workspace, so nothing is built twice with different features.
-            let build = ["build", "--workspace", "--bin", "hearth", "--test", "devnet"];
-            runner.step("Building hearth", cargo(build))?;
-            let mut command = cargo(["test", "--workspace", "--test", "devnet", "--", "--nocapture"]);
-            command.env("HEARTH_DEVNET_FORKS", forks.join(",")).env("HEARTH_COMPLETE", "1");
-            command.env("HEARTH_PROGRAM", steps::sibling("hearth")?);
-            if all_duties {
-                // With four nodes on one machine, a development build is too slow at the end of an epoch.
-                let build = ["build", "--release", "--package", "hearth-cli"];
-                runner.step("Building hearth as it is released", cargo(build))?;
-                command.env("HEARTH_PROGRAM", steps::released("hearth")?);
-                command.env("HEARTH_DEVNET_EPOCHS", "6");
-                command.env("HEARTH_DEVNET_TROUBLES", "nothing,operator,beacon-node,frozen-beacon-node");
-            }
-            if let (Some(url), Some(keys)) = (beacon_node, keys) {
-                let keys = std::fs::canonicalize(&keys).with_context(|| format!("--keys {keys}"))?;
-                command.env("HEARTH_DEVNET_BEACON_NODE", url).env("HEARTH_DEVNET_KEYS", keys);
-            }
-            runner.step("A cluster on a real consensus client", command)?;
-            steps::print_line("The blocks of the chain have every duty of the cluster's validators.");
-        }
+        Task::Realchain(arguments) => realchain::run(&arguments),
+        Task::Devnet(arguments) => devnet::run(arguments),
     }
+}
+
+fn setup(is_for_app: bool) -> Result<()> {
+    prepare::check(if is_for_app { Need::APP } else { Need::ALL })?;
+    steps::print_line("This machine has all these tools. Next: cargo xtask run");
     Ok(())
 }
 
-/// Targets with tests. Benchmarks are left out, because they need a second build of all crates.
-const TESTED: &[&str] = &["--lib", "--bins", "--tests", "--examples"];
-
-fn test(no_devnet: bool) -> Result<()> {
-    prepare::check(prepare::Need::Rust)?;
-    // Downloads leave the processors idle, and the largest libraries need neither the other tools nor the screens.
-    // The build of everything waits for this one, and shows its errors again.
-    let largest = linting_cargo(["build", "--workspace", "--test", "routers"]).spawn();
-    let _largest = steps::Background(largest.context("cannot start cargo")?);
-    prepare::check(prepare::Need::Everything)?;
-    let mut runner = Runner::new(4 + usize::from(!has_time_for_browsers()));
-    runner.step("Format", cargo(["fmt", "--all", "--check"]))?;
-    window::prepare_screens(&mut runner)?;
-    let build = [&["build", "--workspace"], TESTED].concat();
-    runner.step("Building and linting everything", linting_cargo(build))?;
-    // Both programs were just built. On its own, a test would build them with other library features.
-    let mut variables: Vec<(&str, OsString)> =
-        vec![("HEARTH_PROGRAM", sibling("hearth")?.into()), ("HEARTH_APP", sibling("hearth-app")?.into())];
-    if no_devnet {
-        variables.push(("HEARTH_DEVNET_FORKS", OsString::new()));
-    }
-    // The build has replaced this program.
-    let mut words = Command::new(sibling("xtask")?);
-    words.arg("words").current_dir(steps::root());
-    let mut others = vec![
-        Job::new("words that the glossary replaces", words),
-        Job::new("examples in the documentation", linting_cargo(["test", "--workspace", "--doc"])),
-        Job::new("types, lints and unit tests of the screens", window::check()),
-    ];
-    let mut browser = Some(window::browser_tests()?);
-    if has_time_for_browsers() {
-        others.extend(browser.take().map(|browser| Job::new("the screens in a browser", browser)));
-    }
-    runner.own("Tests", || Suite::new(variables, others)?.run())?;
-    if let Some(browser) = browser {
-        runner.step("The screens in a browser", browser)?;
-    }
-    runner.finish("All checks passed.");
+/// Builds `xtask-tools`, and lets it perform a task.
+fn in_tools(task: &str, arguments: &[OsString]) -> Result<()> {
+    let mut build = compile::programs(&["xtask-tools"], &["xtask-tools"]);
+    ensure!(build.status().context("cannot start cargo")?.success(), "cannot build xtask-tools");
+    let mut tools = Command::new(steps::sibling("xtask-tools")?);
+    let status = tools.arg(task).args(arguments).status().context("cannot start xtask-tools")?;
+    ensure!(status.success(), "cargo xtask {task} failed. The reason is above");
     Ok(())
+}
+
+fn soak(arguments: &[OsString]) -> Result<()> {
+    let build = ["build", "--package", "hearth-soak", "--example", "soak", "--profile", "soak"];
+    Runner::new(1).step("Building four nodes", cargo(build))?;
+    let mut command = Command::new(steps::built("soak", "examples/soak")?);
+    command.args(arguments);
+    steps::run_in_terminal(command)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use clap::CommandFactory;
+
+    use super::*;
+
+    #[test]
+    fn documents_name_only_tasks_that_exist() {
+        let program = Cli::command();
+        let folders =
+            ["docs", "docs/internals"].map(|folder| std::fs::read_dir(steps::root().join(folder)).unwrap());
+        let mut pages: Vec<PathBuf> =
+            folders.into_iter().flatten().map(|entry| entry.unwrap().path()).collect();
+        pages.retain(|page| page.extension().is_some_and(|extension| extension == "md"));
+        pages.extend(["README.md", "CONTRIBUTING.md", "tests/README.md"].map(|page| steps::root().join(page)));
+        for page in pages {
+            let text = std::fs::read_to_string(&page).unwrap();
+            for rest in text.split("cargo xtask ").skip(1) {
+                let is_other = |letter: char| !letter.is_ascii_lowercase() && letter != '-';
+                let task = rest.split(is_other).next().unwrap_or_default();
+                // Some texts have a placeholder instead.
+                let exists = task.is_empty() || program.find_subcommand(task).is_some();
+                assert!(exists, "{}: there is no `cargo xtask {task}`", page.display());
+            }
+        }
+    }
 }

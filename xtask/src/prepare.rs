@@ -1,119 +1,156 @@
-//! Tools that a machine needs to build Hearth, and their installation.
+//! Tools that a task needs besides Rust and a C compiler, and their installation.
 
-use std::process::{Command, Stdio};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::steps::{print_line, root};
+use crate::steps::{print_line, root, succeeds};
 
-/// Scope of the required tools.
-#[derive(Clone, Copy, Eq, PartialEq)]
-pub(crate) enum Need {
-    /// Tools to build and run Hearth.
-    Rust,
-    /// Also the tools for tests with a real consensus client and with a browser.
-    Everything,
+/// Purpose of a tool.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Need {
+    /// Node.js, which builds the screens and runs Lodestar.
+    NodeJs,
+    /// The web engine, to build the app.
+    WebEngine,
+    /// Tests of the screens in a browser.
+    Browser,
+    /// Tests of the app on a desktop of their own.
+    Desktop,
+    /// Tests that use the system: keychain, network namespaces, and other programs.
+    System,
 }
 
-/// Required tool, with its Debian package and its name on other systems.
+impl Need {
+    /// Tools to build the app.
+    pub const APP: &[Self] = &[Self::NodeJs, Self::WebEngine];
+    /// Tools of all tests.
+    pub const ALL: &[Self] = &[Self::NodeJs, Self::WebEngine, Self::Browser, Self::Desktop, Self::System];
+}
+
+/// How to see that a tool is installed.
+enum Sign {
+    /// This program is on the `PATH`.
+    Program(&'static str),
+    /// `pkg-config` knows this library.
+    Library(&'static str),
+    /// [`chromium`] finds it.
+    Chromium,
+}
+
 struct Tool {
-    /// Command that succeeds if the tool is installed.
-    command: &'static [&'static str],
-    debian: &'static str,
-    elsewhere: &'static str,
     need: Need,
+    sign: Sign,
+    /// Its packages in Debian and Ubuntu.
+    debian: &'static str,
+}
+
+const fn program(need: Need, name: &'static str, debian: &'static str) -> Tool {
+    Tool { need, sign: Sign::Program(name), debian }
 }
 
 const TOOLS: &[Tool] = &[
-    Tool {
-        command: &["cc", "--version"],
-        debian: "build-essential",
-        elsewhere: "a C compiler (Xcode command line tools, Visual Studio Build Tools)",
-        need: Need::Rust,
-    },
-    Tool { command: &["git", "--version"], debian: "git", elsewhere: "git", need: Need::Rust },
-    Tool {
-        command: &["npm", "--version"],
-        debian: "nodejs npm",
-        elsewhere: "Node.js 20.19 or newer, with npm",
-        need: Need::Everything,
-    },
-    Tool {
-        command: &["chromium", "--version"],
-        debian: "chromium",
-        elsewhere: "Chromium, on the PATH as chromium",
-        need: Need::Everything,
-    },
-    // For tests of the app: a screen, a bus and a web driver.
-    #[cfg(target_os = "linux")]
-    Tool { command: &["which", "Xvfb"], debian: "xvfb", elsewhere: "Xvfb", need: Need::Everything },
-    #[cfg(target_os = "linux")]
-    Tool {
-        command: &["which", "dbus-daemon"],
-        debian: "dbus",
-        elsewhere: "dbus-daemon",
-        need: Need::Everything,
-    },
-    #[cfg(target_os = "linux")]
-    Tool {
-        command: &["which", "pgrep"],
-        debian: "procps",
-        elsewhere: "pgrep and pkill",
-        need: Need::Everything,
-    },
-    #[cfg(target_os = "linux")]
-    Tool {
-        command: &["which", "WebKitWebDriver"],
-        debian: "webkit2gtk-driver",
-        elsewhere: "WebKitWebDriver",
-        need: Need::Everything,
-    },
-    // For tests of the keychain.
-    #[cfg(target_os = "linux")]
-    Tool {
-        command: &["which", "gnome-keyring-daemon"],
-        debian: "gnome-keyring",
-        elsewhere: "gnome-keyring-daemon",
-        need: Need::Everything,
-    },
-    // For tests with home routers in network namespaces.
-    #[cfg(target_os = "linux")]
-    Tool {
-        command: &["sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; command -v nft && command -v ip"],
-        debian: "nftables iproute2",
-        elsewhere: "nft and ip",
-        need: Need::Everything,
-    },
+    // Debian 12 has an older Node.js than the screens need, so `check` installs none.
+    Tool { need: Need::Browser, sign: Sign::Chromium, debian: "chromium" },
     // For the tool that makes a catalogue of clients.
-    Tool { command: &["curl", "--version"], debian: "curl", elsewhere: "curl", need: Need::Everything },
-    Tool { command: &["gpg", "--version"], debian: "gnupg", elsewhere: "GnuPG", need: Need::Everything },
-    // Other systems have their own web engine.
-    #[cfg(target_os = "linux")]
+    program(Need::System, "curl", "curl"),
+    program(Need::System, "gpg", "gnupg"),
+    program(Need::System, "git", "git"),
+];
+
+/// Other systems have their own web engine, and skip the tests that need the rest.
+const TOOLS_OF_LINUX: &[Tool] = &[
     Tool {
-        command: &["pkg-config", "--exists", "webkit2gtk-4.1"],
+        need: Need::WebEngine,
+        sign: Sign::Library("webkit2gtk-4.1"),
         debian: "pkg-config libwebkit2gtk-4.1-dev",
-        elsewhere: "WebKitGTK 4.1 with its headers",
-        need: Need::Everything,
     },
+    program(Need::Desktop, "Xvfb", "xvfb"),
+    program(Need::Desktop, "WebKitWebDriver", "webkit2gtk-driver"),
+    program(Need::System, "dbus-daemon", "dbus"),
+    program(Need::System, "pkill", "procps"),
+    program(Need::System, "gnome-keyring-daemon", "gnome-keyring"),
+    program(Need::System, "nft", "nftables"),
+    program(Need::System, "ip", "iproute2"),
 ];
 
 /// Oldest version of Node.js that builds the screens, as in `ui/package.json`.
 const OLDEST_NODE: (u32, u32) = (20, 19);
 
-/// Checks all tools, and installs missing ones if no question is necessary.
-pub(crate) fn check(need: Need) -> Result<()> {
-    install_missing(need)?;
-    if need == Need::Everything {
-        let version = Command::new("node").arg("--version").output().context("cannot start node")?;
-        let version = String::from_utf8_lossy(&version.stdout).trim().to_owned();
-        let (major, minor) = OLDEST_NODE;
-        ensure!(
-            builds_screens(&version),
-            "Node.js {version} is too old for the screens. Debian 12 has no newer package. Install \
-             {major}.{minor} or newer from https://nodejs.org, then run the command again."
-        );
+impl Tool {
+    fn is_installed(&self) -> bool {
+        match self.sign {
+            Sign::Program(name) => find_program(name).is_some(),
+            Sign::Library(name) => {
+                let mut question = Command::new("pkg-config");
+                question.args(["--exists", name]);
+                succeeds(question)
+            }
+            Sign::Chromium => chromium().is_some(),
+        }
     }
-    fetch_dependencies()
+
+    fn name(&self) -> &'static str {
+        match self.sign {
+            Sign::Program(name) | Sign::Library(name) => name,
+            Sign::Chromium => "chromium",
+        }
+    }
+}
+
+/// Whether this machine has these tools. Installs nothing.
+pub fn has(needs: &[Need]) -> bool {
+    missing(needs).is_empty() && lack_of_node(needs).is_none()
+}
+
+/// Checks these tools, and installs missing ones if no question is necessary.
+///
+/// Errors: all missing tools, and how to install them.
+pub fn check(needs: &[Need]) -> Result<()> {
+    let lacks = Vec::from_iter(lack_of_node(needs).into_iter().chain(install(&missing(needs))?));
+    ensure!(lacks.is_empty(), "{}\nThen run the command again.", lacks.join("\n"));
+    Ok(())
+}
+
+/// Browser for tests: the one that `CHROMIUM` names, or else the one on the `PATH`.
+pub fn chromium() -> Option<PathBuf> {
+    let named = std::env::var_os("CHROMIUM").filter(|path| !path.is_empty()).map(PathBuf::from);
+    named.or_else(|| ["chromium", "chromium-browser", "google-chrome"].into_iter().find_map(find_program))
+}
+
+fn missing(needs: &[Need]) -> Vec<&'static Tool> {
+    let of_this_system = if cfg!(target_os = "linux") { TOOLS_OF_LINUX } else { &[] };
+    let needed = TOOLS.iter().chain(of_this_system).filter(|tool| needs.contains(&tool.need));
+    needed.filter(|tool| !tool.is_installed()).collect()
+}
+
+fn find_program(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    // Debian gives these folders to root only.
+    let folders = std::env::split_paths(&path).chain(["/usr/sbin", "/sbin"].map(PathBuf::from));
+    let endings: &[&str] = if cfg!(windows) { &[".exe", ".cmd"] } else { &[""] };
+    let mut files =
+        folders.flat_map(|folder| endings.iter().map(move |ending| folder.join(format!("{name}{ending}"))));
+    files.find(|file| file.is_file())
+}
+
+/// What to do, if Node.js is needed and is missing or too old.
+fn lack_of_node(needs: &[Need]) -> Option<String> {
+    if !needs.contains(&Need::NodeJs) {
+        return None;
+    }
+    let output = Command::new("node").arg("--version").output().ok();
+    let version = output.map(|output| String::from_utf8_lossy(&output.stdout).trim().to_owned());
+    let found = match version {
+        None => "This machine lacks Node.js".to_owned(),
+        Some(version) if !builds_screens(&version) => format!("Node.js {version} is too old"),
+        Some(_) if find_program("npm").is_none() => "This machine lacks npm".to_owned(),
+        Some(_) => return None,
+    };
+    let (major, minor) = OLDEST_NODE;
+    Some(format!("{found}. Install Node.js {major}.{minor} or newer from https://nodejs.org."))
 }
 
 /// Whether this version of Node.js, such as `v20.19.0`, builds the screens.
@@ -122,42 +159,25 @@ fn builds_screens(version: &str) -> bool {
     numbers.next().zip(numbers.next()).is_some_and(|version| version >= OLDEST_NODE)
 }
 
-fn install_missing(need: Need) -> Result<()> {
-    let missing: Vec<&Tool> = TOOLS
-        .iter()
-        .filter(|tool| need == Need::Everything || tool.need == Need::Rust)
-        .filter(|tool| {
-            tool.command.split_first().is_some_and(|(command, arguments)| !answers(command, arguments))
-        })
-        .collect();
-    if missing.is_empty() {
-        return Ok(());
+/// Installs tools as root on Debian. Elsewhere, returns what to do.
+fn install(tools: &[&Tool]) -> Result<Option<String>> {
+    if tools.is_empty() {
+        return Ok(None);
     }
-    let packages: Vec<&str> = missing.iter().flat_map(|tool| tool.debian.split(' ')).collect();
-    if !answers("apt-get", &["--version"]) {
-        let wanted: Vec<&str> = missing.iter().map(|tool| tool.elsewhere).collect();
-        bail!("This machine lacks {}. Install that, then run the command again.", wanted.join("; "));
+    if find_program("apt-get").is_none() {
+        let names = Vec::from_iter(tools.iter().map(|tool| tool.name()));
+        return Ok(Some(format!("Install these tools: {}.", names.join(", "))));
     }
-    let install = format!("apt-get install -y --no-install-recommends {}", packages.join(" "));
-    if !answers("id", &["-u"]) || user_id() != Some(0) {
-        bail!(
-            "This machine lacks some Debian packages. Install them, then run the command again:\n    sudo apt-get update && sudo {install}"
-        );
+    let packages = Vec::from_iter(BTreeSet::from_iter(tools.iter().flat_map(|tool| tool.debian.split(' '))));
+    let arguments = [&["install", "-y", "--no-install-recommends"], packages.as_slice()].concat();
+    if user_id() != Some(0) {
+        let command = format!("sudo apt-get update && sudo apt-get {}", arguments.join(" "));
+        return Ok(Some(format!("Install these packages:\n    {command}")));
     }
     print_line(&format!("Installing {} ...", packages.join(" ")));
     apt(&["update"])?;
-    let mut arguments = vec!["install", "-y", "--no-install-recommends"];
-    arguments.extend(&packages);
-    apt(&arguments)
-}
-
-/// Downloads all crates at once, so that no build has to.
-fn fetch_dependencies() -> Result<()> {
-    let mut fetch = crate::steps::cargo(["fetch", "--locked", "--quiet"]);
-    if !fetch.status().context("cannot start cargo")?.success() {
-        bail!("Cannot download the crates in Cargo.lock. Check the connection to crates.io and try again.");
-    }
-    Ok(())
+    apt(&arguments)?;
+    Ok(None)
 }
 
 fn apt(arguments: &[&str]) -> Result<()> {
@@ -167,11 +187,6 @@ fn apt(arguments: &[&str]) -> Result<()> {
         bail!("apt-get {} failed", arguments.join(" "));
     }
     Ok(())
-}
-
-fn answers(command: &str, arguments: &[&str]) -> bool {
-    let quiet = Command::new(command).args(arguments).stdout(Stdio::null()).stderr(Stdio::null()).status();
-    quiet.is_ok_and(|status| status.success())
 }
 
 fn user_id() -> Option<u32> {

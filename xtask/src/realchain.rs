@@ -5,9 +5,9 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
-
-use crate::prepare;
-use crate::steps::{self, Runner, cargo, print_line};
+use xtask::compile;
+use xtask::prepare::{self, Need};
+use xtask::steps::{self, Runner, cargo, print_line};
 
 const PROGRAMS: [&str; 4] = ["geth", "beacon-chain", "validator", "prysmctl"];
 
@@ -62,26 +62,33 @@ pub(crate) fn programs_in(folder: &Path) -> Result<PathBuf> {
     folder.canonicalize().with_context(|| folder.display().to_string())
 }
 
+/// Cargo command, such as `test`, for the tests next to the programs of others.
+pub(crate) fn external_tests(subcommand: &str) -> Command {
+    let mut command = compile::development(subcommand, ["hearth-tests"]);
+    command.args(["--test", "external"]);
+    command
+}
+
 pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
     let Some(programs) = programs else {
         print_line(&format!("Skipped: name a folder with the programs {}.", PROGRAMS.join(", ")));
         return Ok(());
     };
     let programs = programs_in(programs)?;
-    prepare::check(prepare::Need::Everything)?;
+    prepare::check(&[Need::NodeJs, Need::Browser, Need::System])?;
     let parts = if part.is_empty() { Part::value_variants() } else { part };
     let mut runner = Runner::new(3 + parts.len());
     runner.step(
         "Building hearth as it is released",
         cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
     )?;
-    runner.step("Building the test", cargo(["build", "--workspace", "--test", "external"]))?;
+    runner.step("Building the test", external_tests("build"))?;
     let mut screens = Command::new("sh");
     screens.args(["-c", "npm ci && npm run build:test"]).current_dir(steps::root().join("ui"));
     runner.step("Building the screens", screens)?;
     for part in parts {
-        let test =
-            cargo(["test", "--offline", "--workspace", "--test", "external", "--", "--ignored", "--nocapture"]);
+        let mut test = external_tests("test");
+        test.args(["--offline", "--", "--ignored", "--nocapture"]);
         // The clients have fixed ports, and must not reach the internet.
         let mut command = Command::new("unshare");
         command.args(["--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);

@@ -4,47 +4,47 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader, Write};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use tempfile::NamedTempFile;
 
 /// Prints one line.
-pub(crate) fn print_line(line: &str) {
+pub fn print_line(line: &str) {
     let _unread = writeln!(std::io::stdout(), "{line}");
 }
 
 /// Root of the workspace.
-pub(crate) fn root() -> PathBuf {
+pub fn root() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
 }
 
 /// Program of the workspace from the same build as this one.
-pub(crate) fn sibling(name: &str) -> Result<PathBuf> {
+pub fn sibling(name: &str) -> Result<PathBuf> {
     let own = std::env::current_exe().context("this program does not know where it is")?;
     Ok(own.with_file_name(format!("{name}{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// Program of the workspace from a release build.
-pub(crate) fn released(name: &str) -> Result<PathBuf> {
+pub fn released(name: &str) -> Result<PathBuf> {
     built("release", name)
 }
 
 /// Program of the workspace from another build profile.
-pub(crate) fn built(profile: &str, name: &str) -> Result<PathBuf> {
+pub fn built(profile: &str, name: &str) -> Result<PathBuf> {
     let own = std::env::current_exe().context("this program does not know where it is")?;
     let target = own.ancestors().nth(2).context("this program is not in a target folder")?;
     Ok(target.join(profile).join(format!("{name}{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// Folder with everything that cargo builds.
-pub(crate) fn target_folder() -> PathBuf {
+pub fn target_folder() -> PathBuf {
     std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from)
 }
 
 /// Process that is killed when this is dropped.
-pub(crate) struct Background(pub(crate) std::process::Child);
+pub struct Background(pub std::process::Child);
 
 impl Drop for Background {
     fn drop(&mut self) {
@@ -54,33 +54,39 @@ impl Drop for Background {
 }
 
 /// Cargo command at the root of the workspace.
-pub(crate) fn cargo<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
+pub fn cargo<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(arguments).current_dir(root());
     command
 }
 
-/// Cargo command that also lints the workspace, and fails at a warning.
-///
-/// `cargo clippy` would compile all libraries a second time. All commands of a task must use the same one of the
-/// two, because the results differ.
-pub(crate) fn linting_cargo<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
-    let mut command = cargo(arguments);
-    let compiler = if cfg!(unix) {
-        PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/lint-once.sh"))
-    } else {
-        // Next to cargo, where `cargo clippy` finds it as well.
-        let name = format!("clippy-driver{}", std::env::consts::EXE_SUFFIX);
-        PathBuf::from(command.get_program()).with_file_name(name)
-    };
-    command.env("RUSTC_WORKSPACE_WRAPPER", compiler);
-    // As `cargo clippy -- --deny warnings` passes it on.
-    command.env("CLIPPY_ARGS", "--deny__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+/// Whether a command starts and succeeds. Its output is dropped.
+pub fn succeeds(mut command: Command) -> bool {
+    let status = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
+    status.is_ok_and(|status| status.success())
+}
+
+/// Shell command in `ui/`.
+pub fn in_ui(script: &str) -> Command {
+    let (shell, flag) = if cfg!(windows) { ("cmd", "/C") } else { ("sh", "-c") };
+    let mut command = Command::new(shell);
+    command.args([flag, script]).current_dir(root().join("ui"));
     command
 }
 
+/// Prints the error of a task, and returns the exit code.
+pub fn exit_code(outcome: Result<()>) -> ExitCode {
+    match outcome {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            print_line(&format!("\n{error:#}"));
+            ExitCode::FAILURE
+        }
+    }
+}
+
 /// The same command with this niceness, from 0 to 19. With a high one, it only gets time that others leave.
-pub(crate) fn with_niceness(command: &Command, niceness: u8) -> Command {
+pub fn with_niceness(command: &Command, niceness: u8) -> Command {
     if cfg!(not(unix)) || niceness == 0 {
         return with_arguments(command, command.get_args());
     }
@@ -90,10 +96,7 @@ pub(crate) fn with_niceness(command: &Command, niceness: u8) -> Command {
 }
 
 /// The same command with other arguments.
-pub(crate) fn with_arguments<A: AsRef<OsStr>>(
-    command: &Command,
-    arguments: impl IntoIterator<Item = A>,
-) -> Command {
+pub fn with_arguments<A: AsRef<OsStr>>(command: &Command, arguments: impl IntoIterator<Item = A>) -> Command {
     let mut other = Command::new(command.get_program());
     other.args(arguments);
     in_place_of(command, other)
@@ -114,7 +117,7 @@ fn in_place_of(command: &Command, mut other: Command) -> Command {
 }
 
 /// Runs and counts the steps of a task.
-pub(crate) struct Runner {
+pub struct Runner {
     total: usize,
     done: Vec<(String, Duration)>,
     /// List of skipped tests, one per line.
@@ -122,13 +125,14 @@ pub(crate) struct Runner {
 }
 
 impl Runner {
-    pub(crate) fn new(total: usize) -> Self {
+    /// Begins a task with this number of steps.
+    pub fn new(total: usize) -> Self {
         // Without this file, only the list at the end is missing.
         Self { total, done: Vec::new(), skipped: NamedTempFile::new().ok() }
     }
 
     /// Runs one step and shows its output. A failure ends the task.
-    pub(crate) fn step(&mut self, name: &str, mut command: Command) -> Result<()> {
+    pub fn step(&mut self, name: &str, mut command: Command) -> Result<()> {
         print_line(&format!("\n[{}/{}] {name}", self.done.len() + 1, self.total));
         let began = Instant::now();
         if let Some(list) = &self.skipped {
@@ -143,7 +147,7 @@ impl Runner {
     }
 
     /// Runs one step that is part of this program.
-    pub(crate) fn own(&mut self, name: &str, work: impl FnOnce() -> Result<()>) -> Result<()> {
+    pub fn own(&mut self, name: &str, work: impl FnOnce() -> Result<()>) -> Result<()> {
         print_line(&format!("\n[{}/{}] {name}", self.done.len() + 1, self.total));
         let began = Instant::now();
         work().with_context(|| format!("{name} failed"))?;
@@ -152,12 +156,12 @@ impl Runner {
     }
 
     /// Runs one step, shows its output and returns it.
-    pub(crate) fn watched(&mut self, name: &str, command: Command) -> Result<String> {
+    pub fn watched(&mut self, name: &str, command: Command) -> Result<String> {
         self.followed(name, command, |_| Ok(()))
     }
 
     /// The same, and passes each line to `follow`. Its error stops the program.
-    pub(crate) fn followed(
+    pub fn followed(
         &mut self,
         name: &str,
         mut command: Command,
@@ -187,7 +191,7 @@ impl Runner {
     }
 
     /// Prints the duration of each step, the skipped tests and the verdict.
-    pub(crate) fn finish(self, verdict: &str) {
+    pub fn finish(self, verdict: &str) {
         print_line("");
         for (name, took) in &self.done {
             print_line(&format!("  {:>6.1} s  {name}", took.as_secs_f64()));
@@ -200,7 +204,7 @@ impl Runner {
 }
 
 /// Runs a command that uses the terminal until it ends.
-pub(crate) fn run_in_terminal(mut command: Command) -> Result<()> {
+pub fn run_in_terminal(mut command: Command) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot start {command:?}"))?;
     if !status.success() {
         bail!("it ended with {status}");
@@ -209,7 +213,7 @@ pub(crate) fn run_in_terminal(mut command: Command) -> Result<()> {
 }
 
 /// Program and arguments of a command, as typed in a terminal.
-pub(crate) fn shown(command: &Command) -> String {
+pub fn shown(command: &Command) -> String {
     let program = PathBuf::from(command.get_program());
     let name = program.file_name().unwrap_or(command.get_program()).to_string_lossy().into_owned();
     let arguments = command.get_args().map(|argument| argument.to_string_lossy().into_owned());
@@ -217,10 +221,10 @@ pub(crate) fn shown(command: &Command) -> String {
 }
 
 /// Title of the list of skipped tests.
-pub(crate) const SKIPPED: &str = "Skipped, completely or in part";
+pub const SKIPPED: &str = "Skipped, completely or in part";
 
 /// Indented lines below a title. Empty if there are none.
-pub(crate) fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+pub fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let lines: String = lines.into_iter().map(|line| format!("  {}\n", line.as_ref())).collect();
     if lines.is_empty() { lines } else { format!("\n{title}:\n{lines}") }
 }
@@ -228,33 +232,6 @@ pub(crate) fn list(title: &str, lines: impl IntoIterator<Item = impl AsRef<str>>
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[cfg(unix)]
-    #[test]
-    fn code_is_linted_where_it_is_built_with_its_tests() {
-        let command = linting_cargo(["build"]);
-        let (_, compiler) = command.get_envs().find(|(name, _)| *name == "RUSTC_WORKSPACE_WRAPPER").unwrap();
-        // Both tools only print their arguments.
-        let tools = tempfile::tempdir().unwrap();
-        for tool in ["rustc", "clippy-driver"] {
-            std::os::unix::fs::symlink("/bin/echo", tools.path().join(tool)).unwrap();
-        }
-        let rustc = tools.path().join("rustc").display().to_string();
-        for (arguments, is_linted) in [
-            ("--crate-name hearth src/main.rs", false),
-            ("--crate-name hearth src/main.rs --test", true),
-            ("--crate-name build_script_build build.rs", true),
-        ] {
-            let mut compile = Command::new(compiler.unwrap());
-            let output = compile.arg(&rustc).args(arguments.split(' ')).output().unwrap();
-            let expected = if is_linted {
-                format!("{rustc} {arguments}\n")
-            } else {
-                format!("{arguments} --deny warnings\n")
-            };
-            assert_eq!(String::from_utf8(output.stdout).unwrap(), expected);
-        }
-    }
 
     #[cfg(unix)]
     #[test]

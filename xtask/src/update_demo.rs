@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use tempfile::TempDir;
-
-use crate::steps::{Runner, built, linting_cargo, print_line, sibling};
+use xtask::compile;
+use xtask::steps::{Runner, built, print_line, sibling};
 
 /// Address of the release server in the build. Each run replaces it by a free one of the same length.
 const BUILT_ADDRESS: &str = "127.0.0.1:65535";
@@ -34,7 +34,8 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Updates all operators of a cluster, one after the other. Every duty must be done.
 pub(crate) fn run() -> Result<()> {
     let mut runner = Runner::new(3);
-    let mut build = linting_cargo(["build", "--workspace", "--bin", "hearth", "--example", "release_manifest"]);
+    let mut build = compile::programs(&["hearth-update"], &["hearth"]);
+    build.args(["--example", "release_manifest"]);
     // With other settings for this crate, cargo keeps the usual build as well.
     build.args(["--config", "profile.dev.package.hearth-update.codegen-units=100"]);
     build.env("HEARTH_UPDATE_URL", format!("http://{BUILT_ADDRESS}/{MANIFEST}"));

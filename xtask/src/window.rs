@@ -6,30 +6,23 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-
-use crate::prepare;
-use crate::steps::{Background, Runner, cargo, print_line, root, run_in_terminal, sibling};
-
-/// Builds the screens as they are shipped. The app includes them, so they come first.
-pub(crate) fn prepare_screens(runner: &mut Runner) -> Result<()> {
-    runner.step("The screens", in_ui("npm ci && npm run build && npm run budget"))
-}
-
-/// Types, lints and unit tests, which need one core and no browser. In a new clone, this first downloads packages.
-pub(crate) fn check() -> Command {
-    let is_new = !root().join("ui/node_modules").exists();
-    in_ui(if is_new { "npm ci && npm run check && npm test" } else { "npm run check && npm test" })
-}
-
-/// Tests in a browser, with a fake node and with real ones.
-pub(crate) fn browser_tests() -> Result<Command> {
-    let mut command = in_ui("npm run test:browser");
-    command.env("HEARTH_PROGRAM", sibling("hearth")?);
-    Ok(command)
-}
+use xtask::compile;
+use xtask::prepare::{self, Need};
+use xtask::steps::{Background, Runner, in_ui, print_line, root, run_in_terminal, sibling};
 
 /// Port at which Vite serves the screens for [`app`].
 const RELOAD_PORT: &str = "4274";
+
+/// Whether the packages in `ui/node_modules` were installed after the last change of their list.
+fn has_packages() -> bool {
+    let changed = |file: &str| root().join("ui").join(file).metadata().and_then(|it| it.modified()).ok();
+    changed("node_modules/.package-lock.json") >= changed("package-lock.json")
+}
+
+/// Script for `ui/` that first installs the packages, if that is necessary.
+pub(crate) fn with_packages(script: &str) -> String {
+    if has_packages() { script.to_owned() } else { format!("npm ci --no-audit --no-fund && {script}") }
+}
 
 /// Whether this computer can open a window.
 pub(crate) fn has_screen() -> bool {
@@ -46,10 +39,13 @@ pub(crate) fn demo() -> Result<()> {
 }
 
 fn build() -> Result<Command> {
-    prepare::check(prepare::Need::Everything)?;
+    prepare::check(Need::APP)?;
     let mut runner = Runner::new(2);
-    runner.step("Building the screens", in_ui("npm ci && npm run build"))?;
-    runner.step("Building hearth and the app", cargo(["build", "--workspace", "--bins"]))?;
+    runner.step("Building the screens", in_ui(&with_packages("npm run build")))?;
+    runner.step(
+        "Building hearth and the app. The first build takes several minutes",
+        compile::hearth_and_app(),
+    )?;
     Ok(Command::new(sibling("hearth-app")?))
 }
 
@@ -67,12 +63,13 @@ pub(crate) fn app(data_dir: Option<PathBuf>, built: bool) -> Result<()> {
 
 /// Builds the app for the screens that Vite serves, and starts Vite.
 fn build_to_reload() -> Result<(Command, Option<Background>)> {
-    prepare::check(prepare::Need::Everything)?;
+    prepare::check(Need::APP)?;
     let mut runner = Runner::new(2);
-    if !root().join("ui/node_modules").exists() {
+    if !has_packages() {
         runner.step("Downloading the packages for the screens", in_ui("npm ci"))?;
     }
-    let mut build = cargo(["build", "--workspace", "--bins", "--no-default-features"]);
+    let mut build = compile::hearth_and_app();
+    build.arg("--no-default-features");
     build.env("TAURI_CONFIG", format!(r#"{{"build":{{"devUrl":"http://127.0.0.1:{RELOAD_PORT}"}}}}"#));
     runner.step("Building hearth and the app", build)?;
     let mut vite = Command::new(root().join("ui/node_modules/.bin/vite"));
@@ -91,16 +88,10 @@ fn build_to_reload() -> Result<(Command, Option<Background>)> {
 
 /// Saves pictures for the documentation.
 pub(crate) fn screens() -> Result<()> {
-    prepare::check(prepare::Need::Everything)?;
-    Runner::new(1).step("Pictures of every screen", in_ui("npm ci && npm run screens"))?;
+    prepare::check(&[Need::NodeJs, Need::Browser])?;
+    let mut pictures = in_ui(&with_packages("npm run screens"));
+    pictures.envs(prepare::chromium().map(|path| ("CHROMIUM", path)));
+    Runner::new(1).step("Pictures of every screen", pictures)?;
     print_line("The pictures are in ui/screens. Copy those that a page shows to docs/screens.");
     Ok(())
-}
-
-/// Shell command in `ui/`.
-pub(crate) fn in_ui(script: &str) -> Command {
-    let (shell, flag) = if cfg!(windows) { ("cmd", "/C") } else { ("sh", "-c") };
-    let mut command = Command::new(shell);
-    command.args([flag, script]).current_dir(root().join("ui"));
-    command
 }

@@ -10,10 +10,9 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 
-use crate::steps::{Runner, cargo, print_line, root, target_folder};
-use crate::window::in_ui;
 use installer::Place;
 use scenario::{Running, Scenario, eventually};
+use xtask::steps::{Runner, cargo, in_ui, print_line, root, target_folder};
 
 /// Target of the cross compiler. Builds on Windows use the target of their own compiler.
 const TARGET: &str = "x86_64-pc-windows-gnu";

@@ -6,10 +6,10 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
+use xtask::steps::{Runner, print_line, root, target_folder};
 
 use super::Toolchain;
 use super::scenario::{Running, eventually};
-use crate::steps::{Runner, print_line, root, target_folder};
 
 /// Programs, by their names in the build.
 const PROGRAMS: [&str; 2] = ["hearth.exe", "hearth-app.exe"];

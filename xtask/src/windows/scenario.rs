@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
+use xtask::steps::print_line;
 
 use super::{Part, Toolchain, for_windows};
-use crate::steps::print_line;
 
 const ADDRESS: &str = "0x000000000000000000000000000000000000dEaD";
 /// Operator of the demo that is killed, and its folder.

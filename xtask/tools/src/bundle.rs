@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
+use xtask::compile;
+use xtask::prepare;
+use xtask::steps::{Runner, in_ui, print_line, root, target_folder};
 
-use crate::prepare;
 use crate::reproduce::release_build;
-use crate::steps::{Runner, cargo, print_line, root, target_folder};
-use crate::window::in_ui;
 
 const SUMMARY: &str = "run Ethereum validators together with other operators";
 const DESCRIPTION: &str = "With Hearth, several operators run one Ethereum validator together, and no operator has its full key. \
@@ -66,10 +66,14 @@ fn contents(programs: &Path) -> Vec<PackageFile> {
 
 /// Builds the programs and the packages. `debug` packs development builds, to test the packages.
 pub(crate) fn run(debug: bool) -> Result<()> {
-    prepare::check(prepare::Need::Everything)?;
+    prepare::check(prepare::Need::APP)?;
     let mut runner = Runner::new(2);
     runner.step("Building the screens", in_ui("npm ci && npm run build"))?;
-    let build = if debug { cargo(["build", "--workspace", "--bins"]) } else { release_build(&["--bins"])? };
+    let build = if debug {
+        compile::hearth_and_app()
+    } else {
+        release_build(&["--bin", "hearth", "--bin", "hearth-app"])?
+    };
     runner.step("Building hearth and the app", build)?;
     let target = target_folder();
     let programs = target.join(if debug { "debug" } else { "release" });
@@ -188,7 +192,7 @@ mod tests {
         let (entry, info) = (read("org.hearth.app.desktop"), read("org.hearth.app.metainfo.xml"));
         assert!(entry.contains("Exec=hearth-app %u\n") && entry.contains("MimeType=x-scheme-handler/hearth;"));
         let config: serde_json::Value =
-            serde_json::from_str(include_str!("../../src-tauri/tauri.conf.json")).unwrap();
+            serde_json::from_str(include_str!("../../../src-tauri/tauri.conf.json")).unwrap();
         assert_eq!(config["identifier"], "org.hearth.app");
         assert!(entry.contains("Icon=org.hearth.app\n") && info.contains("<id>org.hearth.app</id>"));
         assert!(info.contains(&format!("<release version=\"{}\"", version())), "the release is described");

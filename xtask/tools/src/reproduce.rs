@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use xtask::steps::{Runner, cargo, print_line, root, target_folder};
 
 use crate::release::hash_of;
-use crate::steps::{Runner, cargo, print_line, root, target_folder};
 
 /// Command that builds programs of a release, such as `--bins`. No path of this computer gets into them.
 pub(crate) fn release_build(programs: &[&str]) -> Result<Command> {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::AddAssign;
 
-use crate::marks::{LATE, NEVER_REPEAT};
+use super::marks::{LATE, NEVER_REPEAT};
 
 /// Line before the messages of the failed tests, and again before their names.
 const FAILURES: &str = "\nfailures:\n";
@@ -58,6 +58,13 @@ fn reported(output: &str, word: &str) -> usize {
 fn failed_tests(output: &str) -> Vec<&str> {
     let names = output.rsplit_once(FAILURES).map_or("", |(_, names)| names);
     names.lines().map_while(|line| line.strip_prefix("    ")).collect()
+}
+
+/// Test whose failure this line reports, in the output of a test program or of Vitest.
+pub(crate) fn failed_test_in(line: &str) -> Option<&str> {
+    let line = line.trim();
+    let of_rust = || line.strip_prefix("test ")?.strip_suffix(" ... FAILED");
+    of_rust().or_else(|| Some(line.split_once('×')?.1.trim()))
 }
 
 /// Names of the failed tests, if lateness is the only failure in the output.

@@ -1,17 +1,21 @@
 //! Results of all test programs: counts, skipped tests, repetitions and failures.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::job::{Finished, Job};
-use crate::report::{Counts, late_tests};
-use crate::steps::{SKIPPED, list};
+use xtask::steps::{SKIPPED, list};
+
+use super::job::{Finished, Job};
+use super::report::{Counts, late_tests};
+
+/// More tests than these with one reason to skip them are only counted.
+const MAX_NAMED_SKIPS: usize = 3;
 
 /// Results so far.
 #[derive(Default)]
 pub(crate) struct Summary {
     counts: Counts,
-    /// Skipped tests with their reasons.
-    skipped: BTreeSet<String>,
+    /// Skipped tests by their reason.
+    skipped: BTreeMap<String, BTreeSet<String>>,
     repeated: Vec<String>,
     /// Commands that run the failed programs.
     pub(crate) failed: Vec<String>,
@@ -35,19 +39,25 @@ impl Summary {
         if !finished.has_passed() {
             // A program can fail without naming a test.
             counts.failed = counts.failed.max(1);
-            self.failed.push(finished.job.alone.clone());
+            self.failed.push(finished.job.repetition.clone());
         }
         self.count(&finished, counts);
     }
 
     fn count(&mut self, finished: &Finished, counts: Counts) {
         self.counts += counts;
-        self.skipped.extend(finished.skip_list.lines().map(str::to_owned));
+        for (test, reason) in finished.skip_list.lines().filter_map(|line| line.split_once(": ")) {
+            self.skipped.entry(reason.to_owned()).or_default().insert(test.to_owned());
+        }
     }
 
     /// Skipped and repeated tests, and the counts in the last line.
     pub(crate) fn text(&self) -> String {
-        let skipped = list(SKIPPED, &self.skipped);
+        let lines = |(reason, tests): (&String, &BTreeSet<String>)| match tests.len() {
+            0..=MAX_NAMED_SKIPS => tests.iter().map(|test| format!("{test}: {reason}")).collect(),
+            count => vec![format!("{count} tests: {reason}")],
+        };
+        let skipped = list(SKIPPED, self.skipped.iter().flat_map(lines));
         let repeated = list("Late in the first run, and repeated without other programs", &self.repeated);
         format!("{skipped}{repeated}\n{}", self.counts)
     }
@@ -59,7 +69,7 @@ mod tests {
     use std::process::Command;
 
     use super::*;
-    use crate::marks::LATE;
+    use crate::test::marks::LATE;
 
     #[test]
     fn summary_names_each_repetition_and_each_skipped_test() {
@@ -72,6 +82,13 @@ mod tests {
             \nLate in the first run, and repeated without other programs:\n  nodes: a::b\n\
             \n3 passed, 0 failed, 1 skipped";
         assert_eq!((summary.text().as_str(), summary.failed.len()), (expected, 0));
+    }
+
+    #[test]
+    fn many_skipped_tests_with_one_reason_take_one_line() {
+        let mut summary = Summary::default();
+        summary.add_last(run("for test in a b c d; do echo \"$test: no vectors\" >>\"$HEARTH_SKIPPED\"; done"));
+        assert!(summary.text().contains("\n  4 tests: no vectors\n\n"), "{}", summary.text());
     }
 
     #[test]
@@ -103,6 +120,6 @@ mod tests {
     fn run(script: &str) -> Finished {
         let (folder, mut command) = (tempfile::tempdir().unwrap(), Command::new("sh"));
         command.args(["-c", script]);
-        Job::new("nodes", command).run(&[], &folder.path().join("nodes.log"))
+        Job::new("nodes", command).run(folder.path())
     }
 }

@@ -7,11 +7,9 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
 use clap::ValueEnum;
+use xtask::steps::{Runner, cargo, root};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
-
-use crate::prepare;
-use crate::steps::{Runner, cargo, root};
 
 /// File in the corpus of a target with the inputs that libFuzzer found.
 const ARCHIVE: &str = "found.zip";
@@ -162,7 +160,6 @@ const COVERAGE: &[&str] = &[
 
 /// Fuzzes one target, or all in turn.
 pub(crate) fn run(target: Option<Target>, minutes: u64) -> Result<()> {
-    prepare::check(prepare::Need::Rust)?;
     let targets = target.map_or_else(|| Target::value_variants().to_vec(), |target| vec![target]);
     let host = host()?;
     let mut runner = Runner::new(1 + 2 * targets.len());

@@ -12,8 +12,7 @@ use clap::Args;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
-
-use crate::steps::{Runner, built, cargo, print_line, run_in_terminal};
+use xtask::steps::{Runner, built, cargo, print_line, run_in_terminal};
 
 /// Packages with the programs of a release.
 const PROGRAMS: [&str; 2] = ["hearth-cli", "hearth-app"];
@@ -182,7 +181,7 @@ pub(crate) fn run_tool(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> Resu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::steps::root;
+    use xtask::steps::root;
 
     #[test]
     fn inventory_has_the_libraries_of_the_programs_and_no_others() {

@@ -5,17 +5,16 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 use regex::{Regex, RegexBuilder};
+use xtask::steps::{print_line, root};
 
-use crate::steps::{print_line, root};
-
-const WORDS: &str = include_str!("../words.txt");
+const WORDS: &str = include_str!("../../words.txt");
 /// Names that other programs see, which keep their old words.
-const OUTSIDE_NAMES: &str = include_str!("../outside-names.txt");
+const OUTSIDE_NAMES: &str = include_str!("../../outside-names.txt");
 /// Files that are read.
 const KINDS: [&str; 10] =
     ["*.rs", "*.md", "*.ts", "*.svelte", "*.sh", "*.mjs", "*.css", "*.toml", "*.yml", "ui/messages/*.json"];
 /// Text from elsewhere, generated text, and the lists of this check.
-const SKIPPED: [&str; 5] = ["/bindings/", "/vectors/", "/recorded/", "/corpus/", "xtask/src/words.rs"];
+const SKIPPED: [&str; 5] = ["/bindings/", "/vectors/", "/recorded/", "/corpus/", "xtask/tools/src/words.rs"];
 
 /// Word that the glossary replaces.
 struct Rule {

@@ -1,0 +1,3 @@
+//! This package has no code. Its manifest explains it.
+
+fn main() {}

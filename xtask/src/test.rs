@@ -1,0 +1,126 @@
+//! `cargo xtask test`: the everyday tests, and with `--long` all other tests and checks.
+//!
+//! ```text
+//! parts       the part of each test, and its load on the machine
+//! workspace   packages and their test programs, as cargo describes them
+//! build       builds test programs, and makes jobs of their tests
+//! schedule    runs jobs next to each other, while later ones are still built
+//! job         one process; home: its own user folders; speed: how many fit
+//! report      reads its output; summary: adds up all of them
+//! ```
+
+pub(crate) mod build;
+mod home;
+mod job;
+#[path = "../../tests/support/kit/marks.rs"]
+#[allow(unreachable_pub, reason = "the crate of this file exports them")]
+mod marks;
+pub(crate) mod parts;
+mod report;
+pub(crate) mod schedule;
+mod speed;
+mod summary;
+pub(crate) mod workspace;
+
+use std::process::Command;
+
+use anyhow::Result;
+use clap::{Args, ValueEnum};
+use xtask::compile;
+use xtask::prepare::{self, Need};
+use xtask::steps::{cargo, in_ui, print_line, sibling};
+
+use crate::window;
+use build::Builder;
+use job::{Job, Load};
+use parts::Part;
+use schedule::Queue;
+use workspace::{Program, Workspace};
+
+/// Options of the task.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Run the other tests and checks, or only these parts of them. They need more tools, and some need root.
+    #[arg(long, num_args = 0.., value_delimiter = ',', value_name = "PART")]
+    long: Option<Vec<Part>>,
+    /// Skip the part lodestar.
+    #[arg(long)]
+    no_devnet: bool,
+}
+
+pub(crate) fn run(Arguments { long, no_devnet }: &Arguments) -> Result<()> {
+    let Some(named) = long else {
+        run_parts(&[Part::Everyday])?;
+        print_line("The everyday tests passed. For the rest: cargo xtask test --long");
+        return Ok(());
+    };
+    let is_wanted = |part: &Part| {
+        let is_named = named.contains(part) || (named.is_empty() && *part != Part::Everyday);
+        is_named && !(*no_devnet && *part == Part::Lodestar)
+    };
+    let parts: Vec<Part> = Part::value_variants().iter().copied().filter(is_wanted).collect();
+    run_parts(&parts)?;
+    print_line(&format!("Passed: {}.", Vec::from_iter(parts.iter().map(|part| part.name())).join(", ")));
+    Ok(())
+}
+
+fn run_parts(parts: &[Part]) -> Result<()> {
+    prepare::check(&parts.iter().flat_map(|part| part.needs()).copied().collect::<Vec<Need>>())?;
+    let workspace = Workspace::read()?;
+    parts::check_table(&workspace)?;
+    schedule::run(|queue| {
+        let mut builder = Builder::default();
+        builder.run("hearth", compile::hearth())?;
+        parts.iter().try_for_each(|part| add_part(*part, &workspace, &mut builder, queue))
+    })
+}
+
+/// Builds what a part needs, and adds its jobs to the queue.
+fn add_part(part: Part, workspace: &Workspace, builder: &mut Builder, queue: &Queue) -> Result<()> {
+    match part {
+        Part::Everyday | Part::Processes | Part::Lodestar => {}
+        Part::Window => {
+            builder.screens()?;
+            queue.add(checks_of_screens());
+        }
+        Part::Crates => {
+            let mut examples = compile::development("test", workspace.packages_with_examples());
+            examples.args(["--doc", "--quiet"]);
+            builder.run("the examples", examples)?;
+        }
+        Part::Lints => {
+            builder.run("xtask-tools", compile::programs(&["xtask-tools"], &["xtask-tools"]))?;
+            queue.add(checks_of_style()?);
+        }
+    }
+    let programs: Vec<&Program> = workspace.programs().filter(|program| part.has_tests_of(program)).collect();
+    queue.add(builder.jobs(&programs, |program, test| parts::place(program, test).part == part)?);
+    if part == Part::Lints {
+        builder.lint(&Vec::from_iter(workspace.programs()))?;
+    }
+    Ok(())
+}
+
+/// Format and words.
+pub(crate) fn checks_of_style() -> Result<Vec<Job>> {
+    let mut words = Command::new(sibling("xtask-tools")?);
+    words.arg("words");
+    Ok(vec![
+        Job::new("format", cargo(["fmt", "--all", "--check"])),
+        Job::new("words that the glossary replaces", words).repeated_by("cargo xtask words"),
+    ])
+}
+
+/// Types, lints and unit tests of the screens, which need no browser.
+pub(crate) fn quick_checks_of_screens() -> Job {
+    let script = window::with_packages("npm run check && npm test");
+    Job::new("types, lints and unit tests of the screens", in_ui(&script))
+        .repeated_by(&format!("cd ui && {script}"))
+}
+
+fn checks_of_screens() -> Vec<Job> {
+    let mut browser = in_ui("npm run test:browser");
+    browser.envs(prepare::chromium().map(|path| ("CHROMIUM", path)));
+    let browser = Job::new("the screens in a browser", browser).repeated_by("cd ui && npm run test:browser");
+    vec![Job { load: Load::BROWSERS, seconds: 600, ..browser }, quick_checks_of_screens()]
+}

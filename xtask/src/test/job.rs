@@ -1,0 +1,190 @@
+//! One process of the test command: how it runs, and how it ended.
+
+use std::fs::File;
+use std::io::{BufRead as _, BufReader, Error, ErrorKind};
+use std::path::Path;
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+use xtask::steps::{print_line, shown, with_arguments, with_niceness};
+
+use super::home;
+use super::report::{Counts, explanation, failed_test_in};
+
+/// Time after which a program hangs. On two slow cores, all of them together take less.
+const LONGEST: Duration = Duration::from_secs(40 * 60);
+
+/// Exit code of a test program that has run to its end with failed tests.
+const TESTS_FAILED: i32 = 101;
+
+/// What a job needs of the machine.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) struct Load {
+    /// Its part of the machine's capacity for nodes.
+    pub(crate) weight: usize,
+    niceness: u8,
+}
+
+impl Load {
+    /// It has no nodes, and gets the time that they leave.
+    pub(crate) const COMPUTING: Self = Self { weight: 0, niceness: 19 };
+    /// Its nodes or connections need little of the processor.
+    pub(crate) const LIGHT: Self = Self { weight: 1, niceness: 10 };
+    /// Its nodes repeat what was late, up to a time limit.
+    pub(crate) const CLUSTER: Self = Self { weight: 3, niceness: 10 };
+    /// Its tests count missed duties.
+    pub(crate) const PUNCTUAL: Self = Self { weight: 4, niceness: 1 };
+    /// It runs several browsers or apps with their nodes.
+    pub(crate) const BROWSERS: Self = Self { weight: 7, niceness: 10 };
+}
+
+/// Process that checks something.
+pub(crate) struct Job {
+    pub(crate) name: String,
+    pub(crate) command: Command,
+    pub(crate) load: Load,
+    /// Rough duration.
+    pub(crate) seconds: u32,
+    /// Command with which a person runs only this.
+    pub(crate) repetition: String,
+}
+
+impl Job {
+    /// Work without real nodes, which starts early.
+    pub(crate) fn new(name: &str, command: Command) -> Self {
+        let repetition = shown(&command);
+        Self { name: name.to_owned(), command, load: Load::COMPUTING, seconds: 60, repetition }
+    }
+
+    pub(crate) fn repeated_by(self, command: &str) -> Self {
+        Self { repetition: command.to_owned(), ..self }
+    }
+
+    /// Only these tests, one after the other.
+    pub(crate) fn only(self, tests: &[&str]) -> Self {
+        let options = ["--include-ignored", "--test-threads=1", "--exact"];
+        let command = with_arguments(&self.command, [&options[..], tests].concat());
+        Self { name: format!("{} again", self.name), command, ..self }
+    }
+
+    /// Runs the program, and writes its output to a file in this folder. Names each failed test at once.
+    pub(crate) fn run(self, logs: &Path) -> Finished {
+        let began = Instant::now();
+        let file_name = self.name.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-");
+        let log = logs.join(format!("{file_name}.log"));
+        let skip_list = log.with_extension("skipped");
+        let status =
+            self.run_to(&log, &skip_list, |test| print_line(&format!("FAILED  {}: {test}", self.name)));
+        let read = |path: &Path| String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned();
+        Finished { job: self, status, output: read(&log), skip_list: read(&skip_list), took: began.elapsed() }
+    }
+
+    fn run_to(
+        &self,
+        log: &Path,
+        skip_list: &Path,
+        mut failed: impl FnMut(&str),
+    ) -> std::io::Result<ExitStatus> {
+        let output = File::create(log)?;
+        // It can be left from an earlier run.
+        File::create(skip_list)?;
+        let mut command = with_niceness(&self.command, self.load.niceness);
+        let _home = home::give_to(&mut command)?;
+        command.env("HEARTH_SKIPPED", skip_list);
+        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+        let mut written = BufReader::new(File::open(log)?);
+        let mut line = Vec::new();
+        end_of(command.spawn()?, LONGEST, || {
+            while written.read_until(b'\n', &mut line).is_ok() && line.ends_with(b"\n") {
+                failed_test_in(&String::from_utf8_lossy(&line)).into_iter().for_each(&mut failed);
+                line.clear();
+            }
+        })
+    }
+}
+
+/// Waits for the end of a program, and kills it after the time limit. Calls `meanwhile` often while it runs.
+fn end_of(mut program: Child, limit: Duration, mut meanwhile: impl FnMut()) -> std::io::Result<ExitStatus> {
+    let deadline = Instant::now() + limit;
+    loop {
+        if let Some(status) = program.try_wait()? {
+            return Ok(status);
+        }
+        if Instant::now() >= deadline {
+            program.kill()?;
+            program.wait()?;
+            let minutes = limit.as_secs() / 60;
+            return Err(Error::new(ErrorKind::TimedOut, format!("killed after {minutes} minutes")));
+        }
+        meanwhile();
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+/// Result of a program.
+pub(crate) struct Finished {
+    pub(crate) job: Job,
+    status: std::io::Result<ExitStatus>,
+    pub(crate) output: String,
+    /// Its skipped tests with their reasons, one per line.
+    pub(crate) skip_list: String,
+    took: Duration,
+}
+
+impl Finished {
+    pub(crate) fn has_passed(&self) -> bool {
+        self.status.as_ref().is_ok_and(ExitStatus::success)
+    }
+
+    /// Whether tests have failed in a program that neither crashed nor hung.
+    pub(crate) fn has_failed_tests(&self) -> bool {
+        self.status.as_ref().is_ok_and(|status| status.code() == Some(TESTS_FAILED))
+    }
+
+    pub(crate) fn counts(&self) -> Counts {
+        Counts::of(&self.output, &self.skip_list)
+    }
+
+    /// Prints a line if it succeeded, and its output if not.
+    pub(crate) fn show(&self) {
+        let (seconds, name) = (self.took.as_secs_f64(), &self.job.name);
+        let reason = match &self.status {
+            Ok(status) if status.success() => {
+                let Counts { passed, skipped, .. } = self.counts();
+                let part = |count, word| if count > 0 { format!(", {count} {word}") } else { String::new() };
+                let tests = if passed > 1 { part(passed, "tests") } else { String::new() };
+                let skipped = part(skipped, "skipped");
+                return print_line(&format!("{seconds:>7.1} s  {name}{tests}{skipped}"));
+            }
+            Ok(status) => status.to_string(),
+            Err(error) => error.to_string(),
+        };
+        print_line(&format!("\n{seconds:>7.1} s  {name} FAILED, {reason}\n"));
+        print_line(explanation(&self.output));
+    }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hanging_program_is_killed() {
+        let hanging = Command::new("sleep").arg("600").spawn().unwrap();
+        assert_eq!(end_of(hanging, Duration::ZERO, || {}).unwrap_err().kind(), ErrorKind::TimedOut);
+        assert!(end_of(Command::new("true").spawn().unwrap(), LONGEST, || {}).unwrap().success());
+    }
+
+    #[test]
+    fn failed_test_is_named_while_its_program_still_runs() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut command = Command::new("sh");
+        let script = "echo 'test a::b ... FAILED'; until [ -e named ]; do sleep 0.05; done";
+        command.args(["-c", script]).current_dir(folder.path());
+        let file = |name: &str| folder.path().join(name);
+        let name = |test: &str| std::fs::write(file("named"), test).unwrap();
+        Job::new("rules", command).run_to(&file("log"), &file("skipped"), name).unwrap();
+        assert_eq!(std::fs::read_to_string(file("named")).unwrap(), "a::b");
+    }
+}

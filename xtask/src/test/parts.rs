@@ -1,0 +1,216 @@
+//! The part of each test, and its load on the machine.
+//!
+//! Each test has exactly one part, so both test commands together run all of them once. A test without a row only
+//! computes, and belongs to the part `crates`.
+
+use anyhow::{Result, ensure};
+use clap::ValueEnum;
+use xtask::prepare::Need;
+
+use super::job::Load;
+use super::workspace::{Program, Workspace};
+
+/// Tests that run without the others. Parts are built in this order, so that those which wait longest begin first.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub(crate) enum Part {
+    /// What `cargo xtask test` runs without --long.
+    #[value(hide = true)]
+    Everyday,
+    /// Real nodes and connections: commands, faults, home routers, and the files of earlier versions.
+    Processes,
+    /// Clusters on the chain of a real consensus client.
+    Lodestar,
+    /// The screens in a browser, and the desktop app.
+    Window,
+    /// The tests of the other crates, and the examples in the documentation.
+    Crates,
+    /// Format, words, lints, and the rules for sources and documents. Warnings fail it if CI is set.
+    Lints,
+}
+
+impl Part {
+    pub(crate) fn name(self) -> String {
+        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    }
+
+    /// Its tools, besides Rust and a C compiler.
+    pub(crate) const fn needs(self) -> &'static [Need] {
+        match self {
+            Self::Everyday => &[],
+            Self::Processes | Self::Crates => &[Need::System],
+            Self::Lodestar => &[Need::NodeJs],
+            Self::Window => Need::ALL,
+            Self::Lints => &[Need::WebEngine, Need::System],
+        }
+    }
+
+    pub(crate) fn has_tests_of(self, program: &Program) -> bool {
+        place(program, "").part == self || rows_of(program).any(|row| row.place.part == self)
+    }
+}
+
+/// How a test is run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Place {
+    pub(crate) part: Part,
+    pub(crate) load: Load,
+    /// Rough duration. Longer tests start first, so that none runs alone at the end.
+    pub(crate) seconds: u32,
+}
+
+struct Row {
+    /// Package, or package and program.
+    program: &'static str,
+    /// Start of the names of its tests. Empty: all.
+    tests: &'static str,
+    place: Place,
+}
+
+const fn row(program: &'static str, tests: &'static str, part: Part, load: Load, seconds: u32) -> Row {
+    Row { program, tests, place: Place { part, load, seconds } }
+}
+
+const fn everyday(program: &'static str, seconds: u32) -> Row {
+    row(program, "", Part::Everyday, Load::COMPUTING, seconds)
+}
+
+const fn processes(program: &'static str, tests: &'static str, load: Load, seconds: u32) -> Row {
+    row(program, tests, Part::Processes, load, seconds)
+}
+
+const PROCESSES: &str = "hearth-tests processes";
+const WAITING: &str = "hearth-tests waiting";
+const EXTERNAL: &str = "hearth-tests external";
+const DESKTOP: &str = "hearth-tests desktop";
+
+/// The first row that fits a test applies.
+const TABLE: &[Row] = &[
+    // The rules that protect the stake. None of these tests depends on the speed of the machine.
+    row("hearth-tests smoke", "", Part::Everyday, Load::CLUSTER, 20),
+    everyday("hearth-tests simulation", 120),
+    everyday("hearth-slashing", 30),
+    everyday("hearth-obol", 30),
+    everyday("hearth-ssv-duties", 30),
+    everyday("hearth-ssv", 20),
+    everyday("hearth-dkg", 10),
+    everyday("hearth-crypto", 10),
+    everyday("hearth-qbft", 5),
+    everyday("hearth-duties", 5),
+    everyday("hearth-signer", 5),
+    everyday("hearth-lobby", 5),
+    everyday("hearth-keystore", 1),
+    everyday("hearth-types", 1),
+    everyday("hearth-files", 1),
+    everyday("hearth-stake", 1),
+    //
+    row(EXTERNAL, "devnet::", Part::Lodestar, Load::PUNCTUAL, 300),
+    row(
+        WAITING,
+        "deposit::deposit_is_followed_on_the_chain_of_a_real_client",
+        Part::Lodestar,
+        Load::CLUSTER,
+        90,
+    ),
+    //
+    row(DESKTOP, "homes::four_homes", Part::Window, Load::BROWSERS, 200),
+    row(DESKTOP, "", Part::Window, Load::CLUSTER, 60),
+    row("hearth-app", "", Part::Window, Load::COMPUTING, 1),
+    //
+    row("hearth-tests tidy", "", Part::Lints, Load::COMPUTING, 30),
+    //
+    processes(WAITING, "signing_history::node_and_its_clone", Load::LIGHT, 180),
+    processes(WAITING, "signing_history::new_cluster", Load::LIGHT, 180),
+    processes(WAITING, "bounds::", Load::PUNCTUAL, 60),
+    processes(WAITING, "faulty_beacon_node::only_real", Load::PUNCTUAL, 60),
+    processes(WAITING, "fee_recipient::", Load::PUNCTUAL, 60),
+    processes(WAITING, "judged_by_chain::", Load::PUNCTUAL, 60),
+    processes(WAITING, "missed_duties::", Load::PUNCTUAL, 60),
+    processes(WAITING, "secrets::", Load::PUNCTUAL, 60),
+    processes(WAITING, "several::", Load::PUNCTUAL, 60),
+    processes(WAITING, "stopped::", Load::PUNCTUAL, 60),
+    processes(WAITING, "", Load::CLUSTER, 50),
+    processes(PROCESSES, "end_to_end::", Load::PUNCTUAL, 30),
+    processes(PROCESSES, "", Load::CLUSTER, 10),
+    processes(EXTERNAL, "", Load::PUNCTUAL, 1),
+    processes("hearth-tests compatibility", "", Load::CLUSTER, 10),
+    processes("hearth-p2p routers", "", Load::LIGHT, 60),
+    processes("hearth-p2p it", "", Load::LIGHT, 20),
+    processes("hearth-beacon it", "", Load::LIGHT, 50),
+    processes("hearth-setup", "", Load::CLUSTER, 60),
+];
+
+const WITHOUT_ROW: Place = Place { part: Part::Crates, load: Load::COMPUTING, seconds: 1 };
+
+/// Ignored tests with real nodes that no part runs: they write into the repository, or need Geth and Prysm.
+const ONLY_ON_REQUEST: [&str; 2] = ["interop::record::", "realchain::"];
+
+fn rows_of(program: &Program) -> impl Iterator<Item = &'static Row> {
+    TABLE.iter().filter(|row| row.program == program.package || row.program == program.name())
+}
+
+pub(crate) fn place(program: &Program, test: &str) -> Place {
+    rows_of(program).find(|row| test.starts_with(row.tests)).map_or(WITHOUT_ROW, |row| row.place)
+}
+
+/// Whether each test of a program gets a process of its own, because they have different places.
+pub(crate) fn is_divided(program: &Program) -> bool {
+    rows_of(program).any(|row| !row.tests.is_empty())
+}
+
+/// Whether a test runs even if it is ignored. Tests with real nodes are ignored to keep `cargo test` short.
+pub(crate) fn runs_if_ignored(place: Place, test: &str) -> bool {
+    place.load != Load::COMPUTING && !ONLY_ON_REQUEST.iter().any(|start| test.starts_with(start))
+}
+
+/// Fails if a row names a program that does not exist.
+pub(crate) fn check_table(workspace: &Workspace) -> Result<()> {
+    for row in TABLE {
+        let exists = workspace.programs().any(|program| rows_of(program).any(|it| it.program == row.program));
+        ensure!(exists, "xtask/src/test/parts.rs names {}, which is no test program", row.program);
+    }
+    Ok(())
+}
+
+/// Start of a name in the table that none of these tests of a program has.
+pub(crate) fn stale_row(program: &Program, tests: &[String]) -> Option<&'static str> {
+    let mut starts = rows_of(program).map(|row| row.tests).filter(|start| !start.is_empty());
+    starts.find(|start| !tests.iter().any(|test| test.starts_with(start)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_test_has_one_part_and_that_part_builds_its_program() {
+        let workspace = Workspace::read().unwrap();
+        check_table(&workspace).unwrap();
+        for program in workspace.programs() {
+            for test in rows_of(program).map(|row| row.tests).chain(["another::test"]) {
+                let part = place(program, test).part;
+                assert!(part.has_tests_of(program), "{} {test}", program.name());
+                assert!(is_divided(program) || part == place(program, "").part, "{} {test}", program.name());
+            }
+        }
+    }
+
+    #[test]
+    fn no_row_is_hidden_by_an_earlier_one() {
+        let workspace = Workspace::read().unwrap();
+        for program in workspace.programs() {
+            let starts = Vec::from_iter(rows_of(program).map(|row| row.tests));
+            for (number, start) in starts.iter().enumerate() {
+                let is_hidden = starts[..number].iter().any(|earlier| start.starts_with(earlier));
+                assert!(!is_hidden, "{} {start}", program.name());
+            }
+        }
+    }
+
+    #[test]
+    fn workflow_runs_each_part() {
+        let workflow = include_str!("../../../.github/workflows/checks.yml");
+        for name in Part::value_variants().iter().map(|part| part.name()) {
+            assert!(workflow.contains(&format!("part: {name}")), "{name}");
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Runs jobs next to each other, while later ones are still built.
+//!
+//! Tests with real nodes mostly wait, so the compiler and other tests use the processor in the meantime. A node without
+//! processor time misses duties, so each job has a priority, and few clusters run at once. If tests still fail, and
+//! only with the mark of lateness, they run again without other programs.
+
+use std::cmp::Reverse;
+use std::path::Path;
+use std::sync::mpsc;
+
+use anyhow::{Context, Result, bail};
+use xtask::steps::{print_line, target_folder};
+
+use super::job::{Finished, Job, Load};
+use super::speed::Capacity;
+use super::summary::Summary;
+
+enum Event {
+    Added(Vec<Job>),
+    /// No more jobs follow.
+    Closed(Result<()>),
+    Finished(Box<Finished>),
+}
+
+/// Takes jobs, which start as soon as the machine has room.
+pub(crate) struct Queue(mpsc::Sender<Event>);
+
+impl Queue {
+    pub(crate) fn add(&self, jobs: Vec<Job>) {
+        let _ended = self.0.send(Event::Added(jobs));
+    }
+}
+
+/// Runs the jobs that `build` adds, also after a failure. Prints their counts at the end.
+///
+/// Errors: that of `build`, or the commands that repeat what failed.
+pub(crate) fn run(build: impl FnOnce(&Queue) -> Result<()> + Send) -> Result<()> {
+    let logs = target_folder().join("tests");
+    std::fs::create_dir_all(&logs).with_context(|| format!("cannot create {}", logs.display()))?;
+    let mut summary = Summary::default();
+    let mut late = Vec::new();
+    let built = run_all(build, Capacity::measure(), &logs, |finished| {
+        finished.show();
+        if let Some(job) = summary.add_first(finished) {
+            print_line("The late tests run again at the end, without other programs.");
+            late.push(job);
+        }
+    });
+    for job in late {
+        let finished = job.run(&logs);
+        finished.show();
+        summary.add_last(finished);
+    }
+    // A count without failures would hide that tests are missing.
+    if built.is_ok() || !summary.failed.is_empty() {
+        print_line(&summary.text());
+    }
+    if !summary.failed.is_empty() {
+        built.err().inspect(|error| print_line(&format!("\n{error:#}")));
+        bail!("Tests failed. Logs: {}. To repeat them:\n    {}", logs.display(), summary.failed.join("\n    "));
+    }
+    built
+}
+
+/// Runs jobs while `build` adds them, and hands over each result. Returns the result of `build`.
+fn run_all(
+    build: impl FnOnce(&Queue) -> Result<()> + Send,
+    capacity: Capacity,
+    logs: &Path,
+    mut done: impl FnMut(Finished),
+) -> Result<()> {
+    let (sender, events) = mpsc::channel();
+    std::thread::scope(|scope| {
+        let queue = Queue(sender.clone());
+        scope.spawn(move || {
+            let outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| build(&queue)));
+            queue.0.send(Event::Closed(outcome.unwrap_or_else(|_| bail!("the build has panicked"))))
+        });
+        let mut waiting: Vec<Job> = Vec::new();
+        let mut running: Vec<Load> = Vec::new();
+        let mut built = None;
+        loop {
+            match events.recv()? {
+                Event::Added(jobs) => {
+                    waiting.extend(jobs);
+                    waiting.sort_by_key(|job| Reverse(job.seconds));
+                }
+                Event::Closed(outcome) => built = Some(outcome),
+                Event::Finished(finished) => {
+                    if let Some(place) = running.iter().position(|load| *load == finished.job.load) {
+                        running.swap_remove(place);
+                    }
+                    done(*finished);
+                }
+            }
+            while let Some(place) =
+                next(&Vec::from_iter(waiting.iter().map(|job| job.load)), &running, capacity)
+            {
+                let job = waiting.remove(place);
+                running.push(job.load);
+                let sender = sender.clone();
+                scope.spawn(move || drop(sender.send(Event::Finished(Box::new(job.run(logs))))));
+            }
+            if let Some(outcome) = built.take_if(|_| running.is_empty()) {
+                return outcome;
+            }
+        }
+    })
+}
+
+/// Place of the waiting job that may start. Jobs with nodes keep their order, so that a heavy one gets its turn.
+fn next(waiting: &[Load], running: &[Load], capacity: Capacity) -> Option<usize> {
+    let computes = |load: &Load| *load == Load::COMPUTING;
+    let computing = running.iter().filter(|load| computes(load)).count();
+    let weight: usize = running.iter().map(|load| load.weight).sum();
+    let first_computing = waiting.iter().position(computes).filter(|_| computing < capacity.computing);
+    let first_with_nodes = waiting.iter().enumerate().find(|(_, load)| !computes(load));
+    let fitting = first_with_nodes.filter(|(_, load)| weight == 0 || weight + load.weight <= capacity.weight);
+    fitting.map(|(place, _)| place).or(first_computing)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CAPACITY: Capacity = Capacity { computing: 1, weight: Load::CLUSTER.weight + Load::LIGHT.weight };
+
+    #[test]
+    fn jobs_start_while_the_machine_has_room() {
+        let [computing, light, cluster, browsers] =
+            [Load::COMPUTING, Load::LIGHT, Load::CLUSTER, Load::BROWSERS];
+        for (name, waiting, running, expected) in [
+            ("nothing waits", &[][..], &[][..], None),
+            ("a cluster next to computing", &[computing, cluster], &[computing], Some(1)),
+            ("computing next to a cluster", &[cluster, computing], &[cluster], Some(1)),
+            ("a light job fits", &[light], &[cluster], Some(0)),
+            ("no job passes a heavy one", &[browsers, light], &[cluster], None),
+            ("a job that never fits runs alone", &[browsers], &[computing], Some(0)),
+        ] {
+            assert_eq!(next(waiting, running, CAPACITY), expected, "{name}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn jobs_run_during_the_build_and_also_after_it_has_failed() {
+        let logs = tempfile::tempdir().unwrap();
+        let job = |name: &str| vec![Job::new(name, std::process::Command::new(name))];
+        let (sender, results) = mpsc::channel();
+        let build = move |queue: &Queue| {
+            queue.add(job("false"));
+            results.recv()?;
+            queue.add(job("true"));
+            bail!("an error in the source")
+        };
+        let mut passed = Vec::new();
+        let built = run_all(build, CAPACITY, logs.path(), |finished| {
+            passed.push(finished.has_passed());
+            let _ended = sender.send(());
+        });
+        assert_eq!(passed, [false, true]);
+        assert_eq!(built.unwrap_err().to_string(), "an error in the source");
+    }
+}

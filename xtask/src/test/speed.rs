@@ -1,0 +1,40 @@
+//! Tells how many tests this machine can run at once.
+
+use std::time::Instant;
+
+/// Work that a current computer does in less than [`FAST_MS`], in a development build.
+const ROUNDS: u64 = 20_000_000;
+const FAST_MS: u128 = 500;
+
+/// Weight of the tests with real nodes that one processor serves in time.
+const WEIGHT_OF_FAST_PROCESSOR: usize = 6;
+const WEIGHT_OF_SLOW_PROCESSOR: usize = 4;
+/// More clusters would wait for the disk.
+const MAX_WEIGHT: usize = 36;
+
+/// Limits for the jobs that run at once.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Capacity {
+    /// Number of jobs that compute.
+    pub(crate) computing: usize,
+    /// Sum of the weights of the others.
+    pub(crate) weight: usize,
+}
+
+impl Capacity {
+    /// Measures this machine, in about a second.
+    pub(crate) fn measure() -> Self {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let count = || (0..ROUNDS).fold(0_u64, |sum, round| std::hint::black_box(sum ^ round.rotate_left(7)));
+        let began = Instant::now();
+        // All at once, because processors can be shared with other machines.
+        std::thread::scope(|scope| {
+            for _ in 0..processors {
+                scope.spawn(count);
+            }
+        });
+        let is_fast = began.elapsed().as_millis() <= FAST_MS;
+        let of_one = if is_fast { WEIGHT_OF_FAST_PROCESSOR } else { WEIGHT_OF_SLOW_PROCESSOR };
+        Self { computing: processors, weight: MAX_WEIGHT.min(processors * of_one) }
+    }
+}

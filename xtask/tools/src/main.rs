@@ -1,0 +1,68 @@
+//! Tasks that need larger libraries. `cargo xtask` passes their arguments on to this program.
+
+#[cfg(unix)]
+mod bundle;
+mod fuzz;
+mod release;
+mod reproduce;
+mod words;
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::Parser;
+
+#[derive(Parser)]
+#[command(name = "cargo xtask", bin_name = "cargo xtask")]
+enum Task {
+    /// Find words that the glossary replaces.
+    Words,
+    /// Fuzz the parsers of untrusted data. Inputs that reach new code go into the corpus.
+    Fuzz {
+        /// Parser to fuzz. Default: all
+        target: Option<fuzz::Target>,
+        /// Minutes for each parser.
+        #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_080))]
+        minutes: u64,
+    },
+    /// Build the packages for Linux.
+    #[cfg(unix)]
+    Bundle {
+        /// Pack development builds of the programs.
+        #[arg(long)]
+        debug: bool,
+    },
+    /// Write the checksums and the list of libraries of a release, and sign it.
+    Release(release::Arguments),
+    /// Build hearth as a release does, and compare it with a program that another person has built. Needs Linux.
+    Reproduce {
+        /// The other program. Default: only print the hash
+        #[arg(value_name = "FILE")]
+        other: Option<PathBuf>,
+    },
+    /// Build the tool for the publisher's keys, or run it with arguments.
+    #[command(disable_help_flag = true)]
+    ReleaseManifest {
+        /// Arguments of the tool. --help lists them.
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<OsString>,
+    },
+}
+
+fn main() -> ExitCode {
+    xtask::steps::exit_code(perform(Task::parse()))
+}
+
+fn perform(task: Task) -> Result<()> {
+    match task {
+        Task::Words => words::check(),
+        Task::Fuzz { target, minutes } => fuzz::run(target, minutes),
+        #[cfg(unix)]
+        Task::Bundle { debug } => bundle::run(debug),
+        Task::Release(arguments) => release::run(&arguments),
+        Task::Reproduce { other } => reproduce::run(other.as_deref()),
+        Task::ReleaseManifest { arguments } => release::run_tool(arguments),
+    }
+}
