@@ -46,6 +46,9 @@ impl WorkingFolder {
         for name in ["folder", "state", "charon", "cluster"] {
             copy(&recorded(name), &work.path(name));
         }
+        if recorded("machine-id.txt").exists() {
+            crate::sealed::seal_for_this_computer(work.0.path(), &text_of("machine-id.txt"));
+        }
         work
     }
 

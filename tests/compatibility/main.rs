@@ -13,26 +13,43 @@ mod later_record;
 mod messages;
 mod metrics;
 mod older_programs;
+mod sealed;
+mod third_record;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use hearth_api::absence::{AwayReply, RestartReply};
 use hearth_api::beacons::FindBeaconsReply;
 use hearth_api::channels::ChannelsReply;
+use hearth_api::charter::{CharterReply, ReportReply};
 use hearth_api::checks::ChecksReply;
+use hearth_api::clients::{ChangeClientsReply, ClientLogReply, ClientsOffer};
 use hearth_api::cluster::ClusterReply;
 use hearth_api::commands::{AlertsReply, DutiesReply, Request, ResumeReply, StopReply};
-use hearth_api::deposit::DepositReply;
+use hearth_api::controller::StakeAddressReply;
+use hearth_api::deposit::{ConfirmOperatorReply, DepositReply, PlanDepositsReply};
+use hearth_api::disclosure::DisclosureReply;
+use hearth_api::display::DisplaySettings;
+use hearth_api::diversity::{DescribeOperatorReply, DiversityReply, WhatIfReply};
+use hearth_api::drill::DrillReply;
 use hearth_api::error::ErrorCode;
 use hearth_api::exit::ExitReply;
+use hearth_api::explain::ExplainDutyReply;
 use hearth_api::fee_recipient::SetFeeRecipientReply;
 use hearth_api::forming::{FormingReply, InviteReply};
 use hearth_api::history::HistoryReply;
 use hearth_api::keys::{BackupReply, KeysReply, NewClusterReply};
+use hearth_api::logs::LogsReply;
 use hearth_api::message::{ClientMessage, Role, ServerMessage};
+use hearth_api::performance::{PerformanceReply, WatchReply};
 use hearth_api::settings::SettingsReply;
 use hearth_api::slashing::{SlashingExportReply, SlashingImportReply, SlashingReply};
+use hearth_api::ssv::SsvReply;
+use hearth_api::ssv_operator::SsvOperatorReply;
+use hearth_api::stake::{PrepareStakeReply, StakeReply, StakeView};
+use hearth_api::trends::TrendsReply;
 use hearth_api::view::NodeView;
 use hearth_cluster::settings::Settings;
 use hearth_tests::{output_text, run, workspace};
@@ -45,6 +62,8 @@ const OLD_FOLDER: &str = ".charon";
 
 /// Commit that the records are from.
 const RECORDED_AT: &str = "da9f37d";
+/// Commit of the newest record.
+const NEWEST_RECORD: &str = "c73fb448";
 
 fn recorded(name: &str) -> PathBuf {
     workspace().join("tests/recorded").join(name)
@@ -149,12 +168,13 @@ fn sample(placeholder: &str) -> &'static str {
             "0x97f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb"
         }
         "ETH" => "32",
+        "NAME" => "hoodi",
         "FACT" => "country",
         "PART=NAME" => "country=PT",
         "DATE" => "2026-11-01",
         "ADDRESS" | "VALIDATOR|OWNER" => "0x000000000000000000000000000000000000dEaD",
-        "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "KIND" | "LOG_LEVEL" | "NAME" | "NETWORK"
-        | "NICKNAME" | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
+        "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "KIND" | "LOG_LEVEL" | "NETWORK" | "NICKNAME"
+        | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
         _ => "4",
     }
 }
@@ -248,7 +268,7 @@ fn rewritten_reply(command: &str, reply: &Value) -> Value {
         "find_beacons" => rewritten::<FindBeaconsReply>,
         "settings" | "change_settings" => rewritten::<SettingsReply>,
         "channels" | "set_channel" | "remove_channel" | "test_channel" | "set_quiet_hours" | "set_digest"
-        | "mute_kind" => rewritten::<ChannelsReply>,
+        | "set_heartbeat" | "mute_kind" => rewritten::<ChannelsReply>,
         "keys" => rewritten::<KeysReply>,
         "back_up" | "practise_restore" => rewritten::<BackupReply>,
         "bring_back" | "move_in" => rewritten::<NewClusterReply>,
@@ -264,6 +284,32 @@ fn rewritten_reply(command: &str, reply: &Value) -> Value {
         "resume" => rewritten::<ResumeReply>,
         "exit" => rewritten::<ExitReply>,
         "set_fee_recipient" => rewritten::<SetFeeRecipientReply>,
+        "explain_duty" => rewritten::<ExplainDutyReply>,
+        "trends" => rewritten::<TrendsReply>,
+        "performance" => rewritten::<PerformanceReply>,
+        "watch" => rewritten::<WatchReply>,
+        "charter" | "change_charter" => rewritten::<CharterReply>,
+        "monthly_report" => rewritten::<ReportReply>,
+        "diversity" => rewritten::<DiversityReply>,
+        "what_if" => rewritten::<WhatIfReply>,
+        "describe_operator" => rewritten::<DescribeOperatorReply>,
+        "disclosure" | "disclose" => rewritten::<DisclosureReply>,
+        "logs" => rewritten::<LogsReply>,
+        "display" | "change_display" => rewritten::<DisplaySettings>,
+        "suggest_clients" => rewritten::<ClientsOffer>,
+        "change_clients" => rewritten::<ChangeClientsReply>,
+        "client_log" => rewritten::<ClientLogReply>,
+        "confirm_operator" => rewritten::<ConfirmOperatorReply>,
+        "plan_deposits" => rewritten::<PlanDepositsReply>,
+        "stake" => rewritten::<StakeReply>,
+        "prepare_stake" => rewritten::<PrepareStakeReply>,
+        "report_stake" => rewritten::<StakeView>,
+        "stake_address" => rewritten::<StakeAddressReply>,
+        "ssv" => rewritten::<SsvReply>,
+        "ssv_operator" => rewritten::<SsvOperatorReply>,
+        "away" => rewritten::<AwayReply>,
+        "drill" => rewritten::<DrillReply>,
+        "restart" => rewritten::<RestartReply>,
         "stop" => rewritten::<StopReply>,
         _ => panic!("no type for the reply to {command}"),
     };

@@ -21,7 +21,7 @@ async fn recorded_programs_can_read_each_message_with_a_new_variant() {
     let now = fs::read_to_string(workspace().join("crates/hearth-api/bindings/api.ts")).unwrap();
     let old = text_of("api.ts");
     let added = added(&old, &now);
-    assert!(added.len() > 5, "{added:#?}");
+    assert!(added.len() > 5 || RECORDED_AT == crate::NEWEST_RECORD, "{added:#?}");
     for path in added {
         let (root, message) = sample(&path);
         let received = received(message).await;

@@ -1,0 +1,78 @@
+//! `stake.json` with a transaction that is sent, and one that is prepared.
+
+use std::fs;
+use std::sync::Arc;
+
+use hearth_api::cluster::ClusterReply;
+use hearth_api::deposit::DepositProgress;
+use hearth_api::stake::{ReportStakeRequest, RequestStage, StakeAnnouncement, StakeKind, StakeView};
+use hearth_api::view::NodeView;
+use hearth_api::wallet::WalletResult;
+use hearth_beacon::BeaconNodes;
+use hearth_cluster::StakePlan;
+use hearth_stake::{Host, StakeService};
+use hearth_types::{LockHash, Network, Root};
+use serde_json::Value;
+
+use super::{lost, text_of};
+
+/// Node without a cluster and without a chain.
+struct Alone;
+
+impl Host for Alone {
+    fn view(&self) -> Arc<NodeView> {
+        Arc::default()
+    }
+
+    fn show(&self, _stake: StakeView) {}
+
+    fn beacons(&self) -> Option<Arc<BeaconNodes>> {
+        None
+    }
+
+    fn execution_client(&self) -> Option<String> {
+        None
+    }
+
+    fn test_network(&self) -> Option<Network> {
+        None
+    }
+
+    async fn clusters(&self) -> Vec<ClusterReply> {
+        Vec::new()
+    }
+
+    fn plan(&self, _cluster: LockHash) -> Option<StakePlan> {
+        None
+    }
+
+    async fn announce_deposit(&self, _cluster: LockHash, _progress: DepositProgress) {}
+
+    async fn announce(
+        &self,
+        _cluster: LockHash,
+        _requests: &[StakeAnnouncement],
+    ) -> Option<Vec<StakeAnnouncement>> {
+        None
+    }
+}
+
+#[tokio::test]
+async fn recorded_transactions_are_shown_and_written_with_all_fields() {
+    let folder = tempfile::tempdir().unwrap();
+    let (path, text) = (folder.path().join("stake.json"), text_of("folder/stake.json"));
+    fs::write(&path, &text).unwrap();
+    let service = StakeService::new(folder.path(), Alone);
+
+    let view = service.report(ReportStakeRequest { request: 2, result: WalletResult::Unknown }).await.unwrap();
+    let shown = Vec::from_iter(view.requests.iter().map(|it| (it.id, it.kind, it.stage, it.hash)));
+    let prepared = (2, StakeKind::Compound, RequestStage::Prepared, None);
+    let sent = (1, StakeKind::Compound, RequestStage::Sent, Some(Root::new([0x22; 32])));
+    assert_eq!(shown, [prepared, sent]);
+
+    service.report(ReportStakeRequest { request: 2, result: WalletResult::NotSent }).await.unwrap();
+    let mut old: Value = serde_json::from_str(&text).unwrap();
+    old["requests"].as_array_mut().unwrap().truncate(1);
+    let new: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    assert_eq!(lost(&old, &new, "stake"), None);
+}
