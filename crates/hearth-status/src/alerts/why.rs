@@ -135,10 +135,14 @@ mod tests {
 mod manual {
     use std::collections::BTreeSet;
 
+    use hearth_api::alerts::AlertKind;
+    use hearth_api::view::NodeView;
     use hearth_text::capitalized;
+    use hearth_types::system::System;
 
     use super::condition;
     use crate::alerts::words;
+    use crate::runbook::{Situation, runbook};
 
     #[test]
     fn manual_lists_every_alert() {
@@ -149,11 +153,20 @@ mod manual {
         let mut listed = BTreeSet::new();
         for kind in crate::runbook::examples() {
             let (title, _, action) = words::of(&kind);
-            let (condition, action) = (capitalized(&condition(&kind)), action.unwrap_or_default());
+            let condition = capitalized(&condition(&kind));
+            let action = action.unwrap_or_else(|| first_step(&kind));
             if listed.insert(title.clone()) {
                 page += &format!("| {title} | `{}` | {condition}. | {action} |\n", kind.code());
             }
         }
         hearth_testkit::assert_generated("docs/alert-list.md", &page);
+    }
+
+    /// First step of the runbook, for an alert without an action of its own.
+    fn first_step(kind: &AlertKind) -> String {
+        let view = NodeView::default();
+        let now =
+            Situation { view: &view, cluster: None, over: false, stopped_at: None, system: System::Linux };
+        runbook(kind, &now).into_iter().next().expect("each runbook has a step").say
     }
 }
