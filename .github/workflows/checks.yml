@@ -1,4 +1,4 @@
-# The checks of a pull request: the test command of the README on a fresh Debian, a compiler run on other systems, and the rules for dependencies.
+# The checks of a pull request: the parts of .ci/run in parallel, a compiler run on other systems, and the rules for dependencies.
 name: checks
 on:
   pull_request:
@@ -8,50 +8,69 @@ permissions:
   contents: read
 concurrency:
   group: checks-${{ github.ref }}
-  cancel-in-progress: true
+  # A canceled run writes no cache.
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+env:
+  # Overrides rust-toolchain.toml, so that the lints of a new compiler fail no check.
+  RUSTUP_TOOLCHAIN: 1.95.0
 jobs:
   tests:
-    runs-on: ubuntu-latest
-    container:
-      image: rust:1.95-bookworm
-      # Tests of home routers make network namespaces.
-      options: --privileged
-    steps:
-      - uses: actions/checkout@v4
-      # The package of Debian 12 is too old for the screens.
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # The test vectors of other projects are not in this repository.
-      - run: HEARTH_COMPLETE= .ci/run
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { part: everyday, cache: crates }
+          - { part: lints, cache: lints }
+          - { part: crates, cache: crates }
+          - { part: processes, cache: processes }
+          - { part: window, cache: window }
+          - { part: lodestar, cache: processes }
+    uses: ./.github/workflows/tests.yml
+    with:
+      part: ${{ matrix.part }}
+      cache: ${{ matrix.cache }}
   other-systems:
     strategy:
       fail-fast: false
       matrix:
         system: [windows-latest, macos-latest]
     runs-on: ${{ matrix.system }}
+    timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          cache: other-systems
       - run: cargo check --locked --package hearth-cli --package hearth-app --all-targets
+  # The part `lints` covers neither the benchmarks nor the links of the documentation.
   documentation:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    timeout-minutes: 90
+    container: rust:1.95.0-bookworm
     steps:
-      - uses: actions/checkout@v4
-      # The package of Debian 12 is too old for the screens.
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
         with:
-          node-version: 22
-      - run: cargo xtask setup
-      # The test command lints everything but the benchmarks.
-      - run: cargo clippy --workspace --all-targets --features hearth-tests/unknown-peers-bench -- --deny warnings
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          cache: documentation
+      - run: apt-get update && apt-get install --yes --no-install-recommends libwebkit2gtk-4.1-dev
+        env:
+          DEBIAN_FRONTEND: noninteractive
+      - run: cargo clippy --locked --workspace --all-targets --features hearth-tests/unknown-peers-bench -- --deny warnings
       # With --examples, so that the libraries have the features of all programs.
-      - run: RUSTDOCFLAGS="--deny warnings" cargo doc --workspace --no-deps --lib --bins --examples
+      - run: RUSTDOCFLAGS="--deny warnings" cargo doc --locked --workspace --no-deps --lib --bins --examples
   dependencies:
     runs-on: ubuntu-latest
+    timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
+          rust-version: ${{ env.RUSTUP_TOOLCHAIN }}
           command: check bans licenses sources

@@ -1,4 +1,5 @@
 # Checks whose result changes without a commit: tests with new seeds, and advisories of dependencies.
+# Each run has its own 100,000 seeds. A repeated job keeps them.
 name: nightly
 on:
   schedule:
@@ -7,45 +8,51 @@ on:
 permissions:
   contents: read
 env:
-  # Each run has its own 100,000 seeds. A repeated job keeps them.
-  FIRST_SEED: ${{ github.run_number }}00000
+  RUSTUP_TOOLCHAIN: 1.95.0
 jobs:
+  # Without a cache, because its release builds would displace the caches of checks.yml.
   simulations:
     strategy:
       fail-fast: false
       matrix:
+        # tests/tidy/workflows.rs compares these rows with the callers of `hearth_testkit::seeds`.
         include:
           - { tests: -p hearth-tests --test simulation, seeds: 200 }
           - { tests: -p hearth-qbft --test it simulation, seeds: 10000 }
           - { tests: -p hearth-slashing --test forgetful, seeds: 10000 }
           - { tests: -p hearth-obol --test it change, seeds: 500 }
+          - { tests: -p hearth-ssv-duties --test ssv_duties liar, seeds: 200 }
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.95.0-bookworm
+    env:
+      FIRST_SEED: ${{ github.run_number }}00000
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
       - run: |
           export HEARTH_SEEDS="$FIRST_SEED..$((FIRST_SEED + ${{ matrix.seeds }}))"
           echo "To repeat: \`HEARTH_SEEDS=$HEARTH_SEEDS cargo test --release ${{ matrix.tests }}\`" | tee -a "$GITHUB_STEP_SUMMARY"
           cargo test --locked --release ${{ matrix.tests }}
-  # Most crates have tests with random input, so this runs the whole test command, as checks.yml does.
+  # The parts of .ci/run that have tests with random input.
   properties:
-    runs-on: ubuntu-latest
-    container:
-      image: rust:1.95-bookworm
-      options: --privileged
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: |
-          echo "To repeat: \`PROPTEST_RNG_SEED=$FIRST_SEED cargo xtask test\`" | tee -a "$GITHUB_STEP_SUMMARY"
-          PROPTEST_RNG_SEED="$FIRST_SEED" HEARTH_COMPLETE='' .ci/run
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [everyday, crates]
+    uses: ./.github/workflows/tests.yml
+    with:
+      part: ${{ matrix.part }}
+      cache: crates
+      seed: ${{ format('{0}00000', github.run_number) }}
   advisories:
     runs-on: ubuntu-latest
+    timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
+          rust-version: ${{ env.RUSTUP_TOOLCHAIN }}
           command: check advisories

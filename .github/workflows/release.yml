@@ -1,5 +1,6 @@
 # Programs and packages for each system, as artifacts that a person looks at and publishes. docs/internals/release-manifest.md explains the keys and
 # variables. Without a certificate of Microsoft or Apple, the systems warn about the packages: see installers/README.md.
+# No job restores a cache, because another workflow could have written it.
 name: release
 on:
   push:
@@ -7,8 +8,10 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
-# Without these, the programs never look for updates.
 env:
+  # Overrides rust-toolchain.toml, so that a signer can build the same bytes later.
+  RUSTUP_TOOLCHAIN: 1.95.0
+  # Without these, the programs never look for updates.
   HEARTH_UPDATE_URL: ${{ vars.HEARTH_UPDATE_URL }}
   HEARTH_UPDATE_KEYS: ${{ vars.HEARTH_UPDATE_KEYS }}
 jobs:
@@ -20,25 +23,31 @@ jobs:
         system: [windows-latest, macos-latest]
     runs-on: ${{ matrix.system }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
       - run: cargo test --locked --package hearth-signer --package hearth-slashing --package hearth-cluster --package hearth-setup --package hearth-history --package hearth-keystore --package hearth-home --package hearth-runtime --package hearth-monitor --package hearth-ssv-owner --package hearth-obol-node --package hearth-node --package hearth-app
   linux:
     needs: tests
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { processor: x86_64, runner: ubuntu-latest }
           - { processor: aarch64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
     # The oldest Debian that is supported: what is built here runs on everything newer.
-    container: rust:1.95-bookworm
+    container: rust:1.95.0-bookworm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
       # The package of Debian 12 is too old for the screens.
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - run: cargo xtask setup
+          package-manager-cache: false
       - run: cargo xtask bundle
       - run: installers/linux/try-out.sh target/packages/hearth_*.deb
       # The command line alone, built from the repository's address.
@@ -48,7 +57,7 @@ jobs:
       - run: |
           mkdir -p release/linux-${{ matrix.processor }}
           cp target/packages/*.deb target/packages/*.rpm target/release/hearth target/release/hearth-app release/linux-${{ matrix.processor }}/
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: linux-${{ matrix.processor }}
           path: release
@@ -56,10 +65,14 @@ jobs:
   windows:
     runs-on: windows-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
+          package-manager-cache: false
       # The newest image of GitHub lacks NSIS.
       - run: choco install nsis --yes --no-progress
       # The same steps as on Linux with Wine, and file permissions. Installs, updates and removes a development build.
@@ -72,7 +85,7 @@ jobs:
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-out.ps1
       - run: mkdir -p release/windows-x86_64 && cp target/packages/*.exe release/windows-x86_64/
         shell: bash
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: windows
           path: release
@@ -81,10 +94,14 @@ jobs:
     needs: tests
     runs-on: macos-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
+          package-manager-cache: false
       - run: npm ci && npm run build
         working-directory: ui
       - run: cargo build --release --locked --package hearth-cli --package hearth-app
@@ -92,7 +109,7 @@ jobs:
           HEARTH_SIGNED: ${{ vars.APPLE_SIGNING_IDENTITY && '1' }}
       # An artifact keeps no file modes.
       - run: tar -cf programs.tar target/release/hearth target/release/hearth-app ui/dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: unsigned-programs
           path: programs.tar
@@ -102,11 +119,15 @@ jobs:
     needs: macos-programs
     runs-on: macos-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - uses: actions/download-artifact@v4
+          package-manager-cache: false
+      - uses: actions/download-artifact@v8
         with:
           name: unsigned-programs
       - run: tar -xf programs.tar target/release/hearth target/release/hearth-app ui/dist
@@ -122,7 +143,7 @@ jobs:
       - run: |
           folder="release/macos-$(uname -m | sed s/arm64/aarch64/)"
           mkdir -p "$folder" && cp target/release/bundle/dmg/*.dmg "$folder/"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: macos
           path: release
@@ -131,15 +152,18 @@ jobs:
     needs: [linux, windows, macos]
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install ${{ env.RUSTUP_TOOLCHAIN }} --profile minimal --no-self-update
+      - uses: actions/download-artifact@v8
         with:
           pattern: "{linux-*,windows,macos}"
           path: packages
           merge-multiple: true
       # The signers check and sign this artifact on their own computers.
       - run: cargo xtask release packages
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: packages
