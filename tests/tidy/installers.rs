@@ -109,19 +109,6 @@ fn removal_on_windows_stops_the_clients_and_deletes_their_data_only_after_a_yes(
     assert!(places.is_sorted() && removal.matches("StrCpy $2").count() == 2, "{removal}");
 }
 
-#[test]
-fn commands_of_workflows_are_texts_in_yaml() {
-    for entry in fs::read_dir(workspace().join(".github/workflows")).unwrap() {
-        let workflow = fs::read_to_string(entry.unwrap().path()).unwrap();
-        let commands = workflow.lines().filter_map(|line| line.trim_start().strip_prefix("- run: "));
-        // Source: YAML 1.2, "Plain Style". Quoted texts and blocks may have these characters.
-        for command in commands.filter(|command| !command.starts_with(['"', '\'', '|', '>'])) {
-            let is_plain = !command.contains(": ") && !command.contains(" #") && !command.ends_with(':');
-            assert!(is_plain, "needs quotes: {command}");
-        }
-    }
-}
-
 /// Folder with replacements for programs of the system. Each call is logged.
 #[cfg(unix)]
 struct Tools(tempfile::TempDir);

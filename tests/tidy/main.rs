@@ -7,3 +7,4 @@ mod installers;
 mod limits;
 mod module_circles;
 mod texts;
+mod workflows;
