@@ -7,9 +7,9 @@ use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_cluster::{BackupFacts, BackupNotes, back_up, restore, stated_lock_hash, test_backup};
-use hearth_home::folder::cluster_folders;
+use hearth_home::folder::{LOCK, cluster_folders};
 
-use crate::data_folder::{cluster_folder, data_folder};
+use crate::data_folder::{cluster_folder, data_folder, no_cluster};
 use crate::given::path;
 use crate::installation::{installation, warn_after_sudo};
 use crate::node_commands::now_ms;
@@ -114,6 +114,9 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
 fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
     let CreateArguments { file, data_dir, passphrase, verify } = arguments;
     let data_dir = &cluster_folder(data_folder(data_dir.as_deref()))?;
+    if matches!(data_dir.join(LOCK).try_exists(), Ok(false)) {
+        bail!("{}", no_cluster(data_dir));
+    }
     warn_after_sudo(data_dir);
     let (verify, installation) = (verify.for_own(data_dir)?, installation());
     let (passphrase, now_ms) = (passphrase.get(true)?, now_ms());

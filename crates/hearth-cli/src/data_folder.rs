@@ -171,6 +171,15 @@ pub(crate) fn only_cluster(data_folder: PathBuf, command: impl Fn(&Path) -> Stri
     }
 }
 
+/// Message with the next steps, for a command that needs a cluster in this folder.
+pub(crate) fn no_cluster(folder: &Path) -> String {
+    format!(
+        "{} has no cluster. If your node has another folder, add --data-dir with it. Otherwise create a cluster with the other \
+         operators (hearth dkg), or import one (hearth import charon)",
+        folder.display()
+    )
+}
+
 /// Command line of this process with the folder of a cluster as its data folder.
 fn command_for(cluster: &Path, given: impl IntoIterator<Item = OsString>) -> String {
     let mut words = vec!["hearth".to_owned()];

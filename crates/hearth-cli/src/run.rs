@@ -22,7 +22,7 @@ use hearth_types::{LockHash, UnixMillis};
 use hearth_update::Next;
 use tokio_util::sync::CancellationToken;
 
-use crate::data_folder::{data_folder, new_folder};
+use crate::data_folder::{data_folder, new_folder, no_cluster};
 use crate::given::{FreeText, path, socket};
 use crate::installation::{after_sudo, installation};
 use crate::keychain::place_secret;
@@ -243,11 +243,7 @@ fn explained(error: RunError, data_dir: &Path) -> anyhow::Error {
     if !has_none {
         return error;
     }
-    error.context(format!(
-        "{} has no cluster. If your node has another folder, add --data-dir with it. Otherwise create a cluster with the other \
-         operators (hearth dkg), or import one (hearth import charon)",
-        data_dir.display()
-    ))
+    error.context(format!("{}. To start without a cluster, add --wait-for-cluster", no_cluster(data_dir)))
 }
 
 /// Whether a service address has a login or a path, where providers put their tokens.
