@@ -317,7 +317,7 @@ async fn joins(setup: Setup, name: &str, link: &str) -> AppSession {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for routers: run next to other work by `cargo xtask test`"]
+#[ignore = "waits for routers: `cargo xtask test --long` runs it"]
 async fn four_homes_form_a_cluster_from_links_alone_and_a_fifth_learns_why_it_cannot() {
     if std::env::var_os("HEARTH_APP").is_none() {
         return hearth_testkit::missing(NO_APP);
@@ -340,7 +340,7 @@ async fn four_homes_form_a_cluster_from_links_alone_and_a_fifth_learns_why_it_ca
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for routers: run next to other work by `cargo xtask test`"]
+#[ignore = "waits for routers: `cargo xtask test --long` runs it"]
 async fn home_with_only_ipv6_is_reached_through_a_pinhole() {
     let Some(mut world) = World::build("ipv6") else { return };
     world.map_ports("rp", "2001:db8:30::1");
@@ -352,7 +352,7 @@ async fn home_with_only_ipv6_is_reached_through_a_pinhole() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for routers: run next to other work by `cargo xtask test`"]
+#[ignore = "waits for routers: `cargo xtask test --long` runs it"]
 async fn friend_without_a_way_out_learns_why_and_what_helps() {
     let Some(world) = World::build("no way") else { return };
     let mut noor = world.friend("hn", NOOR).await;

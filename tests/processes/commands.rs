@@ -8,10 +8,6 @@
     reason = "a test may fail"
 )]
 
-#[allow(dead_code, reason = "other tests use the rest")]
-#[path = "../../crates/hearth-ssv-owner/tests/ssv_world/mod.rs"]
-mod ssv_world;
-
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -23,6 +19,8 @@ use hearth_testkit::command_in;
 use hearth_tests::{hearth, output_text, workspace};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+
+use crate::ssv_world;
 
 const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 const OTHER: &str = "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359";

@@ -11,10 +11,6 @@
     reason = "a test may fail"
 )]
 
-#[allow(dead_code, clippy::duplicate_mod, reason = "other tests use the rest")]
-#[path = "../../crates/hearth-ssv-owner/tests/ssv_world/mod.rs"]
-mod ssv_world;
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -35,6 +31,8 @@ use hearth_tests::{
 use hearth_types::ValidatorPubkey;
 use serde_json::json;
 use tempfile::TempDir;
+
+use crate::ssv_world;
 
 /// Pages that begin from nothing. Each has its own test.
 const FROM_NOTHING: [&str; 7] =

@@ -33,7 +33,7 @@ async fn alerts_since(friends: &Friends, since_ms: u64) -> Vec<String> {
 
 // Shows: no-core-dump
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
     let own = "bounds::unwanted_traffic_costs_no_duty_and_no_open_file";
     let place = enter(&["--exact", own, "--ignored", "--nocapture"]);

@@ -318,7 +318,7 @@ fn download_of_the_owner_is_replaced_by_one_of_the_catalogue_which_warns_of_a_fo
 
 // Shows: clients-in-turn
 #[test]
-#[ignore = "waits for agreed absences: run next to other work by `cargo xtask test`"]
+#[ignore = "waits for agreed absences: `cargo xtask test --long` runs it"]
 fn version_that_exits_reaches_one_of_four_operators() {
     isolated(async {
         let mut world = World::new(4).await;

@@ -61,7 +61,7 @@ fn cost_of_a_miss(friends: &Friends) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn every_amount_agrees_with_the_chain() {
     // Each slot has one of our validators and 99 others. Three of those are always late.
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_network(99, 3)).await;

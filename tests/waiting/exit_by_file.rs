@@ -20,7 +20,7 @@ fn exit_by_file(friends: &Friends, number: u8, words: &str) -> (bool, String) {
 
 // Shows: stopped-exit
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn stopped_key_shares_sign_an_exit_together_with_those_in_use() {
     let friends = Friends::new(4, (1_000, 4), |chain| chain).await;
     let replacement = Replacement {

@@ -97,7 +97,7 @@ struct ProxyState {
 
 // Shows: faulty-beacon-node
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &["--num-validators", "4"]);
@@ -148,7 +148,7 @@ async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
 /// Operators trust the source and target of their only beacon node. These must not lead to slashable votes.
 // Shows: faulty-beacon-node
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn false_source_or_target_leads_to_no_slashable_votes() {
     let mut friends = Friends::new(OPERATORS, (1_000, SLOTS_PER_EPOCH), |chain| chain).await;
     let (chain, address) = (friends.chain.clone(), friends.url.trim_start_matches("http://").to_owned());

@@ -44,7 +44,7 @@ async fn blocks_pay(
 
 // Shows: fees-by-threshold
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_changes_once_enough_operators_agree() {
     let mut friends = Friends::new(4, (2_000, 2), Chain::with_all_duties).await;
     friends.start(|_, _| {});
@@ -118,7 +118,7 @@ fn file_of_charon(friends: &Friends, fee_recipient: ExecutionAddress) -> Vec<u8>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_follows_the_file_of_charon_while_nodes_run() {
     let mut friends = Friends::new(4, (2_000, 2), Chain::with_all_duties).await;
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
@@ -139,7 +139,7 @@ async fn fee_recipient_follows_the_file_of_charon_while_nodes_run() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
     let builder = ExecutionAddress::new([0xb1; 20]);
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");

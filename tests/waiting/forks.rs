@@ -24,7 +24,7 @@ const FORK: Epoch = Epoch::new(30);
 const NOTICE: u64 = 20;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &[]);
@@ -122,7 +122,7 @@ async fn votes_around_gloas(network: &[&str], genesis: ForkVersion) -> [usize; 2
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn gloas_duties_are_signed_on_every_network() {
     let version = GENESIS_FORK_VERSION.parse().expect("a version");
     let devnet = ["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION];

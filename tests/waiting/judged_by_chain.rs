@@ -14,7 +14,7 @@ use hearth_types::{Slot, ValidatorIndex};
 use crate::friends::Friends;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
     let mut friends = Friends::new(4, (4_000, 4), |chain| chain.with_blocks_every(1)).await;
     let own = Server::start(friends.chain.clone()).await.expect("a port is free");
@@ -34,7 +34,7 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn reorg_and_requests_of_the_withdrawal_address_are_shown() {
     let mut friends = Friends::new(4, (1_500, 4), |chain| chain.with_blocks_every(1)).await;
     friends.start(|_, _| {});

@@ -85,7 +85,7 @@ async fn add_webhook(window: &mut Client, url: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for processes: `cargo xtask test` runs it"]
+#[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn three_crashes_of_a_node_send_one_alert() {
     let (home, (url, mut messages)) = (Home::new(), webhook().await);
     let (mut node, mut window) = home.start().await;
@@ -111,7 +111,7 @@ async fn three_crashes_of_a_node_send_one_alert() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for processes: `cargo xtask test` runs it"]
+#[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn reported_exit_sends_an_alert_that_the_next_start_ends() {
     let (home, (url, mut messages)) = (Home::new(), webhook().await);
     let (mut node, mut window) = home.start().await;
@@ -141,7 +141,7 @@ async fn reported_exit_sends_an_alert_that_the_next_start_ends() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for processes: `cargo xtask test` runs it"]
+#[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn node_reports_to_systemd_that_it_started_and_responds() {
     let home = Home::new();
     let socket = home.folder.path().join("notify");
@@ -161,7 +161,7 @@ async fn node_reports_to_systemd_that_it_started_and_responds() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for processes: `cargo xtask test` runs it"]
+#[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn service_starts_a_stopped_node_for_its_owner_but_not_at_boot() {
     let home = Home::new();
     let (mut node, mut window) = home.start().await;
@@ -187,7 +187,7 @@ async fn service_starts_a_stopped_node_for_its_owner_but_not_at_boot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for processes: `cargo xtask test` runs it"]
+#[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn node_can_be_stopped_while_it_opens_a_cluster() {
     let home = Home::new();
     let cluster = home.path().join("clusters/slow");

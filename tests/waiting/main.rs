@@ -1,9 +1,4 @@
-//! Clusters of real processes that mostly wait for a chain. `cargo xtask test` runs them next to all other
-//! tests. To run them alone:
-//!
-//! ```sh
-//! cargo test -p hearth-tests --test waiting -- --ignored
-//! ```
+//! Clusters of real processes that mostly wait for a chain. `cargo xtask check waiting` runs them alone.
 
 mod bounds;
 #[cfg(target_os = "linux")]

@@ -38,7 +38,7 @@ impl Drop for Immutable {
 // Shows: closed-folder
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn attestations_continue_with_one_operator_offline_and_one_that_cannot_create_files() {
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
     friends.start(|_, _| {});
@@ -93,7 +93,7 @@ async fn history(friends: &Friends, number: u8) -> HistoryReply {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() {
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
     let (one, others) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));

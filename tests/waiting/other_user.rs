@@ -129,7 +129,7 @@ fn try_all(node: &Path) -> usize {
 
 // Shows: other-user
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn another_user_reaches_neither_the_socket_nor_a_file() {
     let Some(other) = OtherUser::new() else { return };
     let mut friends = Friends::new(3, (1_500, 2), |chain| chain).await;

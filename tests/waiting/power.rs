@@ -27,7 +27,7 @@ const DAMAGES: [(&str, Damage); 3] = [
 
 // Shows: power-cut
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn three_operators_sign_again_two_epochs_after_a_power_cut() {
     // Mainnet's epochs, with shorter slots.
     let mut friends = Friends::new(4, (1_000, 32), |chain| chain).await;
@@ -87,7 +87,7 @@ const REBUILT: [&str; 19] = [
 
 // Shows: power-cut
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_signs_again_if_files_that_it_rewrites_are_damaged() {
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
     let state = friends.folder().join("state");
@@ -111,7 +111,7 @@ async fn node_signs_again_if_files_that_it_rewrites_are_damaged() {
 }
 
 #[test]
-#[ignore = "starts many processes: `cargo xtask test` runs it"]
+#[ignore = "starts many processes: `cargo xtask test --long` runs it"]
 fn node_with_damaged_key_files_reports_how_to_restore_them() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);

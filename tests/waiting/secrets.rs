@@ -55,7 +55,7 @@ impl Drop for Secrets {
 
 // Shows: no-debug-page, no-secret-output
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn logs_metrics_and_responses_contain_no_secret() {
     // Nodes need more time for each duty if they log everything.
     let mut friends = Friends::new(3, (3_000, 2), |chain| chain.with_all_duties()).await;

@@ -19,7 +19,7 @@ fn status_of(port: u16, page: &str) -> Option<u16> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_survives_signals_and_is_ready_only_with_enough_operators() {
     let (mut friends, port) = (Friends::new(4, (1_000, 4), |chain| chain).await, free_ports(1)[0]);
     friends.start(|number, command| {

@@ -46,7 +46,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let home = |operator: usize| folder.path().join(format!("home{operator}"));
@@ -141,7 +141,7 @@ async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_without_a_usable_cluster_exits_with_the_reason() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for name in ["a", "b"] {
@@ -158,7 +158,7 @@ async fn node_without_a_usable_cluster_exits_with_the_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let cluster = folder.path().join("cluster");

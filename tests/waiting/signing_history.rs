@@ -46,7 +46,7 @@ fn signs(friends: &Friends) -> bool {
 
 // Shows: damaged-history, deleted-history, old-history
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn operator_without_its_history_waits_and_then_signs_safely() {
     // Its status says why it waits for two epochs only.
     let mut friends = Friends::new(4, (2_000, 4), |chain| chain).await;
@@ -81,7 +81,7 @@ async fn operator_without_its_history_waits_and_then_signs_safely() {
 
 // Shows: second-signer
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn validator_with_a_stolen_key_stops_at_every_operator() {
     let stolen = ValidatorIndex::new(0);
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_stolen_key(stolen, Slot::new(8))).await;
@@ -104,7 +104,7 @@ async fn validator_with_a_stolen_key_stops_at_every_operator() {
 
 // Shows: earlier-program
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
     let existing = ValidatorIndex::new(0);
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_stolen_key(existing, Slot::new(0))).await;
@@ -168,7 +168,7 @@ pub(crate) fn signed_since(log: &str, from: Slot) -> BTreeSet<Slot> {
 
 // Shows: copied-folder, running-copy
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_and_its_clone_both_stop_until_one_has_ended() {
     // Long slots, because the nodes wait for minutes next to other tests.
     let mut friends = Friends::new(4, (3_000, 2), |chain| chain).await;

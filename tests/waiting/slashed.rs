@@ -6,7 +6,7 @@ use crate::friends::Friends;
 
 // Shows: slashed-or-exited-validator, slashed-validator
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn after_a_slashing_all_stop_until_three_operators_resume() {
     let slashed = ValidatorIndex::new(0);
     let mut friends = Friends::new(4, (1_000, 2), |chain| chain).await;

@@ -85,7 +85,7 @@ fn whole_key(cluster: &Path, validator: usize) -> SecretKey {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_events_are_missing() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "family", NODES, GENESIS_FORK_VERSION, &["--num-validators", "2"]);

@@ -65,7 +65,7 @@ async fn cause(friends: &Friends, number: u8, slot: Slot) -> Option<(Option<u8>,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn all_operators_name_the_late_beacon_node_and_a_stop_waits_for_it() {
     let mut friends = Friends::new(4, (3_000, 2), |chain| chain).await;
     for number in 1..=4 {

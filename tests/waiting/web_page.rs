@@ -144,7 +144,7 @@ const read = (url, more) => fetch(url, more).then(async (answer) => `${{answer.s
 
 // Shows: no-web-page
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "waits for a chain: `cargo xtask test` runs it"]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn web_page_can_neither_read_nor_change_a_node() {
     let browser = std::env::var("CHROMIUM").unwrap_or_else(|_| "chromium".into());
     if !Command::new(&browser).arg("--version").output().is_ok_and(|output| output.status.success()) {

@@ -266,14 +266,14 @@ fn relay_is_used_where_hole_punching_fails() {
 
 // Shows: address-change
 #[test]
-#[ignore = "its old connection keeps the port for minutes: run next to other work by `cargo xtask test`"]
+#[ignore = "its old connection keeps the port for minutes: `cargo xtask test --long` runs it"]
 fn home_with_a_new_address_is_reached_again_by_tcp() {
     moves("moves-tcp", "tcp");
 }
 
 // Shows: address-change
 #[test]
-#[ignore = "waits for minutes: run next to other work by `cargo xtask test`"]
+#[ignore = "waits for minutes: `cargo xtask test --long` runs it"]
 fn home_with_a_new_address_is_reached_again_by_quic() {
     moves("by-quic", "quic");
 }

@@ -44,6 +44,16 @@ fn rules() -> Result<Vec<Rule>> {
     rules.collect()
 }
 
+/// One expression that matches wherever a rule does. It reads a file once instead of once for each rule.
+fn any_of(rules: &[Rule]) -> Result<Regex> {
+    let words = Vec::from_iter(rules.iter().map(|rule| format!("(?:{})", rule.word.as_str())));
+    Ok(RegexBuilder::new(&words.join("|"))
+        .case_insensitive(true)
+        .unicode(false)
+        .dfa_size_limit(1 << 28)
+        .build()?)
+}
+
 /// Text as it is searched: names become words, and outside names disappear. All lines keep their number.
 fn searched(text: &str) -> String {
     let without = entries(OUTSIDE_NAMES).fold(text.to_owned(), |text, name| text.replace(name, ""));
@@ -66,6 +76,7 @@ fn find(rules: &[Rule], text: &str) -> Vec<Finding> {
 /// Searches all files that git knows.
 pub(crate) fn check() -> Result<()> {
     let rules = rules()?;
+    let any = any_of(&rules)?;
     // The folder may belong to another user, as in a container.
     let arguments = ["-c", "safe.directory=*", "ls-files", "--"];
     let listed = Command::new("git").args(arguments).args(KINDS).current_dir(root()).output();
@@ -81,6 +92,9 @@ pub(crate) fn check() -> Result<()> {
             continue;
         }
         let text = std::fs::read_to_string(root().join(name)).with_context(|| name.to_owned())?;
+        if !any.is_match(&searched(&text)) {
+            continue;
+        }
         for Finding { line, word, instead } in find(&rules, &text) {
             print_line(&format!("{name}:{line}: \"{word}\". Instead: {instead}"));
             count += 1;
@@ -99,12 +113,14 @@ mod tests {
     #[test]
     fn words_are_found_in_sentences_and_names() {
         let rules = rules().expect("the list is valid");
+        let any = any_of(&rules).expect("the list is valid");
         for (name, text, expected) in [
             ("sentence", "One.\nIt is signed by whoever leads.", Some((2, "whoever"))),
             ("function", "fn peer_says_hello() {}", Some((1, "peer says"))),
             ("outside name", "the file gathering.cbor", None),
             ("plain text", "The leader signs it.", None),
         ] {
+            assert_eq!(any.is_match(&searched(text)), expected.is_some(), "{name}");
             let found = find(&rules, text);
             let found = found.first().map(|it| (it.line, it.word.as_str()));
             assert_eq!(found, expected, "{name}");
