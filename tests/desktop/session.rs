@@ -152,6 +152,8 @@ impl Desktop {
         // Xvfb chooses a free display number and prints it.
         let mut screen = Command::new("Xvfb")
             .args(["-displayfd", "1", "-screen", "0", "1280x800x24", "-nolisten", "tcp"])
+            // Otherwise it restarts when its last client ends, and drops an app that connects in that moment.
+            .arg("-noreset")
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
