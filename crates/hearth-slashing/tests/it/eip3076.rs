@@ -19,7 +19,8 @@ use crate::common::{ask, propose, start_of};
 #[test]
 fn every_public_case_has_the_expected_result_in_every_mode() {
     let Some(folder) = hearth_testkit::vectors("eip3076") else { return };
-    assert_eq!(run_all(&folder), 28);
+    // The published suite has 38 cases. A folder may have a selection of 28.
+    assert!([28, 38].contains(&run_all(&folder)));
 }
 
 #[test]
