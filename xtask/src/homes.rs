@@ -110,10 +110,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     });
     let mut test = realchain::external_tests("test");
     test.args(["--quiet", "--offline", "--"]);
-    let mut command = Command::new("unshare");
-    command.args(UNSHARE).args(["sh", "-c", INSIDE, "sh"]).arg(test.get_program()).args(test.get_args());
-    command.args(["--ignored", "--nocapture", "realchain::homes::"]).current_dir(steps::root());
-    command.envs(test.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let mut unshare = Command::new("unshare");
+    unshare.args(UNSHARE).args(["sh", "-c", INSIDE, "sh"]);
+    let mut command = steps::around(unshare, &test);
+    command.args(["--ignored", "--nocapture", "realchain::homes::"]);
     command.env("HEARTH_HOMES", condition.to_string()).env("HEARTH_CHAIN_PROGRAMS", chain);
     command.env("HEARTH_PROGRAM", given.map_or_else(|| steps::released("hearth"), Ok)?);
     for (name, program) in others {

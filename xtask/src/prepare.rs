@@ -136,7 +136,7 @@ fn find_program(name: &str) -> Option<PathBuf> {
     files.find(|file| file.is_file())
 }
 
-/// What to do, if Node.js is needed and is missing or too old.
+/// Remedy, if Node.js is needed and is missing or too old.
 fn lack_of_node(needs: &[Need]) -> Option<String> {
     if !needs.contains(&Need::NodeJs) {
         return None;

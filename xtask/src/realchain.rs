@@ -90,14 +90,10 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
         let mut test = external_tests("test");
         test.args(["--offline", "--", "--ignored", "--nocapture"]);
         // The clients have fixed ports, and must not reach the internet.
-        let mut command = Command::new("unshare");
-        command.args(["--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);
-        command
-            .arg(test.get_program())
-            .args(test.get_args())
-            .arg(format!("realchain::{}", part.test()))
-            .current_dir(steps::root());
-        command.envs(test.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        let mut unshare = Command::new("unshare");
+        unshare.args(["--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);
+        let mut command = steps::around(unshare, &test);
+        command.arg(format!("realchain::{}", part.test()));
         command.env("HEARTH_CHAIN_PROGRAMS", &programs).env("HEARTH_PROGRAM", steps::released("hearth")?);
         runner.step(&format!("The part {}", part.test().trim_end_matches(':')), command)?;
     }

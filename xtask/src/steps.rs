@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
@@ -17,7 +17,8 @@ pub fn print_line(line: &str) {
 
 /// Root of the workspace.
 pub fn root() -> PathBuf {
-    PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+    let own = Path::new(env!("CARGO_MANIFEST_DIR"));
+    own.parent().unwrap_or(own).to_owned()
 }
 
 /// Program of the workspace from the same build as this one.
@@ -57,7 +58,21 @@ impl Drop for Background {
 pub fn cargo<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(arguments).current_dir(root());
+    // `cargo run` has set these for this program. The build script of `ring` runs again if they change, and then half
+    // of the libraries are compiled again.
+    for (name, _) in std::env::vars_os() {
+        let is_of_package = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+        if name.to_str().is_some_and(is_of_package) {
+            command.env_remove(name);
+        }
+    }
     command
+}
+
+/// Command that runs `inner` with its folder and variables, such as `unshare` or `nice`.
+pub fn around(mut outer: Command, inner: &Command) -> Command {
+    outer.arg(inner.get_program()).args(inner.get_args());
+    in_place_of(inner, outer)
 }
 
 /// Whether a command starts and succeeds. Its output is dropped.
@@ -91,8 +106,8 @@ pub fn with_niceness(command: &Command, niceness: u8) -> Command {
         return with_arguments(command, command.get_args());
     }
     let mut calm = Command::new("nice");
-    calm.args(["-n", &niceness.to_string()]).arg(command.get_program()).args(command.get_args());
-    in_place_of(command, calm)
+    calm.args(["-n", &niceness.to_string()]);
+    around(calm, command)
 }
 
 /// The same command with other arguments.

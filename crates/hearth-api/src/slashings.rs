@@ -9,7 +9,8 @@ use hearth_text::Catalogue;
 use serde::{Deserialize, Serialize};
 
 /// The window reads the same file.
-static KNOWN: LazyLock<Vec<KnownSlashing>> = LazyLock::new(|| serde_json::from_str(Catalogue::current().slashings).unwrap_or_default());
+static KNOWN: LazyLock<Vec<KnownSlashing>> =
+    LazyLock::new(|| serde_json::from_str(Catalogue::current().slashings).unwrap_or_default());
 
 /// Slashing of distributed validators with a public report.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

@@ -21,7 +21,7 @@ const NICENESS: u8 = 19;
 /// Line of cargo's output.
 #[derive(Deserialize)]
 #[serde(tag = "reason", rename_all = "kebab-case")]
-enum Message {
+enum Line {
     CompilerArtifact {
         target: Source,
         profile: Profile,
@@ -158,15 +158,15 @@ impl Builder {
         let mut built = BTreeMap::new();
         for line in cargo.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines()) {
             match serde_json::from_str(&line?)? {
-                Message::CompilerArtifact { target, profile, executable } if profile.test => {
+                Line::CompilerArtifact { target, profile, executable } if profile.test => {
                     built.extend(executable.map(|path| (target.src_path, path)));
                 }
-                Message::CompilerMessage { message } => {
+                Line::CompilerMessage { message } => {
                     if self.warnings.insert(message.rendered.clone()) {
                         print_line(&message.rendered);
                     }
                 }
-                Message::CompilerArtifact { .. } | Message::Other => {}
+                Line::CompilerArtifact { .. } | Line::Other => {}
             }
         }
         ensure!(cargo.wait()?.success(), "cannot build the tests. The reason is above");

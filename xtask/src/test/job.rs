@@ -17,7 +17,7 @@ const LONGEST: Duration = Duration::from_secs(40 * 60);
 /// Exit code of a test program that has run to its end with failed tests.
 const TESTS_FAILED: i32 = 101;
 
-/// What a job needs of the machine.
+/// Demand of a job on the machine.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Load {
     /// Its part of the machine's capacity for nodes.

@@ -13,7 +13,7 @@ use super::workspace::{Program, Workspace};
 /// Tests that run without the others. Parts are built in this order, so that those which wait longest begin first.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub(crate) enum Part {
-    /// What `cargo xtask test` runs without --long.
+    /// The tests of `cargo xtask test` without --long.
     #[value(hide = true)]
     Everyday,
     /// Real nodes and connections: commands, faults, home routers, and the files of earlier versions.
