@@ -20,7 +20,7 @@ use rusqlite::Connection;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{copy, lost, recorded, text_of};
+use super::{RECORDED_AT, copy, lost, recorded, text_of};
 
 /// Network of the demo.
 const TESTNET: [&str; 8] = [
@@ -46,9 +46,11 @@ impl WorkingFolder {
         for name in ["folder", "state", "charon", "cluster"] {
             copy(&recorded(name), &work.path(name));
         }
-        if recorded("machine-id.txt").exists() {
-            crate::sealed::seal_for_this_computer(work.0.path(), &text_of("machine-id.txt"));
+        let sealed_again = crate::recorded("sealed-again").join(RECORDED_AT);
+        if sealed_again.exists() {
+            copy(&sealed_again, work.0.path());
         }
+        crate::sealed::seal_for_this_computer(work.0.path(), &crate::text_of("c73fb448/machine-id.txt"));
         work
     }
 
