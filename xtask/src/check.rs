@@ -52,7 +52,7 @@ pub(crate) fn run(Arguments { name, test }: &Arguments) -> Result<()> {
         queue.add(checks_of_style()?);
         if programs.is_empty() { Ok(()) } else { builder.lint(&programs) }
     })?;
-    print_line("Checked. cargo xtask test also builds the crates that use these.");
+    print_line("Checked. To build and lint all other crates too: cargo xtask test --long lints");
     Ok(())
 }
 

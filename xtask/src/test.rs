@@ -71,22 +71,27 @@ fn run_parts(parts: &[Part]) -> Result<()> {
     schedule::run(|queue| {
         let mut builder = Builder::default();
         builder.run("hearth", compile::hearth())?;
-        parts.iter().try_for_each(|part| add_part(*part, &workspace, &mut builder, queue))
+        for part in parts {
+            add_part(*part, &workspace, &mut builder, queue)?;
+        }
+        // After the builds, because its cargo would wait for them.
+        if parts.contains(&Part::Crates) {
+            queue.add(vec![examples(&workspace)]);
+        }
+        if parts.contains(&Part::Lints) {
+            builder.lint(&Vec::from_iter(workspace.programs()))?;
+        }
+        Ok(())
     })
 }
 
 /// Builds what a part needs, and adds its jobs to the queue.
 fn add_part(part: Part, workspace: &Workspace, builder: &mut Builder, queue: &Queue) -> Result<()> {
     match part {
-        Part::Everyday | Part::Processes | Part::Lodestar => {}
+        Part::Everyday | Part::Processes | Part::Lodestar | Part::Crates => {}
         Part::Window => {
             builder.screens()?;
             queue.add(checks_of_screens());
-        }
-        Part::Crates => {
-            let mut examples = compile::development("test", workspace.packages_with_examples());
-            examples.args(["--doc", "--quiet"]);
-            builder.run("the examples", examples)?;
         }
         Part::Lints => {
             builder.run("xtask-tools", compile::programs(&["xtask-tools"], &["xtask-tools"]))?;
@@ -95,10 +100,13 @@ fn add_part(part: Part, workspace: &Workspace, builder: &mut Builder, queue: &Qu
     }
     let programs: Vec<&Program> = workspace.programs().filter(|program| part.has_tests_of(program)).collect();
     queue.add(builder.jobs(&programs, |program, test| parts::place(program, test).part == part)?);
-    if part == Part::Lints {
-        builder.lint(&Vec::from_iter(workspace.programs()))?;
-    }
     Ok(())
+}
+
+fn examples(workspace: &Workspace) -> Job {
+    let mut command = compile::development("test", workspace.packages_with_examples());
+    command.arg("--doc");
+    Job::new("examples in the documentation", command).repeated_by("cargo xtask test --long crates")
 }
 
 /// Format and words.
@@ -121,6 +129,6 @@ pub(crate) fn quick_checks_of_screens() -> Job {
 fn checks_of_screens() -> Vec<Job> {
     let mut browser = in_ui("npm run test:browser");
     browser.envs(prepare::chromium().map(|path| ("CHROMIUM", path)));
-    let browser = Job::new("the screens in a browser", browser).repeated_by("cd ui && npm run test:browser");
+    let browser = Job::new("the screens in a browser", browser).repeated_by("cargo xtask test --long window");
     vec![Job { load: Load::BROWSERS, seconds: 600, ..browser }, quick_checks_of_screens()]
 }

@@ -13,8 +13,7 @@ use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 
 const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
-/// A debug build uses fewer validators and only checks that the benchmarks run.
-const VALIDATORS: usize = if cfg!(debug_assertions) { 20 } else { 1_000 };
+const VALIDATORS: usize = 1_000;
 
 fn main() {
     divan::main();

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use xtask::compile;
-use xtask::steps::{in_ui, print_line, shown, sibling, with_niceness};
+use xtask::steps::{in_ui, print_line, shown, with_niceness};
 
 use super::job::{Job, Load};
 use super::parts::{self, Place};
@@ -187,10 +187,6 @@ fn job(program: &Program, path: &Path, test: Option<&str>) -> Job {
     let place @ Place { load, seconds, .. } = parts::place(program, test.unwrap_or_default());
     let mut command = Command::new(path);
     command.current_dir(&program.folder).env("CARGO_MANIFEST_DIR", &program.folder);
-    // On its own, a test would build them with other features.
-    for (variable, name) in [("HEARTH_PROGRAM", "hearth"), ("HEARTH_APP", "hearth-app")] {
-        command.envs(sibling(name).ok().map(|path| (variable, path)));
-    }
     if parts::runs_if_ignored(place, test.unwrap_or_default()) {
         command.arg("--include-ignored");
     }

@@ -13,9 +13,8 @@ const FOLDERS: [&str; 4] = ["HOME", "USERPROFILE", "APPDATA", "LOCALAPPDATA"];
 /// Folders of tools, which stay those of the real user: variable, and the usual place in the home folder.
 const OF_TOOLS: [(&str, &str); 2] = [("CARGO_HOME", ".cargo"), ("RUSTUP_HOME", ".rustup")];
 
-/// Variables that lead to the user's node, keychain or screen, or that change what `hearth` does.
-const REMOVED: [&str; 13] = [
-    "DBUS_SESSION_BUS_ADDRESS",
+/// Variables that lead to the user's node or screen, or that change what `hearth` does.
+const REMOVED: [&str; 12] = [
     "DISPLAY",
     "WAYLAND_DISPLAY",
     "HEARTH_CATALOGUE_KEYS",
@@ -57,6 +56,8 @@ fn replace<'a>(command: &mut Command, home: &Path, inherited: impl Iterator<Item
     for name in inherited.filter(|name| name.to_str().is_some_and(is_removed)) {
         command.env_remove(name);
     }
+    // Without this variable, programs find the usual bus, and on it the user's keychain.
+    command.env("DBUS_SESSION_BUS_ADDRESS", format!("unix:path={}", home.join("no-bus").display()));
     command.envs(FOLDERS.map(|variable| (variable, home)));
 }
 

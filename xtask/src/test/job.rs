@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use xtask::steps::{print_line, shown, with_arguments, with_niceness};
+use xtask::steps::{print_line, shown, sibling, with_arguments, with_niceness};
 
 use super::home;
 use super::report::{Counts, explanation, failed_test_in};
@@ -17,25 +17,39 @@ const LONGEST: Duration = Duration::from_secs(40 * 60);
 /// Exit code of a test program that has run to its end with failed tests.
 const TESTS_FAILED: i32 = 101;
 
+/// Jobs that share a limit.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Lane {
+    /// No nodes.
+    Computing,
+    /// Nodes that mostly wait.
+    Waiting,
+    /// Nodes with short slots. Too many of them fall behind, and never catch up.
+    Busy,
+}
+
 /// Demand of a job on the machine.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Load {
-    /// Its part of the machine's capacity for nodes.
+    pub(crate) lane: Lane,
+    /// Its part of the lane's capacity.
     pub(crate) weight: usize,
     niceness: u8,
 }
 
 impl Load {
-    /// It has no nodes, and gets the time that they leave.
-    pub(crate) const COMPUTING: Self = Self { weight: 0, niceness: 19 };
+    /// It gets the time that nodes leave.
+    pub(crate) const COMPUTING: Self = Self { lane: Lane::Computing, weight: 1, niceness: 19 };
     /// Its nodes or connections need little of the processor.
-    pub(crate) const LIGHT: Self = Self { weight: 1, niceness: 10 };
+    pub(crate) const LIGHT: Self = Self { lane: Lane::Waiting, weight: 1, niceness: 10 };
     /// Its nodes repeat what was late, up to a time limit.
-    pub(crate) const CLUSTER: Self = Self { weight: 3, niceness: 10 };
-    /// Its tests count missed duties.
-    pub(crate) const PUNCTUAL: Self = Self { weight: 4, niceness: 1 };
+    pub(crate) const CLUSTER: Self = Self { lane: Lane::Waiting, weight: 2, niceness: 10 };
     /// It runs several browsers or apps with their nodes.
-    pub(crate) const BROWSERS: Self = Self { weight: 7, niceness: 10 };
+    pub(crate) const BROWSERS: Self = Self { lane: Lane::Waiting, weight: 4, niceness: 10 };
+    /// Its test counts missed duties in long slots.
+    pub(crate) const PUNCTUAL: Self = Self { lane: Lane::Waiting, weight: 2, niceness: 1 };
+    /// Its test counts missed duties in short slots.
+    pub(crate) const BUSY: Self = Self { lane: Lane::Busy, weight: 1, niceness: 1 };
 }
 
 /// Process that checks something.
@@ -73,8 +87,13 @@ impl Job {
         let file_name = self.name.replace(|letter: char| !letter.is_alphanumeric() && letter != '_', "-");
         let log = logs.join(format!("{file_name}.log"));
         let skip_list = log.with_extension("skipped");
-        let status =
-            self.run_to(&log, &skip_list, |test| print_line(&format!("FAILED  {}: {test}", self.name)));
+        let announce = |test: &str| {
+            // A job of one test ends with it, and is named then.
+            if !self.name.ends_with(test) {
+                print_line(&format!("FAILED  {}: {test}", self.name));
+            }
+        };
+        let status = self.run_to(&log, &skip_list, announce);
         let read = |path: &Path| String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned();
         Finished { job: self, status, output: read(&log), skip_list: read(&skip_list), took: began.elapsed() }
     }
@@ -91,6 +110,10 @@ impl Job {
         let mut command = with_niceness(&self.command, self.load.niceness);
         let _home = home::give_to(&mut command)?;
         command.env("HEARTH_SKIPPED", skip_list);
+        // On its own, a test would build them with other features.
+        for (variable, name) in [("HEARTH_PROGRAM", "hearth"), ("HEARTH_APP", "hearth-app")] {
+            command.env(variable, sibling(name).map_err(Error::other)?);
+        }
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let mut written = BufReader::new(File::open(log)?);
         let mut line = Vec::new();

@@ -11,7 +11,7 @@ use std::sync::mpsc;
 use anyhow::{Context, Result, bail};
 use xtask::steps::{print_line, target_folder};
 
-use super::job::{Finished, Job, Load};
+use super::job::{Finished, Job, Lane, Load};
 use super::speed::Capacity;
 use super::summary::Summary;
 
@@ -108,22 +108,20 @@ fn run_all(
     })
 }
 
-/// Place of the waiting job that may start. Jobs with nodes keep their order, so that a heavy one gets its turn.
+/// Place of a waiting job that may start. The jobs of a lane keep their order, so that a heavy one gets its turn.
 fn next(waiting: &[Load], running: &[Load], capacity: Capacity) -> Option<usize> {
-    let computes = |load: &Load| *load == Load::COMPUTING;
-    let computing = running.iter().filter(|load| computes(load)).count();
-    let weight: usize = running.iter().map(|load| load.weight).sum();
-    let first_computing = waiting.iter().position(computes).filter(|_| computing < capacity.computing);
-    let first_with_nodes = waiting.iter().enumerate().find(|(_, load)| !computes(load));
-    let fitting = first_with_nodes.filter(|(_, load)| weight == 0 || weight + load.weight <= capacity.weight);
-    fitting.map(|(place, _)| place).or(first_computing)
+    [Lane::Busy, Lane::Waiting, Lane::Computing].into_iter().find_map(|lane| {
+        let used: usize = running.iter().filter(|load| load.lane == lane).map(|load| load.weight).sum();
+        let (place, first) = waiting.iter().enumerate().find(|(_, load)| load.lane == lane)?;
+        (used == 0 || used + first.weight <= capacity.of(lane)).then_some(place)
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const CAPACITY: Capacity = Capacity { computing: 1, weight: Load::CLUSTER.weight + Load::LIGHT.weight };
+    const CAPACITY: Capacity = Capacity { computing: 1, waiting: 3, busy: 1 };
 
     #[test]
     fn jobs_start_while_the_machine_has_room() {
@@ -133,6 +131,7 @@ mod tests {
             ("nothing waits", &[][..], &[][..], None),
             ("a cluster next to computing", &[computing, cluster], &[computing], Some(1)),
             ("computing next to a cluster", &[cluster, computing], &[cluster], Some(1)),
+            ("one busy cluster at a time", &[Load::BUSY, light], &[Load::BUSY], Some(1)),
             ("a light job fits", &[light], &[cluster], Some(0)),
             ("no job passes a heavy one", &[browsers, light], &[cluster], None),
             ("a job that never fits runs alone", &[browsers], &[computing], Some(0)),

@@ -2,23 +2,24 @@
 
 use std::time::Instant;
 
+use super::job::Lane;
+
 /// Work that a current computer does in less than [`FAST_MS`], in a development build.
 const ROUNDS: u64 = 20_000_000;
 const FAST_MS: u128 = 500;
 
-/// Weight of the tests with real nodes that one processor serves in time.
-const WEIGHT_OF_FAST_PROCESSOR: usize = 6;
-const WEIGHT_OF_SLOW_PROCESSOR: usize = 4;
-/// More clusters would wait for the disk.
-const MAX_WEIGHT: usize = 36;
+/// Weight of waiting tests that one processor serves in time.
+const WEIGHT_OF_FAST_PROCESSOR: usize = 3;
+const WEIGHT_OF_SLOW_PROCESSOR: usize = 2;
+/// With more processors, the nodes would wait for the disk.
+const MAX_PROCESSORS_FOR_NODES: usize = 6;
 
-/// Limits for the jobs that run at once.
+/// Limits for the weight of the jobs that run at once.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Capacity {
-    /// Number of jobs that compute.
     pub(crate) computing: usize,
-    /// Sum of the weights of the others.
-    pub(crate) weight: usize,
+    pub(crate) waiting: usize,
+    pub(crate) busy: usize,
 }
 
 impl Capacity {
@@ -35,6 +36,15 @@ impl Capacity {
         });
         let is_fast = began.elapsed().as_millis() <= FAST_MS;
         let of_one = if is_fast { WEIGHT_OF_FAST_PROCESSOR } else { WEIGHT_OF_SLOW_PROCESSOR };
-        Self { computing: processors, weight: MAX_WEIGHT.min(processors * of_one) }
+        let for_nodes = processors.min(MAX_PROCESSORS_FOR_NODES);
+        Self { computing: processors, waiting: for_nodes * of_one, busy: for_nodes / 2 }
+    }
+
+    pub(crate) const fn of(self, lane: Lane) -> usize {
+        match lane {
+            Lane::Computing => self.computing,
+            Lane::Waiting => self.waiting,
+            Lane::Busy => self.busy,
+        }
     }
 }
