@@ -3,7 +3,8 @@
 //! ```text
 //! folder        files of an operator, and its key
 //! start         opens the signer, and starts the parts below
-//! registry      reads the events of the contract; store has them in SQLite
+//! registry      reads the events of the contract; store has them in SQLite, roster selects the key shares,
+//!               and upgrade adds bindings to the database of an earlier version
 //! chain_facts   duties of other committees, for the validation of their messages
 //! operator      workflow and signer, and whether they may send
 //! event_loop    runs it with the clock, the beacon nodes and gossip
@@ -16,6 +17,7 @@
 //! The registry, gossip and the event loop each have a thread, so none of them delays another runner.
 //!
 //! Invariants: only the signer has the operator key. No duty begins unless the registry is recent and has no gap.
+//! A key share is in the roster only for the validator that it is bound to.
 
 mod chain_facts;
 mod error;

@@ -2,9 +2,13 @@
 //!
 //! Source: ssv-network.md 2.
 
+mod roster;
 mod store;
+#[cfg(test)]
+mod tests;
+mod upgrade;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -12,12 +16,11 @@ use std::time::{Duration, Instant};
 use hearth_api::ssv_operator::OperatorTerms;
 use hearth_beacon::{CallOutcome, ExecutionClient};
 use hearth_home::clock;
-use hearth_signer_process::{HeldShare, HexBytes};
 use hearth_ssv::contract::{
     Event as ContractEvent, Follower, NetworkState, SsvNetwork, View, short_ether, yearly,
 };
 use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
-use hearth_ssv_duties::{Committee, Directory, Gate, Input, OwnerEvent};
+use hearth_ssv_duties::{Directory, Gate, Input, OwnerEvent};
 use hearth_ssv_owner::PATIENCE;
 use hearth_ssv_owner::commands::{ChainError, WATCHED_BLOCKS, advance};
 use hearth_types::{ChainSpec, ContractLog, ValidatorPubkey};
@@ -25,8 +28,10 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::event::{Event, Events};
-use crate::operator::{Reading, Roster};
+use crate::operator::Reading;
+use roster::LeftOut;
 use store::Store;
+use upgrade::Upgrade;
 
 /// Blocks behind the newest one at which the other programs read. All must start and stop a validator together.
 const DISTANCE: u64 = 8;
@@ -69,6 +74,23 @@ struct Followed {
     /// Logs that may be requests of owners, until the state has reached them.
     logs: Vec<ContractLog>,
     terms_at: Option<Instant>,
+    /// Validators that the latest roster lacks.
+    left_out: LeftOut,
+    upgrade: Upgrade,
+}
+
+impl Followed {
+    fn new(store: Store, state: NetworkState) -> Self {
+        Self {
+            store,
+            state,
+            has_changed: true,
+            logs: Vec::new(),
+            terms_at: None,
+            left_out: LeftOut::new(),
+            upgrade: Upgrade::Due(Instant::now()),
+        }
+    }
 }
 
 impl Registry {
@@ -77,13 +99,7 @@ impl Registry {
         let pause = Duration::from_millis(self.spec.slot_ms() / 2);
         loop {
             let error = match Store::open(&self.path, &self.network, &self.key) {
-                Ok((store, state)) => {
-                    self.follow(
-                        Followed { store, state, has_changed: true, logs: Vec::new(), terms_at: None },
-                        pause,
-                    )
-                    .await
-                }
+                Ok((store, state)) => self.follow(Followed::new(store, state), pause).await,
                 Err(error) => error,
             };
             self.events.send(Event::Reading(Reading::Failed(format!("{}: {error}", self.path.display()))));
@@ -109,7 +125,11 @@ impl Registry {
                 }
                 Err(Stop::Chain(error)) => Reading::Failed(error.to_string()),
             };
+            let is_current = reading == Reading::Current;
             self.events.send(Event::Reading(reading));
+            if is_current {
+                self.upgrade(&mut followed, pause).await;
+            }
             sleep(pause).await;
         }
     }
@@ -185,33 +205,21 @@ impl Registry {
     /// Sends the roster to the event loop, and the directory to the gate.
     fn publish(&self, followed: &mut Followed) -> rusqlite::Result<()> {
         let Followed { store, state, .. } = followed;
-        let me = state.own_operator();
-        let running = state
-            .own_registrations()
-            .filter(|(_, registration, _)| state.cluster(&registration.cluster).is_active);
-        let own = running.filter_map(|(validator, registration, data)| {
-            let position = registration.cluster.operators.ids().iter().position(|id| Some(*id) == me)?;
-            Some((*validator, *data.shares.get(position)?))
-        });
-        let own: BTreeMap<_, _> = own.collect();
         // The follower has checked that the clock is at most minutes ahead of the chain.
         let next = self.spec.epoch_of(self.spec.slot_at(clock::now()).unwrap_or_default()).next();
-        let firsts = store.run(
-            own.iter().map(|(validator, share)| (*validator, ValidatorPubkey::new(share.public_key))),
-            next,
-        )?;
-        let shares = own.into_iter().filter_map(|(validator, share)| {
-            let (public, encrypted) =
-                (ValidatorPubkey::new(share.public_key), HexBytes(share.encrypted.as_bytes().to_vec()));
-            Some((validator, HeldShare { public, encrypted, first: *firsts.get(&validator)? }))
-        });
-        let committees = Committee::all_of(state, |validator| firsts.get(validator).copied());
-        let subnets: BTreeSet<u8> = committees.iter().map(|committee| committee.seats.id().subnet()).collect();
+        let (roster, left_out) = roster::select(state, store, next)?;
+        let subnets: BTreeSet<u8> =
+            roster.committees.iter().map(|committee| committee.seats.id().subnet()).collect();
         let directory = Arc::new(Directory::of(state, &subnets));
         self.gate.lock().unwrap_or_else(PoisonError::into_inner).directory = Arc::clone(&directory);
         self.directory.send_replace(directory);
-        let me = me.and_then(|me| Some((me, state.operators().get(&me)?.owner)));
-        self.events.send(Event::Roster(Roster { me, committees, shares: shares.collect() }));
+        self.events.send(Event::Roster(roster));
+        for (validator, reason) in &left_out {
+            if followed.left_out.get(validator) != Some(reason) {
+                tracing::warn!(%validator, %reason, "validator left out");
+            }
+        }
+        followed.left_out = left_out;
         followed.has_changed = false;
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! The registry in SQLite. The effects of events and the number of their block are stored in one transaction.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hearth_ssv::OperatorPublicKey;
@@ -9,11 +9,19 @@ use hearth_types::{BlockHash, BlockRef, Epoch, ValidatorPubkey};
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
 /// `source`: the contract and the operator that the rows are for. `running`: first epoch of each key share.
+///
+/// Earlier versions read `entries`, and advance `position` without `bindings`. So `bound` has the block up to which
+/// the bindings are complete.
 const SCHEMA: &str = "
     PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
     CREATE TABLE IF NOT EXISTS position (source TEXT NOT NULL, number INTEGER NOT NULL, hash BLOB NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS entries (key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS bindings (key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS bound (hash BLOB NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS running (share BLOB PRIMARY KEY, first INTEGER NOT NULL) STRICT, WITHOUT ROWID";
+const ENTRIES: &str = "entries";
+const BINDINGS: &str = "bindings";
+const MARK_BOUND: &str = "DELETE FROM bound; INSERT INTO bound SELECT hash FROM position";
 
 /// Validator and the public key of our share of it.
 pub(super) type Share = (ValidatorPubkey, ValidatorPubkey);
@@ -22,6 +30,8 @@ pub(super) type Share = (ValidatorPubkey, ValidatorPubkey);
 pub(super) struct Store {
     connection: Connection,
     source: String,
+    /// Whether it has the bindings of all events so far.
+    has_bindings: bool,
 }
 
 impl Store {
@@ -33,20 +43,29 @@ impl Store {
     ) -> Result<(Self, NetworkState)> {
         let source = format!("1 {} {} {} {key}", network.chain_id, network.contract, network.first_block);
         let open = || {
-            let store = Self { connection: Connection::open(path)?, source: source.clone() };
+            let mut store =
+                Self { connection: Connection::open(path)?, source: source.clone(), has_bindings: false };
             store.connection.execute_batch(SCHEMA)?;
-            store.load(key).map(|state| (store, state))
+            let state = store.load(key)?;
+            // A damaged table must be found here, where the file is replaced.
+            store.running()?;
+            Ok((store, state))
         };
-        open().or_else(|error| {
+        open().or_else(|error: rusqlite::Error| {
             tracing::warn!(%error, path = %path.display(), "reading the registry again");
-            for ending in ["sqlite-wal", "sqlite-shm", "sqlite"] {
-                let _absent = std::fs::remove_file(path.with_extension(ending));
-            }
+            Self::remove(path);
             open()
         })
     }
 
-    fn load(&self, key: &OperatorPublicKey) -> Result<NetworkState> {
+    /// Deletes the files of a database that is closed.
+    pub(super) fn remove(path: &Path) {
+        for ending in ["sqlite-wal", "sqlite-shm", "sqlite"] {
+            let _absent = std::fs::remove_file(path.with_extension(ending));
+        }
+    }
+
+    fn load(&mut self, key: &OperatorPublicKey) -> Result<NetworkState> {
         let read = |row: &rusqlite::Row<'_>| {
             let block =
                 BlockRef { number: row.get::<_, i64>(1)?.cast_unsigned(), hash: BlockHash::new(row.get(2)?) };
@@ -54,11 +73,17 @@ impl Store {
         };
         let Some((source, block)) = self.connection.query_row("SELECT * FROM position", [], read).optional()?
         else {
+            // An earlier version leaves the bindings when it begins again.
+            self.save(None, &[])?;
             return Ok(NetworkState::of_operator(key));
         };
-        let mut entries = self.connection.prepare("SELECT value FROM entries")?;
-        let values = entries.query_map([], |row| row.get(0))?.map(Result::ok);
-        NetworkState::from_rows(key, block, values)
+        let is_bound = "SELECT EXISTS (SELECT 1 FROM position JOIN bound USING (hash))";
+        self.has_bindings = self.connection.query_row(is_bound, [], |row| row.get(0))?;
+        let mut entries = self
+            .connection
+            .prepare("SELECT value FROM entries UNION ALL SELECT value FROM bindings WHERE ?1")?;
+        let values = entries.query_map([self.has_bindings], |row| row.get(0))?.map(Result::ok);
+        NetworkState::from_rows(key, block, values, self.has_bindings)
             .filter(|_| source == self.source)
             .ok_or(rusqlite::Error::InvalidQuery)
     }
@@ -68,22 +93,51 @@ impl Store {
         let transaction = self.connection.transaction()?;
         transaction.execute("DELETE FROM position", [])?;
         let Some(BlockRef { number, hash }) = position else {
-            transaction.execute("DELETE FROM entries", [])?;
-            return transaction.commit();
+            transaction.execute_batch("DELETE FROM entries; DELETE FROM bindings; DELETE FROM bound")?;
+            transaction.commit()?;
+            self.has_bindings = true;
+            return Ok(());
         };
-        for Row { key, value } in rows {
-            match value {
-                Some(value) => {
-                    transaction.prepare_cached("REPLACE INTO entries VALUES (?1, ?2)")?.execute([key, value])?
-                }
-                None => transaction.prepare_cached("DELETE FROM entries WHERE key = ?1")?.execute([key])?,
-            };
+        for Row { key, value, is_binding } in rows {
+            write(&transaction, if *is_binding { BINDINGS } else { ENTRIES }, key, value.as_deref())?;
         }
         transaction.execute(
             "INSERT INTO position VALUES (?1, ?2, ?3)",
             params![self.source, number.cast_signed(), hash.as_bytes()],
         )?;
+        if self.has_bindings {
+            transaction.execute_batch(MARK_BOUND)?;
+        }
         transaction.commit()
+    }
+
+    /// Replaces the state by that of a database with bindings, which must be at the same block. The key shares keep
+    /// their first epochs.
+    pub(super) fn replace_state(&mut self, other: &Self) -> Result<()> {
+        let transaction = self.connection.transaction()?;
+        for table in [ENTRIES, BINDINGS] {
+            transaction.execute(&format!("DELETE FROM {table}"), [])?;
+            let mut select = other.connection.prepare(&format!("SELECT key, value FROM {table}"))?;
+            for row in select.query_map([], |row| Ok((row.get(0)?, row.get(1)?)))? {
+                let (key, value): (String, String) = row?;
+                write(&transaction, table, &key, Some(&value))?;
+            }
+        }
+        transaction.execute_batch(MARK_BOUND)?;
+        transaction.commit()?;
+        self.has_bindings = true;
+        Ok(())
+    }
+
+    /// Key shares that run, each with its first epoch.
+    pub(super) fn running(&self) -> Result<BTreeMap<Share, Epoch>> {
+        let read = |row: &rusqlite::Row<'_>| {
+            let share = (ValidatorPubkey::new(row.get(0)?), ValidatorPubkey::new(row.get(1)?));
+            Ok((share, Epoch::new(row.get::<_, i64>(2)?.cast_unsigned())))
+        };
+        let mut select =
+            self.connection.prepare("SELECT substr(share, 1, 48), substr(share, 49), first FROM running")?;
+        select.query_map([], read)?.collect()
     }
 
     /// Replaces the key shares that run. Returns the first epoch of each: `first` for one that did not run.
@@ -92,26 +146,40 @@ impl Store {
         shares: impl Iterator<Item = Share>,
         first: Epoch,
     ) -> Result<BTreeMap<ValidatorPubkey, Epoch>> {
+        let mut before = self.running()?;
+        // An earlier version may have run a key share for two validators. A new fence covers the votes of both.
+        let mut seen = BTreeSet::new();
+        let shared: BTreeSet<_> =
+            before.keys().map(|(_, share)| *share).filter(|it| !seen.insert(*it)).collect();
+
+        let name = |(validator, share): Share| [*validator.as_bytes(), *share.as_bytes()].concat();
         let transaction = self.connection.transaction()?;
-        let read = |row: &rusqlite::Row<'_>| Ok((row.get(0)?, row.get(1)?));
-        let mut before: BTreeMap<Vec<u8>, i64> =
-            transaction.prepare("SELECT * FROM running")?.query_map([], read)?.collect::<Result<_>>()?;
         let mut firsts = BTreeMap::new();
         for (validator, share) in shares {
-            let name = [*validator.as_bytes(), *share.as_bytes()].concat();
-            let known = before.remove(&name).map(|epoch| Epoch::new(epoch.cast_unsigned()));
+            let known = before.remove(&(validator, share)).filter(|_| !shared.contains(&share));
             if known.is_none() {
                 transaction
-                    .prepare_cached("INSERT INTO running VALUES (?1, ?2)")?
-                    .execute(params![name, first.get().cast_signed()])?;
+                    .prepare_cached("REPLACE INTO running VALUES (?1, ?2)")?
+                    .execute(params![name((validator, share)), first.get().cast_signed()])?;
             }
             firsts.insert(validator, known.unwrap_or(first));
         }
-        for gone in before.keys() {
-            transaction.prepare_cached("DELETE FROM running WHERE share = ?1")?.execute([gone])?;
+        for gone in before.into_keys() {
+            transaction.prepare_cached("DELETE FROM running WHERE share = ?1")?.execute([name(gone)])?;
         }
         transaction.commit().map(|()| firsts)
     }
+}
+
+/// Replaces a row. `None` removes it.
+fn write(connection: &Connection, table: &str, key: &str, value: Option<&str>) -> Result<()> {
+    match value {
+        Some(value) => connection
+            .prepare_cached(&format!("REPLACE INTO {table} VALUES (?1, ?2)"))?
+            .execute([key, value])?,
+        None => connection.prepare_cached(&format!("DELETE FROM {table} WHERE key = ?1"))?.execute([key])?,
+    };
+    Ok(())
 }
 
 #[cfg(test)]
@@ -155,7 +223,8 @@ mod tests {
 
     #[test]
     fn key_share_keeps_its_first_epoch_until_it_stops_running() {
-        let mut store = Store { connection: Connection::open_in_memory().unwrap(), source: String::new() };
+        let connection = Connection::open_in_memory().unwrap();
+        let mut store = Store { connection, source: String::new(), has_bindings: true };
         store.connection.execute_batch(SCHEMA).unwrap();
         let key = |byte| ValidatorPubkey::new([byte; 48]);
         let mut run = |shares: &[(u8, u8)], epoch| {

@@ -100,11 +100,12 @@ enum Layout {
 
 pub(super) const OPERATOR_ADDED: &str = "OperatorAdded(uint64,address,bytes,uint256)";
 pub(super) const VALIDATOR_ADDED: &str = "ValidatorAdded(address,uint64[],bytes,bytes,cluster)";
+pub(super) const VALIDATOR_REMOVED: &str = "ValidatorRemoved(address,uint64[],bytes,cluster)";
 const EVENTS: [(&str, Layout); 12] = [
     (OPERATOR_ADDED, Layout::OperatorAdded),
     ("OperatorRemoved(uint64)", Layout::OperatorRemoved),
     (VALIDATOR_ADDED, Layout::ValidatorAdded),
-    ("ValidatorRemoved(address,uint64[],bytes,cluster)", Layout::ValidatorRemoved),
+    (VALIDATOR_REMOVED, Layout::ValidatorRemoved),
     ("ValidatorExited(address,uint64[],bytes)", Layout::ValidatorExited),
     ("FeeRecipientAddressUpdated(address,address)", Layout::FeeRecipientChanged),
     ("ClusterLiquidated(address,uint64[],cluster)", Layout::ClusterChanged(1)),

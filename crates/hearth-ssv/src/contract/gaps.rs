@@ -43,6 +43,11 @@ impl NetworkState {
         Some(Gap::Validators { counted: short.reported, seen: short.seen })
     }
 
+    /// Number of all registrations of validators, including removed and ignored ones.
+    pub fn registration_count(&self) -> u64 {
+        self.tables.owners.values().fold(0, |count, owner| count.saturating_add(owner.registrations))
+    }
+
     /// Number that the next operator gets, and the gap if the contract has that operator already.
     pub fn next_operator(&self) -> Option<(OperatorId, Gap)> {
         let count = self.tables.operator_count;

@@ -9,6 +9,7 @@
 //! tables        entries of the state, and reasons why operators ignore a registration
 //! saved         the state as a file
 //! rows          the state of an operator as rows of a database
+//! bindings      the one validator of each key share of an operator
 //! follower      reading logs from an execution client, step by step
 //! view          questions to the contract, and its refusals
 //! funding       balance and runway of a cluster
@@ -20,6 +21,7 @@
 //! The caller has the connection to an execution client. An operator of the network and an owner read the same
 //! events, so both use this module.
 
+mod bindings;
 mod call;
 mod cluster;
 mod event;
@@ -37,6 +39,7 @@ mod state;
 mod tables;
 mod view;
 
+pub use bindings::LeftOutBecause;
 pub use call::OwnerAction;
 pub use cluster::{ClusterId, ClusterSnapshot};
 pub use event::{ClusterEvent, Event};

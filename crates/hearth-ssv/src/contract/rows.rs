@@ -4,7 +4,7 @@ use hearth_types::{BlockRef, ValidatorPubkey};
 
 use super::scope::Scope;
 use super::state::NetworkState;
-use super::tables::{Change, Count, Registration, Tables};
+use super::tables::{Change, Count, RegisteredShares, Registration, Tables};
 use crate::operator_key::OperatorPublicKey;
 use crate::operators::OperatorId;
 use crate::shares_data::SharesData;
@@ -16,6 +16,8 @@ pub struct Row {
     pub key: String,
     /// Its content. `None`: it is removed.
     pub value: Option<String>,
+    /// Whether it binds a key share. Earlier versions cannot read such a row.
+    pub is_binding: bool,
 }
 
 impl NetworkState {
@@ -25,14 +27,25 @@ impl NetworkState {
     }
 
     /// State of that operator after a block, from the values of its rows. `None`: one of them is damaged.
+    ///
+    /// `has_bindings`: whether the rows have the bindings of all events up to that block.
     pub fn from_rows(
         key: &OperatorPublicKey,
         position: BlockRef,
         values: impl Iterator<Item = Option<String>>,
+        has_bindings: bool,
     ) -> Option<Self> {
-        let mut tables = Tables::default();
+        let mut tables = Tables { lacks_bindings: !has_bindings, ..Tables::default() };
         for value in values {
             tables.change(serde_json::from_str(&value?).ok()?);
+        }
+        // Earlier versions did not check the key shares.
+        for (validator, payload) in &tables.payloads {
+            if !tables.shares.contains_key(validator) {
+                let operators = &tables.validators.get(validator)?.cluster.operators;
+                let shares = RegisteredShares::of(validator, operators, &hex::decode(payload).ok()?);
+                tables.shares.insert(*validator, shares);
+            }
         }
         Some(Self::restored(position, tables, Scope::Operator(key.to_string())))
     }
@@ -42,7 +55,8 @@ impl NetworkState {
         let row = |change: Change| {
             let removal = removal(&change);
             let value = if removal == change { None } else { Some(serde_json::to_string(&change).ok()?) };
-            Some(Row { key: serde_json::to_string(&removal).ok()?, value })
+            let is_binding = matches!(change, Change::Binding(..));
+            Some(Row { key: serde_json::to_string(&removal).ok()?, value, is_binding })
         };
         std::mem::take(&mut self.unsaved).into_iter().filter_map(row).collect()
     }
@@ -52,7 +66,8 @@ impl NetworkState {
         self.tables.operators.keys().copied().find(|operator| self.is_own(*operator))
     }
 
-    /// Accepted registrations that name this operator, with their key shares.
+    /// Accepted registrations that name this operator, with their key shares. [`Self::own_shares`] has those that
+    /// may sign.
     pub fn own_registrations(&self) -> impl Iterator<Item = (&ValidatorPubkey, &Registration, SharesData)> {
         self.tables.payloads.iter().filter_map(|(validator, payload)| {
             let registration = self.registration(validator)?;
@@ -76,6 +91,7 @@ fn removal(change: &Change) -> Change {
         Change::Validator(key, _) => Change::Validator(*key, None),
         Change::Shares(key, _) => Change::Shares(*key, None),
         Change::Payload(key, _) => Change::Payload(*key, None),
+        Change::Binding(key, _) => Change::Binding(*key, None),
         Change::Ignored(key, _) => Change::Ignored(*key, None),
         Change::Removed(key, _) => Change::Removed(*key, None),
         Change::OperatorCount(_) => Change::OperatorCount(Count::default()),

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use hearth_types::{BlockRef, ContractLog, ExecutionAddress, LogTopic, ValidatorPubkey};
 
 use super::cluster::ClusterSnapshot;
-use super::event::{OPERATOR_ADDED, VALIDATOR_ADDED};
+use super::event::{OPERATOR_ADDED, VALIDATOR_ADDED, VALIDATOR_REMOVED};
 use crate::abi::{Value, Word, encode, hash, word};
 use crate::operators::{OperatorId, OperatorSet};
 
-/// Writes the events in which one account registers operators and validators.
+/// Writes the events in which accounts register operators and validators.
 #[derive(Clone, Debug)]
 pub struct SimulatedEvents {
     /// Block of the next events.
@@ -18,13 +18,18 @@ pub struct SimulatedEvents {
     pub logs: Vec<ContractLog>,
     contract: ExecutionAddress,
     owner: Word,
-    validators: BTreeMap<OperatorSet, u32>,
+    validators: BTreeMap<(Word, OperatorSet), u32>,
 }
 
 impl SimulatedEvents {
     /// Contract without events.
     pub fn new(contract: ExecutionAddress, account: &ExecutionAddress, block: BlockRef) -> Self {
         Self { block, logs: Vec::new(), contract, owner: word(account.as_bytes()), validators: BTreeMap::new() }
+    }
+
+    /// Sets the account that sends the next transactions.
+    pub fn set_account(&mut self, account: &ExecutionAddress) {
+        self.owner = word(account.as_bytes());
     }
 
     /// Registers an operator with the text of its key.
@@ -35,11 +40,26 @@ impl SimulatedEvents {
 
     /// Registers a validator with the payload of its key shares.
     pub fn add_validator(&mut self, operators: &OperatorSet, validator: &ValidatorPubkey, shares: &[u8]) {
-        let validators = *self.validators.entry(operators.clone()).and_modify(|count| *count += 1).or_insert(1);
+        let validators = *self
+            .validators
+            .entry((self.owner, operators.clone()))
+            .and_modify(|count| *count += 1)
+            .or_insert(1);
         let mut values = vec![Value::numbers(operators.ids().iter().map(|id| id.get()))];
         values.extend([Value::bytes(validator.as_bytes()), Value::bytes(shares)]);
         values.extend(ClusterSnapshot { validators, ..ClusterSnapshot::NEW }.values());
         self.emit(&[hash(VALIDATOR_ADDED), self.owner], &values);
+    }
+
+    /// Removes a validator.
+    pub fn remove_validator(&mut self, operators: &OperatorSet, validator: &ValidatorPubkey) {
+        let count = self.validators.entry((self.owner, operators.clone())).or_default();
+        *count = count.saturating_sub(1);
+        let snapshot = ClusterSnapshot { validators: *count, ..ClusterSnapshot::NEW };
+        let mut values = vec![Value::numbers(operators.ids().iter().map(|id| id.get()))];
+        values.push(Value::bytes(validator.as_bytes()));
+        values.extend(snapshot.values());
+        self.emit(&[hash(VALIDATOR_REMOVED), self.owner], &values);
     }
 
     fn emit(&mut self, topics: &[Word], values: &[Value]) {

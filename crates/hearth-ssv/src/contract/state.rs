@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use hearth_crypto::k1::keccak256;
 use hearth_crypto::{PublicKey, Signature};
-use hearth_types::{BlockRef, ContractLog, ExecutionAddress, Root, ValidatorPubkey};
+use hearth_types::{BlockRef, ContractLog, ExecutionAddress, ValidatorPubkey};
 use rayon::prelude::*;
 use thiserror::Error;
 
@@ -16,7 +16,6 @@ use super::scope::{EventFilter, Scope};
 use super::tables::{
     Change, Count, IgnoredBecause, Owner, RegisteredOperator, RegisteredShares, Registration, Removal, Tables,
 };
-use crate::keyshares::gives_key;
 use crate::operators::OperatorId;
 use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::SharesData;
@@ -177,7 +176,8 @@ impl NetworkState {
         self.tables.validators.get(validator)
     }
 
-    /// Key shares in the registration of a validator. Only a state of the whole network has them.
+    /// Key shares in the registration of a validator. A state of the whole network has all, and that of an
+    /// operator its own.
     pub fn shares(&self, validator: &ValidatorPubkey) -> Option<&RegisteredShares> {
         self.tables.shares.get(validator)
     }
@@ -265,7 +265,7 @@ impl NetworkState {
                     if public_key(validator).is_some_and(|validator| self.stores(&validator)) =>
                 {
                     let stored = || (self.scope == Scope::All).then(|| summary(cluster, validator, shares));
-                    check_shares(cluster, nonce, validator, shares).map(|()| stored())
+                    check_shares(cluster, nonce, validator, shares).map(|()| stored().flatten())
                 }
                 _ => Ok(None),
             };
@@ -334,16 +334,25 @@ impl NetworkState {
         };
         let id = ClusterId::of_event(cluster.owner, &cluster.operators);
         changes.extend(id.clone().map(|id| Change::Cluster(id, Some(cluster.snapshot))));
+
+        let own_cluster =
+            id.as_ref().filter(|id| id.operators.ids().iter().any(|operator| self.is_own(*operator)));
+        let own_shares = own_cluster.map(|id| RegisteredShares::of(&validator, &id.operators, shares));
+        if own_shares.is_some_and(|shares| shares.gives_key) {
+            changes.extend(own_cluster.and_then(|id| self.bind(id, validator, shares)));
+        }
+
         match self.accept(&validator, id, content) {
             Ok(cluster) => {
                 if self.tables.removed.contains_key(&validator) {
                     changes.push(Change::Removed(validator, None));
                 }
-                if cluster.operators.ids().iter().any(|operator| self.is_own(*operator)) {
+                if own_shares.is_some() {
                     changes.push(Change::Payload(validator, Some(hex::encode(shares))));
                 }
                 changes.push(Change::Validator(validator, Some(Registration { cluster, nonce })));
-                changes.extend(content.ok().flatten().map(|shares| Change::Shares(validator, Some(shares))));
+                let summary = own_shares.or(content.ok().flatten());
+                changes.extend(summary.map(|shares| Change::Shares(validator, Some(shares))));
             }
             Err(because) => changes.push(Change::Ignored((validator, cluster.owner), Some(because))),
         }
@@ -409,13 +418,9 @@ fn bounded(key: String) -> String {
     if key.len() > MOST_KEY_BYTES { hex::encode(keccak256(key.as_bytes())) } else { key }
 }
 
-fn summary(cluster: &ClusterEvent, validator: &[u8], shares: &[u8]) -> RegisteredShares {
-    let is_valid = || {
-        let key = PublicKey::from_bytes(validator.try_into().ok()?).ok()?;
-        let operators = ClusterId::of_event(cluster.owner, &cluster.operators)?.operators;
-        Some(gives_key(&key, &operators, &SharesData::parse(shares, operators.ids().len()).ok()?))
-    };
-    RegisteredShares { hash: Root::new(keccak256(shares)), gives_key: is_valid() == Some(true) }
+fn summary(cluster: &ClusterEvent, validator: &[u8], shares: &[u8]) -> Option<RegisteredShares> {
+    let operators = ClusterId::of_event(cluster.owner, &cluster.operators)?.operators;
+    Some(RegisteredShares::of(&public_key(validator)?, &operators, shares))
 }
 
 /// Checks the length of the key shares, and the signature for the owner and this nonce.

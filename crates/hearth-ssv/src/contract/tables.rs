@@ -2,13 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use hearth_crypto::PublicKey;
+use hearth_crypto::k1::keccak256;
 use hearth_types::{ExecutionAddress, Root, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::cluster::{ClusterId, ClusterSnapshot};
-use crate::operators::OperatorId;
+use crate::keyshares::gives_key;
+use crate::operators::{OperatorId, OperatorSet};
 use crate::owner::{OwnerAddress, OwnerNonce};
+use crate::shares_data::SharesData;
 
 /// Operator that registered and has not left.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -33,8 +37,20 @@ pub struct Registration {
 pub struct RegisteredShares {
     /// Keccak-256 of the payload.
     pub hash: Root,
-    /// Whether their public keys give the validator key. The operators accept them also if they do not.
+    /// Whether their public keys give the validator key. Other programs accept them also if they do not.
     pub gives_key: bool,
+}
+
+impl RegisteredShares {
+    /// Checks the payload of a registration.
+    pub(super) fn of(validator: &ValidatorPubkey, operators: &OperatorSet, payload: &[u8]) -> Self {
+        let key = PublicKey::from_bytes(validator.as_bytes()).ok();
+        let data = SharesData::parse(payload, operators.ids().len()).ok();
+        Self {
+            hash: Root::new(keccak256(payload)),
+            gives_key: key.zip(data).is_some_and(|(key, data)| gives_key(&key, operators, &data)),
+        }
+    }
 }
 
 /// Removal of a validator whose operators had accepted it.
@@ -97,10 +113,14 @@ pub(super) struct Tables {
     pub(super) owners: BTreeMap<OwnerAddress, Owner>,
     pub(super) clusters: BTreeMap<ClusterId, ClusterSnapshot>,
     pub(super) validators: BTreeMap<ValidatorPubkey, Registration>,
-    /// Key shares of these validators. Empty unless the state is that of the whole network.
+    /// Key shares of these validators. The state of the whole network has all, and that of an operator its own.
     pub(super) shares: BTreeMap<ValidatorPubkey, RegisteredShares>,
     /// Payloads in hex of the registrations that name the operator. Empty unless the state is that of an operator.
     pub(super) payloads: BTreeMap<ValidatorPubkey, String>,
+    /// Validator of each public key share of the operator. A removal leaves its entry.
+    pub(super) bindings: BTreeMap<ValidatorPubkey, ValidatorPubkey>,
+    /// Whether earlier events were applied without their bindings. Later ones then make none.
+    pub(super) lacks_bindings: bool,
     pub(super) ignored: BTreeMap<(ValidatorPubkey, OwnerAddress), IgnoredBecause>,
     /// Validators that were removed and not registered again. Empty unless the state is that of some owners.
     pub(super) removed: BTreeMap<ValidatorPubkey, Removal>,
@@ -119,6 +139,7 @@ pub(super) enum Change {
     Validator(ValidatorPubkey, Option<Registration>),
     Shares(ValidatorPubkey, Option<RegisteredShares>),
     Payload(ValidatorPubkey, Option<String>),
+    Binding(ValidatorPubkey, Option<ValidatorPubkey>),
     Ignored((ValidatorPubkey, OwnerAddress), Option<IgnoredBecause>),
     Removed(ValidatorPubkey, Option<Removal>),
     OperatorCount(Count),
@@ -138,6 +159,7 @@ impl Tables {
             Change::Validator(key, entry) => Change::Validator(key, set(&mut self.validators, key, entry)),
             Change::Shares(key, entry) => Change::Shares(key, set(&mut self.shares, key, entry)),
             Change::Payload(key, entry) => Change::Payload(key, set(&mut self.payloads, key, entry)),
+            Change::Binding(key, entry) => Change::Binding(key, set(&mut self.bindings, key, entry)),
             Change::Ignored(key, entry) => Change::Ignored(key, set(&mut self.ignored, key, entry)),
             Change::Removed(key, entry) => Change::Removed(key, set(&mut self.removed, key, entry)),
             Change::OperatorCount(count) => {
@@ -153,7 +175,7 @@ impl Tables {
     /// Number of all entries.
     pub(super) fn len(&self) -> usize {
         let Self { operators, owners, clusters, validators, ignored, removed, cluster_counts, .. } = self;
-        let registrations = validators.len() + ignored.len() + removed.len();
+        let registrations = validators.len() + ignored.len() + removed.len() + self.bindings.len();
         operators.len() + owners.len() + clusters.len() + cluster_counts.len() + registrations
     }
 }

@@ -1,0 +1,5 @@
+//! Tests of the registry with owners who copy key shares.
+
+mod bindings;
+mod network;
+mod upgrade;
