@@ -105,7 +105,7 @@ impl Perform for OpenHistory {
         let spec = ChainSpec::try_from(self.chain.clone()).map_err(|error| error.to_string());
         Ok(spec.and_then(|spec| {
             let (record, opened) = open_history(signer.folder(), self).map_err(|error| error.to_string())?;
-            signer.begin(record, spec);
+            signer.begin(record, spec)?;
             Ok(opened)
         }))
     }

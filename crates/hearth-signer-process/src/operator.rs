@@ -11,7 +11,7 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use hearth_home::Installation;
-use hearth_signer::{SealingKey, Signer};
+use hearth_signer::{Binding, SealingKey, Signer};
 use hearth_slashing::{EpochStart, Fence, FenceUpdate, Gap, ImportError, StorageError};
 use hearth_ssv::ceremony::{Arrival, CeremonyOperator, Refusal as CeremonyRefusal, Route};
 use hearth_ssv::{EncryptedShare, OperatorId, OperatorPrivateKey};
@@ -50,7 +50,8 @@ pub enum OpenOperatorKey {
     ForCeremonies(OperatorId),
 }
 
-/// Replaces all key shares, and ends a gap whose wait is over. The history of a removed validator stays.
+/// Replaces all key shares, and ends a gap whose wait is over. The history and the binding of a removed validator
+/// stay.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Hold {
     /// Key shares by validator.
@@ -62,7 +63,7 @@ pub struct Hold {
 /// Reply to [`Hold`].
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Held {
-    /// Validators whose key share is not the one that their registration names.
+    /// Validators whose key share is not the one that their registration names, or is not bound to them.
     pub unusable: BTreeSet<ValidatorPubkey>,
     /// Gap because of which nothing may be signed.
     pub gap: Option<Gap>,
@@ -151,11 +152,18 @@ impl Hold {
         spec: &ChainSpec,
     ) -> Result<Held, ImportError> {
         for (gone, _) in held.extract_if(.., |validator, share| self.shares.get(validator) != Some(share)) {
-            signer.keyring_mut().remove(&gone);
+            signer.remove_share(&gone);
         }
+        let binding = |validator: &ValidatorPubkey, share: &HeldShare| Binding {
+            share: share.public,
+            validator: *validator,
+        };
+        signer.bind(&Vec::from_iter(self.shares.iter().map(|(validator, share)| binding(validator, share))))?;
         let mut new: BTreeMap<Epoch, Vec<ValidatorPubkey>> = BTreeMap::new();
-        for (validator, share) in self.shares.iter().filter(|(validator, _)| !held.contains_key(validator)) {
-            new.entry(share.first).or_default().push(*validator);
+        for (validator, share) in &self.shares {
+            if !held.contains_key(validator) && signer.is_bound(&binding(validator, share)) {
+                new.entry(share.first).or_default().push(*validator);
+            }
         }
         for (first, validators) in new {
             // Earlier signers of the key had a target before the first epoch, and a source before that target.
@@ -169,12 +177,12 @@ impl Hold {
                 if let Some(secret) =
                     secret.filter(|secret| secret.public_key().to_bytes() == *share.public.as_bytes())
                 {
-                    signer.keyring_mut().insert(*validator, secret);
+                    signer.add_share(*validator, secret);
                 }
                 held.insert(*validator, share.clone());
             }
         }
-        let validators: Vec<_> = held.keys().copied().collect();
+        let validators: Vec<_> = self.shares.keys().copied().collect();
         if let Some(gap) = signer.history().open_gap().filter(|gap| gap.first_epoch() <= self.now) {
             let fence = Fence { epoch: gap.first_epoch(), source: gap.lowest_source() };
             let start = EpochStart::of(spec, fence.epoch);

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use hearth_home::Installation;
-use hearth_signer::{Keyring, NonSlashableMessage, Signer, UnknownValidator};
+use hearth_signer::{BINDINGS_FILE, BindingError, Keyring, NonSlashableMessage, Signer, UnknownValidator};
 use hearth_slashing::SlashingDb;
+use hearth_text::text;
 use hearth_types::{ChainSpec, Root, ValidatorPubkey};
 
 use crate::operator_state::OperatorState;
@@ -65,10 +66,18 @@ impl SignerState {
     }
 
     /// Starts signing. A validator client has the key shares if there are none.
-    pub(crate) fn begin(&mut self, record: SlashingDb, spec: ChainSpec) {
+    ///
+    /// Errors: a sentence for the owner.
+    pub(crate) fn begin(&mut self, record: SlashingDb, spec: ChainSpec) -> Result<(), String> {
         let keyring = std::mem::replace(&mut self.keyring, Keyring::new([]));
-        self.open = Some(OpenSigner { signer: Signer::new(keyring, record), spec });
+        let path = self.folder.join(BINDINGS_FILE);
+        let signer = Signer::open(keyring, record, &self.folder).map_err(|error| match error {
+            BindingError::File(error) => text!("start.bindings", path = path.display(), error),
+            BindingError::Taken(validator) => text!("start.boundShare", validator = validator.abbreviated()),
+        })?;
+        self.open = Some(OpenSigner { signer, spec });
         self.forget_installation();
+        Ok(())
     }
 
     /// The secret of the installation also opens the key shares of other clusters.

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::cores::{available, spread};
-use crate::{DomainError, NonSlashableMessage};
+use crate::{Binding, DomainError, NonSlashableMessage};
 
 /// Permits that justify another thread. A signature takes 0.3 ms, starting a thread a tenth of that.
 const PERMITS_PER_LANE: usize = 4;
@@ -70,13 +70,18 @@ impl Keyring {
         self.shares.keys()
     }
 
+    /// Public key of each share, with its validator.
+    pub(crate) fn bindings(&self) -> Vec<Binding> {
+        self.shares.iter().map(|(validator, share)| binding(*validator, share)).collect()
+    }
+
     /// Adds a share, or replaces that of the same validator.
-    pub fn insert(&mut self, validator: ValidatorPubkey, share: SecretKey) {
+    pub(crate) fn insert(&mut self, validator: ValidatorPubkey, share: SecretKey) {
         self.shares.insert(validator, share);
     }
 
     /// Wipes the share of this validator.
-    pub fn remove(&mut self, validator: &ValidatorPubkey) {
+    pub(crate) fn remove(&mut self, validator: &ValidatorPubkey) {
         self.shares.remove(validator);
     }
 
@@ -141,6 +146,10 @@ impl Keyring {
     fn share(&self, validator: &ValidatorPubkey) -> Result<&SecretKey, UnknownValidator> {
         self.shares.get(validator).ok_or(UnknownValidator(*validator))
     }
+}
+
+pub(crate) fn binding(validator: ValidatorPubkey, share: &SecretKey) -> Binding {
+    Binding { share: ValidatorPubkey::new(share.public_key().to_bytes()), validator }
 }
 
 impl std::fmt::Debug for Keyring {

@@ -9,8 +9,10 @@
 //! written synchronously. Randomness is an argument.
 //!
 //! Invariants: no public function takes a validator key together with a bare 32-byte root. No file is ever
-//! overwritten. No error and no `Debug` output contains a key or a password.
+//! overwritten. No error and no `Debug` output contains a key or a password. A [`Signer`] has a key share only for
+//! the validator that it is bound to.
 
+mod bindings;
 mod cores;
 mod files;
 pub mod folder;
@@ -19,9 +21,10 @@ mod keyring;
 mod seal;
 mod signer;
 
+pub use bindings::{BINDINGS_FILE, Binding};
 pub use folder::Progress;
 pub use hearth_keystore as keystore;
 pub use hearth_types::{BlockHeader, DepositMessage, DomainError, NonSlashableMessage, ValidatorRegistration};
 pub use keyring::{Keyring, NonSlashableRefusal, UnknownValidator};
 pub use seal::{SealError, SealingKey, SealingKeyError, SealingSecret};
-pub use signer::{SignError, Signer};
+pub use signer::{BindingError, SignError, Signer};

@@ -1,19 +1,37 @@
 //! Signs permitted messages and non-slashable ones.
 
+use std::io;
+use std::path::Path;
+
+use hearth_crypto::SecretKey;
 use hearth_slashing::{SigningRefusal, SlashingDb, StorageError};
 use hearth_types::{ChainSpec, SignatureBytes, UnknownFork, UnsignedAttestation, ValidatorPubkey};
 use thiserror::Error;
 
-use crate::{BlockHeader, Keyring, NonSlashableMessage, NonSlashableRefusal, UnknownValidator};
+use crate::bindings::Bindings;
+use crate::keyring::binding;
+use crate::{Binding, BlockHeader, Keyring, NonSlashableMessage, NonSlashableRefusal, UnknownValidator};
 
 /// Keyring with its signing history. Blocks, so it needs its own thread.
 ///
 /// Every slashable signature is on disk before it is returned. A validator without a share here gets no entry
-/// in the history.
+/// in the history. A share signs only for the validator that it was first bound to.
 #[derive(Debug)]
 pub struct Signer {
     keyring: Keyring,
     history: SlashingDb,
+    bindings: Bindings,
+}
+
+/// Reason why a signer does not open with its key shares.
+#[derive(Debug, Error)]
+pub enum BindingError {
+    /// The file with the bindings cannot be read or written.
+    #[error(transparent)]
+    File(#[from] io::Error),
+    /// The key share of this validator also belongs to another one.
+    #[error("the key share of validator {} also belongs to another validator", .0.abbreviated())]
+    Taken(ValidatorPubkey),
 }
 
 /// Reason why an attestation or a block was not signed.
@@ -34,9 +52,27 @@ pub enum SignError {
 }
 
 impl Signer {
-    /// Signer for these shares with this signing history.
-    pub const fn new(keyring: Keyring, history: SlashingDb) -> Self {
-        Self { keyring, history }
+    /// Signer for these shares, with the bindings in `folder`. The lock of the signing history must cover that folder.
+    ///
+    /// Errors: [`BindingError`].
+    pub fn open(keyring: Keyring, history: SlashingDb, folder: &Path) -> Result<Self, BindingError> {
+        let wanted = keyring.bindings();
+        let mut bindings = Bindings::open(folder)?;
+        bindings.bind(&wanted)?;
+        match wanted.iter().find(|binding| !bindings.has(binding)) {
+            Some(refused) => Err(BindingError::Taken(refused.validator)),
+            None => Ok(Self { keyring, history, bindings }),
+        }
+    }
+
+    /// Signer that stores no bindings, for simulations and tests. It wipes a share that two validators have.
+    pub fn new(mut keyring: Keyring, history: SlashingDb) -> Self {
+        let wanted = keyring.bindings();
+        let bindings = Bindings::in_memory(&wanted);
+        for refused in wanted.iter().filter(|binding| !bindings.has(binding)) {
+            keyring.remove(&refused.validator);
+        }
+        Self { keyring, history, bindings }
     }
 
     /// The keyring, for its validators and for non-slashable messages.
@@ -44,9 +80,32 @@ impl Signer {
         &self.keyring
     }
 
-    /// The keyring, for validators that come and go.
-    pub const fn keyring_mut(&mut self) -> &mut Keyring {
-        &mut self.keyring
+    /// Stores the bindings of new shares, with one flush to disk. Skips a share that is bound already, or that is
+    /// wanted for two validators.
+    ///
+    /// Errors: [`StorageError`] if nothing was bound.
+    pub fn bind(&mut self, wanted: &[Binding]) -> Result<(), StorageError> {
+        self.bindings.bind(wanted).map_err(|error| match error.kind() {
+            io::ErrorKind::StorageFull => StorageError::DiskFull,
+            _ => StorageError::Failed { detail: error.to_string() },
+        })
+    }
+
+    /// Whether this share may sign for this validator.
+    pub fn is_bound(&self, binding: &Binding) -> bool {
+        self.bindings.has(binding)
+    }
+
+    /// Adds a share if it is bound to this validator, and wipes it otherwise.
+    pub fn add_share(&mut self, validator: ValidatorPubkey, share: SecretKey) {
+        if self.is_bound(&binding(validator, &share)) {
+            self.keyring.insert(validator, share);
+        }
+    }
+
+    /// Wipes the share of this validator. Its binding stays.
+    pub fn remove_share(&mut self, validator: &ValidatorPubkey) {
+        self.keyring.remove(validator);
     }
 
     /// The signing history, for export and import.
