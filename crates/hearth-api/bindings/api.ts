@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 12;
+export const LEVEL = 13;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -377,7 +377,9 @@ export type AlertKind = { "code": "not_signing",
   /** Cause for the first of them, as a sentence without its full stop. */
   reason: string, } | { "code": "ssv_registry",
   /** The cause as a sentence without its full stop. */
-  reason: string, } | { "code": "ssv_operator_left",
+  reason: string, } | { "code": "ssv_left_out",
+  /** Number of these validators. */
+  validators: number, } | { "code": "ssv_operator_left",
   /** Number of the operator. */
   operator: number,
   /** Whether the remaining operators of some validators are too few to sign. */

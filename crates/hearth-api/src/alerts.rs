@@ -437,6 +437,11 @@ pub enum AlertKind {
         /// The cause as a sentence without its full stop.
         reason: String,
     },
+    /// The node runs an operator of SSV Network, and does not sign for some validators that name it.
+    SsvLeftOut {
+        /// Number of these validators.
+        validators: u32,
+    },
     /// An operator of validators in SSV Network has left it.
     SsvOperatorLeft {
         /// Number of the operator.

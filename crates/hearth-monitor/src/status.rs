@@ -231,6 +231,7 @@ impl StatusTask {
             }
             StatusEvent::SsvOperator(operator) => {
                 self.alerts.read_ssv_registry(operator.as_ref().and_then(|operator| operator.problem.clone()));
+                self.alerts.set_ssv_left_out(operator.as_ref().map_or(0, |operator| operator.unusable));
                 self.view.node.ssv_operator = operator.map(|operator| *operator);
             }
             StatusEvent::LeftOut(left_out) => self.view.left_out = left_out,

@@ -17,6 +17,8 @@ const MOST_WAITING_BYTES: usize = 32 << 20;
 pub(crate) enum Event {
     Input(Input),
     Roster(Roster),
+    /// Number of validators that name the operator, but are not in its roster.
+    LeftOut(usize),
     Reading(Reading),
     Terms(OperatorTerms),
     /// The node stops, or a part has failed.

@@ -57,6 +57,10 @@ impl EventLoop {
                     self.number.send_replace(roster.me.map(|(number, _)| number));
                     operator.set_roster(roster, self)?;
                 }
+                Event::LeftOut(validators) => {
+                    self.shown.not_in_roster = validators;
+                    shown = None;
+                }
                 Event::Reading(reading) => operator.set_reading(reading, self)?,
                 Event::Terms(terms) => (self.shown.terms, shown) = (Some(terms), None),
                 Event::End(outcome) => return outcome,

@@ -214,6 +214,7 @@ impl Registry {
         self.gate.lock().unwrap_or_else(PoisonError::into_inner).directory = Arc::clone(&directory);
         self.directory.send_replace(directory);
         self.events.send(Event::Roster(roster));
+        self.events.send(Event::LeftOut(left_out.len()));
         for (validator, reason) in &left_out {
             if followed.left_out.get(validator) != Some(reason) {
                 tracing::warn!(%validator, %reason, "validator left out");

@@ -55,6 +55,8 @@ pub(crate) struct Shown {
     operator: Option<SsvOperatorView>,
     public_key: String,
     pub(crate) terms: Option<OperatorTerms>,
+    /// Number of validators that the registry has left out.
+    pub(crate) not_in_roster: usize,
 }
 
 impl Shown {
@@ -73,6 +75,7 @@ impl Shown {
             operator: None,
             public_key,
             terms: None,
+            not_in_roster: 0,
         }
     }
 
@@ -196,11 +199,14 @@ impl Shown {
         let Standing { roster, reading, is_read, left_out, gap, unwritten, .. } = standing;
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let validators = roster.shares.len().saturating_sub(left_out.len());
+        let unusable = left_out.len().saturating_add(self.not_in_roster);
         let sentence = match (reading, roster.me) {
             (Reading::Behind(percent), _) if !is_read => text!("ssvOperator.state.reading", percent),
             _ if !is_read => text!("ssvOperator.state.unread"),
             (_, None) => text!("ssvOperator.state.unregistered"),
-            (_, Some((number, _))) if roster.shares.is_empty() => text!("ssvOperator.state.idle", number),
+            (_, Some((number, _))) if roster.shares.is_empty() && unusable == 0 => {
+                text!("ssvOperator.state.idle", number)
+            }
             (_, Some((number, _))) if validators == 0 || unwritten.is_some() => {
                 text!("ssvOperator.state.unable", number)
             }
@@ -216,7 +222,7 @@ impl Shown {
             number: roster.me.map(|(number, _)| number.get()),
             owner: roster.me.map(|(_, owner)| checksum_address(&owner)),
             validators: count(validators),
-            unusable: count(left_out.len()),
+            unusable: count(unusable),
             peers: count(peers.peers),
             inbound_peers: count(peers.inbound),
             address: peers.address.clone(),

@@ -95,6 +95,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::SsvFeeAnnounced { .. }
         | AlertKind::SsvIgnored { .. }
         | AlertKind::SsvRegistry { .. }
+        | AlertKind::SsvLeftOut { .. }
         | AlertKind::SsvUnknown { .. }
         | AlertKind::SsvUnread
         | AlertKind::UpdateUndone { .. } => {
@@ -159,6 +160,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::SsvFeeAnnounced { .. }
         | AlertKind::SsvUnknown { .. }
         | AlertKind::UpdateUndone { .. } => text!("runbook.wait.nothing"),
+        AlertKind::SsvLeftOut { .. } => text!("runbook.wait.leftOut"),
         AlertKind::SsvUnread => text!("runbook.wait.unread"),
     }
 }

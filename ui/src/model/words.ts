@@ -144,6 +144,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "ssv_removed":
     case "ssv_ignored":
     case "ssv_registry":
+    case "ssv_left_out":
     case "ssv_operator_left":
     case "ssv_fee_announced":
     case "ssv_unknown":

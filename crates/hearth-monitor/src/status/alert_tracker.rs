@@ -98,6 +98,11 @@ impl AlertTracker {
         self.engine.read_ssv_registry(problem);
     }
 
+    /// Stores the number of validators that this operator does not sign for.
+    pub(super) fn set_ssv_left_out(&mut self, validators: u32) {
+        self.engine.set_ssv_left_out(validators);
+    }
+
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
     pub(super) fn read_ssv(&mut self, cluster: LockHash, is_read: bool) {
         self.engine.read_ssv(cluster, is_read);

@@ -118,6 +118,7 @@ pub(super) fn seen_within_ms(alert: &Alert, has_subject: bool) -> u64 {
         | AlertKind::SsvFeeAnnounced { .. }
         | AlertKind::SsvIgnored { .. }
         | AlertKind::SsvRegistry { .. }
+        | AlertKind::SsvLeftOut { .. }
         | AlertKind::SsvUnknown { .. } => WITH_DUTIES_MS,
         _ => SETTLING_MS,
     }

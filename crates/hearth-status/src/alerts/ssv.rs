@@ -74,6 +74,7 @@ pub(super) enum SsvCause {
     FeeAnnounced(u64),
     Ignored(String),
     Registry,
+    LeftOut,
     Unknown,
     Unread(LockHash),
 }
@@ -86,6 +87,8 @@ pub(super) struct SsvReports {
     unread: BTreeSet<LockHash>,
     /// Why the operator of this node cannot read the registry.
     registry: Option<String>,
+    /// Number of validators that this operator does not sign for.
+    left_out: u32,
 }
 
 impl AlertEngine {
@@ -97,6 +100,11 @@ impl AlertEngine {
     /// Stores why the operator of this node cannot read the registry of SSV Network. `None`: it can.
     pub fn read_ssv_registry(&mut self, problem: Option<String>) {
         self.ssv.registry = problem;
+    }
+
+    /// Stores the number of validators that name the operator of this node, and that it does not sign for.
+    pub fn set_ssv_left_out(&mut self, validators: u32) {
+        self.ssv.left_out = validators;
     }
 
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
@@ -148,6 +156,10 @@ impl SsvReports {
             delays: REGISTRY,
             ..found(SsvCause::Registry, Severity::Warning, kind)
         });
+        if self.left_out > 0 {
+            let kind = AlertKind::SsvLeftOut { validators: self.left_out };
+            findings.push(found(SsvCause::LeftOut, Severity::Warning, kind));
+        }
         let kind = AlertKind::SsvUnknown { reason: unknown.clone().unwrap_or_default() };
         findings.push(Finding {
             verdict: Verdict::bad_if(Some(unknown.is_some())),
@@ -336,6 +348,23 @@ mod tests {
             engine.follow_ssv(SsvStatus::default());
             assert_eq!(engine.update(2, &NodeView::default()).len(), 1, "{code} ends");
         }
+    }
+
+    #[test]
+    fn operator_is_told_while_a_validator_is_left_out() {
+        let (mut engine, mut view) = (AlertEngine::default(), NodeView::default());
+        view.node.state = NodeState::Running;
+        assert_eq!(changes(engine.update(0, &view)), []);
+        engine.set_ssv_left_out(2);
+        assert_eq!(
+            changes(engine.update(MINUTE, &view)),
+            [("raised", "ssv_left_out".into(), Severity::Warning)]
+        );
+        engine.set_ssv_left_out(0);
+        assert_eq!(
+            changes(engine.update(HOUR, &view)),
+            [("resolved", "ssv_left_out".into(), Severity::Warning)]
+        );
     }
 
     #[test]

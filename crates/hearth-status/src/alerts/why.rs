@@ -96,6 +96,7 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::SsvFeeAnnounced { .. } => text!("condition.ssvFeeAnnounced"),
         AlertKind::SsvIgnored { .. } => text!("condition.ssvIgnored"),
         AlertKind::SsvRegistry { .. } => text!("condition.ssvRegistry"),
+        AlertKind::SsvLeftOut { .. } => text!("condition.ssvLeftOut"),
         AlertKind::SsvUnknown { .. } => text!("condition.ssvUnknown"),
         AlertKind::SsvUnread => text!("condition.ssvUnread"),
         AlertKind::UpdateUndone { .. } => text!("condition.updateUndone"),

@@ -320,6 +320,11 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.ssvRegistry.text", reason),
             Some(text!("alert.ssvRegistry.action")),
         ),
+        AlertKind::SsvLeftOut { validators } => (
+            text!("alert.ssvLeftOut.title", n = validators),
+            text!("alert.ssvLeftOut.text"),
+            Some(text!("alert.ssvLeftOut.action")),
+        ),
         AlertKind::SsvUnknown { reason } => (
             text!("alert.ssvUnknown.title"),
             text!("alert.ssvUnknown.text", reason),

@@ -87,6 +87,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::SsvFeeAnnounced { operator: 12, current: "1".into(), announced: "2".into() },
         AlertKind::SsvIgnored { owner: owner(), validators, reason: reason.clone() },
         AlertKind::SsvRegistry { reason: reason.clone() },
+        AlertKind::SsvLeftOut { validators },
         AlertKind::SsvUnknown { reason },
         AlertKind::SsvUnread,
     ];
