@@ -51,7 +51,7 @@ pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
 pub use registered::RegisteredValidators;
 pub use registration::{
-    ChainCheck, Coverage, RegistrationPlan, check_on_chain, check_terms, plan_registration,
+    ChainCheck, Coverage, RegistrationPlan, check_on_chain, check_terms, copy_warnings, plan_registration,
 };
 pub use report::{
     ClusterReport, OperatorReport, StatusReport, Subject, look_up, missing_funds, operators, status,

@@ -91,6 +91,11 @@ impl SharesData {
         })
     }
 
+    /// Public keys of the key shares in a payload, also if it has a wrong length. The caller knows their number.
+    pub(crate) fn public_keys(bytes: &[u8]) -> impl Iterator<Item = &[u8; KEY_BYTES]> {
+        bytes.get(SIGNATURE_BYTES..).unwrap_or_default().as_chunks().0.iter()
+    }
+
     /// Encodes the payload.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(Self::length(self.shares.len()));

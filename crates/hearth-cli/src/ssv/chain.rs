@@ -9,8 +9,8 @@ use hearth_cluster::settings::Settings;
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
     OwnerAddress, OwnerNonce, Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS,
-    check_on_chain, check_terms, choice_warnings, ether, look_up, missing_funds, operators, short_ether,
-    status, yearly,
+    check_on_chain, check_terms, choice_warnings, copy_warnings, ether, look_up, missing_funds, operators,
+    short_ether, status, yearly,
 };
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
@@ -105,6 +105,19 @@ impl ChainArguments {
             return Ok(());
         }
         self.ask(|source, progress| check_terms(terms, validators, source, progress))
+    }
+
+    /// Warns if key shares of these validators appear under another key, if there is an execution client.
+    pub(super) fn warn_of_copies(
+        &self,
+        validators: &[ValidatorPubkey],
+        owner: OwnerAddress,
+    ) -> anyhow::Result<()> {
+        if !self.is_given() {
+            return Ok(());
+        }
+        output::warnings(&self.ask(|source, progress| copy_warnings(validators, owner, source, progress))?);
+        Ok(())
     }
 
     /// Checks a file against the chain. Returns the result in a sentence.

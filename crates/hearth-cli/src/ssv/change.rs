@@ -36,6 +36,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let mut servers = Servers::new();
     let operators = registration.operators(&mut servers)?;
     let proofs = read_proofs(proofs)?;
+    // A refusal would let any account keep the owner with these operators.
+    registration.warn_of_copies(&proofs)?;
     let terms = registration.terms(proofs.len() as u64)?;
     let validators: Vec<_> = proofs.into_iter().zip(terms).collect();
     let change = if new_operators.is_empty() {

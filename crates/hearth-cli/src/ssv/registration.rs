@@ -9,8 +9,8 @@ use hearth_cluster::Networks;
 use hearth_home::clock;
 use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_ssv_owner::commands::{
-    NewDeposit, Operator, OperatorId, Operators, OwnerAddress, OwnerNonce, Registration, Terms, parse_server,
-    read_servers, save_ceremony,
+    NewDeposit, Operator, OperatorId, Operators, OwnerAddress, OwnerNonce, Proofs, Registration, Terms,
+    parse_server, read_servers, save_ceremony,
 };
 use hearth_types::typed::PayeeAddress;
 
@@ -80,6 +80,12 @@ impl RegistrationArguments {
     pub(super) fn check_terms(&self, operators: &Operators) -> anyhow::Result<()> {
         let (owner, first_nonce) = (self.owner_address, OwnerNonce::after(self.owner_nonce));
         self.chain.check_terms(&Registration { operators: operators.clone(), owner, first_nonce }, &[])
+    }
+
+    /// Warns if key shares of these validators appear under another key, if there is an execution client.
+    pub(super) fn warn_of_copies(&self, proofs: &[Proofs]) -> anyhow::Result<()> {
+        self.chain
+            .warn_of_copies(&Vec::from_iter(proofs.iter().filter_map(Proofs::validator)), self.owner_address)
     }
 
     /// Content that the operators sign for each of `count` validators.

@@ -177,6 +177,25 @@ impl Chain {
         Self::read_whole(client, network, &path, NetworkState::new(), BY_COMMAND, progress).await
     }
 
+    /// The same with a state that shows copied key shares. That of an earlier version does not. It stays until all
+    /// events are read again, because the execution client may have pruned them.
+    pub(super) async fn open_with_copies(
+        source: ChainSource<'_>,
+        progress: Progress<'_>,
+    ) -> Result<Self, ChainError> {
+        let chain = Self::open(source, progress).await?;
+        if chain.state.knows_copies() {
+            return Ok(chain);
+        }
+        let Self { client, network, .. } = chain;
+        let path = source.installation.ssv_state(network.name);
+        let second = path.with_extension("new.json");
+        let chain =
+            Self::read_whole(client, network, &second, NetworkState::new(), BY_COMMAND, progress).await?;
+        let _tried_again_next_time = std::fs::rename(second, path);
+        Ok(chain)
+    }
+
     /// Reads the events, and fails if some are missing. A gap is not kept. It may come from an earlier client, so
     /// a saved state with a gap is read again.
     pub(super) async fn read_whole(

@@ -11,7 +11,7 @@ use hearth_ssv::contract::{
     check_registration, first_transaction,
 };
 use hearth_ssv::keyshares::Registration;
-use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
+use hearth_ssv::{KeyShares, KeysharesFile, OperatorId, OwnerAddress};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, ValidatorPubkey};
@@ -65,8 +65,25 @@ pub fn check_terms(
     progress: Progress<'_>,
 ) -> Result<(), ChainError> {
     ask(async {
-        let chain = Chain::open(source, progress).await?;
+        // A key ceremony has no validators yet.
+        let chain = match validators {
+            [] => Chain::open(source, progress).await?,
+            _ => Chain::open_with_copies(source, progress).await?,
+        };
         Ok(contract::check_terms(terms, validators, &chain.state)?)
+    })
+}
+
+/// Warnings about those of these validators whose key shares appear under another key.
+pub fn copy_warnings(
+    validators: &[ValidatorPubkey],
+    owner: OwnerAddress,
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<Vec<String>, ChainError> {
+    ask(async {
+        let chain = Chain::open(source, progress).await?;
+        Ok(chain.copy_warnings(&chain.state.copies(validators, Some(owner))))
     })
 }
 
@@ -78,7 +95,7 @@ pub fn check_on_chain(
     progress: Progress<'_>,
 ) -> Result<ChainCheck, ChainError> {
     ask(async {
-        let chain = Chain::open(source, progress).await?;
+        let chain = Chain::open_with_copies(source, progress).await?;
         chain.check(file).await
     })
 }
@@ -92,7 +109,7 @@ pub fn plan_registration(
     progress: Progress<'_>,
 ) -> Result<Option<RegistrationPlan>, ChainError> {
     ask(async {
-        let chain = Chain::open(source, progress).await?;
+        let chain = Chain::open_with_copies(source, progress).await?;
         let ChainCheck { missing, .. } = chain.check(file).await?;
         chain.plan(file, &missing, coverage).await
     })

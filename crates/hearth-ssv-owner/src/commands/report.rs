@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
+use hearth_runtime::sentence;
 use hearth_ssv::contract::{
-    ClusterId, ClusterSnapshot, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
+    ClusterId, ClusterSnapshot, CopiedShares, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
     RegistrationProblem, USUAL_DAYS, ether,
 };
 use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey, OwnerAddress, OwnerNonce};
@@ -92,7 +93,7 @@ pub struct StatusReport {
     pub ignored: Vec<(ValidatorPubkey, OwnerAddress, IgnoredBecause)>,
     /// Registered validators whose key shares do not give their key.
     pub mismatched: Vec<ValidatorPubkey>,
-    /// Warnings about the stake.
+    /// Warnings about copied key shares, and about the stake.
     pub warnings: Vec<String>,
 }
 
@@ -188,8 +189,13 @@ pub fn status(
         for cluster in clusters {
             reports.push(chain.report(cluster).await?);
         }
-        let warnings =
-            chain.add_stake(&mut reports, StakeSources { beacon_nodes, ..StakeSources::default() }).await?;
+        let copies = match subject {
+            Subject::Owner(owner) => state.copies_of_owner(owner),
+            Subject::Validator(validator) => state.copies(&[validator], None),
+        };
+        let mut warnings = chain.copy_warnings(&copies);
+        let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
+        warnings.extend(chain.add_stake(&mut reports, sources).await?);
         Ok(StatusReport {
             registration,
             owner,
@@ -226,6 +232,14 @@ pub fn missing_funds(
 }
 
 impl Chain {
+    /// Warnings about these copies, or that the state cannot show any.
+    pub(super) fn copy_warnings(&self, copies: &[CopiedShares]) -> Vec<String> {
+        if !self.state.knows_copies() {
+            return vec![text!("ssv.copiesUnknown")];
+        }
+        copies.iter().take(MOST_VALIDATORS).map(|copied| sentence(&copied.to_string())).collect()
+    }
+
     pub(super) async fn report(&self, cluster: ClusterId) -> Result<ClusterReport, ChainError> {
         let snapshot = self.state.cluster(&cluster);
         let is_running = snapshot.is_active && snapshot.validators > 0;

@@ -10,6 +10,7 @@
 //! saved         the state as a file
 //! rows          the state of an operator as rows of a database
 //! bindings      the one validator of each key share of an operator
+//! copies        key shares of an owner that appear under another validator key
 //! follower      reading logs from an execution client, step by step
 //! view          questions to the contract, and its refusals
 //! funding       balance and runway of a cluster
@@ -24,6 +25,7 @@
 mod bindings;
 mod call;
 mod cluster;
+mod copies;
 mod event;
 mod follower;
 mod funding;
@@ -42,6 +44,7 @@ mod view;
 pub use bindings::LeftOutBecause;
 pub use call::OwnerAction;
 pub use cluster::{ClusterId, ClusterSnapshot};
+pub use copies::CopiedShares;
 pub use event::{ClusterEvent, Event};
 pub use follower::{FollowError, Follower, Request, Response};
 pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, yearly};

@@ -9,6 +9,7 @@ use hearth_types::{Root, ValidatorPubkey};
 use thiserror::Error;
 
 use super::cluster::ClusterId;
+use super::copies::CopiedShares;
 use super::funding::Funding;
 use super::state::NetworkState;
 use super::tables::{IgnoredBecause, Registration};
@@ -19,9 +20,12 @@ use crate::owner::{OwnerAddress, OwnerNonce};
 /// Stake for which fees are stated, in ETH.
 const FEE_STAKE: u128 = 32;
 
-/// Reason why key shares would cost their fee without any use.
+/// Reason why key shares would cost their fee without any use, or endanger the stake.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
 pub enum RegistrationProblem {
+    /// Key shares of a validator appear under another key.
+    #[error(transparent)]
+    Copied(#[from] CopiedShares),
     /// An operator is unknown.
     #[error("operator {0} is not part of the network. Choose another one, and make a new file")]
     UnknownOperator(OperatorId),
@@ -136,6 +140,9 @@ pub fn check_terms(
     validators: &[ValidatorPubkey],
     state: &NetworkState,
 ) -> Result<(), RegistrationProblem> {
+    if let Some(copied) = state.copies(validators, Some(terms.owner)).pop() {
+        return Err(copied.into());
+    }
     for validator in validators {
         let accepted = state.registration(validator).map(|known| known.cluster.owner);
         let is_ignored = || state.ignored().any(|(key, by, _)| (key, by) == (validator, &terms.owner));
@@ -153,6 +160,10 @@ pub fn check_registration(
     file: &KeysharesFile,
     state: &NetworkState,
 ) -> Result<Vec<KeyShares>, RegistrationProblem> {
+    // First, because the remedy of other problems is a new split.
+    if let Some(copied) = state.copies_of_file(file.validators()).pop() {
+        return Err(copied.into());
+    }
     let (mut missing, mut planned) = (Vec::new(), BTreeMap::new());
     for (number, shares) in (1..).zip(file.validators()) {
         let (validator, owner) = (shares.validator(), shares.owner());

@@ -92,6 +92,7 @@ fn removal(change: &Change) -> Change {
         Change::Shares(key, _) => Change::Shares(*key, None),
         Change::Payload(key, _) => Change::Payload(*key, None),
         Change::Binding(key, _) => Change::Binding(*key, None),
+        Change::Published(key, _) => Change::Published(*key, None),
         Change::Ignored(key, _) => Change::Ignored(*key, None),
         Change::Removed(key, _) => Change::Removed(*key, None),
         Change::OperatorCount(_) => Change::OperatorCount(Count::default()),

@@ -10,12 +10,13 @@ use super::network::SsvNetwork;
 use super::scope::Scope;
 use super::state::NetworkState;
 use super::tables::{
-    Count, IgnoredBecause, Owner, RegisteredOperator, RegisteredShares, Registration, Removal, Tables,
+    Count, IgnoredBecause, Owner, Published, RegisteredOperator, RegisteredShares, Registration, Removal,
+    Tables,
 };
 use crate::operators::{OperatorId, OperatorSet};
 use crate::owner::{OwnerAddress, OwnerNonce};
 
-/// Maximum size of a saved state. That of the main network has about 35 MiB.
+/// Maximum size of a saved state. Each registration takes about 500 bytes.
 pub const MOST_STATE_BYTES: u64 = 256 << 20;
 /// Version of the format. A state of another version is not read.
 const VERSION: u32 = 1;
@@ -38,6 +39,9 @@ struct Saved {
     ignored: Vec<(ValidatorPubkey, ExecutionAddress, IgnoredBecause)>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     removed: Vec<SavedRemoval>,
+    /// Validator, account, and the fields of [`Published`]. Only a state of the whole network has them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    published: Option<Vec<SavedShares>>,
     /// Earlier versions have no counts. That is found as a gap, so the events are read again.
     #[serde(default)]
     operator_count: Count,
@@ -45,6 +49,8 @@ struct Saved {
     cluster_counts: Vec<(ExecutionAddress, Vec<OperatorId>, Count)>,
     compared: Option<u64>,
 }
+
+type SavedShares = (ValidatorPubkey, ExecutionAddress, bool, Vec<u64>, Vec<u64>);
 
 #[derive(Serialize, Deserialize)]
 struct SavedCluster {
@@ -87,12 +93,18 @@ impl NetworkState {
             clusters,
             validators,
             shares,
+            published,
             ignored,
             removed,
             operator_count,
             cluster_counts,
             ..
         } = tables;
+        let published =
+            published.into_iter().map(|((validator, owner), Published { is_signed, effective, void })| {
+                (validator, *owner.account(), is_signed, effective, void)
+            });
+        let published = self.knows_copies().then(|| published.collect());
         let (watched, followed) = match scope {
             Scope::Operator(_) => return None,
             Scope::All => (None, None),
@@ -130,6 +142,7 @@ impl NetworkState {
                 .map(|((validator, owner), because)| (validator, *owner.account(), because))
                 .collect(),
             removed: removed.into_iter().map(SavedRemoval::new).collect(),
+            published,
             operator_count,
             compared,
             cluster_counts: (cluster_counts.into_iter())
@@ -179,7 +192,16 @@ impl NetworkState {
             }
             // Earlier versions saved no key shares, so the events are read again.
             (None, None) if tables.shares.len() != tables.validators.len() => return None,
-            (None, None) => Scope::All,
+            (None, None) => {
+                tables.lacks_published = saved.published.is_none();
+                for (validator, owner, is_signed, effective, void) in saved.published.unwrap_or_default() {
+                    tables.published.insert(
+                        (validator, OwnerAddress::new(owner)?),
+                        Published { is_signed, effective, void },
+                    );
+                }
+                Scope::All
+            }
         };
         let mut state = Self::restored(saved.position, tables, scope);
         state.compared = saved.compared;

@@ -334,6 +334,7 @@ impl NetworkState {
         };
         let id = ClusterId::of_event(cluster.owner, &cluster.operators);
         changes.extend(id.clone().map(|id| Change::Cluster(id, Some(cluster.snapshot))));
+        changes.extend(id.as_ref().and_then(|id| self.publish((id, validator), shares, content.is_ok())));
 
         let own_cluster =
             id.as_ref().filter(|id| id.operators.ids().iter().any(|operator| self.is_own(*operator)));

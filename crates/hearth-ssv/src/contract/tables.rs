@@ -93,6 +93,17 @@ pub(super) struct Owner {
     pub(super) fee_recipient: Option<ExecutionAddress>,
 }
 
+/// Key shares in all events in which one account has registered one validator.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+pub(super) struct Published {
+    /// Whether the validator key has signed one of these events.
+    pub(super) is_signed: bool,
+    /// Fingerprints of the key shares in events that an operator may accept, or that may bind them.
+    pub(super) effective: Vec<u64>,
+    /// Those in all other events.
+    pub(super) void: Vec<u64>,
+}
+
 /// A number that the contract reports in its events, and the same number by counting the events.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub(super) struct Count {
@@ -121,6 +132,10 @@ pub(super) struct Tables {
     pub(super) bindings: BTreeMap<ValidatorPubkey, ValidatorPubkey>,
     /// Whether earlier events were applied without their bindings. Later ones then make none.
     pub(super) lacks_bindings: bool,
+    /// Key shares of all events, also after a removal. Empty unless the state is that of the whole network.
+    pub(super) published: BTreeMap<(ValidatorPubkey, OwnerAddress), Published>,
+    /// Whether earlier events were applied without their published key shares.
+    pub(super) lacks_published: bool,
     pub(super) ignored: BTreeMap<(ValidatorPubkey, OwnerAddress), IgnoredBecause>,
     /// Validators that were removed and not registered again. Empty unless the state is that of some owners.
     pub(super) removed: BTreeMap<ValidatorPubkey, Removal>,
@@ -140,6 +155,7 @@ pub(super) enum Change {
     Shares(ValidatorPubkey, Option<RegisteredShares>),
     Payload(ValidatorPubkey, Option<String>),
     Binding(ValidatorPubkey, Option<ValidatorPubkey>),
+    Published((ValidatorPubkey, OwnerAddress), Option<Published>),
     Ignored((ValidatorPubkey, OwnerAddress), Option<IgnoredBecause>),
     Removed(ValidatorPubkey, Option<Removal>),
     OperatorCount(Count),
@@ -160,6 +176,7 @@ impl Tables {
             Change::Shares(key, entry) => Change::Shares(key, set(&mut self.shares, key, entry)),
             Change::Payload(key, entry) => Change::Payload(key, set(&mut self.payloads, key, entry)),
             Change::Binding(key, entry) => Change::Binding(key, set(&mut self.bindings, key, entry)),
+            Change::Published(key, entry) => Change::Published(key, set(&mut self.published, key, entry)),
             Change::Ignored(key, entry) => Change::Ignored(key, set(&mut self.ignored, key, entry)),
             Change::Removed(key, entry) => Change::Removed(key, set(&mut self.removed, key, entry)),
             Change::OperatorCount(count) => {
@@ -175,7 +192,8 @@ impl Tables {
     /// Number of all entries.
     pub(super) fn len(&self) -> usize {
         let Self { operators, owners, clusters, validators, ignored, removed, cluster_counts, .. } = self;
-        let registrations = validators.len() + ignored.len() + removed.len() + self.bindings.len();
+        let registrations =
+            validators.len() + ignored.len() + removed.len() + self.bindings.len() + self.published.len();
         operators.len() + owners.len() + clusters.len() + cluster_counts.len() + registrations
     }
 }

@@ -1,8 +1,9 @@
 //! Events, state and calls of the contract.
 
 use hearth_ssv::contract::{
-    AnnouncedFee, ClusterId, ClusterSnapshot, ContractRefusal, Currency, Event, IgnoredBecause, NetworkState,
-    OwnerAction, RegistrationProblem, SsvNetwork, check_registration, check_terms, first_transaction,
+    AnnouncedFee, ClusterId, ClusterSnapshot, ContractRefusal, CopiedShares, Currency, Event, IgnoredBecause,
+    NetworkState, OwnerAction, RegistrationProblem, SsvNetwork, check_registration, check_terms,
+    first_transaction,
 };
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{KeyShares, OwnerAddress, OwnerNonce};
@@ -629,6 +630,64 @@ fn terms_of_new_key_shares_are_checked_against_the_chain() {
     ] {
         assert_eq!(check_terms(&registration(4, first), &[validator], &after(logs)), expected, "{name}");
     }
+}
+
+// Shows: copied-key-shares
+#[test]
+fn key_whose_shares_appear_under_another_key_gets_no_deposit_and_no_new_split() {
+    let file = split_keys(&secrets(1, 1), &registration(4, 0), &mut rng(1), &mut |_, _| true).unwrap();
+    let (own, wrong_nonce, other) = (&file.validators()[0], shares(1, 7), shares(2, 0).validator());
+    let (validator, thief) = (own.validator(), ExecutionAddress::new([9; 20]));
+    let signature = secrets(1, 2)[0].sign(&OwnerAddress::new(thief).unwrap().message(OwnerNonce::after(0)));
+    let signed = [&signature.to_bytes().as_bytes()[..], &own.data().to_bytes()[96..]].concat();
+    let elsewhere = validator_added(&thief, (&IDS[4..8], other.as_bytes(), &signed), &SNAPSHOT);
+    let event = |account: &ExecutionAddress, key: ValidatorPubkey, payload: &[u8]| {
+        validator_added(account, (&IDS[..4], key.as_bytes(), payload), &SNAPSHOT)
+    };
+    let (payload, foreign) = (own.data().to_bytes(), shares(2, 0).data().to_bytes());
+    let (copy, register, remove) =
+        (event(&thief, other, &signed), added(own, &SNAPSHOT), removed(own, &SNAPSHOT));
+    let copy_removed = validator_removed(&thief, (&IDS[..4], other.as_bytes()), &SNAPSHOT);
+    let cut_off = event(owner().account(), validator, &payload[..400]);
+    let framing = vec![event(&thief, other, &foreign), event(&thief, validator, &foreign)];
+    // Whether the copy is found with the file, with the owner's account, and with the validator alone.
+    for (name, events, expected) in [
+        ("no copy", vec![register.clone()], [false; 3]),
+        ("copy under the same key", vec![event(&thief, validator, &payload), register.clone()], [false; 3]),
+        ("foreign key shares under this key", framing, [false; 3]),
+        ("copy without a signature", vec![register.clone(), event(&thief, other, &payload)], [false; 3]),
+        ("copy that is cut off", vec![register.clone(), event(&thief, other, &signed[..400])], [false; 3]),
+        ("copy for other operators", vec![register.clone(), elsewhere], [false; 3]),
+        ("later copy", vec![register.clone(), copy.clone()], [true; 3]),
+        ("earlier copy", vec![copy.clone(), register.clone()], [true; 3]),
+        ("both are removed", vec![register, remove, copy.clone(), copy_removed], [true; 3]),
+        ("wrong nonce", vec![added(&wrong_nonce, &SNAPSHOT), copy.clone()], [true, true, false]),
+        ("cut off", vec![cut_off, copy.clone()], [true, true, false]),
+        ("copy from the mempool", vec![copy], [true, false, false]),
+    ] {
+        let mut state = after(four_operators().into_iter().chain(events));
+        state.apply(block(5_000, 0), &[]).unwrap();
+        let state = NetworkState::from_json(state.to_json(&network()).unwrap().as_bytes(), &network()).unwrap();
+        let copied = CopiedShares { validator, other };
+        let refusal = Some(RegistrationProblem::Copied(copied));
+        let by_file = check_registration(&file, &state).err() == refusal;
+        let by_owner = check_terms(&registration(4, 1), &[validator], &state).err() == refusal;
+        assert_eq!([by_file, by_owner, state.copies(&[validator], None) == [copied]], expected, "{name}");
+        assert_eq!(state.copies_of_owner(owner()) == [copied], by_owner, "{name}");
+    }
+}
+
+#[test]
+fn saved_state_without_the_published_key_shares_is_kept_and_never_knows_copies() {
+    let mut state = after(four_operators());
+    state.apply(block(5_000, 0), &[]).unwrap();
+    let mut json: Value = serde_json::from_str(&state.to_json(&network()).unwrap()).unwrap();
+    json.as_object_mut().unwrap().remove("published").unwrap();
+    let earlier = NetworkState::from_json(json.to_string().as_bytes(), &network()).unwrap();
+    let saved_again =
+        NetworkState::from_json(earlier.to_json(&network()).unwrap().as_bytes(), &network()).unwrap();
+    assert_eq!([&state, &earlier, &saved_again].map(NetworkState::knows_copies), [true, false, false]);
+    assert_eq!(earlier.operators(), state.operators());
 }
 
 #[test]
