@@ -2,4 +2,5 @@
 
 mod bindings;
 mod network;
+mod thief;
 mod upgrade;
