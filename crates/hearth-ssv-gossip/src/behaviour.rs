@@ -13,6 +13,7 @@ use libp2p_gossipsub as gossipsub;
 use libp2p_request_response as request_response;
 
 use crate::config::{Config, StartError, Subnets, system};
+use crate::filter::{Filtered, Gossipsub};
 use crate::handshake::{self, AGENT};
 
 /// Most peers, and most of them that have opened the connection.
@@ -32,8 +33,7 @@ pub(crate) struct Behaviour {
     identify: identify::Behaviour,
     ping: ping::Behaviour,
     pub(crate) handshake: request_response::Behaviour<handshake::Codec>,
-    pub(crate) gossip:
-        gossipsub::Behaviour<gossipsub::IdentityTransform, gossipsub::WhitelistSubscriptionFilter>,
+    pub(crate) gossip: Filtered,
 }
 
 /// Id of a message: xxHash64 of its bytes, and four zeros.
@@ -77,12 +77,12 @@ pub(crate) fn swarm(keys: &Keypair, config: &Config) -> Result<Swarm<Behaviour>,
             [(handshake::PROTOCOL, request_response::ProtocolSupport::Full)],
             exchange,
         ),
-        gossip: gossip(peer, config)?,
+        gossip: Filtered::new(gossip(peer, config)?),
     };
     swarm_of(keys, behaviour)
 }
 
-fn swarm_of<B: NetworkBehaviour>(keys: &Keypair, behaviour: B) -> Result<Swarm<B>, StartError> {
+pub(crate) fn swarm_of<B: NetworkBehaviour>(keys: &Keypair, behaviour: B) -> Result<Swarm<B>, StartError> {
     let mut streams = yamux::Config::default();
     streams.set_max_num_streams(32);
     let transport = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
@@ -95,13 +95,7 @@ fn swarm_of<B: NetworkBehaviour>(keys: &Keypair, behaviour: B) -> Result<Swarm<B
     Ok(Swarm::new(transport, behaviour, keys.public().to_peer_id(), settings))
 }
 
-fn gossip(
-    peer: libp2p::PeerId,
-    config: &Config,
-) -> Result<
-    gossipsub::Behaviour<gossipsub::IdentityTransform, gossipsub::WhitelistSubscriptionFilter>,
-    StartError,
-> {
+fn gossip(peer: libp2p::PeerId, config: &Config) -> Result<Gossipsub, StartError> {
     let settings = gossipsub::ConfigBuilder::default()
         .mesh_n(8)
         .mesh_n_low(6)
@@ -163,80 +157,4 @@ fn gossip(
     };
     gossip.with_peer_score(scores, thresholds).map_err(system)?;
     Ok(gossip)
-}
-
-#[cfg(test)]
-mod tests {
-    use futures::StreamExt;
-    use libp2p::StreamProtocol;
-    use libp2p::swarm::SwarmEvent;
-
-    use super::*;
-
-    /// Bytes with their length, as protobuf writes it.
-    fn sized(bytes: &[u8]) -> Vec<u8> {
-        let (mut length, mut all) = (bytes.len(), Vec::new());
-        while length > 127 {
-            all.push(length as u8 | 128);
-            length >>= 7;
-        }
-        [&all[..], &[length as u8], bytes].concat()
-    }
-
-    fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
-        [vec![number << 3 | 2], sized(bytes)].concat()
-    }
-
-    #[tokio::test]
-    async fn message_after_the_longest_announcements_of_an_ssv_node_arrives() {
-        let config = Config {
-            secret_key: [1; 32],
-            domain: [0; 4],
-            listen: "127.0.0.1:0".parse().unwrap(),
-            discovery: None,
-            peers: Vec::new(),
-            epoch: Duration::from_secs(384),
-            most_bytes: 1 << 20,
-        };
-        let mut node = swarm(&Keypair::generate_secp256k1(), &config).unwrap();
-        node.behaviour_mut().gossip.subscribe(&topic(5)).unwrap();
-        node.listen_on(crate::discovery::multiaddr(config.listen)).unwrap();
-
-        let name = topic(5).to_string();
-        let list = field(1, &[field(1, name.as_bytes()), field(2, &[7; 12]).repeat(1_500)].concat());
-        let announcements = sized(&field(3, &list.repeat(32)));
-        let message = sized(&field(2, &[field(2, b"duty"), field(4, name.as_bytes())].concat()));
-        // The codec of the handshake writes its bytes unchanged.
-        let protocol = (StreamProtocol::new("/meshsub/1.1.0"), request_response::ProtocolSupport::Full);
-        let writer = request_response::Behaviour::<handshake::Codec>::new([protocol], Default::default());
-        let mut peer = swarm_of(&Keypair::generate_secp256k1(), writer).unwrap();
-
-        let arrived = async {
-            loop {
-                let event = tokio::select! {
-                    event = node.select_next_some() => event,
-                    _ = peer.select_next_some() => continue,
-                };
-                match event {
-                    SwarmEvent::NewListenAddr { address, .. } => {
-                        let bytes = [&announcements[..], &message].concat();
-                        peer.behaviour_mut().send_request_with_addresses(
-                            node.local_peer_id(),
-                            bytes,
-                            vec![address],
-                        );
-                    }
-                    SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Message {
-                        message,
-                        ..
-                    })) => {
-                        return message.data;
-                    }
-                    _ => {}
-                }
-            }
-        };
-        let arrived = tokio::time::timeout(Duration::from_secs(60), arrived).await;
-        assert_eq!(arrived.expect(hearth_testkit::LATE), b"duty");
-    }
 }

@@ -3,6 +3,7 @@
 //! ```text
 //! config      settings, and the judge of messages
 //! behaviour   protocols of a connection, and the scores of peers
+//! filter      messages that are dropped unread
 //! handshake   record that peers exchange first
 //! discovery   search for peers with the same topics
 //! waste       limit on messages that are not relayed
@@ -19,6 +20,7 @@
 mod behaviour;
 mod config;
 mod discovery;
+mod filter;
 pub mod handshake;
 mod network;
 mod waste;

@@ -1,6 +1,8 @@
 //! Event loop of the connections, in a thread of its own.
 
 mod peers;
+#[cfg(test)]
+mod tests;
 
 use std::hash::{BuildHasher, RandomState};
 use std::net::SocketAddr;
@@ -21,6 +23,7 @@ use tokio::sync::{mpsc, watch};
 use crate::behaviour::{self, Behaviour, BehaviourEvent, MOST_PEERS, is_graylisted, subnet_of, topic};
 use crate::config::{Config, Judge, StartError, Subnets, Verdict, read_peer, system};
 use crate::discovery::{Found, Search, multiaddr};
+use crate::filter;
 use crate::handshake::{self, NodeInfo};
 use crate::waste::Waste;
 use peers::Peers;
@@ -175,7 +178,7 @@ impl Network {
                     Some(Command::Subscribe(subnets)) => self.subscribe(subnets),
                     Some(Command::Publish(subnet, data)) => {
                         // Two operators with the same quorum make the same decision, so a duplicate is no failure.
-                        if let Err(error) = self.swarm.behaviour_mut().gossip.publish(topic(subnet), data) {
+                        if let Err(error) = self.swarm.behaviour_mut().gossip.inner.publish(topic(subnet), data) {
                             tracing::debug!(%error, subnet, "message not published");
                         }
                     }
@@ -189,7 +192,7 @@ impl Network {
     }
 
     fn subscribe(&mut self, subnets: Subnets) {
-        let gossip = &mut self.swarm.behaviour_mut().gossip;
+        let gossip = &mut self.swarm.behaviour_mut().gossip.inner;
         for subnet in self.subnets.iter().filter(|subnet| !subnets.meets(Subnets::from_iter([*subnet]))) {
             gossip.unsubscribe(&topic(subnet));
         }
@@ -235,16 +238,16 @@ impl Network {
             })) => {
                 self.swarm.close_connection(connection);
             }
-            SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Message {
-                propagation_source,
-                message_id,
-                message,
-            })) => {
-                self.read(propagation_source, &message_id, &message);
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(filter::Event::Dropped { peer, bytes })) => {
+                self.count_waste(peer, bytes);
             }
-            SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Subscribed { .. })) => {
-                _ = self.publish_status()
-            }
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(filter::Event::Gossipsub(event))) => match *event {
+                gossipsub::Event::Message { propagation_source, message_id, message } => {
+                    self.read(propagation_source, &message_id, &message);
+                }
+                gossipsub::Event::Subscribed { .. } => _ = self.publish_status(),
+                _ => {}
+            },
             _ => {}
         }
     }
@@ -274,7 +277,7 @@ impl Network {
             Verdict::Ignore => MessageAcceptance::Ignore,
             Verdict::Reject => MessageAcceptance::Reject,
         };
-        self.swarm.behaviour_mut().gossip.report_message_validation_result(id, &peer, acceptance);
+        self.swarm.behaviour_mut().gossip.inner.report_message_validation_result(id, &peer, acceptance);
         if verdict != Verdict::Accept {
             self.count_waste(peer, message.data.len());
         }
@@ -295,7 +298,7 @@ impl Network {
     /// Subnets of each peer that this node has too.
     fn shared(&self) -> Vec<(PeerId, Subnets)> {
         let ours = |subnet: &u8| self.subnets.meets(Subnets::from_iter([*subnet]));
-        let peers = self.swarm.behaviour().gossip.all_peers();
+        let peers = self.swarm.behaviour().gossip.inner.all_peers();
         peers
             .map(|(peer, topics)| (*peer, topics.into_iter().filter_map(subnet_of).filter(ours).collect()))
             .collect()
@@ -326,7 +329,7 @@ impl Network {
         let (now, shared) = (Instant::now(), self.shared());
         self.waste = Waste::new();
         for (peer, _) in &shared {
-            if self.swarm.behaviour().gossip.peer_score(peer).is_some_and(is_graylisted) {
+            if self.swarm.behaviour().gossip.inner.peer_score(peer).is_some_and(is_graylisted) {
                 self.ban(*peer, "invalid messages");
             }
         }

@@ -1,0 +1,157 @@
+//! A node, and a peer that writes frames of gossipsub byte by byte.
+
+use std::sync::{Arc, Mutex};
+
+use libp2p::StreamProtocol;
+
+use super::*;
+
+/// Subnet of the recorded committee.
+const SUBNET: u8 = 125;
+const LIMIT: Duration = Duration::from_secs(60);
+
+/// Bytes with their length, as protobuf writes it.
+fn sized(bytes: &[u8]) -> Vec<u8> {
+    let (mut length, mut all) = (bytes.len(), Vec::new());
+    while length > 127 {
+        all.push(length as u8 | 128);
+        length >>= 7;
+    }
+    [&all[..], &[length as u8], bytes].concat()
+}
+
+fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
+    [vec![number << 3 | 2], sized(bytes)].concat()
+}
+
+/// Message without an author.
+fn anonymous(topic: &str, data: &[u8]) -> Vec<u8> {
+    [field(2, data), field(3, &[1; 8]), field(4, topic.as_bytes())].concat()
+}
+
+/// Message in the form that SSV nodes send.
+fn message(author: &Keypair, topic: &str, data: &[u8]) -> Vec<u8> {
+    [field(1, &author.public().to_peer_id().to_bytes()), anonymous(topic, data)].concat()
+}
+
+fn frame(message: &[u8]) -> Vec<u8> {
+    sized(&field(2, message))
+}
+
+/// The node never reviews its peers here, so no result depends on time.
+struct Pair {
+    node: Network,
+    peer: Swarm<request_response::Behaviour<handshake::Codec>>,
+    judged: Arc<Mutex<Vec<Vec<u8>>>>,
+}
+
+impl Pair {
+    /// Node on [`SUBNET`], and a peer without a handshake that sends these frames.
+    async fn sending(frames: Vec<u8>) -> Self {
+        let config = Config {
+            secret_key: [1; 32],
+            domain: [0; 4],
+            listen: "127.0.0.1:0".parse().unwrap(),
+            discovery: None,
+            peers: Vec::new(),
+            epoch: Duration::from_secs(384),
+            most_bytes: 1 << 20,
+        };
+        let judged = Arc::<Mutex<Vec<Vec<u8>>>>::default();
+        let seen = Arc::clone(&judged);
+        let judge = move |_, _, data: &[u8]| {
+            seen.lock().unwrap().push(data.to_vec());
+            Verdict::Accept
+        };
+        let report = watch::Sender::new(Status::default());
+        let mut node = Box::pin(Network::start(config, Box::new(judge), report)).await.unwrap();
+        node.subscribe(Subnets::from_iter([SUBNET]));
+
+        // The codec of the handshake writes its bytes unchanged.
+        let protocol = (StreamProtocol::new("/meshsub/1.1.0"), request_response::ProtocolSupport::Full);
+        let settings = request_response::Config::default().with_request_timeout(LIMIT);
+        let writer = request_response::Behaviour::<handshake::Codec>::new([protocol], settings);
+        let mut peer = behaviour::swarm_of(&Keypair::generate_secp256k1(), writer).unwrap();
+        let addresses = vec![multiaddr(node.listen)];
+        peer.behaviour_mut().send_request_with_addresses(node.swarm.local_peer_id(), frames, addresses);
+        Self { node, peer, judged }
+    }
+
+    async fn run_until(&mut self, is_reached: impl Fn(&Self) -> bool) {
+        let run = async {
+            while !is_reached(self) {
+                tokio::select! {
+                    event = self.node.swarm.select_next_some() => self.node.handle(event),
+                    _ = self.peer.select_next_some() => {}
+                }
+            }
+        };
+        tokio::time::timeout(LIMIT, run).await.expect(hearth_testkit::LATE);
+    }
+
+    /// All messages that the node judges, up to one with this data.
+    async fn judged_until(&mut self, last: &[u8]) -> Vec<Vec<u8>> {
+        self.run_until(|pair| pair.judged.lock().unwrap().iter().any(|data| data == last)).await;
+        self.judged.lock().unwrap().clone()
+    }
+}
+
+/// Messages with this data that an SSV node does not send on [`SUBNET`].
+fn unwanted(data: &[u8]) -> [(&'static str, Vec<u8>); 5] {
+    let (author, own) = (Keypair::generate_secp256k1(), topic(SUBNET).to_string());
+    let plain = message(&author, &own, data);
+    let signature = author.sign(&[&b"libp2p-pubsub:"[..], &plain].concat()).unwrap();
+    [
+        ("another subnet", message(&author, &topic(6).to_string(), data)),
+        ("no topic of the network", message(&author, "other", data)),
+        ("a signature", [&plain[..], &field(5, &signature)].concat()),
+        ("a key", [&plain[..], &field(6, &[7; 100])].concat()),
+        ("no author", anonymous(&own, data)),
+    ]
+}
+
+#[tokio::test]
+async fn message_after_the_longest_announcements_of_an_ssv_node_arrives() {
+    let name = topic(SUBNET).to_string();
+    let list = field(1, &[field(1, name.as_bytes()), field(2, &[7; 12]).repeat(1_500)].concat());
+    let announcements = sized(&field(3, &list.repeat(32)));
+    let duty = frame(&message(&Keypair::generate_secp256k1(), &name, b"duty"));
+    let mut pair = Pair::sending([announcements, duty].concat()).await;
+    assert_eq!(pair.judged_until(b"duty").await, [b"duty"]);
+}
+
+#[tokio::test]
+async fn recorded_frame_of_an_ssv_node_is_judged() {
+    let Some(peers) = hearth_testkit::vector_json("ssv/live/peers.json") else { return };
+    let recorded = hex::decode(peers["gossip_frames"]["publish"].as_str().unwrap()).unwrap();
+    let last = frame(&message(&Keypair::generate_secp256k1(), &topic(SUBNET).to_string(), b"last"));
+    let mut pair = Pair::sending([sized(&recorded), last].concat()).await;
+    assert_eq!(pair.judged_until(b"last").await.len(), 2);
+}
+
+#[tokio::test]
+async fn message_of_another_topic_or_form_leaves_no_id_and_costs_its_relay_no_score() {
+    let proper =
+        |data: &[u8]| frame(&message(&Keypair::generate_secp256k1(), &topic(SUBNET).to_string(), data));
+    for (name, copy) in unwanted(b"duty") {
+        // A stored id would hide the proper copy. Twenty penalties would hide all that follows.
+        let frames = [frame(&copy).repeat(30), proper(b"first"), proper(b"duty"), proper(b"last")];
+        let mut pair = Pair::sending(frames.concat()).await;
+        assert_eq!(pair.judged_until(b"last").await, [&b"first"[..], b"duty", b"last"], "{name}");
+        let score = pair.node.swarm.behaviour().gossip.inner.peer_score(pair.peer.local_peer_id());
+        assert!(score >= Some(0.0), "{name}: {score:?}");
+    }
+}
+
+#[tokio::test]
+async fn peer_that_floods_with_messages_of_another_topic_or_form_is_removed() {
+    let [other_subnet, other_topic, _, _, no_author] = unwanted(b"duty");
+    let malformed = ("an unreadable author", [field(1, b"?"), anonymous("other", b"duty")].concat());
+    for (name, message) in [other_subnet, other_topic, no_author, malformed] {
+        let mut pair = Pair::sending(frame(&message).repeat(3_001)).await;
+        pair.run_until(|pair| pair.node.peers.counts().0 == 1).await;
+        pair.run_until(|pair| pair.node.peers.counts().0 == 0).await;
+        let peer = *pair.peer.local_peer_id();
+        assert!(!pair.node.peers.may_dial(peer, true, Instant::now()), "{name}: it is banned");
+    }
+}
