@@ -6,7 +6,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -24,6 +24,7 @@ use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use rustls::ServerConfig;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use tokio::net::TcpListener;
+use tokio::sync::Mutex;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
@@ -68,12 +69,12 @@ fn router(signer: SignerHandle) -> Router {
     Route::ALL.into_iter().fold(Router::new(), route).layer(DefaultBodyLimit::max(MOST_BODY_BYTES))
 }
 
+/// Waits for the signer without a thread. Dropping the future ends the request, unless its step has begun.
 async fn answer(signer: Arc<Mutex<SignerHandle>>, home: IpAddr, route: Route, body: Bytes) -> Response {
+    let mut signer = signer.lock_owned().await;
     // A step of a large ceremony takes a fraction of a second.
-    let step = move || {
-        let mut signer = signer.lock().unwrap_or_else(PoisonError::into_inner);
-        signer.call(AnswerCeremony { now: clock::now(), home, route, body: HexBytes(body.into()) })
-    };
+    let step =
+        move || signer.call(AnswerCeremony { now: clock::now(), home, route, body: HexBytes(body.into()) });
     match tokio::task::spawn_blocking(step).await {
         Ok(Ok(Ok(answer))) => answer.0.into_response(),
         Ok(Ok(Err(RefusedCeremony { reason, is_busy, body }))) => {
@@ -121,6 +122,29 @@ mod tests {
         let url = format!("https://{}", listener.local_addr().unwrap()).parse().unwrap();
         tokio::spawn(run_ssv_operator(id, key, listener, stop.clone()));
         (operator, url)
+    }
+
+    #[test]
+    fn requests_whose_callers_have_gone_hold_no_thread_and_no_body() {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .max_blocking_threads(1)
+            .build()
+            .unwrap();
+        let signer = SignerState::new(PathBuf::new(), Installation::at(PathBuf::new()));
+        let signer = Arc::new(Mutex::new(SignerHandle::Here(Box::new(signer))));
+        // The only thread is busy, so the first step does not end.
+        let (release, released) = std::sync::mpsc::channel::<()>();
+        let _busy = runtime.spawn_blocking(move || released.recv());
+
+        runtime.block_on(async {
+            for _ in 0..160 {
+                let request = answer(Arc::clone(&signer), [127, 0, 0, 1].into(), Route::Health, Bytes::new());
+                tokio::time::timeout(Duration::ZERO, request).await.expect_err("the caller hangs up");
+            }
+        });
+        assert_eq!(Arc::strong_count(&signer), 2, "this test and the first step");
+        drop(release);
     }
 
     #[tokio::test(flavor = "multi_thread")]
