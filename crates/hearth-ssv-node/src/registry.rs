@@ -23,7 +23,7 @@ use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
 use hearth_ssv_duties::{Directory, Gate, Input, OwnerEvent};
 use hearth_ssv_owner::PATIENCE;
 use hearth_ssv_owner::commands::{ChainError, WATCHED_BLOCKS, advance};
-use hearth_types::{ChainSpec, ContractLog, ValidatorPubkey};
+use hearth_types::{ChainSpec, ContractLog, UnixMillis, ValidatorPubkey};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -69,6 +69,8 @@ impl<E: Into<ChainError>> From<E> for Stop {
 struct Followed {
     store: Store,
     state: NetworkState,
+    /// Time of the newest block at the last read. Before the first one, no stored block is later than the present.
+    newest_time: UnixMillis,
     /// Whether the roster is older than the state.
     has_changed: bool,
     /// Logs that may be requests of owners, until the state has reached them.
@@ -84,6 +86,7 @@ impl Followed {
         Self {
             store,
             state,
+            newest_time: clock::now(),
             has_changed: true,
             logs: Vec::new(),
             terms_at: None,
@@ -140,9 +143,12 @@ impl Registry {
         if found != expected {
             return Err(ChainError::ClusterChain { expected, found }.into());
         }
-        let mut follower =
-            Follower::new(self.network, std::mem::take(&mut followed.state)).in_ranges_of(WATCHED_BLOCKS);
+        let mut follower = Follower::new(self.network, std::mem::take(&mut followed.state))
+            .after(followed.newest_time)
+            .at_distance(DISTANCE)
+            .in_ranges_of(WATCHED_BLOCKS);
         let caught_up = self.catch_up(&mut follower, followed).await;
+        followed.newest_time = follower.newest_time().unwrap_or(followed.newest_time);
         followed.state = follower.into_state();
         caught_up?;
         let state = &followed.state;
@@ -177,7 +183,7 @@ impl Registry {
         let mut received = Vec::new();
         while let Some(request) = follower.request() {
             let (before, began) = (follower.state().position(), Instant::now());
-            let logs = advance(&self.client, follower, request, DISTANCE).await?;
+            let logs = advance(&self.client, follower, request).await?;
             if matches!(request, hearth_ssv::contract::Request::Logs { .. }) {
                 received = logs;
             }

@@ -236,6 +236,21 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
 }
 
 #[test]
+fn saved_state_follows_a_reorg_to_a_shorter_chain() {
+    let folder = tempfile::tempdir().unwrap();
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let (url, saved) = (serve(&contract), folder.path().join("followed.json"));
+    let followed = || follow(&[owner()].into(), &saved, &url, &mut |_, _| true).map(drop);
+    for _ in 0..3 {
+        contract.lock().unwrap().advance_days(1);
+        followed().unwrap();
+    }
+    contract.lock().unwrap().head -= 20_000;
+    contract.lock().unwrap().replace_blocks(100);
+    followed().unwrap();
+}
+
+#[test]
 fn only_chains_with_the_contract_are_watched() {
     for (name, version, expected) in [
         ("hoodi", [0x10, 0x00, 0x09, 0x10], Some(560_048)),

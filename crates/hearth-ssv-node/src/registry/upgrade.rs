@@ -73,7 +73,7 @@ impl Registry {
         let began = Instant::now();
         while let Some(request) = follower.request() {
             let before = follower.state().position();
-            advance(&self.client, &mut follower, request, DISTANCE).await?;
+            advance(&self.client, &mut follower, request).await?;
             let position = follower.state().position();
             if position != before {
                 store.save(position, &follower.take_rows()).map_err(Stop::Store)?;
@@ -113,7 +113,7 @@ impl Registry {
     }
 
     fn follower(&self, state: NetworkState) -> Follower {
-        Follower::new(self.network, state).in_ranges_of(WATCHED_BLOCKS)
+        Follower::new(self.network, state).at_distance(DISTANCE).in_ranges_of(WATCHED_BLOCKS)
     }
 
     fn second_path(&self) -> PathBuf {

@@ -365,7 +365,7 @@ async fn read_state(
     let saved = saved.and_then(|json| NetworkState::from_json(&json, &network));
     let saved = saved.filter(|saved| saved.stores_like(&empty)).unwrap_or(empty);
     let mut file = EventFile { path, block: settled_block(&saved), lost_blocks: pace.lost_blocks };
-    let follower = Follower::new(network, saved);
+    let follower = Follower::from_saved(network, saved);
     let mut follower = match pace.request_blocks {
         Some(blocks) => follower.in_ranges_of(blocks),
         None => follower,
@@ -388,21 +388,20 @@ async fn follow(
         if !progress(done, all) {
             return Err(ChainError::Interrupted);
         }
-        advance(client, follower, request, 0).await?;
+        advance(client, follower, request).await?;
         file.update(follower, file.lost_blocks);
     }
     Ok(())
 }
 
-/// Sends a request of a follower that stays `distance` blocks behind the newest one. Returns the logs that it has
-/// received. They count once the follower's state has reached their blocks.
+/// Sends a request of a follower. Returns the logs that it has received. They count once the follower's state has
+/// reached their blocks.
 pub async fn advance(
     client: &ExecutionClient,
     follower: &mut Follower,
     request: Request,
-    distance: u64,
 ) -> Result<Vec<ContractLog>, ChainError> {
-    match respond(client, follower, request, distance).await {
+    match respond(client, follower, request).await {
         Ok(response) => {
             let logs = if let Response::Logs(logs) = &response { logs.clone() } else { Vec::new() };
             let received = follower.receive(response, clock::now());
@@ -422,15 +421,9 @@ async fn respond(
     client: &ExecutionClient,
     follower: &Follower,
     request: Request,
-    distance: u64,
 ) -> Result<Response, BeaconError> {
     Ok(match request {
-        Request::Head => match client.block(None).await? {
-            Some(head) if distance > 0 => {
-                Response::Block(client.block(Some(head.block.number.saturating_sub(distance))).await?)
-            }
-            head => Response::Block(head),
-        },
+        Request::Head => Response::Block(client.block(None).await?),
         Request::Block(number) => Response::Block(client.block(Some(number)).await?),
         Request::Logs { from, to } => {
             let (contract, mut logs) = (follower.network().contract, Vec::new());

@@ -310,6 +310,7 @@ impl Contract {
         let number = |text: &Value| u64::from_str_radix(text.as_str().unwrap().trim_start_matches("0x"), 16);
         let result = match request["method"].as_str().unwrap() {
             "eth_chainId" => Ok(json!(format!("{:#x}", self.chain_id))),
+            "eth_getBlockByNumber" if number(&params[0]).is_ok_and(|at| at > self.head) => Ok(Value::Null),
             "eth_getBlockByNumber" => {
                 let at = number(&params[0]).unwrap_or(self.head);
                 let age_ms = self.age_ms + (self.head - at) * 12_000;

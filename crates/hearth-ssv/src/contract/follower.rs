@@ -84,6 +84,8 @@ pub enum FollowError {
 enum Step {
     /// Find the newest block.
     FindHead,
+    /// Find the last block to read, at its distance from this newest one.
+    FindEnd(ExecutionBlock),
     /// Check that the chain still contains the newest block that was read.
     CheckPosition,
     /// Read the next range.
@@ -100,7 +102,12 @@ pub struct Follower {
     network: SsvNetwork,
     state: NetworkState,
     step: Step,
+    /// Last block to read.
     head: BlockRef,
+    /// Number of the newest blocks that are not read.
+    distance: u64,
+    /// Time of the newest block when `head` was found. `None`: it is unknown.
+    newest_time: Option<UnixMillis>,
     filters: Vec<EventFilter>,
     /// Number of blocks in a range.
     range: u64,
@@ -122,11 +129,33 @@ impl Follower {
             state,
             step: Step::FindHead,
             head,
+            distance: 0,
+            newest_time: None,
             range: MOST_BLOCKS,
             most_blocks: MOST_BLOCKS,
             successes: 0,
             restarts: 0,
         }
+    }
+
+    /// Continues from a state of [`NetworkState::from_json`]. Its block is older than any head that is accepted.
+    pub fn from_saved(network: SsvNetwork, state: NetworkState) -> Self {
+        Self::new(network, state).after(UnixMillis::new(0))
+    }
+
+    /// Continues after a read that saw no block later than `time`. With that, a shorter chain is told from a client
+    /// that is behind.
+    #[must_use]
+    pub const fn after(mut self, time: UnixMillis) -> Self {
+        self.newest_time = Some(time);
+        self
+    }
+
+    /// Stays this number of blocks behind the newest one.
+    #[must_use]
+    pub const fn at_distance(mut self, blocks: u64) -> Self {
+        self.distance = blocks;
+        self
     }
 
     /// Reads at most this number of blocks with each request.
@@ -152,6 +181,11 @@ impl Follower {
         &self.state
     }
 
+    /// Time of the newest block of the client. Once all blocks are read, the state is as recent as this time.
+    pub const fn newest_time(&self) -> Option<UnixMillis> {
+        self.newest_time
+    }
+
     /// Takes the rows that have changed in the state of an operator.
     pub fn take_rows(&mut self) -> Vec<Row> {
         self.state.take_rows()
@@ -172,6 +206,7 @@ impl Follower {
     pub fn request(&self) -> Option<Request> {
         Some(match &self.step {
             Step::FindHead => Request::Head,
+            Step::FindEnd(newest) => Request::Block(newest.block.number.saturating_sub(self.distance)),
             Step::CheckPosition => Request::Block(self.state.position()?.number),
             Step::ReadLogs => Request::Logs { from: self.next_block(), to: self.range_end() },
             Step::CheckRange(_) => Request::Block(self.range_end()),
@@ -193,7 +228,8 @@ impl Follower {
     /// Processes the response to the last request. The state stays valid after an error.
     pub fn receive(&mut self, response: Response, now: UnixMillis) -> Result<(), FollowError> {
         match (std::mem::replace(&mut self.step, Step::FindHead), response) {
-            (Step::FindHead, Response::Block(Some(head))) => self.start(head, now),
+            (Step::FindHead, Response::Block(Some(newest))) => self.check_newest(newest, now),
+            (Step::FindEnd(newest), Response::Block(Some(end))) => self.start(end.block, newest.time),
             (Step::CheckPosition, Response::Block(Some(found))) => {
                 self.check_position(found.block);
                 Ok(())
@@ -205,23 +241,41 @@ impl Follower {
             }
             (Step::CheckRange(logs), Response::Block(Some(end))) => self.finish_range(end.block, &logs),
             // A shorter branch replaced the newest block, or one of several servers is behind.
-            (Step::CheckPosition | Step::CheckRange(_), Response::Block(None)) => self.restart(),
+            (Step::FindEnd(_) | Step::CheckPosition | Step::CheckRange(_), Response::Block(None)) => {
+                self.restart()
+            }
             _ => Err(FollowError::WrongResponse),
         }
     }
 
-    fn start(&mut self, head: ExecutionBlock, now: UnixMillis) -> Result<(), FollowError> {
-        let age_ms = now.millis_since(head.time);
+    fn check_newest(&mut self, newest: ExecutionBlock, now: UnixMillis) -> Result<(), FollowError> {
+        let age_ms = now.millis_since(newest.time);
         if age_ms > OLDEST_HEAD_MS {
             return Err(FollowError::Behind { minutes: age_ms / 60_000 });
         }
-        self.head = head.block;
-        let position = self.state.position();
-        let known = position.map_or(self.network.first_block, |known| known.number);
-        if self.head.number < known {
-            return Err(FollowError::Earlier { head: self.head.number, known });
+        if self.distance == 0 {
+            return self.start(newest.block, newest.time);
         }
-        self.step = if position.is_some() { Step::CheckPosition } else { Step::ReadLogs };
+        self.step = Step::FindEnd(newest);
+        Ok(())
+    }
+
+    /// Begins to read up to `head`. `time`: that of the newest block.
+    fn start(&mut self, head: BlockRef, time: UnixMillis) -> Result<(), FollowError> {
+        // On one chain, a lower block is an earlier one. A lower and later one is on a shorter chain.
+        let is_later = self.newest_time.is_some_and(|known| time > known);
+        let known = self.state.position().filter(|_| !is_later);
+        let known = known.map_or(self.network.first_block, |known| known.number);
+        if head.number < known {
+            return Err(FollowError::Earlier { head: head.number, known });
+        }
+        self.head = head;
+        self.newest_time = Some(time);
+
+        while self.state.position().is_some_and(|position| position.number > head.number) {
+            self.revert_block();
+        }
+        self.step = self.first_step();
         Ok(())
     }
 
@@ -232,11 +286,19 @@ impl Follower {
             self.step = if is_read { Step::Done } else { Step::ReadLogs };
             return;
         }
+        self.revert_block();
+        self.step = self.first_step();
+    }
+
+    fn revert_block(&mut self) {
         if !self.state.undo() {
-            // No common block is left, so this is another chain with the same id, such as a new test network.
+            // No common block is known, as after a deep reorg or on a new test network with the same id.
             self.state = self.state.emptied();
         }
-        self.step = if self.state.position().is_some() { Step::CheckPosition } else { Step::ReadLogs };
+    }
+
+    const fn first_step(&self) -> Step {
+        if self.state.position().is_some() { Step::CheckPosition } else { Step::ReadLogs }
     }
 
     /// Checks that all logs are requested ones, in order.

@@ -12,6 +12,7 @@ use crate::logs::{
 
 /// Time of the newest block.
 const NOW: UnixMillis = UnixMillis::new(1_780_000_000_000);
+const SLOT_MS: u64 = 12_000;
 
 /// Execution client of a test, with one new operator in each hundredth block.
 #[derive(Clone)]
@@ -21,7 +22,7 @@ struct Client {
     fork: u64,
     /// Largest range that it accepts.
     most_blocks: u64,
-    /// Age of the newest block.
+    /// Age of the newest block. Each earlier one is a slot older.
     age_ms: u64,
     /// Changes the logs of each response.
     lie: fn(&mut Vec<ContractLog>),
@@ -49,8 +50,10 @@ impl Client {
     /// `None`: the request fails.
     fn answer(&mut self, request: Request) -> Option<Response> {
         self.requests += 1;
-        let found =
-            |number| ExecutionBlock { block: self.block(number), time: NOW.saturating_sub(self.age_ms) };
+        let found = |number| {
+            let age_ms = self.age_ms + (self.head - number) * SLOT_MS;
+            ExecutionBlock { block: self.block(number), time: NOW.saturating_sub(age_ms) }
+        };
         match request {
             Request::Head => Some(Response::Block(Some(found(self.head)))),
             Request::Block(number) => Some(Response::Block((number <= self.head).then(|| found(number)))),
@@ -61,7 +64,11 @@ impl Client {
 
     /// Reads all events from this state on.
     fn follow(&mut self, state: NetworkState) -> Result<NetworkState, FollowError> {
-        let mut follower = Follower::new(network(), state);
+        self.serve(Follower::new(network(), state)).map(Follower::into_state)
+    }
+
+    /// Answers until the follower has read all blocks.
+    fn serve(&mut self, mut follower: Follower) -> Result<Follower, FollowError> {
         while let Some(request) = follower.request() {
             match self.answer(request) {
                 Some(response) => follower.receive(response, NOW)?,
@@ -71,7 +78,7 @@ impl Client {
         }
         let (read, all) = follower.progress();
         assert_eq!(read, all);
-        Ok(follower.into_state())
+        Ok(follower)
     }
 }
 
@@ -140,6 +147,30 @@ fn replaced_blocks_are_reverted() {
         let expected = Client { fork, ..Client::new(head) }.follow(NetworkState::new()).unwrap();
         assert_eq!(keys(&state), keys(&expected), "{name}");
         assert_eq!(state.position(), Some(block(head, 1)), "{name}");
+    }
+}
+
+#[test]
+fn lower_head_with_a_later_time_is_a_reorg_and_with_an_earlier_one_a_slow_server() {
+    for distance in [0, 8] {
+        let follower = |state| Follower::new(network(), state).at_distance(distance);
+        let mut first = Client { age_ms: 60_000, ..Client::new(50_010) };
+        let read = first.serve(follower(NetworkState::new())).unwrap();
+        let time = read.newest_time().unwrap();
+        assert_eq!(time, NOW.saturating_sub(60_000), "the newest block counts, whatever the distance");
+        let next = || follower(read.state().clone()).after(time);
+
+        for (name, fork, head) in [("a few blocks", 49_990, 50_008), ("some days", 20_000, 30_050)] {
+            let shorter = || Client { fork, ..Client::new(head) };
+            let state = shorter().serve(next()).unwrap().into_state();
+            let expected = shorter().serve(follower(NetworkState::new())).unwrap().into_state();
+            assert_eq!(keys(&state), keys(&expected), "{name}");
+            assert_eq!(state.position(), Some(block(head - distance, 1)), "{name}");
+        }
+
+        let slow = Client { age_ms: 60_000 + SLOT_MS, ..Client::new(50_009) }.serve(next());
+        let expected = FollowError::Earlier { head: 50_009 - distance, known: 50_010 - distance };
+        assert_eq!(slow.err(), Some(expected));
     }
 }
 
