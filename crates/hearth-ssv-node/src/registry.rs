@@ -37,6 +37,8 @@ use upgrade::Upgrade;
 const DISTANCE: u64 = 8;
 /// Blocks for which the request of an owner is performed. Earlier ones have been.
 const RECENT_BLOCKS: u64 = 32;
+/// Duration of a read from which on its newest block shows nothing about the execution client.
+const LONG_READ: Duration = Duration::from_mins(5);
 /// Time between two questions about the fee and the earnings.
 const TERMS_PAUSE: Duration = Duration::from_mins(5);
 
@@ -115,7 +117,9 @@ impl Registry {
         loop {
             let (began, mut pause) = (Instant::now(), pause);
             let reading = match self.read(&mut followed).await {
-                Ok(()) => Reading::Current,
+                // The blocks that came during a long read are missing.
+                Ok(()) if began.elapsed() > LONG_READ => continue,
+                Ok(()) => Reading::Current(self.spec.slot_at(followed.newest_time).unwrap_or_default()),
                 Err(Stop::Store(error)) => return error,
                 // Another client may have the events, or this one later.
                 Err(Stop::Chain(error)) if error.is_of_history() => {
@@ -128,7 +132,7 @@ impl Registry {
                 }
                 Err(Stop::Chain(error)) => Reading::Failed(error.to_string()),
             };
-            let is_current = reading == Reading::Current;
+            let is_current = matches!(reading, Reading::Current(_));
             self.events.send(Event::Reading(reading));
             if is_current {
                 self.upgrade(&mut followed, pause).await;

@@ -10,7 +10,7 @@ use hearth_ssv_node::operator::Reading;
 use hearth_testkit::chain_spec;
 use hearth_types::{DutyKind, Epoch, ForkName, ForkSchedule, Slot, ValidatorIndex};
 
-use crate::world::{FIRST, Program, RECIPIENT, World};
+use crate::world::{FIRST, IN_SYNC, Program, RECIPIENT, World};
 
 fn world(fork: ForkName, operators: usize, validators: usize, duties: fn(Chain) -> Chain) -> World {
     // Registrations and exits are signed for earlier forks.
@@ -150,13 +150,24 @@ fn attested_with(end: u64, fault: impl Fn(&mut Program, bool)) -> [bool; 5] {
 fn duties_end_after_two_epochs_without_news_of_the_registry_and_at_once_after_a_gap() {
     let with = |answer: Option<Reading>| {
         attested_with(24, |program, is_faulty| {
-            program.reading = if is_faulty { answer.clone() } else { Some(Reading::Current) }
+            program.reading = if is_faulty { answer.clone() } else { Some(IN_SYNC) }
         })
     };
     for answer in [None, Some(Reading::Failed("no answer".into()))] {
         assert_eq!(with(answer), [true, true, true, false, true]);
     }
     assert_eq!(with(Some(Reading::Gap("events are missing".into()))), [true, false, false, false, true]);
+}
+
+#[test]
+fn duties_end_two_epochs_after_the_newest_block_of_a_frozen_execution_client() {
+    let frozen_at = |newest| {
+        attested_with(24, |program, is_faulty| {
+            program.reading = Some(if is_faulty { Reading::Current(Slot::new(newest)) } else { IN_SYNC })
+        })
+    };
+    assert_eq!(frozen_at(11), [true, true, true, false, true]);
+    assert_eq!(frozen_at(8), [true, true, false, false, true], "its block was old at the first read");
 }
 
 #[test]
@@ -181,7 +192,7 @@ fn operator_that_has_moved_in_listens_for_a_whole_epoch_however_long_it_reads_th
     world.programs[1].reading = Some(Reading::Behind(50));
     world.start(1);
     world.run_to(15);
-    world.programs[1].reading = Some(Reading::Current);
+    world.programs[1].reading = Some(IN_SYNC);
     world.run_to(25);
     assert_eq!([3, 4, 5].map(|epoch| has_attested(&world, 0, epoch)), [false, false, true]);
 }

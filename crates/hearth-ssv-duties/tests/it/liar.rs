@@ -9,7 +9,7 @@ use rand::RngExt;
 use rand::seq::{IndexedMutRandom, IndexedRandom};
 use sha2::{Digest, Sha256};
 
-use crate::world::{FIRST, World, key};
+use crate::world::{FIRST, IN_SYNC, World, key};
 
 const CALM: u64 = FIRST + 16;
 
@@ -66,7 +66,7 @@ fn disturb(world: &mut World) {
         27..=30 => world.delay_ms = *[100, 100, 1_500, 5_000].choose(&mut world.rng).unwrap(),
         31..=32 => world.programs[program].is_asleep ^= true,
         33..=34 => {
-            let answers = [None, Some(Reading::Current), Some(Reading::Gap(String::new()))];
+            let answers = [None, Some(IN_SYNC), Some(Reading::Gap(String::new()))];
             world.programs[program].reading.clone_from(answers.choose(&mut world.rng).unwrap());
         }
         _ => {}
@@ -84,10 +84,7 @@ fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
         world.programs[4].view.other_head = true;
         for slot in FIRST..CALM + 12 {
             if slot == CALM {
-                world
-                    .programs
-                    .iter_mut()
-                    .for_each(|it| (it.is_asleep, it.reading) = (false, Some(Reading::Current)));
+                world.programs.iter_mut().for_each(|it| (it.is_asleep, it.reading) = (false, Some(IN_SYNC)));
                 (0..2).for_each(|validator| world.register(validator));
                 (0..5).for_each(|program| world.read_registry(program));
                 let honest = world.programs.iter_mut().filter(|program| program.is_honest);

@@ -141,8 +141,8 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
     let mut inputs: Vec<_> = inputs.into_iter().map(|(at, input)| (at, News::Input(input))).collect();
     inputs.extend([
         (at(31), committees(16)),
-        (at(31), News::Reading(Reading::Current)),
-        (at(63), News::Reading(Reading::Current)),
+        (at(31), News::Reading(Reading::Current(Slot::new(31)))),
+        (at(63), News::Reading(Reading::Current(Slot::new(63)))),
         (at(74), committees(18)),
     ]);
     inputs.sort_by_key(|(at, _)| *at);

@@ -26,6 +26,8 @@ use crate::operator::{Effects, News, Operator};
 pub(crate) const RECIPIENT: ExecutionAddress = ExecutionAddress::new([0xfe; 20]);
 /// First slot with signatures. Each signing history is new, so the signers wait for two epochs.
 pub(crate) const FIRST: u64 = 8;
+/// Answer of an execution client that always has the block of the current slot.
+pub(crate) const IN_SYNC: Reading = Reading::Current(Slot::new(u64::MAX));
 
 /// Key of the operator at a position.
 pub(crate) fn key(position: usize) -> &'static OperatorPrivateKey {
@@ -135,7 +137,7 @@ impl World {
         let view = ChainView { number: u8::try_from(self.programs.len()).unwrap(), ..ChainView::default() };
         let (folder, signed) = (tempfile::tempdir().unwrap(), Chain::new((*self.spec).clone(), Vec::new()));
         let (operator, marker, read) = (None, None, BTreeMap::new());
-        let (reading, is_asleep) = (Some(Reading::Current), false);
+        let (reading, is_asleep) = (Some(IN_SYNC), false);
         self.programs.push(Program {
             position,
             operator,

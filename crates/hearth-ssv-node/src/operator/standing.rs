@@ -7,12 +7,15 @@ use hearth_signer_process::{EndEpoch, Held, HeldShare, Hold, StoreGap};
 use hearth_slashing::{Gap, HistoryGap};
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::{Committee, Input};
+use hearth_text::text;
 use hearth_types::{Epoch, ExecutionAddress, Slot, ValidatorPubkey};
 
 use super::{Operator, Surroundings};
 
-/// Epochs for which duties continue without news of the registry. An owner waits that long after a removal.
+/// Epochs for which duties continue after the newest block of the registry. An owner waits that long after a removal.
 const BLIND_EPOCHS: u64 = 2;
+/// The same at least, in slots. On a test chain, two epochs can pass before a block is read.
+const MIN_BLIND_SLOTS: u64 = 8;
 
 /// Part of the registry that concerns this operator.
 #[derive(Clone, Debug, Default)]
@@ -30,8 +33,8 @@ pub struct Roster {
 pub enum Reading {
     /// Many blocks are missing. This percentage is read.
     Behind(u64),
-    /// All blocks are read.
-    Current,
+    /// All blocks are read. The newest one of the execution client has this slot.
+    Current(Slot),
     /// The execution client has failed.
     Failed(String),
     /// Events are missing, so nothing of the registry counts.
@@ -51,7 +54,7 @@ pub(crate) struct Standing {
     pub(crate) unwritten: Option<String>,
     /// Whether the signing history had validators at the start.
     has_past: bool,
-    /// Latest slot in which the registry was complete.
+    /// Slot of the newest block when the registry was last complete.
     read_in: Option<Slot>,
     /// Latest epoch in which this node would have heard another program with its key.
     in_use: Epoch,
@@ -110,19 +113,32 @@ impl Operator {
     /// Takes the result of a read of the registry.
     pub fn set_reading(&mut self, reading: Reading, around: &mut impl Surroundings) -> Result<(), DriverError> {
         let slot = self.slot(around);
+        let reading = match reading {
+            Reading::Current(newest) if !self.is_recent(newest, slot) => {
+                Reading::Failed(text!("ssvOperator.frozen", slot = newest))
+            }
+            other => other,
+        };
         let standing = &mut self.standing;
         match &reading {
-            Reading::Current => standing.read_in = Some(slot),
+            Reading::Current(newest) => standing.read_in = Some(slot.min(*newest)),
             Reading::Gap(_) => standing.read_in = None,
             Reading::Behind(_) | Reading::Failed(_) => {}
         }
         if let (None, Reading::Failed(error) | Reading::Gap(error)) = (standing.problem(), &reading) {
             tracing::warn!(error, "cannot read registry of SSV Network");
         }
-        if standing.reading != reading || !standing.is_read {
-            (standing.reading, standing.reviewed) = (reading, None);
+        let stays_current = matches!((&standing.reading, &reading), (Reading::Current(_), Reading::Current(_)));
+        if !standing.is_read || (standing.reading != reading && !stays_current) {
+            standing.reviewed = None;
         }
+        standing.reading = reading;
         self.review(around)
+    }
+
+    /// Whether duties in `slot` may rely on a registry whose newest block has the slot `newest`.
+    fn is_recent(&self, newest: Slot, slot: Slot) -> bool {
+        slot < newest.saturating_add(MIN_BLIND_SLOTS.max(BLIND_EPOCHS * self.spec.slots_per_epoch()))
     }
 
     /// Waits as after a lost history, also if that cannot be stored.
@@ -137,8 +153,7 @@ impl Operator {
         let (slot, epoch_slots) = (self.slot(around), self.spec.slots_per_epoch());
         // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
         let reached = self.spec.epoch_of(slot.min(around.head().saturating_add(epoch_slots)));
-        let is_read =
-            self.standing.read_in.is_some_and(|read| slot < read.saturating_add(BLIND_EPOCHS * epoch_slots));
+        let is_read = self.standing.read_in.is_some_and(|newest| self.is_recent(newest, slot));
         let is_idle = is_read && self.standing.roster.committees.is_empty();
         self.count_time(reached, is_idle || around.hears())?;
         if self.standing.reviewed == Some(slot) {
