@@ -50,7 +50,8 @@ pub struct Opening<'a> {
 pub enum Clusters {
     /// One cluster, on the network with this genesis fork version.
     One(Box<Membership>, ForkVersion),
-    /// Clusters that come and go, through [`hearth_monitor::ClusterHost`]. The runner itself has this id.
+    /// Clusters that come and go, through [`hearth_monitor::ClusterHost`]. The runner itself has this id. After a
+    /// failure it restarts alone, so it must have released its files and ports when its work ends.
     Changing(LockHash),
 }
 
@@ -67,7 +68,7 @@ pub trait Runner: Send + Sync {
         Box::pin(std::future::pending())
     }
 
-    /// Prepares its duties. They end after `stop`. A runner cancels it to restart all runners.
+    /// Prepares its duties. They end after `stop`. A runner of one cluster cancels it to restart all runners.
     fn start(
         self: Box<Self>,
         services: Services,
@@ -79,7 +80,7 @@ pub trait Runner: Send + Sync {
 pub struct Duties {
     /// Receives news of the chain.
     pub listener: ChainListener,
-    /// Performs them. After an error, the node ends.
+    /// Performs them. After an error, the node ends, unless the runner has [`Clusters::Changing`].
     pub work: BoxFuture<'static, Result<(), DriverError>>,
 }
 

@@ -207,14 +207,19 @@ async fn run(
     stop: &CancellationToken,
 ) -> Result<(), DriverError> {
     let reading = stop.child_token();
-    let _ends = reading.clone().drop_guard();
+    let ends_reading = reading.clone().drop_guard();
     let mut registry = spawn_blocking(move || block_on(reading.run_until_cancelled(Box::pin(registry.run()))));
     let mut duties = spawn_blocking(duties);
     let outcome = tokio::select! {
         biased;
         () = stop.cancelled() => Ok(()),
         _ = &mut registry => Err(DriverError::Part("the registry of SSV Network")),
-        outcome = &mut duties => return outcome.unwrap_or(Err(DriverError::Fault)),
+        outcome = &mut duties => {
+            // The next run opens the same database.
+            drop(ends_reading);
+            let _ended = registry.await;
+            return outcome.unwrap_or(Err(DriverError::Fault));
+        }
     };
     events.send(Event::End(outcome));
     duties.await.unwrap_or(Err(DriverError::Fault))

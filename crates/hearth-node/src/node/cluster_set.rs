@@ -2,6 +2,7 @@
 
 mod admission;
 mod first_connection;
+mod restart_alone;
 mod retry;
 
 use std::collections::BTreeSet;
@@ -36,6 +37,7 @@ use crate::runner::{Clusters, Duties, Opening, Runner, RunnerFolder, RunnerKind}
 use crate::status_service::StatusService;
 use admission::Admission;
 pub(super) use admission::Claims;
+use restart_alone::{Failure, Supervisor};
 
 /// Reason for the end of running clusters.
 pub(super) enum Ended {
@@ -98,8 +100,8 @@ impl Admitted {
     }
 }
 
-/// Duties of a started cluster.
-type Work = BoxFuture<'static, Result<(), DriverError>>;
+/// Duties of a started cluster. `None`: it has ended alone, and the others continue.
+type Work = BoxFuture<'static, Option<Result<(), DriverError>>>;
 
 /// Parts shared by the clusters that run at the same time.
 struct Shared {
@@ -112,6 +114,8 @@ struct Shared {
     are_several: bool,
     /// Ends all of them.
     stop: CancellationToken,
+    /// Takes the failures of runners that restart alone.
+    failures: mpsc::UnboundedSender<Failure>,
 }
 
 impl Shared {
@@ -122,6 +126,9 @@ impl Shared {
             let fits = cluster.check_network(&self.spec, &status.settings.in_effect());
             fits.inspect_err(|_| status.clusters.keep_for_backups(id))?;
             let Admitted { folder, name, runner, .. } = cluster;
+            // Anyone can give work to a runner whose clusters come and go, so its failure must stop no other.
+            let supervisor = name.is_none().then(|| Supervisor::new(folder.clone(), id, self));
+            let stop = supervisor.as_ref().map_or_else(|| self.stop.clone(), Supervisor::runner_stop);
             // A runner without a cluster of its own has metrics that no one sees.
             let mut registered = if name.is_some() { self.registered.clone() } else { Registered::default() };
             let name =
@@ -136,10 +143,14 @@ impl Shared {
                 receivers: self.receivers.clone(),
             });
             let services = status.services(id, metrics.clone(), &self.beacon, &self.spec, host);
-            let Duties { listener, work } = runner.start(services, self.stop.clone()).await?;
+            let Duties { listener, work } = runner.start(services, stop).await?;
             self.receivers.add(id, listener, metrics);
             let span =
                 if self.are_several { tracing::info_span!(CLUSTER_SPAN, name) } else { tracing::Span::none() };
+            let work = match supervisor {
+                Some(supervisor) => supervisor.run(work).boxed(),
+                None => work.map(Some).boxed(),
+            };
             Ok(work.instrument(span).boxed())
         };
         started.await.inspect_err(|_| status.remove_cluster(id))
@@ -202,6 +213,7 @@ impl ClusterSet<'_> {
         let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
         status.beacons.send_replace(Arc::downgrade(&beacon));
         let (ending, receivers) = (stop.child_token(), ClusterReceivers::default());
+        let (failures, failed_runners) = mpsc::unbounded_channel();
         let mut shared = Shared {
             beacon: Arc::clone(&beacon),
             spec: Arc::clone(&spec),
@@ -210,6 +222,7 @@ impl ClusterSet<'_> {
             claims: self.claims.clone(),
             are_several: clusters.len() > 1,
             stop: ending.clone(),
+            failures,
         };
         let (mut running, mut place_in_line) = (Vec::new(), None);
         for cluster in opened {
@@ -264,7 +277,7 @@ impl ClusterSet<'_> {
             );
         });
         let (starts, started) = mpsc::channel(1);
-        let retries = Box::pin(self.try_again(clusters, shared, starts));
+        let retries = Box::pin(self.try_again(clusters, shared, starts, failed_runners));
         let (outcome, ()) = tokio::join!(work(running, started, &ending), retries);
         watching.abort();
         beacon.finish().await;
@@ -323,8 +336,8 @@ fn log_failure(path: &Path, error: &RunError) {
     tracing::error!(folder = %path.display(), %error, "cluster failed to start");
 }
 
-/// Performs the duties of all clusters until `stop`, also of those that start `later`. If one of them fails,
-/// the others finish their duties and the node ends, so that the service manager restarts it.
+/// Performs the duties of all clusters until `stop`, also of those that start `later`. If one fails that does not
+/// restart alone, the others finish their duties and the node ends, so that the service manager restarts it.
 async fn work(
     clusters: Vec<Work>,
     mut later: mpsc::Receiver<Work>,
@@ -337,8 +350,10 @@ async fn work(
     loop {
         tokio::select! {
             Some(ended) = working.join_next() => {
-                stop.cancel();
-                outcome = outcome.and(ended.unwrap_or(Err(DriverError::Fault)));
+                if let Some(ended) = ended.unwrap_or(Some(Err(DriverError::Fault))) {
+                    stop.cancel();
+                    outcome = outcome.and(ended);
+                }
             }
             Some(cluster) = later.recv() => {
                 working.spawn(cluster);

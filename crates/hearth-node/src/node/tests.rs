@@ -2,11 +2,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use axum::Router;
 use axum::routing::{get, post};
+use futures::future::BoxFuture;
 use hearth_api::alerts::Severity;
 use hearth_api::channels::{ChannelTarget, SetChannelRequest};
 use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_cluster::{Creation, Keys, create_cluster};
+use hearth_monitor::Services;
 use hearth_monitor::status::StatusSender;
 use hearth_testkit::chain_spec;
 use hearth_types::{ForkName, ForkVersion, LockHash};
@@ -17,6 +19,7 @@ use tokio::task::JoinHandle;
 use super::beacon_connection::connect;
 use super::*;
 use crate::known_chain::KnownChain;
+use crate::runner::{Clusters, Duties, Opening, Runner, RunnerKind};
 
 /// A node with one cluster that fails to start, and a webhook for critical alerts.
 struct Broken {
@@ -159,6 +162,94 @@ async fn failed_cluster_starts_while_another_runs() {
     assert_eq!(starts.recv().await.map(|(cluster, _)| cluster), Some(office));
     stop.cancel();
     node.await.unwrap().unwrap();
+}
+
+/// Runner whose clusters come and go. It passes the control of each run to the test.
+#[derive(Clone)]
+struct Controlled(mpsc::UnboundedSender<Run>);
+
+struct Run {
+    /// Ends the run with this error. Dropping it makes the run panic.
+    fail: tokio::sync::oneshot::Sender<DriverError>,
+    stop: CancellationToken,
+}
+
+impl RunnerKind for Controlled {
+    fn folders(&self, home: &Path) -> std::io::Result<Vec<PathBuf>> {
+        Ok(vec![home.join("operator")])
+    }
+
+    fn open<'a>(&'a self, _: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>> {
+        Box::pin(async { Ok(Box::new(self.clone()) as _) })
+    }
+}
+
+impl Runner for Controlled {
+    fn clusters(&self) -> Clusters {
+        Clusters::Changing(LockHash::new([7; 32]))
+    }
+
+    fn start(
+        self: Box<Self>,
+        _: Services,
+        stop: CancellationToken,
+    ) -> BoxFuture<'static, Result<Duties, RunError>> {
+        let (fail, failed) = tokio::sync::oneshot::channel();
+        let _unheard = self.0.send(Run { fail, stop: stop.clone() });
+        let work =
+            async move { stop.run_until_cancelled(failed).await.map_or(Ok(()), |error| Err(error.unwrap())) };
+        Box::pin(async { Ok(Duties { listener: Arc::new(drop), work: Box::pin(work) }) })
+    }
+}
+
+// Shows: failed-operator
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_runs() {
+    let folder = tempfile::tempdir().unwrap();
+    let (place, fork) = (folder.path().join("family"), ForkVersion::new([0, 0xde, 0x30, 1]));
+    let create =
+        move || create_cluster(&Creation::for_tests(&place, 4, fork), Keys::Fresh(1), &mut |_, _| true);
+    let home = tokio::task::spawn_blocking(create).await.unwrap().unwrap().folders[0].clone();
+    let settings = Settings {
+        beacon_nodes: vec![beacon_node(fork).await],
+        time_servers: Vec::new(),
+        map_ports: false,
+        ..Settings::load(&home).unwrap()
+    };
+    let (cluster_started, mut cluster_starts) = mpsc::unbounded_channel();
+    let observer = Arc::new(move |_, _, event: &hearth_obol_node::NodeEvent| {
+        if matches!(event, hearth_obol_node::NodeEvent::Started { .. }) {
+            let _unheard = cluster_started.send(());
+        }
+    });
+    let ((started, mut runs), (paused, mut pauses)) = (mpsc::unbounded_channel(), mpsc::unbounded_channel());
+    let (stop, installation) = (CancellationToken::new(), Installation::at(folder.path().join("state")));
+    let control =
+        Control { stop: stop.clone(), runners: vec![Arc::new(Controlled(started))], ..Control::default() };
+    let node = tokio::spawn(async move {
+        let pause = move |attempts: u32| {
+            let _unheard = paused.send(attempts);
+            Duration::from_millis(20)
+        };
+        run_with(&home, settings, installation, observer, control, &pause, TaskMonitor::default()).await
+    });
+    cluster_starts.recv().await.unwrap();
+
+    let mut run = runs.recv().await.unwrap();
+    for (failures, error) in (1..).zip([Some(DriverError::Signer), None, Some(DriverError::Network)]) {
+        // The node also asks for a pause when no runner waits for one.
+        pauses.recv().await.unwrap();
+        match error {
+            Some(error) => run.fail.send(error).unwrap(),
+            None => drop(run.fail),
+        }
+        run.stop.cancelled().await;
+        assert_eq!(pauses.recv().await, Some(failures));
+        run = runs.recv().await.expect("the node still runs");
+    }
+    stop.cancel();
+    node.await.unwrap().unwrap();
+    assert!(cluster_starts.try_recv().is_err(), "the cluster has started once");
 }
 
 // Shows: late-beacon-node

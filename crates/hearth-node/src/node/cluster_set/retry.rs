@@ -4,29 +4,38 @@ use std::collections::BTreeSet;
 
 use futures::FutureExt;
 use hearth_monitor::status::StatusSender;
+use hearth_text::text;
 use tokio::sync::mpsc;
 
-use super::{ClusterSet, Shared, Work, log_failure};
+use super::{ClusterSet, Failure, Shared, Work, log_failure};
 use crate::run_error::RunError;
 use crate::runner::{RunnerFolder, runner_folders};
 
 impl ClusterSet<'_> {
     /// Tries to start the failed clusters, with growing pauses, and new ones at once. Sends those that run, and
-    /// returns after a stop. `first`: folders at the start.
+    /// returns after a stop. `first`: folders at the start. `failed_runners`: those that ran, and restart alone.
     pub(super) async fn try_again(
         mut self,
         first: &[RunnerFolder],
         mut shared: Shared,
         starts: mpsc::Sender<Work>,
+        mut failed_runners: mpsc::UnboundedReceiver<Failure>,
     ) {
         let (mut known, mut attempts) =
             (first.iter().map(|it| it.path.clone()).collect::<BTreeSet<_>>(), 0_u32);
+        let mut restarts = 0_u32;
         loop {
             attempts = attempts.saturating_add(1);
             let mut folders = Vec::new();
             tokio::select! {
                 () = shared.stop.cancelled() => return,
                 () = tokio::time::sleep((self.pause)(attempts)), if !self.failures.is_empty() => {}
+                Some(failure) = failed_runners.recv() => {
+                    attempts = if failure.was_stable { 0 } else { restarts };
+                    restarts = attempts.saturating_add(1);
+                    self.await_restart(failure, &shared);
+                    continue;
+                }
                 () = &mut self.news.arrived => {
                     self.news.arrived = self.news.importer.arrived().boxed();
                     folders = runner_folders(self.news.kinds, self.home.path()).unwrap_or_default();
@@ -66,6 +75,14 @@ impl ClusterSet<'_> {
                 }
             }
         }
+    }
+
+    /// Shows a runner that has failed as one that does not start, until the next attempt.
+    fn await_restart(&mut self, Failure { folder, id, error, .. }: Failure, shared: &Shared) {
+        shared.receivers.remove(id);
+        self.status.remove_cluster(id);
+        self.failed.update(&folder.path, Some(text!("start.runnerFailed")));
+        self.failures.push((folder, error.into()));
     }
 
     /// Opens and starts a cluster. `None`: the node stops.
