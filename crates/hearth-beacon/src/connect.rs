@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use hearth_types::ChainSpec;
+use hearth_types::{ChainSpec, Epoch};
 use thiserror::Error;
 use tokio::time::{sleep, timeout};
 
@@ -122,11 +122,26 @@ async fn common_chain(
         progress(Progress::Found { node: second.clone(), version: identity.version });
         common = Some(match common {
             None => (second, identity.spec),
-            Some((first, spec)) => match merge(&spec, &identity.spec) {
+            Some((first, spec)) => match merge_at_head(&spec, &identity.spec, nodes).await {
                 Ok(both) => (first, both),
                 Err(difference) => return Err(ConnectError::DifferentNetworks { first, second, difference }),
             },
         });
     }
     Ok(common.map(|(_, spec)| spec))
+}
+
+/// Combines two chains. If they have two dates for a fork, the heads of the nodes show whether it has begun.
+async fn merge_at_head(
+    ours: &ChainSpec,
+    theirs: &ChainSpec,
+    nodes: &[Arc<BeaconNode>],
+) -> Result<ChainSpec, Difference> {
+    let merged = merge(ours, theirs, Epoch::FAR_FUTURE);
+    if !matches!(merged, Err(Difference::Fork { .. })) {
+        return merged;
+    }
+    let answers = join_all(nodes.iter().map(|node| node.syncing())).await;
+    let head = answers.into_iter().flatten().map(|syncing| syncing.head_slot).max();
+    merge(ours, theirs, ours.epoch_of(head.unwrap_or_default()))
 }

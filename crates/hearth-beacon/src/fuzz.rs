@@ -89,8 +89,8 @@ fn about_the_chain(body: &[u8], chain: &Chain, errors: &mut ReadErrors) {
     ];
     for told in chains.into_iter().flatten() {
         let Some(told) = errors.note(told) else { continue };
-        errors.note(network::merge(spec, &told));
-        errors.note(network::agree_until(&told, spec));
+        errors.note(network::merge(spec, &told, Epoch::new(4)));
+        errors.note(network::agree_until(&told, spec, Epoch::new(4)));
     }
     errors.data::<Version>(body);
     errors.data::<Clients>(body);

@@ -32,6 +32,7 @@ mod execution;
 mod failing;
 mod fallback;
 mod find;
+mod forks;
 #[doc(hidden)]
 pub mod fuzz;
 mod heads;
@@ -63,6 +64,7 @@ pub use download::{DownloadError, download, download_with};
 pub use error::{BeaconError, EntryFailure, Problem, SpecProblem, WrongAnswer};
 pub use execution::{CallOutcome, ExecutionClient, LogFilter};
 pub use find::{FoundNode, USUAL_PORTS, check_nodes, search};
+pub use forks::{ForkChange, fork_change};
 pub use http::{NoTrustRoots, ProxyRequest, Timeouts};
 pub use inclusion::{NotCounted, Places};
 pub use network::Difference;

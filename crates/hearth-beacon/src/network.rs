@@ -44,7 +44,7 @@ pub enum Difference {
         /// Of the second chain.
         theirs: u64,
     },
-    /// A fork that both know, with another version or epoch.
+    /// A fork that has begun and that both know, with another version or epoch.
     #[error("fork {} with version {} at epoch {} against {} at epoch {}",
         .ours.name.as_str(), .ours.version, .ours.epoch, .theirs.version, .theirs.epoch)]
     Fork {
@@ -224,13 +224,13 @@ pub(crate) fn optional<T: std::str::FromStr>(config: &Config, key: &str) -> Resu
     parsed.map(Some).ok_or_else(|| SpecProblem::Unreadable(short(key)))
 }
 
-/// Returns the first epoch at which one of two chains has a fork that the other does not know. Before it, they
-/// are one chain.
+/// Returns the first epoch at which two chains have different forks. Before it, they are one chain.
 ///
-/// An older node does not know the newest fork. That alone does not make it another network.
+/// An older node does not know the newest fork, and a fork after the epoch `reached` can still be moved. Neither
+/// makes it another network.
 ///
 /// Errors: the difference that makes them two networks.
-pub(crate) fn agree_until(ours: &ChainSpec, theirs: &ChainSpec) -> Result<Epoch, Difference> {
+pub(crate) fn agree_until(ours: &ChainSpec, theirs: &ChainSpec, reached: Epoch) -> Result<Epoch, Difference> {
     if ours.genesis_validators_root != theirs.genesis_validators_root {
         let (ours, theirs) = (ours.genesis_validators_root, theirs.genesis_validators_root);
         return Err(Difference::GenesisValidatorsRoot { ours, theirs });
@@ -245,34 +245,42 @@ pub(crate) fn agree_until(ours: &ChainSpec, theirs: &ChainSpec) -> Result<Epoch,
         let (ours, theirs) = (ours.slots_per_epoch(), theirs.slots_per_epoch());
         return Err(Difference::EpochLength { ours, theirs });
     }
-    let mut until = Epoch::FAR_FUTURE;
-    if ours.forks.horizon() != theirs.forks.horizon() {
-        until = ours.forks.horizon().min(theirs.forks.horizon());
-    }
     for name in ForkName::ALL {
-        match (fork(&ours.forks, name), fork(&theirs.forks, name)) {
-            (Some(ours), Some(theirs)) if ours != theirs => return Err(Difference::Fork { ours, theirs }),
-            (Some(known), None) | (None, Some(known)) => until = until.min(known.epoch),
-            _ => {}
+        if let (Some(ours), Some(theirs)) = (fork(&ours.forks, name), fork(&theirs.forks, name))
+            && ours != theirs
+            && ours.epoch.min(theirs.epoch) <= reached
+        {
+            return Err(Difference::Fork { ours, theirs });
         }
     }
-    Ok(until)
+    Ok(first_difference(&ours.forks, &theirs.forks))
 }
 
 /// Combines the chains of two nodes: every fork that either knows, up to the nearer horizon.
-pub(crate) fn merge(ours: &ChainSpec, theirs: &ChainSpec) -> Result<ChainSpec, Difference> {
-    agree_until(ours, theirs)?;
-    let forks = ForkName::ALL
-        .into_iter()
-        .filter_map(|name| fork(&ours.forks, name).or(fork(&theirs.forks, name)))
-        .collect();
+pub(crate) fn merge(ours: &ChainSpec, theirs: &ChainSpec, reached: Epoch) -> Result<ChainSpec, Difference> {
+    agree_until(ours, theirs, reached)?;
+    let forks =
+        ForkName::ALL.into_iter().filter_map(|name| latest(&[&ours.forks, &theirs.forks], name)).collect();
     let horizon = ours.forks.horizon().min(theirs.forks.horizon());
     let mut both = ours.clone();
     both.forks = ForkSchedule::new(forks, horizon)?;
     Ok(both)
 }
 
-fn fork(schedule: &ForkSchedule, name: ForkName) -> Option<ScheduledFork> {
+/// First epoch in which two schedules have different rules. [`Epoch::FAR_FUTURE`]: they are equal.
+pub(crate) fn first_difference(ours: &ForkSchedule, theirs: &ForkSchedule) -> Epoch {
+    let pairs = ForkName::ALL.into_iter().map(|name| [fork(ours, name), fork(theirs, name)]);
+    let forks = pairs.filter(|[own, other]| own != other).flatten().flatten().map(|fork| fork.epoch);
+    let horizon = (ours.horizon() != theirs.horizon()).then(|| ours.horizon().min(theirs.horizon()));
+    forks.chain(horizon).min().unwrap_or(Epoch::FAR_FUTURE)
+}
+
+/// Of several dates for a fork, the last one. A fork that is moved is nearly always postponed.
+pub(crate) fn latest(schedules: &[&ForkSchedule], name: ForkName) -> Option<ScheduledFork> {
+    schedules.iter().filter_map(|schedule| fork(schedule, name)).max_by_key(|fork| fork.epoch)
+}
+
+pub(crate) fn fork(schedule: &ForkSchedule, name: ForkName) -> Option<ScheduledFork> {
     schedule.forks().iter().find(|fork| fork.name == name).copied()
 }
 
@@ -453,6 +461,8 @@ mod tests {
     #[test]
     fn nodes_agree_up_to_the_first_fork_that_only_one_knows() {
         let heze = |epoch: &str| vec![("HEZE_FORK_EPOCH", Some(json!(epoch)))];
+        let gloas = |epoch: &str| vec![("GLOAS_FORK_EPOCH", Some(json!(epoch)))];
+        let reached = Epoch::new(6);
         let no_fulu = vec![("FULU_FORK_EPOCH", None)];
         for (name, ours, theirs, expected) in [
             ("equal", vec![], vec![], Some(Epoch::FAR_FUTURE)),
@@ -463,18 +473,21 @@ mod tests {
             ("nor heze", no_fulu, heze("3"), Some(Epoch::new(3))),
             ("fulu at another epoch", vec![], vec![("FULU_FORK_EPOCH", Some(json!("5")))], None),
             ("fulu of another version", vec![], vec![("FULU_FORK_VERSION", Some(json!("0x06000043")))], None),
+            ("gloas is moved", gloas("9"), gloas("7"), Some(Epoch::new(7))),
+            ("gloas is moved after it began", gloas("9"), gloas("6"), None),
             ("longer slots", vec![], vec![("SLOT_DURATION_MS", Some(json!("12000")))], None),
         ] {
             let (ours, theirs) = (chain(&ours).unwrap(), chain(&theirs).unwrap());
-            assert_eq!(agree_until(&ours, &theirs).ok(), expected, "{name}");
-            assert_eq!(agree_until(&theirs, &ours).ok(), expected, "{name}, the other way round");
-            let Ok(both) = merge(&ours, &theirs) else {
+            assert_eq!(agree_until(&ours, &theirs, reached).ok(), expected, "{name}");
+            assert_eq!(agree_until(&theirs, &ours, reached).ok(), expected, "{name}, the other way round");
+            let Ok(both) = merge(&ours, &theirs, reached) else {
                 assert_eq!(expected, None, "{name}");
                 continue;
             };
-            assert_eq!(merge(&theirs, &ours).as_ref(), Ok(&both), "{name}");
+            assert_eq!(merge(&theirs, &ours, reached).as_ref(), Ok(&both), "{name}");
             assert_eq!(both.forks.horizon(), ours.forks.horizon().min(theirs.forks.horizon()), "{name}");
-            assert_eq!(both.forks.forks().len(), 7, "{name}: both know all forks");
+            let known = ours.forks.forks().len().max(theirs.forks.forks().len());
+            assert_eq!(both.forks.forks().len(), known.max(7), "{name}: both know all forks");
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Status of each node, to choose among them and to show it.
 
 use hearth_duties::STALLED_SLOTS;
-use hearth_types::{ChainSpec, Epoch, Slot};
+use hearth_types::{ChainSpec, Epoch, ForkSchedule, Slot};
 
 use crate::error::BeaconError;
-use crate::network::{agree_until, merge};
+use crate::network::agree_until;
 use crate::node::Identity;
 use crate::url::RedactedUrl;
 use crate::wire::Syncing;
@@ -27,8 +27,8 @@ pub struct NodeStatus {
     pub network_ok: bool,
     /// First epoch from which its forks differ from ours. The node is not used from there on.
     pub agrees_until: Epoch,
-    /// Whether it reports a fork that was unknown when this node started.
-    pub tells_of_forks: bool,
+    /// Forks that it reported at the last check.
+    pub forks: Option<ForkSchedule>,
     /// First epoch of a fork that it reports and this version does not know.
     pub unknown_from: Epoch,
     /// Whether its execution client is online. Without one the node is second choice.
@@ -56,7 +56,7 @@ pub struct NodeStatus {
 
 impl NodeStatus {
     /// Status of a node before its first check.
-    pub(crate) fn unknown(url: RedactedUrl) -> Self {
+    pub fn unknown(url: RedactedUrl) -> Self {
         Self {
             url,
             version: None,
@@ -65,7 +65,7 @@ impl NodeStatus {
             synced: false,
             network_ok: false,
             agrees_until: Epoch::new(0),
-            tells_of_forks: false,
+            forks: None,
             unknown_from: Epoch::FAR_FUTURE,
             execution_online: false,
             stalled: false,
@@ -106,8 +106,8 @@ impl NodeStatus {
             Ok(Identity { spec, version }) => {
                 seen.version = version;
                 seen.unknown_from = spec.forks.horizon();
-                seen.tells_of_forks = merge(ours, &spec).is_ok_and(|both| both.forks != ours.forks);
-                match agree_until(ours, &spec) {
+                seen.forks = Some(spec.forks.clone());
+                match agree_until(ours, &spec, ours.epoch_of(seen.head_slot.unwrap_or_default())) {
                     Ok(epoch) => (seen.network_ok, seen.agrees_until) = (true, epoch),
                     Err(difference) => {
                         seen.last_error = Some(format!("{url}: is on another network: {difference}"));

@@ -122,7 +122,7 @@ mod tests {
             synced: false,
             network_ok,
             agrees_until: Epoch::FAR_FUTURE,
-            tells_of_forks: false,
+            forks: None,
             unknown_from: Epoch::FAR_FUTURE,
             execution_online: true,
             stalled: false,

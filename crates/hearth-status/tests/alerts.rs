@@ -472,7 +472,10 @@ fn outdated_beacon_nodes_must_be_updated() {
     (20..40).for_each(|slot| owner.pass_slot(slot, false));
     let worst = &owner.engine.current()[0];
     assert_eq!(worst.kind.code(), "no_beacon_node");
-    assert_eq!(worst.action.as_deref(), Some("Update your beacon node."));
+    assert_eq!(
+        worst.action.as_deref(),
+        Some("Update your beacon node. If it is up to date, restart your node.")
+    );
 }
 
 #[test]

@@ -217,13 +217,29 @@ async fn node_with_an_unknown_fork_is_used_until_that_fork() {
 #[tokio::test]
 async fn newly_scheduled_known_fork_differs_from_an_unknown_one() {
     let node = FakeNode::healthy().await;
-    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
-    assert!(!nodes.status().borrow()[0].tells_of_forks);
+    let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+    let change = || hearth_beacon::fork_change(&spec.forks, &nodes.status().borrow(), Epoch::new(4));
+    assert_eq!(change(), None);
     node.change("/eth/v1/config/spec", |body| body["data"]["GLOAS_FORK_EPOCH"] = json!("9"));
     nodes.check().await;
     let status = nodes.status().borrow()[0].clone();
-    assert!(status.tells_of_forks && status.usable());
+    assert!(change().is_some() && status.usable());
     assert_eq!((status.agrees_until, status.unknown_from), (Epoch::new(9), Epoch::FAR_FUTURE));
+}
+
+#[tokio::test]
+async fn node_that_moves_or_withdraws_a_future_fork_stays_in_use_and_changes_the_schedule() {
+    for (announced, expected) in [("12", Some(12)), ("18446744073709551615", None)] {
+        let node = FakeNode::healthy().await;
+        node.change("/eth/v1/config/spec", |body| body["data"]["GLOAS_FORK_EPOCH"] = json!("9"));
+        let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+        node.change("/eth/v1/config/spec", |body| body["data"]["GLOAS_FORK_EPOCH"] = json!(announced));
+        nodes.check().await;
+        assert!(data(&nodes, PLENTY_MS).await.is_ok(), "{announced}");
+        let change = hearth_beacon::fork_change(&spec.forks, &nodes.status().borrow(), Epoch::new(4)).unwrap();
+        let gloas = change.forks.forks().iter().find(|fork| fork.name == hearth_types::ForkName::Gloas);
+        assert_eq!((gloas.map(|fork| fork.epoch.get()), change.from), (expected, Epoch::new(9)));
+    }
 }
 
 #[tokio::test]

@@ -502,6 +502,21 @@ async fn nodes_of_different_networks_are_rejected_at_the_start() {
 }
 
 #[tokio::test]
+async fn nodes_with_two_dates_for_a_fork_are_one_network_until_it_begins() {
+    let (old, new) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    old.change(SPEC, |body| body["data"]["GLOAS_FORK_EPOCH"] = json!("9"));
+    new.change(SPEC, |body| body["data"]["GLOAS_FORK_EPOCH"] = json!("12"));
+    let urls = [old.url(), new.url()];
+    let (nodes, _) = connected(&urls, Timeouts::default()).await;
+    let agreement: Vec<_> = nodes.status().borrow().iter().map(|status| status.agrees_until).collect();
+    assert_eq!(agreement, [Epoch::new(9), Epoch::FAR_FUTURE]);
+
+    new.change(SYNCING, |body| body["data"]["head_slot"] = json!("72"));
+    let refused = connect(&urls, Timeouts::default(), |_| {}).await.unwrap_err();
+    assert!(matches!(refused, ConnectError::DifferentNetworks { difference: Difference::Fork { .. }, .. }));
+}
+
+#[tokio::test]
 async fn older_node_is_used_until_the_fork_it_does_not_know() {
     let (old, new) = (FakeNode::healthy().await, FakeNode::healthy().await);
     old.change(SPEC, |body| {

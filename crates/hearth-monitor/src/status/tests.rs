@@ -35,7 +35,7 @@ fn beacon(url: &str) -> NodeStatus {
         synced: true,
         network_ok: true,
         agrees_until: Epoch::FAR_FUTURE,
-        tells_of_forks: false,
+        forks: None,
         unknown_from: Epoch::FAR_FUTURE,
         execution_online: true,
         stalled: false,

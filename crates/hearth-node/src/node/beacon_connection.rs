@@ -9,6 +9,7 @@ use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 
+use crate::fork_restart;
 use crate::known_chain::{self, KnownChain};
 use crate::run_error::RunError;
 
@@ -57,7 +58,13 @@ pub(super) async fn connect(
                 }
             },
         };
-        let (beacon, spec) = connected;
+        let (mut beacon, mut spec) = connected;
+        // A node that is still syncing may have other forks than the usable ones. Those would cause a restart.
+        let change = fork_restart::announced(&spec, &beacon.status().borrow());
+        if let Some(change) = change {
+            spec.forks = change.forks;
+            beacon = hearth_beacon::resume(&urls, Timeouts::default(), spec.clone()).await?;
+        }
         if let Some(known) = known {
             known.replace(&spec).await;
         }

@@ -1,0 +1,89 @@
+//! One rule for forks that are scheduled, moved or withdrawn while a node runs. Pure.
+
+use hearth_types::{Epoch, ForkName, ForkSchedule, ScheduledFork};
+
+use crate::network::{first_difference, fork, latest};
+use crate::status::NodeStatus;
+
+/// Schedule that replaces ours.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct ForkChange {
+    /// The new schedule.
+    pub forks: ForkSchedule,
+    /// First epoch in which it differs from ours.
+    pub from: Epoch,
+}
+
+/// Returns the schedule that the usable nodes announce in the epoch `now`. `None`: it is ours, or no node is usable.
+///
+/// One node is enough for a new fork, because the others may be older. Our fork stays while any of them has it,
+/// and once it has begun. The same nodes announce no change of the result, so one reload is enough.
+pub fn fork_change(ours: &ForkSchedule, statuses: &[NodeStatus], now: Epoch) -> Option<ForkChange> {
+    let usable = statuses.iter().filter(|status| status.usable());
+    let announced: Vec<&ForkSchedule> = usable.filter_map(|status| status.forks.as_ref()).collect();
+    let stays = |own: &ScheduledFork| own.epoch <= now || announced.iter().any(|it| it.forks().contains(own));
+    let forks = ForkName::ALL
+        .into_iter()
+        .filter_map(|name| fork(ours, name).filter(stays).or_else(|| latest(&announced, name)));
+
+    let horizon = announced.iter().map(|schedule| schedule.horizon()).min()?;
+    let horizon = if ours.horizon() <= now { horizon.min(ours.horizon()) } else { horizon };
+    let forks = ForkSchedule::new(forks.collect(), horizon).ok()?;
+    let from = first_difference(ours, &forks);
+    (from != Epoch::FAR_FUTURE).then_some(ForkChange { forks, from })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::ForkVersion;
+
+    use super::*;
+
+    const NEVER: u64 = u64::MAX;
+    const NOW: Epoch = Epoch::new(50);
+
+    /// Schedule with Gloas, and with a fork that this version does not know, at these epochs.
+    fn schedule((gloas, unknown): (u64, u64)) -> ForkSchedule {
+        let fork =
+            |name, epoch| ScheduledFork { name, epoch: Epoch::new(epoch), version: ForkVersion::new([1; 4]) };
+        let gloas = (gloas != NEVER).then(|| fork(ForkName::Gloas, gloas));
+        ForkSchedule::new([fork(ForkName::Fulu, 0)].into_iter().chain(gloas).collect(), Epoch::new(unknown))
+            .unwrap()
+    }
+
+    fn node(epochs: (u64, u64)) -> NodeStatus {
+        let url = "http://127.0.0.1:1".parse::<crate::NodeUrl>().unwrap().redacted();
+        let forks = Some(schedule(epochs));
+        NodeStatus { reachable: true, synced: true, network_ok: true, forks, ..NodeStatus::unknown(url) }
+    }
+
+    #[test]
+    fn future_fork_is_moved_or_withdrawn_once_no_usable_node_has_it() {
+        let (gloas, unknown, none) = (|epoch| (epoch, NEVER), |epoch| (NEVER, epoch), (NEVER, NEVER));
+        let syncing = NodeStatus { synced: false, ..node(gloas(100)) };
+        for (name, ours, nodes, expected) in [
+            ("unchanged", gloas(100), vec![node(gloas(100))], None),
+            ("new", none, vec![node(none), node(gloas(100))], Some((gloas(100), 100))),
+            ("new, and has begun", none, vec![node(gloas(40))], Some((gloas(40), 40))),
+            ("withdrawn", gloas(100), vec![node(none)], Some((none, 100))),
+            ("postponed", gloas(100), vec![node(gloas(200))], Some((gloas(200), 100))),
+            ("brought forward", gloas(100), vec![node(gloas(70))], Some((gloas(70), 70))),
+            ("one node lacks it", gloas(100), vec![node(none), node(gloas(100))], None),
+            ("one node has moved it", gloas(100), vec![node(gloas(200)), node(gloas(100))], None),
+            ("a syncing node has it", gloas(100), vec![node(none), syncing.clone()], Some((none, 100))),
+            ("no node is usable", gloas(200), vec![syncing], None),
+            ("only an old node is left after the fork", gloas(50), vec![node(none)], None),
+            ("an unknown one is new", none, vec![node(unknown(100))], Some((unknown(100), 100))),
+            ("an unknown one is withdrawn", unknown(100), vec![node(none)], Some((none, 100))),
+            ("an unknown one is postponed", unknown(100), vec![node(unknown(200))], Some((unknown(200), 100))),
+            ("an unknown one has begun", unknown(50), vec![node(none)], None),
+        ] {
+            let change = fork_change(&schedule(ours), &nodes, NOW);
+            let expected =
+                expected.map(|(epochs, from)| ForkChange { forks: schedule(epochs), from: Epoch::new(from) });
+            assert_eq!(change, expected, "{name}");
+            let again = change.and_then(|change| fork_change(&change.forks, &nodes, NOW));
+            assert_eq!(again, None, "{name}: one reload is enough");
+        }
+    }
+}
