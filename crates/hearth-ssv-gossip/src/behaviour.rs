@@ -77,7 +77,7 @@ pub(crate) fn swarm(keys: &Keypair, config: &Config) -> Result<Swarm<Behaviour>,
             [(handshake::PROTOCOL, request_response::ProtocolSupport::Full)],
             exchange,
         ),
-        gossip: Filtered::new(gossip(peer, config)?),
+        gossip: Filtered::new(gossip(peer, config)?, peer),
     };
     swarm_of(keys, behaviour)
 }

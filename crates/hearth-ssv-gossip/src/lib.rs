@@ -3,7 +3,7 @@
 //! ```text
 //! config      settings, and the judge of messages
 //! behaviour   protocols of a connection, and the scores of peers
-//! filter      messages that are dropped unread
+//! filter      drops messages of other topics, and cleans the rest
 //! handshake   record that peers exchange first
 //! discovery   search for peers with the same topics
 //! waste       limit on messages that are not relayed

@@ -238,7 +238,7 @@ impl Network {
             })) => {
                 self.swarm.close_connection(connection);
             }
-            SwarmEvent::Behaviour(BehaviourEvent::Gossip(filter::Event::Dropped { peer, bytes })) => {
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(filter::Event::Waste { peer, bytes })) => {
                 self.count_waste(peer, bytes);
             }
             SwarmEvent::Behaviour(BehaviourEvent::Gossip(filter::Event::Gossipsub(event))) => match *event {

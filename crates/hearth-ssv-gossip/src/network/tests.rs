@@ -130,14 +130,17 @@ async fn recorded_frame_of_an_ssv_node_is_judged() {
 }
 
 #[tokio::test]
-async fn message_of_another_topic_or_form_leaves_no_id_and_costs_its_relay_no_score() {
+async fn copy_of_another_topic_or_form_hides_no_message_and_costs_its_relay_no_score() {
     let proper =
         |data: &[u8]| frame(&message(&Keypair::generate_secp256k1(), &topic(SUBNET).to_string(), data));
     for (name, copy) in unwanted(b"duty") {
-        // A stored id would hide the proper copy. Twenty penalties would hide all that follows.
+        // The id of another topic would hide the proper copy. On the own topic, the altered copy counts.
+        let is_of_own_topic = !matches!(name, "another subnet" | "no topic of the network");
+        let expected: [&[u8]; 3] =
+            if is_of_own_topic { [b"duty", b"first", b"last"] } else { [b"first", b"duty", b"last"] };
         let frames = [frame(&copy).repeat(30), proper(b"first"), proper(b"duty"), proper(b"last")];
         let mut pair = Pair::sending(frames.concat()).await;
-        assert_eq!(pair.judged_until(b"last").await, [&b"first"[..], b"duty", b"last"], "{name}");
+        assert_eq!(pair.judged_until(b"last").await, expected, "{name}");
         let score = pair.node.swarm.behaviour().gossip.inner.peer_score(pair.peer.local_peer_id());
         assert!(score >= Some(0.0), "{name}: {score:?}");
     }
