@@ -2,7 +2,7 @@
 
 use hearth_types::{Epoch, ForkName, ForkSchedule, ScheduledFork};
 
-use crate::network::{first_difference, fork, latest};
+use crate::network::{first_difference, fork};
 use crate::status::NodeStatus;
 
 /// Schedule that replaces ours.
@@ -16,21 +16,27 @@ pub struct ForkChange {
 
 /// Returns the schedule that the usable nodes announce in the epoch `now`. `None`: it is ours, or no node is usable.
 ///
-/// One node is enough for a new fork, because the others may be older. Our fork stays while any of them has it,
-/// and once it has begun. The same nodes announce no change of the result, so one reload is enough.
+/// One node is enough for a new fork, because the others may be older. A fork is withdrawn when none of them has
+/// it, and stays once it has begun. The same nodes announce no change of the result, so one reload is enough.
 pub fn fork_change(ours: &ForkSchedule, statuses: &[NodeStatus], now: Epoch) -> Option<ForkChange> {
     let usable = statuses.iter().filter(|status| status.usable());
     let announced: Vec<&ForkSchedule> = usable.filter_map(|status| status.forks.as_ref()).collect();
-    let stays = |own: &ScheduledFork| own.epoch <= now || announced.iter().any(|it| it.forks().contains(own));
-    let forks = ForkName::ALL
-        .into_iter()
-        .filter_map(|name| fork(ours, name).filter(stays).or_else(|| latest(&announced, name)));
+    let begun = |name| fork(ours, name).filter(|own| own.epoch <= now);
+    let forks =
+        ForkName::ALL.into_iter().filter_map(|name| begun(name).or_else(|| most_common(&announced, name)));
 
     let horizon = announced.iter().map(|schedule| schedule.horizon()).min()?;
     let horizon = if ours.horizon() <= now { horizon.min(ours.horizon()) } else { horizon };
     let forks = ForkSchedule::new(forks.collect(), horizon).ok()?;
     let from = first_difference(ours, &forks);
     (from != Epoch::FAR_FUTURE).then_some(ForkChange { forks, from })
+}
+
+/// Date of a fork that most schedules have. In a tie, it is that of the first.
+fn most_common(schedules: &[&ForkSchedule], name: ForkName) -> Option<ScheduledFork> {
+    let dates: Vec<ScheduledFork> = schedules.iter().filter_map(|schedule| fork(schedule, name)).collect();
+    // Of equal ones, `max_by_key` returns the last.
+    dates.iter().rev().max_by_key(|date| dates.iter().filter(|other| other == date).count()).copied()
 }
 
 #[cfg(test)]
@@ -58,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn future_fork_is_moved_or_withdrawn_once_no_usable_node_has_it() {
+    fn future_fork_has_the_date_of_most_usable_nodes_and_is_withdrawn_once_none_has_it() {
         let (gloas, unknown, none) = (|epoch| (epoch, NEVER), |epoch| (NEVER, epoch), (NEVER, NEVER));
         let syncing = NodeStatus { synced: false, ..node(gloas(100)) };
         for (name, ours, nodes, expected) in [
@@ -69,7 +75,19 @@ mod tests {
             ("postponed", gloas(100), vec![node(gloas(200))], Some((gloas(200), 100))),
             ("brought forward", gloas(100), vec![node(gloas(70))], Some((gloas(70), 70))),
             ("one node lacks it", gloas(100), vec![node(none), node(gloas(100))], None),
-            ("one node has moved it", gloas(100), vec![node(gloas(200)), node(gloas(100))], None),
+            ("the second node has moved it", gloas(100), vec![node(gloas(100)), node(gloas(200))], None),
+            (
+                "the first node has",
+                gloas(100),
+                vec![node(gloas(200)), node(gloas(100))],
+                Some((gloas(200), 100)),
+            ),
+            (
+                "ours is of a minority",
+                gloas(200),
+                [200, 100, 100].map(|at| node(gloas(at))).into(),
+                Some((gloas(100), 100)),
+            ),
             ("a syncing node has it", gloas(100), vec![node(none), syncing.clone()], Some((none, 100))),
             ("no node is usable", gloas(200), vec![syncing], None),
             ("only an old node is left after the fork", gloas(50), vec![node(none)], None),

@@ -256,11 +256,13 @@ pub(crate) fn agree_until(ours: &ChainSpec, theirs: &ChainSpec, reached: Epoch) 
     Ok(first_difference(&ours.forks, &theirs.forks))
 }
 
-/// Combines the chains of two nodes: every fork that either knows, up to the nearer horizon.
+/// Combines the chains of two nodes: every fork that either knows, up to the nearer horizon. Of two dates, it has ours.
 pub(crate) fn merge(ours: &ChainSpec, theirs: &ChainSpec, reached: Epoch) -> Result<ChainSpec, Difference> {
     agree_until(ours, theirs, reached)?;
-    let forks =
-        ForkName::ALL.into_iter().filter_map(|name| latest(&[&ours.forks, &theirs.forks], name)).collect();
+    let forks = ForkName::ALL
+        .into_iter()
+        .filter_map(|name| fork(&ours.forks, name).or(fork(&theirs.forks, name)))
+        .collect();
     let horizon = ours.forks.horizon().min(theirs.forks.horizon());
     let mut both = ours.clone();
     both.forks = ForkSchedule::new(forks, horizon)?;
@@ -273,11 +275,6 @@ pub(crate) fn first_difference(ours: &ForkSchedule, theirs: &ForkSchedule) -> Ep
     let forks = pairs.filter(|[own, other]| own != other).flatten().flatten().map(|fork| fork.epoch);
     let horizon = (ours.horizon() != theirs.horizon()).then(|| ours.horizon().min(theirs.horizon()));
     forks.chain(horizon).min().unwrap_or(Epoch::FAR_FUTURE)
-}
-
-/// Of several dates for a fork, the last one. A fork that is moved is nearly always postponed.
-pub(crate) fn latest(schedules: &[&ForkSchedule], name: ForkName) -> Option<ScheduledFork> {
-    schedules.iter().filter_map(|schedule| fork(schedule, name)).max_by_key(|fork| fork.epoch)
 }
 
 pub(crate) fn fork(schedule: &ForkSchedule, name: ForkName) -> Option<ScheduledFork> {
@@ -484,7 +481,8 @@ mod tests {
                 assert_eq!(expected, None, "{name}");
                 continue;
             };
-            assert_eq!(merge(&theirs, &ours, reached).as_ref(), Ok(&both), "{name}");
+            let first = if name == "gloas is moved" { &theirs } else { &both };
+            assert_eq!(merge(&theirs, &ours, reached).as_ref(), Ok(first), "{name}");
             assert_eq!(both.forks.horizon(), ours.forks.horizon().min(theirs.forks.horizon()), "{name}");
             let known = ours.forks.forks().len().max(theirs.forks.forks().len());
             assert_eq!(both.forks.forks().len(), known.max(7), "{name}: both know all forks");

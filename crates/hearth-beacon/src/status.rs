@@ -107,6 +107,9 @@ impl NodeStatus {
                 seen.version = version;
                 seen.unknown_from = spec.forks.horizon();
                 seen.forks = Some(spec.forks.clone());
+                if let Err(difference) = agree_until(ours, &spec, Epoch::FAR_FUTURE) {
+                    seen.last_error.get_or_insert_with(|| format!("{url}: has another schedule: {difference}"));
+                }
                 match agree_until(ours, &spec, ours.epoch_of(seen.head_slot.unwrap_or_default())) {
                     Ok(epoch) => (seen.network_ok, seen.agrees_until) = (true, epoch),
                     Err(difference) => {

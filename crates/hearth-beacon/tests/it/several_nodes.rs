@@ -509,7 +509,10 @@ async fn nodes_with_two_dates_for_a_fork_are_one_network_until_it_begins() {
     let urls = [old.url(), new.url()];
     let (nodes, _) = connected(&urls, Timeouts::default()).await;
     let agreement: Vec<_> = nodes.status().borrow().iter().map(|status| status.agrees_until).collect();
-    assert_eq!(agreement, [Epoch::new(9), Epoch::FAR_FUTURE]);
+    assert_eq!(agreement, [Epoch::FAR_FUTURE, Epoch::new(9)]);
+    assert!(
+        nodes.status().borrow()[1].last_error.as_ref().is_some_and(|error| error.contains("another schedule"))
+    );
 
     new.change(SYNCING, |body| body["data"]["head_slot"] = json!("72"));
     let refused = connect(&urls, Timeouts::default(), |_| {}).await.unwrap_err();
