@@ -71,8 +71,8 @@ impl<E: Into<ChainError>> From<E> for Stop {
 struct Followed {
     store: Store,
     state: NetworkState,
-    /// Time of the newest block at the last read. Before the first one, no stored block is later than the present.
-    newest_time: UnixMillis,
+    /// Time of the newest block at the last read. `None`: it is unknown.
+    newest_time: Option<UnixMillis>,
     /// Whether the roster is older than the state.
     has_changed: bool,
     /// Logs that may be requests of owners, until the state has reached them.
@@ -86,9 +86,9 @@ struct Followed {
 impl Followed {
     fn new(store: Store, state: NetworkState) -> Self {
         Self {
+            newest_time: store.newest_time(),
             store,
             state,
-            newest_time: clock::now(),
             has_changed: true,
             logs: Vec::new(),
             terms_at: None,
@@ -119,7 +119,9 @@ impl Registry {
             let reading = match self.read(&mut followed).await {
                 // The blocks that came during a long read are missing.
                 Ok(()) if began.elapsed() > LONG_READ => continue,
-                Ok(()) => Reading::Current(self.spec.slot_at(followed.newest_time).unwrap_or_default()),
+                Ok(()) => Reading::Current(
+                    followed.newest_time.and_then(|time| self.spec.slot_at(time)).unwrap_or_default(),
+                ),
                 Err(Stop::Store(error)) => return error,
                 // Another client may have the events, or this one later.
                 Err(Stop::Chain(error)) if error.is_of_history() => {
@@ -152,7 +154,7 @@ impl Registry {
             .at_distance(DISTANCE)
             .in_ranges_of(WATCHED_BLOCKS);
         let caught_up = self.catch_up(&mut follower, followed).await;
-        followed.newest_time = follower.newest_time().unwrap_or(followed.newest_time);
+        followed.newest_time = follower.newest_time();
         followed.state = follower.into_state();
         caught_up?;
         let state = &followed.state;
@@ -197,6 +199,9 @@ impl Registry {
             }
             let rows = follower.take_rows();
             followed.store.save(position, &rows).map_err(Stop::Store)?;
+            if let Some(time) = follower.newest_time() {
+                followed.store.save_newest_time(time).map_err(Stop::Store)?;
+            }
             followed.has_changed |= !rows.is_empty() || position.is_none();
             let (number, (done, all)) = (position.map_or(0, |block| block.number), follower.progress());
             followed.logs.append(&mut received);

@@ -5,16 +5,18 @@ use std::path::Path;
 
 use hearth_ssv::OperatorPublicKey;
 use hearth_ssv::contract::{NetworkState, Row, SsvNetwork};
-use hearth_types::{BlockHash, BlockRef, Epoch, ValidatorPubkey};
+use hearth_types::{BlockHash, BlockRef, Epoch, UnixMillis, ValidatorPubkey};
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
 /// `source`: the contract and the operator that the rows are for. `running`: first epoch of each key share.
+/// `newest`: time of the newest block of the chain when the block with this hash was read.
 ///
 /// Earlier versions read `entries`, and advance `position` without `bindings`. So `bound` has the block up to which
 /// the bindings are complete.
 const SCHEMA: &str = "
     PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
     CREATE TABLE IF NOT EXISTS position (source TEXT NOT NULL, number INTEGER NOT NULL, hash BLOB NOT NULL) STRICT;
+    CREATE TABLE IF NOT EXISTS newest (id INTEGER PRIMARY KEY, hash BLOB NOT NULL, time_ms INTEGER NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS entries (key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS bindings (key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS bound (hash BLOB NOT NULL) STRICT;
@@ -140,6 +142,19 @@ impl Store {
         select.query_map([], read)?.collect()
     }
 
+    /// Stores the time of the newest block of the chain, for the stored position.
+    pub(super) fn save_newest_time(&self, time: UnixMillis) -> Result<()> {
+        let statement = "REPLACE INTO newest SELECT 0, hash, ?1 FROM position";
+        self.connection.execute(statement, [time.get().cast_signed()]).map(drop)
+    }
+
+    /// That time. `None`: it is not known for the stored position.
+    pub(super) fn newest_time(&self) -> Option<UnixMillis> {
+        let query = "SELECT time_ms FROM newest JOIN position USING (hash)";
+        let time: i64 = self.connection.query_row(query, [], |row| row.get(0)).ok()?;
+        Some(UnixMillis::new(time.cast_unsigned()))
+    }
+
     /// Replaces the key shares that run. Returns the first epoch of each: `first` for one that did not run.
     pub(super) fn run(
         &mut self,
@@ -219,6 +234,20 @@ mod tests {
         fill();
         std::fs::write(&path, [7; 4_096]).unwrap();
         assert_eq!(read(1), (None, None, None));
+    }
+
+    #[test]
+    fn time_of_the_newest_block_counts_only_for_its_position() {
+        let connection = Connection::open_in_memory().unwrap();
+        let mut store = Store { connection, source: String::new(), has_bindings: true };
+        store.connection.execute_batch(SCHEMA).unwrap();
+        let block = |number: u8| Some(BlockRef { number: number.into(), hash: BlockHash::new([number; 32]) });
+        for number in [1, 2] {
+            store.save(block(number), &[]).unwrap();
+            assert_eq!(store.newest_time(), None, "as after an earlier version");
+            store.save_newest_time(UnixMillis::new(number.into())).unwrap();
+            assert_eq!(store.newest_time(), Some(UnixMillis::new(number.into())));
+        }
     }
 
     #[test]

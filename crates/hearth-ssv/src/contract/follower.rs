@@ -140,14 +140,14 @@ impl Follower {
 
     /// Continues from a state of [`NetworkState::from_json`]. Its block is older than any head that is accepted.
     pub fn from_saved(network: SsvNetwork, state: NetworkState) -> Self {
-        Self::new(network, state).after(UnixMillis::new(0))
+        Self::new(network, state).after(Some(UnixMillis::new(0)))
     }
 
     /// Continues after a read that saw no block later than `time`. With that, a shorter chain is told from a client
-    /// that is behind.
+    /// that is behind. `None`: each lower head counts as such a client.
     #[must_use]
-    pub const fn after(mut self, time: UnixMillis) -> Self {
-        self.newest_time = Some(time);
+    pub const fn after(mut self, time: Option<UnixMillis>) -> Self {
+        self.newest_time = time;
         self
     }
 

@@ -158,7 +158,7 @@ fn lower_head_with_a_later_time_is_a_reorg_and_with_an_earlier_one_a_slow_server
         let read = first.serve(follower(NetworkState::new())).unwrap();
         let time = read.newest_time().unwrap();
         assert_eq!(time, NOW.saturating_sub(60_000), "the newest block counts, whatever the distance");
-        let next = || follower(read.state().clone()).after(time);
+        let next = || follower(read.state().clone()).after(Some(time));
 
         for (name, fork, head) in [("a few blocks", 49_990, 50_008), ("some days", 20_000, 30_050)] {
             let shorter = || Client { fork, ..Client::new(head) };
