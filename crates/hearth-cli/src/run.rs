@@ -127,7 +127,7 @@ pub(crate) struct Arguments {
 enum IfLeaderDiffers {
     /// Do not support the proposal until a beacon node sees the same.
     Refuse,
-    /// Support the proposal.
+    /// Support the proposal, except for the first attestation after a start or a missed epoch.
     Follow,
 }
 

@@ -152,8 +152,8 @@ pub enum Alarm {
     SlotStart(Slot),
     /// A duty is due.
     Due(Duty),
-    /// Time to ask the beacon node again, after it disagreed with the leader or lacked a payload. For sync committee
-    /// messages, the end of their wait.
+    /// Time to ask the beacon node again, after it failed, disagreed with the leader or lacked a payload. For sync
+    /// committee messages, the end of their wait.
     Recheck(Duty),
     /// A round of consensus ends.
     RoundEnd(Duty, Timer),
@@ -226,7 +226,8 @@ pub enum LeaderMismatchPolicy {
     /// Send no PREPARE, and ask the beacon node again. If the chain is split, one side is wrong.
     #[default]
     Refuse,
-    /// Support it. The cluster attests to the chain that its leaders see.
+    /// Support it. The cluster attests to the chain that its leaders see. The first attestation of a validator after
+    /// a start or a missed epoch is treated as with [`Self::Refuse`].
     Follow,
 }
 
@@ -260,6 +261,8 @@ pub struct Workflow<D> {
     heads: Heads,
     pace: Pace,
     mismatch_policy: LeaderMismatchPolicy,
+    /// Latest epoch in which this operator has signed an attestation of each validator, since its start.
+    last_attested: BTreeMap<ValidatorPubkey, Epoch>,
     builders: bool,
     terms: ProposalTerms,
     /// Peers to which this node has no connection, and since when. No peer's word changes it.
@@ -319,6 +322,7 @@ impl<D: DutyProtocol> Workflow<D> {
             heads: Heads::default(),
             pace: Pace::default(),
             mismatch_policy: LeaderMismatchPolicy::default(),
+            last_attested: BTreeMap::new(),
             builders: false,
             terms: ProposalTerms::default(),
             away: BTreeMap::new(),

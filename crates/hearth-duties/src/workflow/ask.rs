@@ -102,10 +102,15 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             // No proposal is supported until they agree, even if some do not respond in the meantime.
             Err(_) if matches!(active.view, ChainView::Split) => out.push(active.recheck(now, duty)),
+            Err(failure @ BeaconFailure::Split(_)) => {
+                active.view = ChainView::Split;
+                out.push(active.recheck(now, duty));
+                self.record_fetch_error(duty, "attestation data", failure, out);
+            }
+            // The first failure is reported.
+            Err(_) if matches!(active.view, ChainView::Failed) => {}
             Err(failure) => {
-                let is_split = matches!(failure, BeaconFailure::Split(_));
-                active.view = if is_split { ChainView::Split } else { ChainView::Blind };
-                out.extend(is_split.then(|| active.recheck(now, duty)));
+                active.view = ChainView::Failed;
                 self.record_fetch_error(duty, "attestation data", failure, out);
             }
         }

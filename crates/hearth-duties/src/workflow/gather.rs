@@ -48,6 +48,10 @@ impl<D: DutyProtocol> Workflow<D> {
         for (validator, message, signature) in signed {
             match signature {
                 Ok(signature) => {
+                    if duty.kind == DutyKind::Attester {
+                        let last = self.last_attested.entry(validator).or_default();
+                        *last = self.spec.epoch_of(duty.slot).max(*last);
+                    }
                     let subcommittee = message.member(validator).subcommittee;
                     let partial = Partial { validator, share, message, signature };
                     if active.collection.add_own(&self.spec, &self.cluster, partial.clone()).is_ok() {

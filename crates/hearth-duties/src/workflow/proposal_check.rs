@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use hearth_qbft::Round;
-use hearth_types::{AttestationData, Duty, DutyKind, PayloadStatus, Slot, UnixMillis};
+use hearth_types::{AttestationData, Duty, DutyKind, PayloadStatus, Slot, UnixMillis, ValidatorPubkey};
 
 use super::active_duty::ActiveDuty;
 use super::{Alarm, CheckReply, CheckRequest, LeaderMismatchPolicy, Objection, Output, Workflow};
@@ -16,9 +16,6 @@ use crate::{AgreedValue, Arming, BeaconRequest, ConsensusDraft, DutyEvent, DutyP
 
 /// Delay before a beacon node that disagrees with the leader is asked again. It may be late by one block.
 const RECHECK_MS: u64 = 250;
-/// Time that a PREPARE waits for our own beacon nodes. Then silent ones count as offline. Half of the first
-/// round is left.
-const WAIT_FOR_VIEW_MS: u64 = 500;
 
 /// Attestation data of our own beacon nodes.
 #[derive(Clone, Copy, Debug, Default)]
@@ -30,15 +27,16 @@ pub(super) enum ChainView {
     Seen(AttestationData),
     /// They disagree: some follow a branch that the chain abandons.
     Split,
-    /// They are offline.
-    Blind,
+    /// The request has failed.
+    Failed,
 }
 
 /// Our PREPARE, until it is known whether the value may be supported.
 #[derive(Debug)]
 pub(super) struct PendingPrepare {
     draft: ConsensusDraft,
-    proposed: BTreeSet<AttestationData>,
+    /// Proposed attestations that need the source and target of our own beacon nodes.
+    compared: BTreeSet<AttestationData>,
     /// Proposed payload attestations. Only those that our own beacon node reports are supported.
     statuses: BTreeSet<PayloadStatus>,
     /// The signer would sign it.
@@ -57,13 +55,16 @@ impl ActiveDuty {
     /// agree on.
     pub(super) fn is_of_another_chain(&self) -> bool {
         match (self.view, &self.voted) {
-            (ChainView::Awaited | ChainView::Blind, _) => false,
+            (ChainView::Awaited | ChainView::Failed, _) => false,
             (ChainView::Seen(own), Some(voted)) => !are_of_one_chain(&own, voted),
             (ChainView::Split, Some(_)) => true,
-            (ChainView::Seen(_) | ChainView::Split, None) => {
-                self.pending.as_ref().is_some_and(|pending| pending.disputed)
-            }
+            (ChainView::Seen(_) | ChainView::Split, None) => self.is_disputed(),
         }
+    }
+
+    /// Whether our PREPARE is withheld because our own beacon nodes contradict the proposal.
+    pub(super) fn is_disputed(&self) -> bool {
+        self.pending.as_ref().is_some_and(|pending| pending.disputed)
     }
 
     /// Alarm for the next request. The delay grows, because a chain split that has lasted a slot will last
@@ -126,11 +127,11 @@ impl<D: DutyProtocol> Workflow<D> {
             out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
             return;
         }
+        let compared = self.compared_votes(duty.slot, &proposed);
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        let (mut voted, mut statuses, mut messages) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        let (mut statuses, mut messages) = (BTreeSet::new(), Vec::new());
         match &proposed {
-            AgreedValue::Attestations(attestations) => {
-                voted = attestations.values().map(|attestation| attestation.data).collect();
+            AgreedValue::Attestations(_) => {
                 messages = sign::votes(&self.spec, duty.slot, &active.definitions, &proposed);
             }
             AgreedValue::Block(validator, proposal) => {
@@ -141,12 +142,27 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         // The signer accepts whatever cannot be slashed.
         let checked = !duty.kind.can_be_slashed();
-        active.pending = Some(PendingPrepare { draft, proposed: voted, statuses, checked, disputed: false });
+        active.pending = Some(PendingPrepare { draft, compared, statuses, checked, disputed: false });
         if checked {
             self.send_pending_prepare(now, duty, out);
         } else {
             out.push(Output::Check(CheckRequest { duty, round, messages }));
         }
+    }
+
+    /// Attestations of a proposal that need the source and target of our own beacon nodes.
+    ///
+    /// [`LeaderMismatchPolicy::Follow`] relies on the signing history to refuse an old source. The history lacks the
+    /// votes of other programs, so the policy applies only to a validator that has attested here in the previous epoch.
+    fn compared_votes(&self, slot: Slot, proposed: &AgreedValue) -> BTreeSet<AttestationData> {
+        let AgreedValue::Attestations(attestations) = proposed else { return BTreeSet::new() };
+        let epoch = self.spec.epoch_of(slot);
+        let follows_leader = |validator: &ValidatorPubkey| {
+            let has_attested = self.last_attested.get(validator).is_some_and(|last| last.next() >= epoch);
+            self.mismatch_policy == LeaderMismatchPolicy::Follow && has_attested
+        };
+        let compared = attestations.iter().filter(|(validator, _)| !follows_leader(validator));
+        compared.map(|(_, attestation)| attestation.data).collect()
     }
 
     /// Reason why a proposal contains a validator that attests in another slot; `None` if there is none. A
@@ -179,8 +195,8 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// Sends the PREPARE that was held back, unless our own beacon node follows another chain. Then it is asked
-    /// again soon. Without a responding beacon node, an operator supports what the others see.
+    /// Sends the PREPARE that was held back, once our own beacon nodes report the same chain. If they report another
+    /// one or fail, they are asked again soon. No time limit replaces their answer.
     pub(super) fn send_pending_prepare(&mut self, now: UnixMillis, duty: Duty, out: &mut Vec<Output>) {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
         let Some(agreement) = active.agreement.as_ref() else { return };
@@ -191,8 +207,7 @@ impl<D: DutyProtocol> Workflow<D> {
             return;
         }
         let other =
-            |own: &AttestationData| pending.proposed.iter().find(|data| !are_of_one_chain(own, data)).copied();
-        let is_compared = self.mismatch_policy == LeaderMismatchPolicy::Refuse && !pending.proposed.is_empty();
+            |own: &AttestationData| pending.compared.iter().find(|data| !are_of_one_chain(own, data)).copied();
         let is_own_status = pending.statuses.iter().all(|status| Some(*status) == active.payload_status);
         let dispute = match active.view {
             // Our beacon nodes have not responded.
@@ -205,15 +220,11 @@ impl<D: DutyProtocol> Workflow<D> {
             }
             _ if !is_own_status && active.payload_status.is_none() => return,
             _ if !is_own_status => Some("our beacon node sees another block or payload".to_owned()),
-            _ if !is_compared => None,
-            ChainView::Awaited => {
-                let at = now.saturating_add(WAIT_FOR_VIEW_MS);
-                out.push(Output::SetAlarm { at, alarm: Alarm::Recheck(duty) });
-                return;
-            }
+            _ if pending.compared.is_empty() => None,
+            ChainView::Awaited => return,
+            ChainView::Failed => return out.push(active.recheck(now, duty)),
             ChainView::Seen(own) => other(&own).map(|proposed| sign::difference(&own, &proposed)),
             ChainView::Split => Some("our beacon nodes disagree".to_owned()),
-            ChainView::Blind => None,
         };
         let Some(reason) = dispute else {
             out.extend(active.pending.take().map(|pending| Output::SendConsensus(pending.draft)));
@@ -237,15 +248,11 @@ impl<D: DutyProtocol> Workflow<D> {
             _ if duty.kind == DutyKind::PayloadAttestation => {
                 self.recheck_payload(now, duty, out);
             }
-            ChainView::Awaited => {
-                active.view = ChainView::Blind;
-                self.send_pending_prepare(now, duty, out);
-            }
-            ChainView::Seen(_) if active.pending.is_none() => {}
-            ChainView::Seen(_) | ChainView::Split => {
+            ChainView::Awaited => {}
+            ChainView::Seen(_) | ChainView::Failed if active.pending.is_none() => {}
+            ChainView::Seen(_) | ChainView::Failed | ChainView::Split => {
                 self.ask_within_slot(self.now, BeaconRequest::AttestationData { slot: duty.slot }, out);
             }
-            ChainView::Blind => {}
         }
     }
 }

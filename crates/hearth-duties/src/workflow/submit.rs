@@ -215,7 +215,8 @@ impl<D: DutyProtocol> Workflow<D> {
             ..failure
         });
         let (fetched_ms, after_ms) = (active.progress.fetched_after_ms, active.progress.accepted_after_ms);
-        let other_chain = self.mismatch_policy == LeaderMismatchPolicy::Refuse && active.is_of_another_chain();
+        let is_compared = self.mismatch_policy == LeaderMismatchPolicy::Refuse || active.is_disputed();
+        let other_chain = is_compared && active.is_of_another_chain();
         out.push(Output::Report(DutyEvent::Finished {
             duty,
             validators,

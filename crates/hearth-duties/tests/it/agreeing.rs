@@ -124,7 +124,7 @@ fn leader_may_know_more_or_fewer_duties_than_we_do() {
         let mut operator = Operator::new(cluster(3));
         operator.load_duties(SLOT, 2);
         let _ = operator.begin(SLOT);
-        operator.lose_beacon_node(SLOT);
+        operator.receive_own_data(SLOT);
         let outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &proposed));
         assert_eq!(sent_kinds(&outputs), [MessageKind::Prepare], "{name}");
         assert!(misbehaved(&outputs).is_empty(), "{name}");
@@ -134,7 +134,7 @@ fn leader_may_know_more_or_fewer_duties_than_we_do() {
 // Shows: two-proposals
 #[test]
 fn only_first_proposal_of_a_leader_gets_our_prepare() {
-    let mut operator = Operator::on_duty_without_beacon_node(SLOT, 1);
+    let mut operator = Operator::on_duty_with_own_data(SLOT, 1);
     assert_eq!(
         sent_kinds(&operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 1)))),
         [MessageKind::Prepare]
@@ -171,7 +171,7 @@ fn poisoned(via: u8, author: u8, proposed: &Value, junk: &[Value]) -> Input {
 
 #[test]
 fn peer_that_attaches_junk_values_blocks_only_itself() {
-    let mut operator = Operator::on_duty_without_beacon_node(SLOT, 1);
+    let mut operator = Operator::on_duty_with_own_data(SLOT, 1);
     let junk: Vec<Value> = (0..100_u8).map(|byte| raw_value(&[byte])).collect();
     let agreed = value(SLOT, 1, 1);
     for (at, junk) in junk.chunks(7).enumerate() {
@@ -204,7 +204,7 @@ fn too_long_value_is_not_stored() {
         raw_value(&bytes)
     };
     for (name, proposed, accepted) in [("as usual", padded(0), true), ("a megabyte", padded(1 << 20), false)] {
-        let mut operator = Operator::on_duty_without_beacon_node(SLOT, 1);
+        let mut operator = Operator::on_duty_with_own_data(SLOT, 1);
         let outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &proposed));
         assert_eq!(!sent_kinds(&outputs).is_empty(), accepted, "{name}");
     }

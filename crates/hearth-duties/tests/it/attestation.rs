@@ -110,6 +110,7 @@ fn leader_proposes_data_of_its_beacon_node_and_submits() {
     assert_eq!((failure, signers.len()), (None, 3));
 }
 
+// Shows: own-view
 #[test]
 fn operator_signs_decision_while_its_beacon_node_is_offline() {
     let mut operator = Operator::on_duty(THEIRS, 1);
@@ -121,10 +122,7 @@ fn operator_signs_decision_while_its_beacon_node_is_offline() {
         [Output::Report(DutyEvent::ChainTrouble { about: "attestation data", failure })] if *failure == down
     ));
     let expected = value(THEIRS, 1, 1);
-    assert_eq!(
-        sent_kinds(&operator.step(vote_from(THEIRS, MessageKind::PrePrepare, 2, 1, &expected))),
-        [MessageKind::Prepare]
-    );
+    assert!(sent_kinds(&operator.step(vote_from(THEIRS, MessageKind::PrePrepare, 2, 1, &expected))).is_empty());
     let mut outputs = operator.decide_and_sign(THEIRS, &expected);
     for from in [2, 3] {
         outputs.extend(operator.step(partials(from, &[0], data(THEIRS, 1))));

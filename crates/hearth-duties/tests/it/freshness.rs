@@ -109,7 +109,7 @@ fn operator_does_not_lead_while_it_has_the_head_that_the_others_left() {
 #[test]
 fn first_round_ends_when_its_leader_leaves_it_without_a_proposal() {
     for (from, has_proposed, ends) in [(2, false, true), (3, false, false), (2, true, false)] {
-        let mut operator = Operator::on_duty_without_beacon_node(SLOT, 1);
+        let mut operator = Operator::on_duty_with_own_data(SLOT, 1);
         if has_proposed {
             let _supports = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 1)));
         }

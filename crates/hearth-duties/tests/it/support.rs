@@ -6,10 +6,10 @@ use std::sync::LazyLock;
 use hearth_crypto::threshold::split;
 use hearth_crypto::{SecretKey, SlotJob, Unverified, Verified, Verify, complete_slot, k1};
 use hearth_duties::{
-    AgreedAttestation, AgreedValue, Alarm, Arming, BeaconFailure, BeaconRequest, BeaconResponse, CheckReply,
-    CheckRequest, Cluster, ClusterValidator, Combination, ConsensusDraft, ConsensusMessage, Digest, DutyEvent,
-    DutyMessage, DutyProtocol, Failure, Input, MalformedValue, Objection, Output, Partial, PartialSet, Proof,
-    Round, SignReply, SignRequest, Signable, SignedDuty, Timer, ValidatorRecord, Value, Workflow,
+    AgreedAttestation, AgreedValue, Alarm, Arming, BeaconRequest, BeaconResponse, CheckReply, CheckRequest,
+    Cluster, ClusterValidator, Combination, ConsensusDraft, ConsensusMessage, Digest, DutyEvent, DutyMessage,
+    DutyProtocol, Failure, Input, MalformedValue, Objection, Output, Partial, PartialSet, Proof, Round,
+    SignReply, SignRequest, Signable, SignedDuty, Timer, ValidatorRecord, Value, Workflow,
 };
 use hearth_qbft::{Message, MessageKind, Vote, VoteWithProof};
 use hearth_types::{
@@ -381,16 +381,15 @@ impl Operator {
         operator
     }
 
-    /// The same with a beacon node that is offline.
-    pub(crate) fn on_duty_without_beacon_node(number: u64, validators: usize) -> Self {
+    /// The same after its beacon node has responded.
+    pub(crate) fn on_duty_with_own_data(number: u64, validators: usize) -> Self {
         let mut operator = Self::on_duty(number, validators);
-        operator.lose_beacon_node(number);
+        operator.receive_own_data(number);
         operator
     }
 
-    pub(crate) fn lose_beacon_node(&mut self, number: u64) {
-        let down = Err(BeaconFailure::Unreachable("connection refused".into()));
-        let _ = self.receive(BeaconResponse::AttestationData { slot: slot(number), data: down });
+    pub(crate) fn receive_own_data(&mut self, number: u64) {
+        let _ = self.receive(BeaconResponse::AttestationData { slot: slot(number), data: Ok(data(number, 1)) });
     }
 
     pub(crate) fn load_duties(&mut self, number: u64, validators: usize) {

@@ -36,7 +36,7 @@ fn slashable_proposal_is_not_supported_nor_one_that_must_wait() {
         ("one of two would be slashed", vec![(1, true)], false),
         ("one waits, one would be slashed", vec![(0, false), (1, true)], false),
     ] {
-        let mut operator = Operator::on_duty_without_beacon_node(SLOT, 2);
+        let mut operator = Operator::on_duty_with_own_data(SLOT, 2);
         let asked = operator.one_step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 2)));
         assert!(sent_kinds(&asked).is_empty(), "{name}: no message before the signer has checked");
         let check = checks(&asked).remove(0);
@@ -61,8 +61,7 @@ fn other_checkpoint_is_not_supported_but_other_head_is() {
         ("another source", changed(another_source), Some("source")),
     ] {
         for policy in [LeaderMismatchPolicy::Refuse, LeaderMismatchPolicy::Follow] {
-            let mut operator = Operator::on_duty(SLOT, 1);
-            operator.workflow = operator.workflow.on_leader_mismatch(policy);
+            let mut operator = after_votes(policy, Some((SLOT - SLOTS_PER_EPOCH, 2)));
             let _ = operator.step(beacon_node_has(data(SLOT, 1)));
             let proposal = vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value_of(&[(0, proposed)]));
             let outputs = operator.step(proposal);
@@ -93,7 +92,7 @@ fn proposal_with_validator_of_another_slot_is_not_supported() {
         let duties = Ok(duties.into_iter().flatten().collect());
         let _planned = operator.receive(BeaconResponse::AttesterDuties { epoch, duties });
         let _begun = operator.begin(SLOT);
-        operator.lose_beacon_node(SLOT);
+        operator.receive_own_data(SLOT);
         let outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 2)));
         assert_eq!(sent_kinds(&outputs) == [MessageKind::Prepare], supported, "{name}");
         let named: Vec<u8> = withheld(&outputs).into_iter().map(|(leader, _)| leader).collect();
@@ -101,34 +100,77 @@ fn proposal_with_validator_of_another_slot_is_not_supported() {
     }
 }
 
+// Shows: own-view
 #[test]
-fn operator_without_beacon_node_supports_the_proposal() {
-    let mut operator = Operator::on_duty_without_beacon_node(SLOT, 1);
-    let outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 1)));
-    assert_eq!(sent_kinds(&outputs), [MessageKind::Prepare]);
+fn failing_beacon_node_is_asked_again_and_no_proposal_is_supported_until_it_responds() {
+    let fails = || BeaconResponse::AttestationData {
+        slot: slot(SLOT),
+        data: Err(BeaconFailure::Refused("status 500".into())),
+    };
+    let mut operator = Operator::on_duty(SLOT, 1);
+    let _reported = operator.receive(fails());
+    let mut outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 1)));
+    for _ in 0..3 {
+        assert!(sent_kinds(&outputs).is_empty());
+        operator.now = alarms(&outputs)[&Alarm::Recheck(duty(SLOT))];
+        let asked = operator.fire(Alarm::Recheck(duty(SLOT)));
+        assert!(sent_kinds(&asked).is_empty());
+        assert_eq!(queries(&asked), [BeaconRequest::AttestationData { slot: slot(SLOT) }]);
+        outputs = operator.receive(fails());
+        assert_eq!(outputs.len(), 1, "the failure is reported once: {outputs:?}");
+    }
+    assert_eq!(sent_kinds(&operator.step(beacon_node_has(data(SLOT, 1)))), [MessageKind::Prepare]);
 }
 
-// Shows: other-chain-proposal
+// Shows: other-chain-proposal, own-view
 #[test]
-fn proposal_waits_briefly_for_our_beacon_nodes() {
-    let other = changed(|data| data.target.root = Root::new([9; 32]));
-    for (name, view, supported) in
-        [("the same", Some(data(SLOT, 1)), true), ("another", Some(other), false), ("silent", None, true)]
-    {
+fn slow_beacon_node_does_not_make_its_operator_support_an_old_source() {
+    let old_source = changed(|data| data.source.epoch = Epoch::new(0));
+    for (name, proposed, supported) in [("the same", data(SLOT, 1), true), ("an old one", old_source, false)] {
         let mut operator = Operator::on_duty(SLOT, 1);
-        let outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 1)));
-        assert!(
-            sent_kinds(&outputs).is_empty(),
-            "{name}: no message before our beacon nodes had time to respond"
-        );
-        let until = alarms(&outputs)[&Alarm::Recheck(duty(SLOT))];
-        assert_eq!(until.millis_since(operator.now), 500, "{name}");
-        let outputs = match view {
-            Some(data) => operator.step(beacon_node_has(data)),
-            None => operator.fire(Alarm::Recheck(duty(SLOT))),
-        };
+        let mut early =
+            operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value_of(&[(0, proposed)])));
+        operator.now = operator.now.saturating_add(1_500);
+        early.extend(operator.fire(Alarm::Recheck(duty(SLOT))));
+        assert!(sent_kinds(&early).is_empty(), "{name}: no message before our beacon nodes have responded");
+        let outputs = operator.step(beacon_node_has(data(SLOT, 1)));
         assert_eq!(sent_kinds(&outputs).contains(&MessageKind::Prepare), supported, "{name}");
         assert_eq!(withheld(&outputs).is_empty(), supported, "{name}");
+    }
+}
+
+/// Operator with this policy and two validators, whose duty in [`SLOT`] has begun. Before that, it has signed the
+/// attestations of the first validators in a slot.
+fn after_votes(policy: LeaderMismatchPolicy, signed: Option<(u64, usize)>) -> Operator {
+    let mut operator = Operator::new(cluster(2));
+    operator.workflow = operator.workflow.on_leader_mismatch(policy);
+    if let Some((number, validators)) = signed {
+        operator.load_duties(number, 2);
+        let _begun = operator.begin(number);
+        let _signed = operator.decide_and_sign(number, &value(number, 1, validators));
+    }
+    operator.load_duties(SLOT, 2);
+    let _begun = operator.begin(SLOT);
+    operator
+}
+
+// Shows: own-view
+#[test]
+fn leader_is_followed_except_for_the_first_vote_after_a_gap() {
+    let old_source = changed(|data| data.source.epoch = Epoch::new(0));
+    let proposal = value_of(&[(0, old_source), (1, old_source)]);
+    for (name, signed, supported) in [
+        ("both have attested in the previous epoch", Some((SLOT - SLOTS_PER_EPOCH, 2)), true),
+        ("one has missed it", Some((SLOT - SLOTS_PER_EPOCH, 1)), false),
+        ("both have missed it", Some((SLOT - 2 * SLOTS_PER_EPOCH, 2)), false),
+        ("after a start", None, false),
+    ] {
+        for own in [Some(data(SLOT, 1)), None] {
+            let mut operator = after_votes(LeaderMismatchPolicy::Follow, signed);
+            let _waits = own.map(|own| operator.step(beacon_node_has(own)));
+            let outputs = operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &proposal));
+            assert_eq!(sent_kinds(&outputs) == [MessageKind::Prepare], supported, "{name}, {own:?}");
+        }
     }
 }
 
@@ -189,7 +231,7 @@ fn result_shows_whether_operators_follow_another_chain() {
 
 #[test]
 fn check_of_another_round_does_not_allow_a_proposal() {
-    let mut operator = Operator::on_duty_without_beacon_node(SLOT, 1);
+    let mut operator = Operator::on_duty_with_own_data(SLOT, 1);
     let first = checks(&operator.one_step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value(SLOT, 1, 1))))
         .remove(0);
     let later = CheckRequest { round: Round::new(2).unwrap(), ..first };

@@ -1,10 +1,14 @@
-//! Responses of the simulated beacon nodes, which all follow the same chain.
+//! Responses of the simulated beacon nodes.
 
 use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse};
 use hearth_sim::chain::ChainView;
+use hearth_types::{Checkpoint, Root};
 
 use super::World;
 use super::faults::BeaconNode;
+
+/// Root of the checkpoints of a wrong chain.
+const WRONG_ROOT: Root = Root::new([0xdd; 32]);
 
 impl World {
     pub(super) fn answer(&mut self, query: BeaconRequest, node: BeaconNode) -> BeaconResponse {
@@ -12,7 +16,14 @@ impl World {
             return syncing_response(query);
         }
         let BeaconNode { number, other_head, old_history, .. } = node;
-        self.chain.answer(query, ChainView { number, other_head, old_history })
+        let mut response = self.chain.answer(query, ChainView { number, other_head, old_history });
+        if node.wrong_chain
+            && let BeaconResponse::AttestationData { data: Ok(data), .. } = &mut response
+        {
+            data.source = Checkpoint { epoch: data.target.epoch.saturating_sub(1), root: WRONG_ROOT };
+            data.target.root = WRONG_ROOT;
+        }
+        response
     }
 }
 

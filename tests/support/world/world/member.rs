@@ -286,12 +286,14 @@ impl Member {
         }
     }
 
-    /// Prepares the proposal of a duty's first leader, against all objections of the workflow, if this program
-    /// checks nothing.
+    /// Prepares the proposal of a duty's first leader, and attestations of later ones, against all objections of the
+    /// workflow, if this program checks nothing.
     pub(super) fn support(&self, message: &ConsensusMessage) -> Option<Output> {
         let vote = message.message.signed.vote;
         let leads = vote.from == hearth_obol::wire::timing::first_leader(message.duty, self.cluster.operators);
-        let proposed = vote.kind == MessageKind::PrePrepare && vote.round == Round::FIRST && leads;
+        let is_supported =
+            if vote.round == Round::FIRST { leads } else { message.duty.kind == DutyKind::Attester };
+        let proposed = vote.kind == MessageKind::PrePrepare && is_supported;
         (proposed && self.workflow.is_some() && self.behaviour.supports_everything()).then(|| {
             let vote = hearth_qbft::Vote { kind: MessageKind::Prepare, from: self.cluster.me, ..vote };
             let draft = hearth_qbft::UnsignedMessage { vote, justification: Vec::new() };
