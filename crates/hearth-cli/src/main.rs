@@ -186,6 +186,9 @@ enum Command {
     /// While the chain does not finalize, a node may also wait for the other operators to confirm its earlier
     /// attestations. Charon cannot do that. This command ends that wait. Use it only if this node has always run with
     /// the same signing history, and no other program has used its key shares.
+    ///
+    /// Never end that wait for a split key before the cluster has attested for it. The validator could be slashed for
+    /// a vote of its old client, even with an imported history. The wait ends when the chain justifies again.
     Resume(node_commands::ResumeArguments),
     /// Look for a release of Hearth, and install it at a good time.
     ///

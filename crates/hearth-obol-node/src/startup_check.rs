@@ -81,8 +81,9 @@ pub struct StartupCheckTask {
     /// Peers whose programs do not store signatures of others.
     unable: BTreeSet<OperatorIndex>,
     answered: BTreeMap<OperatorIndex, u64>,
-    /// Replies that the signer is storing. They can open a gap, which an earlier update must not end.
-    recovering: BTreeSet<OperatorIndex>,
+    /// Replies that the signer is storing, each with the latest target of its decisions that the history gets. They
+    /// can open a gap, which an earlier update must not end.
+    recovering: BTreeMap<OperatorIndex, Option<Epoch>>,
     /// Latest decisions that each peer proved. They are stored with the fence, because the duties of their
     /// validators are unknown at first.
     agreed: BTreeMap<OperatorIndex, Agreements>,
@@ -122,7 +123,7 @@ impl StartupCheckTask {
             asked_again: None,
             unable: BTreeSet::new(),
             answered: BTreeMap::new(),
-            recovering: BTreeSet::new(),
+            recovering: BTreeMap::new(),
             agreed: BTreeMap::new(),
             compared: (None, spec.epoch_of(slot), BTreeSet::new()),
             storing: (None, 0),
@@ -284,7 +285,7 @@ impl StartupCheckTask {
     /// Takes the decisions in the reply of a peer. Returns those to store with its signatures, if any.
     /// [`Self::end_query`] must follow.
     pub fn begin_reply(&mut self, from: OperatorIndex, agreed: Agreements) -> Option<Agreements> {
-        self.recovering.insert(from);
+        self.recovering.insert(from, agreed.last_target(self.unrecorded_until(self.check.fence_epoch())));
         agreed.last_slot().into_iter().for_each(|slot| self.check.see_decision(self.spec.epoch_of(slot)));
         if self.check.open_gap().is_some() && self.storing.0.is_none() {
             self.agreed.insert(from, agreed);
@@ -297,7 +298,8 @@ impl StartupCheckTask {
     /// Ends a query, with the answer if it is stored.
     pub fn end_query(&mut self, peer: OperatorIndex, statement: Option<PeerStatement>) {
         self.asking.remove(&peer);
-        self.recovering.remove(&peer);
+        let voted = self.recovering.remove(&peer).flatten().filter(|_| statement.is_some());
+        voted.into_iter().for_each(|target| self.check.see_vote(target));
         self.compared.2.remove(&peer);
         let now = self.epoch();
         statement.into_iter().for_each(|statement| self.check.receive(peer, statement, now));

@@ -22,6 +22,9 @@ pub const SLOTS_KEPT: u32 = 64;
 
 /// Added to the number of a gap's reason once the fence is above it. Earlier versions take the sum for an open gap.
 const FENCED: i64 = 64;
+/// Factor of the epochs by which a gap reaches back. The product is added to that number, and the sum is negated.
+/// Earlier versions take a negative number for an open gap.
+const REACHES_BACK: i64 = 256;
 
 const KEEP_AGREED: &str = "INSERT OR REPLACE INTO agreed (kind, slot, proof) VALUES (?1, ?2, ?3)";
 const DROP_AGREED: &str = "DELETE FROM agreed WHERE kind = ?1
@@ -68,6 +71,11 @@ impl Agreements {
         votes.chain(self.blocks.iter().map(|(_, slot)| *slot)).max()
     }
 
+    /// Target of the latest attestation of a slot up to `last`.
+    pub fn last_target(&self, last: Slot) -> Option<Epoch> {
+        self.votes.iter().filter(|(_, vote)| vote.slot <= last).map(|(_, vote)| vote.target).max()
+    }
+
     /// Keeps only decisions for slots up to `last`.
     #[must_use]
     pub fn until(mut self, last: Slot) -> Self {
@@ -87,20 +95,37 @@ impl Agreements {
 pub(crate) fn load_gap(conn: &Connection) -> rusqlite::Result<Option<StoredGap>> {
     conn.query_row("SELECT doubt, doubt_since FROM ledger", [], |row| {
         let stored = row.get::<_, Option<i64>>(0)?.zip(optional(row, 1)?.map(Epoch::new));
-        Ok(stored.map(|(number, since)| match number.checked_sub(FENCED).filter(|number| *number > 0) {
-            Some(number) => StoredGap::Fenced(Gap { reason: HistoryGap::from_number(number), since }),
-            None => StoredGap::Open(Gap { reason: HistoryGap::from_number(number), since }),
-        }))
+        Ok(stored.map(|(number, since)| decode_gap(number, since)))
     })
 }
 
 fn save_gap(conn: &Connection, gap: Option<StoredGap>) -> rusqlite::Result<()> {
-    let number = gap.map(|gap| match gap {
-        StoredGap::Open(gap) => gap.reason as i64,
-        StoredGap::Fenced(gap) => gap.reason as i64 + FENCED,
-    });
     let since = gap.map(|gap| integer(gap.gap().since.get()));
-    conn.execute("UPDATE ledger SET doubt = ?1, doubt_since = ?2", params![number, since]).map(drop)
+    conn.execute("UPDATE ledger SET doubt = ?1, doubt_since = ?2", params![gap.map(encode_gap), since])
+        .map(drop)
+}
+
+/// Returns the stored number of a gap: its reason, its state and its earliest epoch.
+fn encode_gap(stored: StoredGap) -> i64 {
+    let gap = stored.gap();
+    let number = gap.reason as i64 + if matches!(stored, StoredGap::Fenced(_)) { FENCED } else { 0 };
+    match integer(gap.since.get().saturating_sub(gap.earliest().get())) {
+        0 => number,
+        epochs => -(epochs.min(i64::MAX / REACHES_BACK) * REACHES_BACK + number),
+    }
+}
+
+fn decode_gap(number: i64, since: Epoch) -> StoredGap {
+    let (number, epochs) = match number.checked_neg().filter(|sum| *sum > REACHES_BACK) {
+        Some(sum) => (sum % REACHES_BACK, (sum / REACHES_BACK).unsigned_abs()),
+        None => (number, 0),
+    };
+    let gap =
+        |number| Gap::new(HistoryGap::from_number(number), since).reaching_back(since.saturating_sub(epochs));
+    match number.checked_sub(FENCED).filter(|number| *number > 0) {
+        Some(number) => StoredGap::Fenced(gap(number)),
+        None => StoredGap::Open(gap(number)),
+    }
 }
 
 /// Creates the name of a new history.
@@ -166,7 +191,7 @@ impl SlashingDb {
     ///
     /// Errors: [`StorageError`].
     pub fn store_gap(&mut self, reason: HistoryGap, since: Epoch) -> Result<StoredGap, StorageError> {
-        let gap = StoredGap::with(self.gap, Gap { reason, since });
+        let gap = StoredGap::with(self.gap, Gap::new(reason, since));
         save_gap(&self.conn, Some(gap))?;
         self.gap = Some(gap);
         Ok(gap)
@@ -403,6 +428,25 @@ mod tests {
     use hearth_types::{DutyKind, Root};
 
     use super::*;
+
+    #[test]
+    fn merged_gap_is_stored_with_its_earliest_epoch_and_stops_earlier_versions() {
+        let single = Gap::new(HistoryGap::Paused, Epoch::new(400_000));
+        assert_eq!([StoredGap::Open(single), StoredGap::Fenced(single)].map(encode_gap), [9, 73]);
+        for earliest in [400_000, 399_999, 0] {
+            let gap = single.reaching_back(Epoch::new(earliest));
+            for stored in [StoredGap::Open(gap), StoredGap::Fenced(gap)] {
+                assert_eq!(decode_gap(encode_gap(stored), gap.since), stored);
+                assert_eq!(encode_gap(stored) < 0, gap != single);
+            }
+        }
+        for unknown in [i64::MIN, -REACHES_BACK, -1, 0] {
+            assert_eq!(
+                decode_gap(unknown, single.since),
+                StoredGap::Open(Gap::new(HistoryGap::Gone, single.since))
+            );
+        }
+    }
 
     #[test]
     fn only_the_latest_decisions_wait_for_space_on_the_disk() {

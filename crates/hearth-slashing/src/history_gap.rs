@@ -32,6 +32,8 @@ pub enum HistoryGap {
     Paused,
     /// The history was in use until the start. The whole computer may have been set back.
     Restarted,
+    /// The cluster has decided nothing yet. Another program may have attested until the chain showed its silence.
+    Foreign,
 }
 
 impl HistoryGap {
@@ -50,7 +52,7 @@ impl HistoryGap {
     /// Epochs to wait after the current one, because clocks differ and a copy of this node may still run.
     const fn margin(self) -> u64 {
         match self {
-            Self::Restarted => 0,
+            Self::Restarted | Self::Foreign => 0,
             Self::Restored => 3,
             _ => 1,
         }
@@ -60,7 +62,7 @@ impl HistoryGap {
 impl std::fmt::Display for HistoryGap {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&match self {
-            Self::New => text!("historyGap.new"),
+            Self::New | Self::Foreign => text!("historyGap.new"),
             Self::Gone => text!("historyGap.gone"),
             Self::Moved => text!("historyGap.moved"),
             Self::Older => text!("historyGap.older"),
@@ -80,9 +82,34 @@ pub struct Gap {
     pub reason: HistoryGap,
     /// Last epoch in which they may have been made.
     pub since: Epoch,
+    /// Lowest `since` of the gaps that this one has replaced, and of its own.
+    #[serde(default)]
+    earliest: Epoch,
 }
 
 impl Gap {
+    /// Creates a gap that has replaced no other.
+    pub const fn new(reason: HistoryGap, since: Epoch) -> Self {
+        Self { reason, since, earliest: since }
+    }
+
+    /// Returns the same gap with its end in epoch `now`.
+    #[must_use]
+    pub fn until(self, now: Epoch) -> Self {
+        Self::new(self.reason, now).reaching_back(self.earliest)
+    }
+
+    /// Returns the same gap, which also stands for one of the epoch `earliest`.
+    #[must_use]
+    pub(crate) fn reaching_back(self, earliest: Epoch) -> Self {
+        Self { earliest: self.earliest.min(earliest), ..self }
+    }
+
+    /// Epoch of the earliest gap that this one stands for.
+    pub(crate) const fn earliest(self) -> Epoch {
+        self.earliest
+    }
+
     /// First epoch whose messages repeat no missing signature.
     pub const fn first_epoch(self) -> Epoch {
         self.since.saturating_add(self.reason.margin()).next()
@@ -93,11 +120,14 @@ impl Gap {
         self.since.max(self.first_epoch().saturating_sub(2))
     }
 
-    /// Returns the gap that forbids all that both forbid. Of two equal ones, `known` stays.
+    /// Returns the gap that forbids all that both forbid, with the earliest epoch of both. Of two equal ones, `known`
+    /// stays.
     #[must_use]
     pub fn or_wider(self, known: Option<Self>) -> Self {
         let limits = |gap: Self| (gap.first_epoch(), gap.lowest_source());
-        known.filter(|known| limits(*known) >= limits(self)).unwrap_or(self)
+        let Some(known) = known else { return self };
+        let wider = if limits(known) >= limits(self) { known } else { self };
+        wider.reaching_back(self.earliest.min(known.earliest))
     }
 }
 
@@ -122,10 +152,10 @@ impl StoredGap {
     /// because the key shares may have signed elsewhere while the history was not in use.
     pub fn at_start(known: Option<Self>, found: Option<HistoryGap>, now: Epoch) -> Option<Self> {
         let known = known.map(|known| match known {
-            Self::Open(gap) => Self::Open(Gap { since: now, ..gap }),
+            Self::Open(gap) => Self::Open(gap.until(now)),
             fenced @ Self::Fenced(_) => fenced,
         });
-        found.map(|reason| Self::with(known, Gap { reason, since: now })).or(known)
+        found.map(|reason| Self::with(known, Gap::new(reason, now))).or(known)
     }
 
     /// Returns the open gap that covers the known one and a new one.
@@ -161,11 +191,11 @@ mod tests {
 
     #[test]
     fn reasons_keep_their_stored_numbers() {
-        let all = [New, Gone, Moved, Older, Restored, Forgotten, Shared, Renewed, Paused, Restarted];
+        let all = [New, Gone, Moved, Older, Restored, Forgotten, Shared, Renewed, Paused, Restarted, Foreign];
         for (number, reason) in (1..).zip(all) {
             assert_eq!((reason as i64, HistoryGap::from_number(number)), (number, reason));
         }
-        for unknown in [i64::MIN, -1, 0, 11, 64, (1 << 32) + 1, i64::MAX] {
+        for unknown in [i64::MIN, -1, 0, 12, 64, (1 << 32) + 1, i64::MAX] {
             assert_eq!(HistoryGap::from_number(unknown), Gone, "{unknown}");
         }
     }

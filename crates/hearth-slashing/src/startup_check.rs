@@ -4,7 +4,8 @@
 //!
 //! - **Signatures of these key shares that the history lacks.** Every start may have such a [`Gap`]. Either enough
 //!   operators answer that nothing is missing, or the [`Fence`] rises above the gap. Every message that the cluster
-//!   can still complete has `t` signers, so `n - t + 1` answers include one of them.
+//!   can still complete has `t` signers, so `n - t + 1` answers include one of them. The operators know only the
+//!   votes of the cluster, so their answers end a bound on sources only after one of those.
 //! - **Another program with the key of a validator.** A synced beacon node must show that the two previous epochs
 //!   have no attestation, as far as they follow the latest decision of the cluster. A node supports no proposal
 //!   without this, so every decision goes back to such evidence.
@@ -49,6 +50,8 @@ pub struct StartupCheck {
     first: Epoch,
     /// Latest epoch with a decision of the cluster on an attestation or a block.
     decided: Option<Epoch>,
+    /// Latest target of the cluster's attestations that the answers have brought into the history.
+    voted: Option<Epoch>,
     /// Reports about the latest epochs on the chain, each with the epoch in which it was requested.
     chain: BTreeMap<Epoch, (Activity, Epoch)>,
     /// Slashed validators of the cluster, and the number with which the owner has resumed the others.
@@ -131,6 +134,7 @@ impl StartupCheck {
             lifted: None,
             first: Epoch::default(),
             decided: None,
+            voted: None,
             chain: BTreeMap::new(),
             slashed: 0,
             accepted: history.slashed,
@@ -153,10 +157,11 @@ impl StartupCheck {
             return SigningReadiness::Waiting { gap: gap.reason, last: gap.first_epoch().saturating_sub(1) };
         }
         if let Some(gap) = self.open {
-            let (heard, last) = (self.answered(gap).1, gap.first_epoch().saturating_sub(1));
+            let (heard, last) = (self.answered(StoredGap::Open(gap)).1, gap.first_epoch().saturating_sub(1));
             return SigningReadiness::Asking { heard, needed: self.needed(gap), last };
         }
-        if self.judged(now).any(|epoch| self.report(epoch, now) != Some(Activity::Silent)) {
+        let is_bound_stored = self.stored.fenced.is_none_or(|gap| self.up_to_silence(gap, now) == gap);
+        if !self.is_silent(now) || !is_bound_stored {
             let attested = self.judged(now).any(|epoch| self.report(epoch, now) == Some(Activity::Attested));
             return SigningReadiness::Watching { attested };
         }
@@ -178,7 +183,7 @@ impl StartupCheck {
         if let Some(gap) = self.open {
             let needed = if waited { self.needed(gap) } else { self.others() };
             match gap.reason.is_answerable() {
-                true if self.is_confirmed(gap, needed) => {}
+                true if self.is_confirmed(StoredGap::Open(gap), needed) => {}
                 true if now < gap.first_epoch() => return None,
                 _ => fenced = Some(gap.or_wider(fenced)),
             }
@@ -191,9 +196,12 @@ impl StartupCheck {
         }
         // Until the wait is over, a copy of this node may add to the gap.
         let is_known = |gap: &Gap| {
-            now >= gap.first_epoch() && (self.is_confirmed(*gap, self.sure()) || self.lifted == Some(*gap))
+            let is_confirmed = self.is_confirmed(StoredGap::Fenced(*gap), self.sure());
+            now >= gap.first_epoch() && (is_confirmed || self.lifted == Some(*gap))
         };
-        let update = FenceUpdate { fence, fenced: fenced.filter(|gap| !is_known(gap)) };
+        let fenced = fenced.filter(|gap| !is_known(gap)).map(|gap| self.up_to_silence(gap, now));
+        fence.epoch = fence.epoch.max(fenced.map(Gap::first_epoch).unwrap_or_default());
+        let update = FenceUpdate { fence, fenced };
         (self.open.is_some() || update != self.stored).then_some(update)
     }
 
@@ -226,7 +234,8 @@ impl StartupCheck {
     pub fn begin_again(&mut self, before: Epoch, now: Epoch) {
         let waited = self.stored.fenced.filter(|gap| before < gap.first_epoch());
         let known = self.open.filter(|gap| gap.reason != HistoryGap::Restarted).or(waited);
-        self.open = Some(known.map_or(gap_of_start(before, now), |gap| Gap { since: now, ..gap }));
+        let gap = known.map_or(gap_of_start(before, now), |gap| gap.until(now));
+        self.open = Some(gap.reaching_back(self.open.map_or(now, Gap::earliest)));
         self.answers.clear();
     }
 
@@ -248,7 +257,7 @@ impl StartupCheck {
             // This node has signed nothing during its wait.
             let is_shared = wait.is_some_and(|gap| signed > gap.since);
             let reason = if is_shared { HistoryGap::Shared } else { HistoryGap::Forgotten };
-            let new = Gap { reason, since: now.max(signed) };
+            let new = Gap::new(reason, now.max(signed));
             self.open = Some(StoredGap::with(self.open.map(StoredGap::Open), new).gap());
         }
         self.answers.insert(from, (statement.watching, statement.certain));
@@ -263,6 +272,12 @@ impl StartupCheck {
     /// Records a decision of the cluster on an attestation or a block, whichever programs made it.
     pub fn see_decision(&mut self, epoch: Epoch) {
         self.decided = self.decided.max(Some(epoch));
+    }
+
+    /// Records an attestation of the cluster that an operator has proved. The history has it with the next update at
+    /// the latest.
+    pub fn see_vote(&mut self, target: Epoch) {
+        self.voted = self.voted.max(Some(target));
     }
 
     /// Returns the past epoch about which a beacon node should be asked in epoch `now`, if any.
@@ -301,6 +316,11 @@ impl StartupCheck {
         if self.readiness(now) == SigningReadiness::SourceUnconfirmed {
             self.lifted = self.stored.fenced;
         }
+        self.accept_slashed()
+    }
+
+    /// Resumes signing although validators were slashed, and leaves the bound on sources. Returns their number.
+    pub fn accept_slashed(&mut self) -> u64 {
         self.accepted = self.accepted.max(self.slashed);
         self.accepted
     }
@@ -319,17 +339,37 @@ impl StartupCheck {
         past.skip(usize::from(skipped)).take(SILENT as usize)
     }
 
+    /// Whether the chain shows that the epochs since the latest decision are silent.
+    fn is_silent(&self, now: Epoch) -> bool {
+        self.judged(now).all(|epoch| self.report(epoch, now) == Some(Activity::Silent))
+    }
+
+    /// Extends a gap to the silent epochs, until the first decision. The earlier program of a key may have attested
+    /// long after this node started.
+    fn up_to_silence(&self, gap: Gap, now: Epoch) -> Gap {
+        let first_silent = self.judged(now).last().filter(|_| self.decided.is_none() && self.is_silent(now));
+        let foreign = first_silent.map(|first| Gap::new(HistoryGap::Foreign, first.saturating_sub(1)));
+        foreign.filter(|foreign| foreign.since > gap.since).map_or(gap, |foreign| foreign.or_wider(Some(gap)))
+    }
+
     /// Whether this many operators without a gap have answered, or all operators.
-    fn is_confirmed(&self, gap: Gap, needed: usize) -> bool {
+    fn is_confirmed(&self, gap: StoredGap, needed: usize) -> bool {
         let (all, certain) = self.answered(gap);
         certain >= needed || all >= self.others()
     }
 
     /// Returns the number of answers that cover a gap, and of those from operators without one of their own.
-    fn answered(&self, gap: Gap) -> (usize, usize) {
+    fn answered(&self, stored: StoredGap) -> (usize, usize) {
+        let gap = stored.gap();
+        // Until the cluster has attested, the latest votes are those of another program, which no operator has seen.
+        let is_own_past = matches!(stored, StoredGap::Open(_)) && gap.reason != HistoryGap::New;
+        let is_witnessed = is_own_past || self.voted.is_some();
+        // A vote in the history forbids the same as the missing ones before it.
+        let missing = gap.earliest().max(self.voted.unwrap_or_default()).min(gap.since);
         // Nothing is older than the chain.
-        let covers =
-            |watching: Epoch| watching == Epoch::new(0) || watching.saturating_add(WATCHED) <= gap.since;
+        let covers = |watching: Epoch| {
+            watching == Epoch::new(0) || (is_witnessed && watching.saturating_add(WATCHED) <= missing)
+        };
         let answers = self.answers.values().filter(|(watching, _)| covers(*watching));
         (answers.clone().count(), answers.filter(|(_, certain)| *certain).count())
     }
@@ -360,5 +400,5 @@ impl StartupCheck {
 /// is older than the previous one was not in use.
 fn gap_of_start(in_use_until: Epoch, now: Epoch) -> Gap {
     let reason = if now > in_use_until.next() { HistoryGap::Paused } else { HistoryGap::Restarted };
-    Gap { reason, since: now }
+    Gap::new(reason, now)
 }

@@ -170,7 +170,7 @@ impl Simulation {
             if chance < 25 && with_gaps < most && may_forget {
                 with_gaps += 1;
                 state.forget(if self.world.loss == Loss::Traced { now } else { state.begun });
-                let older = StoredGap::Open(Gap { reason: HistoryGap::Older, since: now });
+                let older = StoredGap::Open(Gap::new(HistoryGap::Older, now));
                 let gap = (self.world.loss == Loss::Traced).then_some(older);
                 let cluster = (self.world.operators, self.threshold());
                 let check = start(&self.members[usize::from(member)].db, cluster, gap, now);
@@ -201,6 +201,7 @@ impl Simulation {
                     let signed = asked.seen.iter().filter(|(signer, _)| *signer == me).map(|(_, vote)| *vote);
                     let signed = history(signed);
                     let votes = asked.agreed.iter().map(|vote| (validator(1), *vote)).collect();
+                    asked.agreed.iter().for_each(|vote| check.see_vote(vote.target));
                     let (certain, watching) = (asked.may_sign(), asked.begun);
                     let db = &mut self.members[usize::from(me)].db;
                     let forgotten = db.recover_signatures(&signed, now).unwrap();

@@ -114,7 +114,7 @@ impl Operator {
                     remedy = "stop the other program permanently",
                     "another program signs with this operator key"
                 );
-                self.wait(Gap { reason: HistoryGap::Shared, since: self.spec.epoch_of(self.slot(around)) })?;
+                self.wait(Gap::new(HistoryGap::Shared, self.spec.epoch_of(self.slot(around))))?;
             }
             _ => {}
         }

@@ -113,6 +113,6 @@ fn recorded_history_of_the_operator_fits_its_marker_and_keeps_its_entries_and_it
 fn recorded_open_gap_still_permits_nothing() {
     let operator = Operator::new();
     let (history, validator) = history_in(&operator.path("waiting"));
-    assert_eq!(history.open_gap(), Some(Gap { reason: HistoryGap::Gone, since: Epoch::new(3) }));
+    assert_eq!(history.open_gap(), Some(Gap::new(HistoryGap::Gone, Epoch::new(3))));
     assert!(refuses_block(&history, &validator, 1_000));
 }

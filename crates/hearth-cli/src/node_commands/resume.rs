@@ -30,7 +30,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 "First find out why validators were slashed, or which other program signed for them, and stop that program. Most often it had \
                  the full key before the cluster. While it runs, the validators are at risk.\n\
                  If this node waits because the chain does not finalize: continue only if its signing history was never lost or \
-                 restored, and no other program has used its key shares.",
+                 restored, and no other program has used its key shares. Never continue for a split key for which the cluster has not \
+                 attested yet: the validator could be slashed. That wait ends when the chain justifies again.",
             );
         }
         if !arguments.yes && !agreed("Resume signing? Type yes to continue:", "yes") {

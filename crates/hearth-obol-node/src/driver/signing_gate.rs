@@ -120,7 +120,7 @@ impl Driver {
                 tracing::error!(slashed, remedy, "not signing, validators were slashed");
             }
             SigningReadiness::SourceUnconfirmed => {
-                let remedy = "wait for all operators, or run: hearth resume";
+                let remedy = "wait until the chain justifies";
                 tracing::warn!(remedy, "not attesting, earlier attestations are unconfirmed");
             }
             SigningReadiness::Ready => tracing::info!("signing history is complete, signing starts"),
@@ -187,7 +187,11 @@ impl Driver {
             }
             GateEvent::Resumed(reply) => {
                 let now = self.gate.task.epoch();
-                let (slashed, results) = (self.gate.task.check.resume(now), self.results.sender.clone());
+                // An owner who resumes stopped validators has not decided about the bound on sources.
+                let check = &mut self.gate.task.check;
+                let slashed =
+                    if self.gate.stopped.is_empty() { check.resume(now) } else { check.accept_slashed() };
+                let results = self.results.sender.clone();
                 self.note(Resume { slashed }, move |still_stopped| {
                     // Those that SSV Network runs stay stopped.
                     let stopped = GateEvent::Stopped(still_stopped.validators.clone());

@@ -2,7 +2,7 @@
 
 use hearth_slashing::{Gap, HistoryGap, RollbackMarker, StoredGap};
 use hearth_testkit::{chain_spec, operator};
-use hearth_types::{ForkName, Threshold, ValidatorPubkey};
+use hearth_types::{ForkName, SigningRoot, Threshold, UnsignedAttestation, ValidatorPubkey};
 
 use super::*;
 
@@ -21,7 +21,7 @@ fn start_of(epoch: u64) -> UnixMillis {
 fn started(epoch: u64, reason: Option<HistoryGap>) -> StartupCheckTask {
     let (threshold, epoch_now) = (Threshold::default_for(4), Epoch::new(epoch));
     let cluster = Cluster { me: operator(0), operators: 4, threshold, validators: BTreeMap::new() };
-    let gap = reason.map(|reason| StoredGap::Open(Gap { reason, since: epoch_now }));
+    let gap = reason.map(|reason| StoredGap::Open(Gap::new(reason, epoch_now)));
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: epoch_now };
     let history = (&OpenedHistory { gap, slashed: 0, mark }, Some(spec().first_slot(epoch_now)));
     StartupCheckTask::new(&cluster, &spec(), history, Moment { now: start_of(epoch), passed_ms: 0 })
@@ -135,6 +135,34 @@ fn only_decisions_from_before_the_start_or_the_end_of_the_wait_are_closed() {
         let blocks = (0..400).map(|slot| (ValidatorPubkey::new([1; 48]), Slot::new(slot))).collect();
         let closed = task.begin_reply(operator(1), Agreements { votes: Vec::new(), blocks });
         assert_eq!(closed.unwrap().last_slot(), Some(Slot::new(last)), "{reason:?}");
+    }
+}
+
+// Shows: split-bound
+#[test]
+fn new_history_is_confirmed_only_by_answers_with_a_stored_vote_of_the_cluster() {
+    let validator = ValidatorPubkey::new([1; 48]);
+    let voted = |epoch: u64| {
+        let (source, target) = (Epoch::new(epoch - 1), Epoch::new(epoch));
+        let slot = spec().first_slot(target);
+        let vote = UnsignedAttestation { slot, source, target, root: SigningRoot::new([1; 32]) };
+        Agreements { votes: vec![(validator, vote)], blocks: Vec::new() }
+    };
+    let proposed = Agreements { votes: Vec::new(), blocks: vec![(validator, Slot::new(8 * 32))] };
+    for (name, agreed, signs) in [
+        ("no decision", Agreements::default(), false),
+        ("a block", proposed, false),
+        ("a vote after the start, which is not stored", voted(10), false),
+        ("a vote", voted(8), true),
+    ] {
+        let mut task = started(9, Some(HistoryGap::New));
+        let statement = PeerStatement { watching: Epoch::new(3), certain: true, forgotten: None };
+        for peer in (1..4).map(operator) {
+            task.begin_reply(peer, agreed.clone());
+            task.end_query(peer, Some(statement));
+        }
+        task.pass(0);
+        assert_eq!(task.signs(), signs, "{name}");
     }
 }
 

@@ -282,12 +282,13 @@ impl World {
             signed.retain(|vote| disk.import(*vote, Origin::Imported));
             let forgotten = signed.last().map(|vote| epoch(vote.target));
             if forgotten.is_some() {
-                disk.gap = Some(StoredGap::with(disk.gap, Gap { reason: HistoryGap::Forgotten, since: now }));
+                disk.gap = Some(StoredGap::with(disk.gap, Gap::new(HistoryGap::Forgotten, now)));
                 disk.begun = Some(self.now);
             }
             for vote in decisions {
                 disk.import(vote, Origin::Decided);
                 check.see_decision(epoch(vote.target));
+                check.see_vote(epoch(vote.target));
             }
             check.receive(operator(other as u8), PeerStatement { watching, certain, forgotten }, now);
         }

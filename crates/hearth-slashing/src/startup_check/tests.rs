@@ -16,7 +16,7 @@ fn start_of(operators: u8, threshold: u64, gap: Option<StoredGap>, (signed, now)
 }
 
 fn gap(reason: HistoryGap, since: u64) -> Gap {
-    Gap { reason, since: Epoch::new(since) }
+    Gap::new(reason, Epoch::new(since))
 }
 
 /// Start of one of four operators in epoch 9.
@@ -365,4 +365,86 @@ fn answer_without_two_epochs_of_signatures_does_not_count() {
         check.receive(operator(other), statement, Epoch::new(9));
     }
     assert!(matches!(poll(&mut check, 9), SigningReadiness::Asking { heard: 1, needed: 2, .. }));
+}
+
+/// All others answer. They store signatures since an epoch, and prove a vote of the cluster.
+fn answer_all(check: &mut StartupCheck, watching: u64, voted: Option<u64>) {
+    let statement = PeerStatement { watching: Epoch::new(watching), certain: true, forgotten: None };
+    (1..4).for_each(|from| check.receive(operator(from), statement, Epoch::new(9)));
+    voted.into_iter().for_each(|target| check.see_vote(Epoch::new(target)));
+}
+
+/// Start in epoch 20 after a pause, with the bound of a history that was lost in epoch 9. The wait passes without
+/// answers.
+fn merged() -> StartupCheck {
+    let mut check = start_of(4, 3, Some(StoredGap::Fenced(gap(HistoryGap::Gone, 9))), (10, 20));
+    assert_eq!((poll(&mut check, 22), limits(&check)), (SigningReadiness::Ready, (22, Some(20))));
+    check
+}
+
+// Shows: split-bound
+#[test]
+fn answers_must_cover_the_earliest_of_merged_gaps() {
+    for (name, watching, voted, bound) in [
+        ("they lost their histories too", 9, 5, Some(20)),
+        ("they cover both gaps", 7, 5, None),
+        ("the cluster has attested since they began", 9, 15, None),
+        ("they began after that", 14, 15, Some(20)),
+    ] {
+        let mut check = merged();
+        answer_all(&mut check, watching, Some(voted));
+        poll(&mut check, 22);
+        assert_eq!(limits(&check).1, bound, "{name}");
+    }
+}
+
+#[test]
+fn open_gap_keeps_its_earliest_epoch_after_a_restart_and_after_a_sleep() {
+    let stored = StoredGap::at_start(Some(StoredGap::Open(gap(HistoryGap::New, 9))), None, Epoch::new(20));
+    let mut slept = start(None);
+    slept.begin_again(Epoch::new(9), Epoch::new(20));
+    for (name, mut check) in [("restart", start_of(4, 3, stored, (0, 20))), ("sleep", slept)] {
+        answer_all(&mut check, 9, Some(5));
+        assert!(matches!(poll(&mut check, 20), SigningReadiness::Asking { heard: 0, .. }), "{name}");
+    }
+}
+
+// Shows: split-bound
+#[test]
+fn no_answer_ends_a_bound_before_the_cluster_has_attested() {
+    for reason in [HistoryGap::New, HistoryGap::Gone, HistoryGap::Moved, HistoryGap::Restored] {
+        let mut check = start(Some(reason));
+        answer_all(&mut check, 3, None);
+        poll(&mut check, 9);
+        check.see_source(Epoch::new(2));
+        assert_eq!(poll(&mut check, 20), SigningReadiness::SourceUnconfirmed, "{reason:?}");
+        check.accept_slashed();
+        assert_eq!(poll(&mut check, 20), SigningReadiness::SourceUnconfirmed, "{reason:?}");
+        check.see_source(Epoch::new(19));
+        assert_eq!(poll(&mut check, 20), SigningReadiness::Ready, "{reason:?}: the chain justifies");
+    }
+}
+
+// Shows: restart
+#[test]
+fn restart_before_the_first_vote_needs_no_wait_and_keeps_the_bound() {
+    let mut check = start_of(4, 3, Some(StoredGap::Fenced(gap(HistoryGap::New, 9))), (10, 20));
+    answer_all(&mut check, 9, None);
+    assert_eq!((poll(&mut check, 20), limits(&check)), (SigningReadiness::Ready, (11, Some(9))));
+}
+
+// Shows: split-bound
+#[test]
+fn bound_rises_to_the_last_vote_of_a_program_that_stopped_late() {
+    let mut check = StartupCheck { decided: None, ..start(Some(HistoryGap::New)) };
+    let until_20 = |epoch| if epoch <= 20 { Activity::Attested } else { Activity::Silent };
+    assert_eq!(watch(&mut check, 11, until_20), SigningReadiness::Watching { attested: true });
+    for past in [22, 21] {
+        check.see_activity(Epoch::new(past), Epoch::new(23), Activity::Silent);
+    }
+    assert!(!check.may_sign(Epoch::new(23)), "the bound is not stored");
+    assert_eq!((poll(&mut check, 23), limits(&check)), (SigningReadiness::Ready, (21, Some(20))));
+    check.see_decision(Epoch::new(23));
+    assert_eq!(watch(&mut check, 40, until_20), SigningReadiness::Ready);
+    assert_eq!(limits(&check), (21, Some(20)), "it stays from the first decision on");
 }

@@ -290,7 +290,7 @@ fn returned_signature_is_new_even_if_its_decision_was_known() {
 fn signature_from_the_last_epoch_of_a_wait_is_new() {
     for (target, is_new) in [(9, false), (10, true)] {
         let mut db = SlashingDb::in_memory(CHAIN).unwrap();
-        let gap = Gap { reason: HistoryGap::Moved, since: Epoch::new(9) };
+        let gap = Gap::new(HistoryGap::Moved, Epoch::new(9));
         let fence = Fence { epoch: gap.first_epoch(), source: Epoch::new(0) };
         db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: Some(gap) }, start_of(11)).unwrap();
         let target_epoch = Epoch::new(target);

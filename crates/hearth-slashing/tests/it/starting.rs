@@ -2,7 +2,8 @@
 #![allow(clippy::unwrap_used, reason = "it is a test")]
 
 use hearth_slashing::{
-    Form, Gap, HistoryGap, PeerStatement, SigningRefusal, SlashingDb, StartupCheck, StoredGap,
+    Form, Gap, HistoryGap, ImportOptions, Interchange, PeerStatement, SignedAttestation, SigningHistory,
+    SigningRefusal, SlashingDb, StartupCheck, StoredGap,
 };
 use hearth_testkit::operator;
 use hearth_types::{Epoch, Threshold};
@@ -13,7 +14,7 @@ const FOUR: (u8, Threshold) = (4, Threshold::default_for(4));
 
 /// One of four operators, which starts without a history in this epoch.
 fn start(epoch: u64) -> StartupCheck {
-    let gap = Gap { reason: HistoryGap::New, since: Epoch::new(epoch) };
+    let gap = Gap::new(HistoryGap::New, Epoch::new(epoch));
     common::start(&SlashingDb::in_memory(CHAIN).unwrap(), FOUR, Some(StoredGap::Open(gap)), gap.since)
 }
 
@@ -48,6 +49,37 @@ fn bound_on_sources_survives_a_restart_and_ends_with_the_last_answer() {
             assert!(poll(&mut check, &mut db, later));
             assert!(ask(&mut db, validator(1), vote(2, 21, 1)).is_err(), "the fence stays");
             assert_eq!(ask(&mut db, validator(1), vote(2, 22, 1)), Ok(()));
+        }
+    }
+}
+
+/// The old client has voted from 2 to 3 on a branch that is abandoned, and the chain stays at source 1. All operators
+/// start in epoch 6. This one restarts twice and waits in vain for answers. It also imports an outdated history.
+// Shows: split-bound
+#[test]
+fn neither_restart_nor_answer_nor_import_ends_the_bound_of_a_split_key() {
+    let folder = tempfile::tempdir().unwrap();
+    let signed_attestations = vec![SignedAttestation::from(vote(1, 2, 1))];
+    let outdated = SigningHistory { pubkey: validator(1), signed_blocks: Vec::new(), signed_attestations };
+    let outdated = Interchange::new(CHAIN, vec![outdated]);
+    let mut mark = None;
+    for started in [6, 11, 16] {
+        let (now, later) = (Epoch::new(started), Epoch::new(started + 2));
+        let mut db = SlashingDb::open(&database(folder.path()), CHAIN).unwrap();
+        let opened = db.open_history(mark.as_ref(), now).unwrap();
+        let mut check = common::start(&db, FOUR, opened.gap, now);
+        mark = Some(opened.mark);
+        assert!(poll(&mut check, &mut db, later));
+        let statement = PeerStatement { watching: Epoch::new(6), certain: true, forgotten: None };
+        (1..4).for_each(|other| check.receive(operator(other), statement, later));
+        assert!(poll(&mut check, &mut db, later));
+        for form in [Form::Complete, Form::Minimal] {
+            db.import(&outdated, ImportOptions { form, implausible_from: None }).unwrap();
+        }
+        let refused = SigningRefusal::SourceUnconfirmed { source_epoch: Epoch::new(1), bound: now };
+        assert_eq!(ask(&mut db, validator(1), vote(1, started + 2, 1)), Err(refused));
+        if started == 16 {
+            assert_eq!(ask(&mut db, validator(1), vote(17, 18, 1)), Ok(()), "the chain justifies");
         }
     }
 }

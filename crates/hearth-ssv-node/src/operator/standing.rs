@@ -185,10 +185,10 @@ impl Operator {
         if would_hear || reviews == 0 {
             self.standing.in_use = in_use.max(now);
             if now > in_use.next() {
-                self.wait(Gap { reason: HistoryGap::Paused, since: now })?;
+                self.wait(Gap::new(HistoryGap::Paused, now))?;
             }
         } else if let Some(gap) = gap.filter(|gap| gap.since < now) {
-            self.wait(Gap { since: now, ..gap })?;
+            self.wait(gap.until(now))?;
         }
         Ok(())
     }
