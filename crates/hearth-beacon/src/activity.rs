@@ -1,5 +1,6 @@
 //! Whether validators have attested in a recent epoch, with whatever program.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use serde::Deserialize;
 use crate::error::{BeaconError, Problem};
 use crate::node::{BeaconNode, json, per_validator};
 use crate::nodes::BeaconNodes;
-use crate::rewards::REWARDS_FINAL_AFTER;
+use crate::rewards::{REWARDS, REWARDS_FINAL_AFTER};
 use crate::wire::{self, ValidatorEntry};
 
 const LIVENESS: &str = "/eth/v1/validator/liveness/{epoch}";
@@ -23,47 +24,69 @@ struct Liveness {
     is_live: bool,
 }
 
+/// Report whether the chain has an attestation of one of the validators.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct ActivityReport {
+    /// The answer. `None`: the node does not report that epoch.
+    pub attested: Result<Option<bool>, BeaconFailure>,
+    /// Reason why no node has returned the attestation rewards, so that the answer rests on liveness.
+    pub rewards_failure: Option<BeaconFailure>,
+}
+
+/// Validators and the epoch to ask about. `now`: the epoch in which the head of a node must be.
+#[derive(Clone, Copy)]
+struct ActivityQuery<'a> {
+    spec: &'a ChainSpec,
+    validators: &'a [ValidatorPubkey],
+    past: Epoch,
+    now: Epoch,
+}
+
 impl BeaconNode {
-    async fn has_attested(
-        &self,
-        spec: &ChainSpec,
-        validators: &[ValidatorPubkey],
-        (past, now): (Epoch, Epoch),
-    ) -> Result<Option<bool>, BeaconError> {
-        let route = per_validator(LIVENESS, validators.len());
+    /// Returns the validators that are active between both epochs, if the node follows the chain.
+    async fn active_validators(&self, query: ActivityQuery<'_>) -> Result<Vec<ValidatorIndex>, BeaconError> {
+        let ActivityQuery { spec, validators, past, now } = query;
         // A node that has stopped to follow the chain may call itself synced, and sees no attestations.
         let head = self.following().await?.head_slot;
         if spec.epoch_of(head) < now {
             let behind = Problem::NotYet(format!("its head is in slot {head}, before epoch {now}"));
-            return Err(self.http().error(route, behind));
+            return Err(self.http().error(per_validator(LIVENESS, validators.len()), behind));
         }
         let entries: Vec<ValidatorEntry> = self.validator_entries(validators).await?;
-        let active: Vec<ValidatorIndex> =
-            entries.iter().filter_map(|entry| entry.active_in(past..=now)).collect();
+        Ok(entries.iter().filter_map(|entry| entry.active_in(past..=now)).collect())
+    }
+
+    async fn attested_by_rewards(&self, query: ActivityQuery<'_>) -> Result<bool, BeaconError> {
+        let active = self.active_validators(query).await?;
+        if active.is_empty() {
+            return Ok(false);
+        }
+        let reported = self.attestation_rewards(query.past, &active).await?.attested();
+        any_attested(&active, &reported).ok_or_else(|| {
+            let incomplete = Problem::Malformed("it leaves out a validator".to_owned());
+            self.http().error(per_validator(REWARDS, active.len()), incomplete)
+        })
+    }
+
+    async fn attested_by_liveness(&self, query: ActivityQuery<'_>) -> Result<Option<bool>, BeaconError> {
+        let active = self.active_validators(query).await?;
         if active.is_empty() {
             return Ok(Some(false));
         }
-        // Rewards come from the state. Some nodes take liveness from memory, which is empty after their restart.
-        let has_rewards = past.saturating_add(REWARDS_FINAL_AFTER) <= now;
-        let mut reported = None;
-        if has_rewards {
-            reported =
-                supported(self.attestation_rewards(past, &active).await)?.map(|rewards| rewards.attested());
-        }
-        if reported.is_none() {
-            let path = format!("/eth/v1/validator/liveness/{past}");
-            let Some(body) = supported(self.http().post(route, &path, json(&active), None, TIMEOUT).await)?
-            else {
-                return Ok(None);
-            };
-            let entries: Vec<Liveness> =
-                wire::data(&body).map_err(|problem| self.http().error(route, problem))?;
-            reported = Some(entries.into_iter().map(|entry| (entry.index, entry.is_live)).collect());
-        }
-        // A validator that the answer leaves out is not shown to be silent.
-        let each = active.iter().map(|validator| reported.as_ref()?.get(validator).copied());
-        Ok(each.collect::<Option<Vec<bool>>>().map(|each| each.contains(&true)))
+        let route = per_validator(LIVENESS, active.len());
+        let path = format!("/eth/v1/validator/liveness/{}", query.past);
+        let Some(body) = supported(self.http().post(route, &path, json(&active), None, TIMEOUT).await)? else {
+            return Ok(None);
+        };
+        let entries: Vec<Liveness> = wire::data(&body).map_err(|problem| self.http().error(route, problem))?;
+        Ok(any_attested(&active, &entries.into_iter().map(|entry| (entry.index, entry.is_live)).collect()))
     }
+}
+
+/// `None`: the answer leaves out a validator, which is then not shown to be silent.
+fn any_attested(active: &[ValidatorIndex], reported: &BTreeMap<ValidatorIndex, bool>) -> Option<bool> {
+    let each: Option<Vec<bool>> = active.iter().map(|validator| reported.get(validator).copied()).collect();
+    each.map(|each| each.contains(&true))
 }
 
 /// `None`: the node lacks the route, has turned it off, or does not serve it for that epoch.
@@ -76,15 +99,26 @@ fn supported<T>(answer: Result<T, BeaconError>) -> Result<Option<T>, BeaconError
 
 impl BeaconNodes {
     /// Whether the chain has an attestation of one of these validators for the epoch `past`, according to a synced
-    /// node whose head is in the epoch `now`. `None`: the node does not report that epoch.
+    /// node whose head is in the epoch `now`.
+    ///
+    /// Rewards come from the state, so all nodes are asked for them first. After any failure, liveness counts. Some
+    /// nodes take that from memory, which is empty after their restart.
     pub async fn has_attested(
         &self,
         validators: &[ValidatorPubkey],
         past: Epoch,
         now: Epoch,
-    ) -> Result<Option<bool>, BeaconFailure> {
-        let spec = &self.spec;
-        let ask = |node: Arc<BeaconNode>| async move { node.has_attested(spec, validators, (past, now)).await };
-        self.query(Some(now), ask).await
+    ) -> ActivityReport {
+        let query = ActivityQuery { spec: &self.spec, validators, past, now };
+        let mut rewards_failure = None;
+        if past.saturating_add(REWARDS_FINAL_AFTER) <= now {
+            let ask = |node: Arc<BeaconNode>| async move { node.attested_by_rewards(query).await };
+            match self.query(Some(now), ask).await {
+                Ok(attested) => return ActivityReport { attested: Ok(Some(attested)), rewards_failure },
+                Err(failure) => rewards_failure = Some(failure),
+            }
+        }
+        let ask = |node: Arc<BeaconNode>| async move { node.attested_by_liveness(query).await };
+        ActivityReport { attested: self.query(Some(now), ask).await, rewards_failure }
     }
 }

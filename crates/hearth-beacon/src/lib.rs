@@ -54,6 +54,7 @@ mod url;
 mod web_service;
 mod wire;
 
+pub use activity::ActivityReport;
 pub use balances::ValidatorBalance;
 pub use batch::Rejection;
 pub use block_id::BlockId;

@@ -17,7 +17,7 @@ use crate::wire;
 /// Epochs until the rewards of an attestation are final.
 pub const REWARDS_FINAL_AFTER: u64 = 2;
 
-const REWARDS: &str = "/eth/v1/beacon/rewards/attestations/{epoch}";
+pub(crate) const REWARDS: &str = "/eth/v1/beacon/rewards/attestations/{epoch}";
 /// Every response includes ideal rewards: one row for each effective balance, up to 2,048 ETH.
 const IDEAL_BYTES: usize = KIB * KIB;
 /// A node may have to compute an old state first.

@@ -182,11 +182,15 @@ impl StartupCheckTask {
     /// Returns the readiness if it has changed.
     pub fn changed_readiness(&mut self) -> Option<SigningReadiness> {
         let readiness = self.check.readiness(self.epoch());
-        let is_due = self.slot() >= self.spec.first_slot(self.epoch()).saturating_add(REPORTING);
-        let is_reporting = readiness == SigningReadiness::Watching { attested: false } && !is_due;
+        let is_reporting = readiness == SigningReadiness::Watching { attested: false } && !self.is_report_due();
         let stays =
             self.shown == Some(readiness) || (is_reporting && self.shown == Some(SigningReadiness::Ready));
         (!stays).then(|| *self.shown.insert(readiness))
+    }
+
+    /// Whether the beacon nodes have had the time to report the previous epoch.
+    pub(crate) fn is_report_due(&self) -> bool {
+        self.slot() >= self.spec.first_slot(self.epoch()).saturating_add(REPORTING)
     }
 
     /// Whether the fence cannot be stored, although its wait is over, because no beacon node and no peer confirms

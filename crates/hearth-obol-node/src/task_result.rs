@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use hearth_beacon::ActivityReport;
 use hearth_duties::{DrillEnd, Input};
 use hearth_history::chain_search::FoundAttestation;
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
-use hearth_slashing::{Activity, ImportError, PeerStatement};
+use hearth_slashing::{ImportError, PeerStatement};
 use hearth_types::{OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
@@ -66,6 +67,6 @@ pub(crate) enum GateEvent {
     Resumed(oneshot::Sender<StillStopped>),
     /// All validators for which signing stopped, because another program signs for them.
     Stopped(BTreeSet<ValidatorPubkey>),
-    /// Report about a past epoch for all validators except these, if a beacon node has responded.
-    Watched(EpochWatch, BTreeSet<ValidatorPubkey>, Option<Activity>),
+    /// Report about a past epoch for all validators except these.
+    Watched(EpochWatch, BTreeSet<ValidatorPubkey>, ActivityReport),
 }

@@ -16,6 +16,7 @@ async fn has_attested(node: &FakeNode, keys: &[ValidatorPubkey], past: u64, now:
     nodes
         .has_attested(keys, Epoch::new(past), Epoch::new(now))
         .await
+        .attested
         .inspect_err(|error| println!("{error}"))
         .ok()
 }
@@ -48,7 +49,8 @@ async fn only_a_complete_answer_of_a_node_at_the_head_shows_silence() {
         ("no rewards", syncing(32, false), 2, error(404), live("9"), Some(Some(true))),
         ("no liveness", syncing(32, false), 3, paid(""), error(400), Some(None)),
         ("a validator is left out", syncing(32, false), 3, paid(""), partial, Some(None)),
-        ("rewards fail", syncing(32, false), 2, error(500), live(""), None),
+        ("rewards fail", syncing(32, false), 2, error(500), live(""), Some(Some(false))),
+        ("rewards and liveness fail", syncing(32, false), 2, error(500), error(500), None),
         ("the head has stopped", syncing(31, false), 3, paid(""), live(""), None),
         ("the node syncs", syncing(32, true), 3, paid(""), live(""), None),
     ] {
@@ -58,6 +60,30 @@ async fn only_a_complete_answer_of_a_node_at_the_head_shows_silence() {
         node.script(&format!("{LIVENESS}/{past}"), [liveness]);
         let keys = [0xa1, 0xa2, 0xa3].map(|byte| ValidatorPubkey::new([byte; 48]));
         assert_eq!(has_attested(&node, &keys, past, 4).await, expected, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn every_failure_of_rewards_falls_back_to_liveness_and_is_reported() {
+    let live = ["7", "9", "12"].map(|one| json!({ "index": one, "is_live": one == "9" }));
+    let error = |status| respond(status, &json!({ "code": status, "message": "no state" }));
+    for (rewards, reason) in [
+        (error(404), "status 404"),
+        (error(500), "status 500: no state"),
+        (error(503), "status 503"),
+        (respond(200, &json!({ "data": 1 })), "cannot be read"),
+        (respond(200, &json!({ "data": { "total_rewards": [] } })), "leaves out a validator"),
+    ] {
+        let node = FakeNode::healthy().await;
+        node.script("/eth/v1/node/syncing", [syncing(32, false)]);
+        node.script(&format!("{REWARDS}/2"), [rewards]);
+        node.script(&format!("{LIVENESS}/2"), [respond(200, &json!({ "data": live }))]);
+        let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+        let keys = [0xa1, 0xa2, 0xa3].map(|byte| ValidatorPubkey::new([byte; 48]));
+        let report = nodes.has_attested(&keys, Epoch::new(2), Epoch::new(4)).await;
+        assert_eq!(report.attested, Ok(Some(true)), "{reason}");
+        let failure = report.rewards_failure.expect(reason).to_string();
+        assert!(failure.contains(reason) && failure.contains(REWARDS), "{failure}");
     }
 }
 

@@ -43,7 +43,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             print_json(&reply);
         } else {
             output::line(
-                "This node signs again. Each other operator must run this command for their own node.",
+                "This node signs again, unless `hearth status` shows another reason. Each other operator must run this command for their own node.",
             );
         }
         Ok(ExitCode::SUCCESS)

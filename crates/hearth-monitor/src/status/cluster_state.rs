@@ -42,6 +42,8 @@ pub(super) struct ClusterState {
     facts: ClusterReply,
     /// Progress of the startup check, and its time.
     readiness: Option<(SigningReadiness, UnixMillis)>,
+    /// Error of its latest request for past attestations.
+    watch_failure: Option<String>,
     /// Latest time at which the new key shares of a changed cluster sign, if its operators switch as planned.
     planned_start: Option<PlannedStart>,
     /// Operators whose old key shares keep the new ones from signing.
@@ -78,6 +80,7 @@ impl ClusterState {
             signer_in_node: membership.signer_in_node,
             facts: membership.facts,
             readiness: None,
+            watch_failure: None,
             planned_start: None,
             awaited_operators: Vec::new(),
             duplicate: None,
@@ -209,6 +212,7 @@ impl ClusterState {
                 });
                 self.readiness = Some((readiness, since.map_or(now, |(_, since)| since)));
             }
+            ClusterEvent::WatchFailure(error) => self.watch_failure = error,
             ClusterEvent::PlannedStart(start) => self.planned_start = Some(start),
             ClusterEvent::AwaitedOperators(operators) => self.awaited_operators = operators,
             ClusterEvent::DuplicateInstance(reason) => self.duplicate = reason,
@@ -434,6 +438,28 @@ mod tests {
         }
         let waited = [last, last.next()].map(|epoch| state.epochs().has_waited(epoch));
         assert_eq!(waited, [true, false], "the wait still explains its epochs when it has ended");
+    }
+
+    #[test]
+    fn wait_for_a_silent_chain_shows_the_error_of_the_beacon_node() {
+        let (spec, mut cluster) = (spec(), cluster());
+        let membership = Membership {
+            me: operator(0),
+            operators: 4,
+            nickname: "Maya".into(),
+            facts: facts(),
+            signer_in_node: None,
+        };
+        let mut state = ClusterState::new(membership);
+        for (event, expected) in [
+            (ClusterEvent::SigningReadiness(SigningReadiness::Watching { attested: false }), "is synced"),
+            (ClusterEvent::WatchFailure(Some("status 500".into())), "status 500"),
+            (ClusterEvent::WatchFailure(None), "is synced"),
+        ] {
+            state.apply(&mut cluster, event, Some(&spec), UnixMillis::new(0));
+            let refuses = state.refuses(ClusterStage::Active, Some(&spec), UnixMillis::new(60_000));
+            assert!(refuses.as_ref().is_some_and(|refuses| refuses.contains(expected)), "{refuses:?}");
+        }
     }
 
     #[test]

@@ -105,6 +105,8 @@ pub enum ClusterEvent {
     Obstacle(SigningObstacle, Option<String>),
     /// Progress of the startup check.
     SigningReadiness(SigningReadiness),
+    /// Error of the latest request for past attestations, which the startup check needs. `None`: it has succeeded.
+    WatchFailure(Option<String>),
     /// The operators switch to new key shares.
     PlannedStart(PlannedStart),
     /// Numbers of the operators whose old key shares keep the new ones of a changed cluster from signing.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_beacon::NodeStatus;
+use hearth_beacon::{ActivityReport, NodeStatus};
 use hearth_history::chain_search::FoundAttestation;
 use hearth_home::clock;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle};
@@ -17,7 +17,7 @@ use tokio_util::task::TaskTracker;
 
 use super::Driver;
 use crate::signing::Work;
-use crate::startup_check::{Moment, POLL_MS, StartupCheckTask};
+use crate::startup_check::{EpochWatch, Moment, POLL_MS, StartupCheckTask};
 use crate::task_result::{GateEvent, TaskResult};
 
 /// Startup check with its clock.
@@ -31,6 +31,10 @@ pub(crate) struct SigningGate {
     stopped: BTreeSet<ValidatorPubkey>,
     /// The owner has acknowledged foreign attestations up to this epoch.
     acknowledged_until: Option<Epoch>,
+    /// Error of the latest request for past attestations.
+    watch_failure: Option<String>,
+    /// Latest epoch in which such an error was logged.
+    warned_in: Option<Epoch>,
 }
 
 impl SigningGate {
@@ -40,7 +44,16 @@ impl SigningGate {
     ) -> Self {
         let task = task(Moment { now: clock::now(), passed_ms: 0 });
         let started = Instant::now();
-        Self { task, started, due: started, doubts_clock: false, stopped, acknowledged_until: None }
+        Self {
+            task,
+            started,
+            due: started,
+            doubts_clock: false,
+            stopped,
+            acknowledged_until: None,
+            watch_failure: None,
+            warned_in: None,
+        }
     }
 
     /// Waits for the next check. Dropping the future is safe, because the check stays due.
@@ -151,17 +164,28 @@ impl Driver {
         let validators: Vec<ValidatorPubkey> = validators.copied().collect();
         let (beacon, results) = (Arc::clone(&self.beacon), self.results.sender.clone());
         tasks.spawn(async move {
-            let activity = match beacon.has_attested(&validators, watch.past, watch.asked).await {
-                Ok(Some(true)) => Some(Activity::Attested),
-                Ok(Some(false)) => Some(Activity::Silent),
-                Ok(None) => Some(Activity::Unknown),
-                Err(error) => {
-                    tracing::debug!(%error, epoch = %watch.past, "no report of past attestations");
-                    None
-                }
-            };
-            let _unheard = results.send(TaskResult::Gate(GateEvent::Watched(watch, stopped, activity))).await;
+            let report = beacon.has_attested(&validators, watch.past, watch.asked).await;
+            let _unheard = results.send(TaskResult::Gate(GateEvent::Watched(watch, stopped, report))).await;
         });
+    }
+
+    /// Shows why the beacon nodes have not answered, and logs it once in an epoch.
+    fn show_watch_failure(&mut self, watch: EpochWatch, report: &ActivityReport) {
+        let failures = [report.rewards_failure.as_ref(), report.attested.as_ref().err()];
+        let mut failures: Vec<String> = failures.into_iter().flatten().map(ToString::to_string).collect();
+        failures.dedup();
+        let error = (!failures.is_empty()).then(|| failures.join("; "));
+        // Until the first block of an epoch, every request fails.
+        let is_expected = report.attested.is_err() && !self.gate.task.is_report_due();
+        if let Some(error) = error.as_ref().filter(|_| !is_expected)
+            && self.gate.warned_in.replace(watch.asked) != Some(watch.asked)
+        {
+            tracing::warn!(error, epoch = %watch.past, "request for past attestations failed");
+        }
+        if self.gate.watch_failure != error {
+            self.gate.watch_failure.clone_from(&error);
+            self.events.send(ClusterEvent::WatchFailure(error));
+        }
     }
 
     pub(super) fn handle_gate(&mut self, event: GateEvent) {
@@ -177,7 +201,13 @@ impl Driver {
                     outcome.err().map(|error| error.to_string()),
                 ));
             }
-            GateEvent::Watched(epochs, without, activity) => {
+            GateEvent::Watched(epochs, without, report) => {
+                self.show_watch_failure(epochs, &report);
+                let activity = report.attested.ok().map(|attested| match attested {
+                    Some(true) => Activity::Attested,
+                    Some(false) => Activity::Silent,
+                    None => Activity::Unknown,
+                });
                 self.gate.task.end_watch(epochs, activity.filter(|_| without == self.gate.stopped));
             }
             GateEvent::Stopped(validators) => {

@@ -58,7 +58,10 @@ impl ClusterState {
                 Some(text!("refuses.checking", heard, needed, minutes = minutes(last)?))
             }
             (SigningReadiness::Watching { .. }, since) if now.millis_since(since) > GRACE_MS => {
-                Some(text!("refuses.watching"))
+                Some(match &self.watch_failure {
+                    Some(error) => text!("refuses.watchFailed", error),
+                    None => text!("refuses.watching"),
+                })
             }
             _ => None,
         }
