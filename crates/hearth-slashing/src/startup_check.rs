@@ -50,6 +50,8 @@ pub struct StartupCheck {
     first: Epoch,
     /// Latest epoch with a decision of the cluster on an attestation or a block.
     decided: Option<Epoch>,
+    /// Latest such epoch before that one.
+    decided_before: Option<Epoch>,
     /// Latest target of the cluster's attestations that the answers have brought into the history.
     voted: Option<Epoch>,
     /// Reports about the latest epochs on the chain, each with the epoch in which it was requested.
@@ -134,6 +136,7 @@ impl StartupCheck {
             lifted: None,
             first: Epoch::default(),
             decided: None,
+            decided_before: None,
             voted: None,
             chain: BTreeMap::new(),
             slashed: 0,
@@ -172,8 +175,14 @@ impl StartupCheck {
     }
 
     /// Whether this node may support and sign attestations and blocks of an epoch, as far as its history permits.
+    ///
+    /// The consensus of a duty can outlast its epoch. A later decision rests on the silence of later epochs, so it is
+    /// no evidence for that duty.
     pub fn may_sign(&self, epoch: Epoch) -> bool {
-        matches!(self.readiness(epoch), SigningReadiness::Ready | SigningReadiness::SourceUnconfirmed)
+        let is_silent =
+            self.judged_for_duty(epoch).all(|past| self.report(past, epoch) == Some(Activity::Silent));
+        is_silent
+            && matches!(self.readiness(epoch), SigningReadiness::Ready | SigningReadiness::SourceUnconfirmed)
     }
 
     /// Decides the fence in epoch `now`. `None`: there is nothing to store. `waited`: the others had time to answer,
@@ -271,7 +280,10 @@ impl StartupCheck {
 
     /// Records a decision of the cluster on an attestation or a block, whichever programs made it.
     pub fn see_decision(&mut self, epoch: Epoch) {
-        self.decided = self.decided.max(Some(epoch));
+        if self.decided != Some(epoch) {
+            self.decided_before = self.decided_before.max(self.decided.min(Some(epoch)));
+            self.decided = self.decided.max(Some(epoch));
+        }
     }
 
     /// Records an attestation of the cluster that an operator has proved. The history has it with the next update at
@@ -282,7 +294,8 @@ impl StartupCheck {
 
     /// Returns the past epoch about which a beacon node should be asked in epoch `now`, if any.
     pub fn wanted_epoch(&self, now: Epoch) -> Option<Epoch> {
-        self.judged(now).find(|epoch| self.report(*epoch, now).is_none_or(|report| report == Activity::Unknown))
+        self.judged_for_duty(now)
+            .find(|epoch| self.report(*epoch, now).is_none_or(|report| report == Activity::Unknown))
     }
 
     /// Records the report about a past epoch by a beacon node whose head is in the epoch `asked`.
@@ -332,10 +345,21 @@ impl StartupCheck {
         (asked == now || report == Activity::Attested).then_some(report)
     }
 
-    /// The epochs that must be silent, newest first. Some beacon nodes report the previous epoch only after this one.
+    /// The epochs that must be silent, newest first.
     fn judged(&self, now: Epoch) -> impl Iterator<Item = Epoch> + use<> {
+        self.judged_after(self.decided, now)
+    }
+
+    /// The same for a duty of this epoch, for which later decisions do not count.
+    fn judged_for_duty(&self, epoch: Epoch) -> impl Iterator<Item = Epoch> + use<> {
+        let mut decisions = [self.decided, self.decided_before].into_iter().flatten();
+        self.judged_after(decisions.find(|decided| *decided <= epoch), epoch)
+    }
+
+    /// The same for a decision in the epoch `decided`. Some beacon nodes report the previous epoch only after this one.
+    fn judged_after(&self, decided: Option<Epoch>, now: Epoch) -> impl Iterator<Item = Epoch> + use<> {
         let skipped = self.report(now.saturating_sub(1), now) == Some(Activity::Unknown);
-        let past = (self.decided.map_or(0, |decided| decided.next().get())..now.get()).rev().map(Epoch::new);
+        let past = (decided.map_or(0, |decided| decided.next().get())..now.get()).rev().map(Epoch::new);
         past.skip(usize::from(skipped)).take(SILENT as usize)
     }
 

@@ -198,6 +198,7 @@ fn fence_waits_while_the_clock_may_be_ahead() {
 #[test]
 fn clock_that_was_ahead_at_the_start_restarts_the_queries() {
     for (name, mut task) in [("waiting", started(500, None)), ("signing", signing(500))] {
+        task.check.see_decision(Epoch::new(9));
         assert!(task.check_at(start_of(9), SLOT_MS, start_of(9)) && !task.signs(), "{name}");
         let statement = PeerStatement { watching: Epoch::new(0), certain: true, forgotten: None };
         (1..3).for_each(|peer| task.end_query(operator(peer), Some(statement)));

@@ -36,6 +36,13 @@ fn ready(check: &StartupCheck, now: u64) -> bool {
     poll(&mut check.clone(), now) == SigningReadiness::Ready
 }
 
+/// Whether the node signs a decision of an epoch.
+fn signs(check: &StartupCheck, epoch: u64) -> bool {
+    let mut check = check.clone();
+    check.see_decision(Epoch::new(epoch));
+    check.may_sign(Epoch::new(epoch))
+}
+
 fn waiting(gap: HistoryGap, last: u64) -> SigningReadiness {
     SigningReadiness::Waiting { gap, last: Epoch::new(last) }
 }
@@ -133,7 +140,7 @@ fn unrecorded_signature_requires_a_wait_whenever_it_is_found() {
         answer(&mut check, 2..4, true);
         assert_eq!(poll(&mut check, 9), SigningReadiness::Ready);
         prove_signature(&mut check, now - 1, now);
-        assert!(!check.may_sign(Epoch::new(now)));
+        assert!(!signs(&check, now));
         assert_eq!(poll(&mut check, now), waiting(HistoryGap::Forgotten, now + 1));
     }
 }
@@ -145,7 +152,7 @@ fn outdated_update_leaves_the_gap_open() {
     let update = check.update(Epoch::new(9), true).unwrap();
     check.begin_again(Epoch::new(9), Epoch::new(9));
     check.confirm_stored(update, Epoch::new(9));
-    assert!(!check.may_sign(Epoch::new(9)));
+    assert!(!signs(&check, 9));
 }
 
 // Shows: restart
@@ -232,6 +239,37 @@ fn last_operator_of_a_cluster_that_never_signed_does_not_sign_at_once() {
         assert_eq!(watch(&mut check, now, until_20), SigningReadiness::Watching { attested: true }, "{now}");
     }
     assert_eq!(watch(&mut check, 23, until_20), SigningReadiness::Ready);
+}
+
+// Shows: earlier-program
+#[test]
+fn end_of_the_wait_permits_no_open_duty_of_a_silent_epoch() {
+    let mut check = answered(None);
+    let until_7 = |epoch| if epoch <= 7 { Activity::Attested } else { Activity::Silent };
+    assert_eq!(watch(&mut check, 9, until_7), SigningReadiness::Watching { attested: true });
+    assert_eq!(watch(&mut check, 10, until_7), SigningReadiness::Ready);
+    check.see_decision(Epoch::new(10));
+    assert_eq!([9, 10].map(|epoch| check.may_sign(Epoch::new(epoch))), [false, true]);
+    assert!(signs(&check, 9), "a quorum of others has decided it");
+}
+
+#[test]
+fn decision_in_the_future_does_not_replace_the_silence() {
+    let mut check = answered(Some(500));
+    poll(&mut check, 9);
+    assert!(!check.may_sign(Epoch::new(9)));
+    watch(&mut check, 9, |_| Activity::Silent);
+    assert!(check.may_sign(Epoch::new(9)));
+}
+
+#[test]
+fn open_duty_of_a_running_cluster_is_supported_after_a_decision_of_the_next_epoch() {
+    let mut check = answered(Some(8));
+    poll(&mut check, 9);
+    for decided in [10, 10, 3] {
+        check.see_decision(Epoch::new(decided));
+        assert!(check.may_sign(Epoch::new(9)), "{decided}");
+    }
 }
 
 // Shows: later-program
@@ -350,7 +388,7 @@ fn new_key_shares_wait_for_the_earlier_ones_whatever_others_answer() {
             check.follow_earlier(Some(Epoch::new(first)));
             assert!(!ready(&check, 901), "{reason:?}");
         }
-        assert!(!check.may_sign(Epoch::new(902)), "the fence is not stored");
+        assert!(!signs(&check, 902), "the fence is not stored");
         assert_eq!(poll(&mut check, 902), SigningReadiness::Ready, "{reason:?}");
         assert_eq!(check.stored.fence, Fence { epoch: Epoch::new(902), source: Epoch::new(898) });
     }

@@ -90,7 +90,9 @@ pub fn poll(check: &mut StartupCheck, db: &mut SlashingDb, now: Epoch) -> bool {
         db.raise_fence(&[validator(1)], update, start_of(update.fence.epoch.get())).unwrap();
         check.confirm_stored(update, now);
     }
-    check.may_sign(now)
+    let mut decided = check.clone();
+    decided.see_decision(now);
+    decided.may_sign(now)
 }
 
 pub fn database(folder: &Path) -> PathBuf {
