@@ -5,6 +5,9 @@
 //! nothing, and chooses what is proposed, who learns of a decision, and whether an attestation reaches the chain.
 //! Each step below can happen at any time.
 //!
+//! The honest operators support whatever source their history permits. So the sources of their beacon nodes may
+//! stall, go back and differ. docs/internals/slashing-protection.md lists the assumptions.
+//!
 //! Checked: no two attestations of the validator are slashable, and after each epoch the honest operators sign
 //! again once they run and reach each other.
 
@@ -168,7 +171,7 @@ impl Node {
         let mark = RollbackMarker { line: String::new(), starts: 1, signed };
         let history = OpenedHistory { gap: self.disk.gap, slashed: 0, mark };
         let mut check = StartupCheck::new(4, Threshold::default_for(4), &history, epoch(now));
-        self.disk.decisions.iter().for_each(|vote| check.see_decision(epoch(vote.target)));
+        check.decided = self.disk.decisions.last().map(|vote| epoch(vote.target));
         self.check = Some(check);
     }
 
@@ -192,9 +195,9 @@ enum Loss {
 enum Step {
     Start(usize),
     Crash(usize, Loss),
-    /// A node gets the answers of the operators with these bits and the reports of its beacon node, and stores the
-    /// result. With `true`, the dishonest operator proves all that it can.
-    Check(usize, u8, bool),
+    /// A node gets the answers of the operators with these bits and this many reports of its beacon node, and stores
+    /// the result. With `true`, the dishonest operator proves all that it can.
+    Check(usize, u8, bool, u64),
     Decide(Vote),
     /// A node learns of a decision, and signs it if it may.
     Learn(usize, Vote),
@@ -211,9 +214,8 @@ struct Bounds {
     crashes: u8,
     decisions: u8,
     losses: &'static [u8],
-    /// Whether proposals may surround all others. Next to another program they do not, because every node compares
-    /// the source with its own beacon node.
-    has_old_sources: bool,
+    /// Whether requests for reports may fail.
+    reports_fail: bool,
     /// Whether the owners may run the key in another program, from the epoch after the last decision on.
     may_combine: bool,
 }
@@ -226,6 +228,8 @@ struct World {
     decided: Vec<Vote>,
     /// Decision from before the loss of a computer. No node learns of it afterwards (ADR 16, not covered).
     expired: Option<Vote>,
+    /// Whether the other program had the key before the cluster.
+    is_split: bool,
     /// Attestations of the other program.
     foreign: Vec<Vote>,
     /// Epoch since which the other program runs.
@@ -240,15 +244,37 @@ impl World {
         let foreign = vec![Vote::usual(FIRST - 2, 0), Vote::usual(FIRST - 1, 0)];
         let (nodes, attested) = (Default::default(), 0b11 << (FIRST - 2));
         let (decided, expired) = (Vec::new(), None);
-        Self { bounds, now: FIRST, nodes, decided, expired, foreign, other_program: Some(0), attested }
+        Self {
+            bounds,
+            now: FIRST,
+            nodes,
+            decided,
+            expired,
+            is_split: true,
+            foreign,
+            other_program: Some(0),
+            attested,
+        }
+    }
+
+    /// The same after all nodes have waited next to that program for some epochs.
+    fn long_after_split(bounds: Bounds) -> Self {
+        let mut world = Self::after_split(bounds);
+        world.now = FIRST - 4;
+        world.nodes.0.iter_mut().for_each(|node| node.start(FIRST - 4));
+        world.now = FIRST - 1;
+        (0..HONEST).for_each(|node| world.check(node, 0b111));
+        world.now = FIRST;
+        world
     }
 
     /// Cluster that has signed for some epochs.
     fn running(bounds: Bounds) -> Self {
         let new = Self::after_split(bounds);
-        let mut world = Self { now: 0, foreign: Vec::new(), other_program: None, attested: 0, ..new };
+        let mut world =
+            Self { now: 0, is_split: false, foreign: Vec::new(), other_program: None, attested: 0, ..new };
         world.nodes.0.iter_mut().for_each(|node| node.start(0));
-        (0..HONEST).for_each(|node| world.check(node, 0b1111, false));
+        (0..HONEST).for_each(|node| world.check(node, 0b1111));
         world.now = FIRST - 1;
         assert!(world.heals_now());
         world.end_epoch(true);
@@ -261,8 +287,14 @@ impl World {
         self.decided.iter().copied().filter(move |vote| signers(vote) >= 2)
     }
 
-    fn check(&mut self, me: usize, answering: u8, proves_all: bool) {
-        let (now, Some(mut check)) = (epoch(self.now), self.nodes.0[me].check.take()) else { return };
+    fn check(&mut self, me: usize, answering: u8) {
+        self.nodes.0[me] = self.checked(me, answering, false, SILENT);
+    }
+
+    /// Returns a node after [`Step::Check`].
+    fn checked(&self, me: usize, answering: u8, proves_all: bool, reports: u64) -> Node {
+        let mut node = self.nodes.0[me].clone();
+        let (now, Some(mut check)) = (epoch(self.now), node.check.take()) else { return node };
         for other in (0..=DISHONEST).filter(|other| *other != me && answering >> other & 1 == 1) {
             let (mut decisions, mut signed) = (Vec::new(), Vec::new());
             let (watching, certain) = match self.nodes.0.get(other) {
@@ -278,7 +310,7 @@ impl World {
                     (Epoch::new(0), true)
                 }
             };
-            let disk = &mut self.nodes.0[me].disk;
+            let disk = &mut node.disk;
             signed.retain(|vote| disk.import(*vote, Origin::Imported));
             let forgotten = signed.last().map(|vote| epoch(vote.target));
             if forgotten.is_some() {
@@ -292,17 +324,20 @@ impl World {
             }
             check.receive(operator(other as u8), PeerStatement { watching, certain, forgotten }, now);
         }
-        while let Some(past) = check.wanted_epoch(now) {
+        for _ in 0..reports {
+            let Some(past) = check.wanted_epoch(now) else { break };
             let has_attested = self.attested >> past.get() & 1 == 1;
             check.see_activity(past, now, if has_attested { Activity::Attested } else { Activity::Silent });
         }
         if let Some(update) = check.update(now, true) {
-            self.nodes.0[me].disk.raise(update);
+            node.disk.raise(update);
             check.confirm_stored(update, now);
         }
         // Answers that have changed nothing are the same as answers that come later, and the search has those too.
         check.ask_again();
-        self.nodes.0[me].check = Some(check);
+        // They bring their votes again. And no duty of the model outlasts its epoch.
+        node.check = Some(StartupCheck { voted: None, decided_before: None, ..check });
+        node
     }
 
     fn decide(&mut self, vote: Vote) {
@@ -312,7 +347,7 @@ impl World {
 
     fn learn(&mut self, me: usize, vote: Vote) {
         let node = &mut self.nodes.0[me];
-        node.check.iter_mut().for_each(|check| check.see_decision(epoch(vote.target)));
+        node.check.iter_mut().for_each(|check| check.decided = check.decided.max(Some(epoch(vote.target))));
         if node.supports(vote) && !node.disk.decisions.contains(&vote) {
             node.disk.sign(vote);
             node.signed.push(vote);
@@ -333,7 +368,7 @@ impl World {
     /// Whether all honest operators sign in this epoch without the dishonest one.
     fn heals_now(&mut self) -> bool {
         let vote = Vote::usual(self.now, 3);
-        (0..HONEST).for_each(|node| self.check(node, 0b111, false));
+        (0..HONEST).for_each(|node| self.check(node, 0b111));
         let is_decided = self.nodes.0.iter().all(|node| node.supports(vote));
         if is_decided {
             self.decide(vote);
@@ -364,7 +399,7 @@ impl World {
             change(&mut world);
             next.push((step, world));
         };
-        let (now, Bounds { epochs, crashes, decisions, losses, has_old_sources, may_combine }) =
+        let (now, Bounds { epochs, crashes, decisions, losses, reports_fail, may_combine }) =
             (self.now, self.bounds);
         if now == FIRST + epochs {
             return Ok(next);
@@ -393,13 +428,21 @@ impl World {
             }
             let can_answer =
                 |other: usize| other != me && self.nodes.0.get(other).is_none_or(|node| node.check.is_some());
+            // Most answers have the same result.
+            let mut results = vec![fingerprint(node)];
             for answering in
                 (0..16).filter(|bits| (0..4).all(|other| bits >> other & 1 == 0 || can_answer(other)))
             {
                 for proves_all in [false, true].into_iter().take(1 + usize::from(answering >> DISHONEST)) {
-                    add(Step::Check(me, answering, proves_all), &|world| {
-                        world.check(me, answering, proves_all)
-                    });
+                    for reports in (0..=SILENT).filter(|reports| reports_fail || *reports == SILENT) {
+                        let checked = self.checked(me, answering, proves_all, reports);
+                        let result = fingerprint(&checked);
+                        if !results.contains(&result) {
+                            results.push(result);
+                            let step = Step::Check(me, answering, proves_all, reports);
+                            add(step, &|world| world.nodes.0[me] = checked.clone());
+                        }
+                    }
                 }
             }
             for vote in open.clone().filter(|vote| Some(*vote) != self.expired) {
@@ -408,11 +451,17 @@ impl World {
         }
         // Two attestations for an epoch are enough for a slashable pair. Their heads differ.
         let usual = Vote::usual(now, 1 + open.clone().count() as u8);
-        let proposals = [Some(usual), has_old_sources.then_some(Vote { source: FIRST - 3, ..usual })];
-        for vote in proposals.into_iter().flatten().filter(|vote| vote.head <= 2 && decisions > 0) {
+        // The cluster cannot know of a program that ran only while it was off (ADR 16, not covered).
+        let later_program = self.foreign.last().filter(|_| !self.is_split);
+        let sources = later_program.map_or(FIRST - 3, |vote| vote.source)..now;
+        let is_supported = |vote: &Vote| self.nodes.0.iter().filter(|node| node.supports(*vote)).count() >= 2;
+        // Of the older sources with enough support, the oldest one surrounds the most.
+        let oldest =
+            sources.map(|source| Vote { source, ..usual }).find(is_supported).filter(|vote| *vote != usual);
+        for vote in [Some(usual), oldest].into_iter().flatten().filter(|vote| vote.head <= 2 && decisions > 0) {
             // The duty has moved to a later slot, and an operator that has supported the first one has forgotten it.
             let may_decide = vote.head == 1 || self.nodes.0.iter().any(|node| node.disk.begun == Some(now));
-            if may_decide && self.nodes.0.iter().filter(|node| node.supports(vote)).count() >= 2 {
+            if may_decide && is_supported(&vote) {
                 add(Step::Decide(vote), &|world| {
                     world.decide(vote);
                     world.bounds.decisions -= 1;
@@ -451,12 +500,18 @@ fn search(world: World) {
 }
 
 const QUIET: Bounds =
-    Bounds { epochs: 0, crashes: 0, decisions: 0, losses: &[0], has_old_sources: false, may_combine: false };
+    Bounds { epochs: 0, crashes: 0, decisions: 0, losses: &[0], reports_fail: false, may_combine: false };
 
-// Shows: earlier-program
+// Shows: earlier-program, split-bound
 #[test]
 fn no_order_of_starts_signs_next_to_an_earlier_program() {
     search(World::after_split(Bounds { epochs: 4, crashes: 1, decisions: 1, ..QUIET }));
+}
+
+// Shows: split-bound
+#[test]
+fn no_failed_report_leads_to_a_vote_around_those_of_a_program_that_stops_late() {
+    search(World::long_after_split(Bounds { epochs: 4, decisions: 1, reports_fail: true, ..QUIET }));
 }
 
 // Shows: later-program
@@ -468,7 +523,7 @@ fn no_order_of_returns_signs_next_to_a_program_with_the_combined_key() {
 // Shows: old-history
 #[test]
 fn no_loss_of_a_history_leads_to_a_slashable_pair() {
-    let bounds = Bounds { crashes: 1, losses: &[0, 1, 2], has_old_sources: true, ..QUIET };
+    let bounds = Bounds { crashes: 1, losses: &[0, 1, 2], ..QUIET };
     search(World::running(Bounds { epochs: 1, decisions: 2, ..bounds }));
     search(World::running(Bounds { epochs: 3, decisions: 1, ..bounds }));
 }
