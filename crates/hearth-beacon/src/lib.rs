@@ -31,6 +31,7 @@ mod error;
 mod execution;
 mod failing;
 mod fallback;
+mod finality;
 mod find;
 mod forks;
 #[doc(hidden)]
@@ -64,6 +65,7 @@ pub use deposit_queue::QueuePace;
 pub use download::{DownloadError, download, download_with};
 pub use error::{BeaconError, EntryFailure, Problem, SpecProblem, WrongAnswer};
 pub use execution::{CallOutcome, ExecutionClient, LogFilter};
+pub use finality::is_finalizing;
 pub use find::{FoundNode, USUAL_PORTS, check_nodes, search};
 pub use forks::{ForkChange, fork_change};
 pub use http::{NoTrustRoots, ProxyRequest, Timeouts};

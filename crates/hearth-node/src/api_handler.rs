@@ -555,6 +555,10 @@ impl Handler for ApiHandler {
     }
 
     async fn begin_ceremony(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
+        // A lobby can be open for days.
+        if let Some(forming) = self.forming.order(Order::Show(None)).await?.forming {
+            Box::pin(self.stake.check_finality(&forming.plan.split)).await?;
+        }
         self.forming.order(Order::Begin(request)).await
     }
 

@@ -1,7 +1,7 @@
 //! Decides which existing validators a new cluster can get by a split. It has one withdrawal address.
 
 use hearth_api::split::{OpenKeystoresReply, SplitValidator};
-use hearth_beacon::ChainValidator;
+use hearth_beacon::{ChainValidator, is_finalizing};
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
@@ -55,12 +55,35 @@ pub(crate) fn splittable(
     }
 }
 
+/// Refuses a split if one of these states shows that the chain does not finalize. The old client may have voted on
+/// another branch then, and the cluster could not attest until the chain justifies.
+pub(crate) fn check_finality(states: &[Result<ChainState, Refusal>]) -> Result<(), Refusal> {
+    let finalizes = |state: &ChainState| is_finalizing(state.spec.epoch_of(state.finalized), state.epoch());
+    if states.iter().flatten().all(finalizes) { Ok(()) } else { Err(text!("split.notFinal")) }
+}
+
 #[cfg(test)]
 mod tests {
     use hearth_types::ExecutionAddress;
 
     use super::*;
     use crate::testing::*;
+
+    // Shows: split-bound
+    #[test]
+    fn split_is_refused_if_one_beacon_node_shows_that_the_chain_does_not_finalize() {
+        let finalized = |epochs_ago| {
+            let state = chain();
+            Ok(ChainState { finalized: state.spec.first_slot(NOW.saturating_sub(epochs_ago)), ..state })
+        };
+        for (name, states, is_refused) in [
+            ("it finalizes", [finalized(2), finalized(4)], false),
+            ("one does not respond", [Err("Offline.".to_owned()), finalized(2)], false),
+            ("one follows a branch without finality", [finalized(2), finalized(5)], true),
+        ] {
+            assert_eq!(check_finality(&states).is_err(), is_refused, "{name}");
+        }
+    }
 
     #[test]
     fn each_validator_that_cannot_be_split_is_named_with_its_reason() {

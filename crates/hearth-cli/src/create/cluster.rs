@@ -118,6 +118,11 @@ fn conclude(created: &Created, splits: bool) {
     }
     output::warnings(&created.warnings);
     if splits {
+        output::warnings(&[
+            "no beacon node has checked that the chain finalizes. While it does not, the cluster cannot \
+                            attest for split keys, and `hearth resume` could get them slashed"
+                .to_owned(),
+        ]);
         output::line(
             "\nThese validators exist already, so do not deposit for them again. Ignore the deposit files. Stop the old \
              validator\nclient permanently before you start any of the new nodes.",

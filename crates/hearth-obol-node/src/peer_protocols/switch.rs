@@ -17,7 +17,7 @@ use std::time::Duration;
 use hearth_api::publish::Watcher;
 use hearth_api::updates::UpdateState;
 use hearth_api::view::NodeView;
-use hearth_beacon::BeaconNodes;
+use hearth_beacon::{BeaconNodes, is_finalizing};
 use hearth_cluster::{OldGeneration, Replacement};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_home::folder::LOCK;
@@ -41,9 +41,6 @@ use steps::{Found, StoredSteps};
 
 /// Time between two checks of the disk.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// Most epochs since the last finalized one. New key shares sign no source from before the switch, so they
-/// would have to wait while the chain does not finalize.
-const MOST_UNFINALIZED: u64 = 4;
 
 /// Result of a task.
 pub(crate) enum SwitchEvent {
@@ -404,7 +401,7 @@ fn is_proven(view: &NodeView) -> bool {
 async fn finalizes(beacon: Option<Arc<BeaconNodes>>, spec: &ChainSpec) -> bool {
     let Some(beacon) = beacon else { return false };
     let finalized = beacon.finalized_slot().await.map(|slot| spec.epoch_of(slot));
-    finalized.is_some_and(|epoch| epoch.saturating_add(MOST_UNFINALIZED) >= epoch_at(spec, clock::now()))
+    finalized.is_some_and(|epoch| is_finalizing(epoch, epoch_at(spec, clock::now())))
 }
 
 impl PeerProtocol for SwitchBook {

@@ -7,8 +7,8 @@ use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 
 use super::{Host, StakeService};
-use crate::read::{Wanted, of_first};
-use crate::split::splittable;
+use crate::read::{Wanted, of_each, of_first};
+use crate::split::{check_finality, splittable};
 
 impl<H: Host> StakeService<H> {
     /// Asks one beacon node. `first`: validator whose withdrawal address counts.
@@ -28,6 +28,12 @@ impl<H: Host> StakeService<H> {
         splittable(&keys, state.as_ref(), &self.clusters().await.validators)
     }
 
+    /// Refuses to split these keys if a beacon node shows that the chain does not finalize.
+    pub async fn check_finality(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
+        let Some(beacons) = self.host.beacons().filter(|_| !keys.is_empty()) else { return Ok(()) };
+        check_finality(&of_each(&beacons, &Wanted::default()).await).map_err(UiError::value_refused)
+    }
+
     /// Checks that the validators that a plan splits are active, with its network and withdrawal address. Each
     /// operator's node does that. The organizer knows these keys, so no friend may ever be asked for their deposit.
     pub async fn check_split(
@@ -39,8 +45,9 @@ impl<H: Host> StakeService<H> {
         if keys.is_empty() {
             return Ok(());
         }
-        let OpenKeystoresReply { withdrawal_address, left_out, .. } =
-            self.splittable(keys.to_vec(), None).await;
+        let (reply, finality) = futures::join!(self.splittable(keys.to_vec(), None), self.check_finality(keys));
+        finality?;
+        let OpenKeystoresReply { withdrawal_address, left_out, .. } = reply;
         if let Some(reason) = left_out.first() {
             return Err(UiError::value_refused(text!("split.unchecked", reason)));
         }
