@@ -65,6 +65,8 @@ pub(crate) enum GateEvent {
     Stored(Result<(), ImportError>),
     /// The owner resumes signing after a slashing or after foreign signatures.
     Resumed(oneshot::Sender<StillStopped>),
+    /// The owner has resumed signing while only the bound on sources could be meant.
+    BoundLifted,
     /// All validators for which signing stopped, because another program signs for them.
     Stopped(BTreeSet<ValidatorPubkey>),
     /// Report about a past epoch for all validators except these.

@@ -56,6 +56,8 @@ pub struct StartupCheck {
     voted: Option<Epoch>,
     /// Reports about the latest epochs on the chain, each with the epoch in which it was requested.
     chain: BTreeMap<Epoch, (Activity, Epoch)>,
+    /// First and last epoch of the latest unbroken silence that this node has watched, until the first decision.
+    silence: Option<(Epoch, Epoch)>,
     /// Slashed validators of the cluster, and the number with which the owner has resumed the others.
     slashed: u64,
     accepted: u64,
@@ -139,6 +141,7 @@ impl StartupCheck {
             decided_before: None,
             voted: None,
             chain: BTreeMap::new(),
+            silence: None,
             slashed: 0,
             accepted: history.slashed,
         }
@@ -305,11 +308,21 @@ impl StartupCheck {
             self.chain.get(&past).map(|(report, _)| *report).filter(|_| activity == Activity::Unknown);
         self.chain.insert(past, (earlier.unwrap_or(activity), asked));
         self.chain.retain(|known, _| known.get().abs_diff(past.get()) <= SILENT);
+
+        let adjacent = self.silence.filter(|(first, last)| *first <= past.next() && past <= last.next());
+        self.silence = match (activity, adjacent) {
+            _ if self.decided.is_some() => None,
+            (Activity::Silent, Some((first, last))) => Some((first.min(past), last.max(past))),
+            (Activity::Silent, None) => Some((past, past)),
+            (Activity::Attested, _) => None,
+            (Activity::Unknown, _) => self.silence,
+        };
     }
 
     /// Forgets the reports of the beacon nodes, because they were about other validators.
     pub fn forget_activity(&mut self) {
         self.chain.clear();
+        self.silence = None;
     }
 
     /// Records the source of the attestation that our own beacon node proposes.
@@ -326,10 +339,15 @@ impl StartupCheck {
     /// Resumes signing in epoch `now`, as the owner decided: although validators were slashed, or although the
     /// source is unconfirmed. Returns the number of slashed validators.
     pub fn resume(&mut self, now: Epoch) -> u64 {
+        self.lift_bound(now);
+        self.accept_slashed()
+    }
+
+    /// Ends the bound on sources, as the owner decided, if it is the reason for not attesting in epoch `now`.
+    pub fn lift_bound(&mut self, now: Epoch) {
         if self.readiness(now) == SigningReadiness::SourceUnconfirmed {
             self.lifted = self.stored.fenced;
         }
-        self.accept_slashed()
     }
 
     /// Resumes signing although validators were slashed, and leaves the bound on sources. Returns their number.
@@ -369,9 +387,13 @@ impl StartupCheck {
     }
 
     /// Extends a gap to the silent epochs, until the first decision. The earlier program of a key may have attested
-    /// long after this node started.
+    /// long after this node started, but not in a silence that this node has watched.
     fn up_to_silence(&self, gap: Gap, now: Epoch) -> Gap {
         let first_silent = self.judged(now).last().filter(|_| self.decided.is_none() && self.is_silent(now));
+        let first_silent = first_silent.map(|judged| {
+            let watched = self.silence.filter(|(first, last)| (*first..=*last).contains(&judged));
+            watched.map_or(judged, |(first, _)| first)
+        });
         let foreign = first_silent.map(|first| Gap::new(HistoryGap::Foreign, first.saturating_sub(1)));
         foreign.filter(|foreign| foreign.since > gap.since).map_or(gap, |foreign| foreign.or_wider(Some(gap)))
     }

@@ -215,14 +215,23 @@ impl Driver {
                 self.gate.stopped.clone_from(&validators);
                 self.events.send(ClusterEvent::SignedElsewhere(validators));
             }
+            GateEvent::BoundLifted => {
+                let now = self.gate.task.epoch();
+                self.gate.task.check.lift_bound(now);
+            }
             GateEvent::Resumed(reply) => {
                 let now = self.gate.task.epoch();
-                // An owner who resumes stopped validators has not decided about the bound on sources.
-                let check = &mut self.gate.task.check;
-                let slashed =
-                    if self.gate.stopped.is_empty() { check.resume(now) } else { check.accept_slashed() };
+                let is_unconfirmed = self.gate.task.check.readiness(now) == SigningReadiness::SourceUnconfirmed;
+                let stopped_before = self.gate.stopped.clone();
+                let is_any_running =
+                    self.local.cluster().validators.keys().any(|key| !stopped_before.contains(key));
+                let slashed = self.gate.task.check.accept_slashed();
                 let results = self.results.sender.clone();
                 self.note(Resume { slashed }, move |still_stopped| {
+                    // An owner who resumes stopped validators has not decided about the bound on sources.
+                    if is_unconfirmed && is_any_running && still_stopped.validators == stopped_before {
+                        let _unheard = results.blocking_send(TaskResult::Gate(GateEvent::BoundLifted));
+                    }
                     // Those that SSV Network runs stay stopped.
                     let stopped = GateEvent::Stopped(still_stopped.validators.clone());
                     let _unheard = results.blocking_send(TaskResult::Gate(stopped));

@@ -362,7 +362,7 @@ impl World {
         self.now += 1;
         self.expired = None;
         // The next check gets the same reports again.
-        self.nodes.0.iter_mut().flat_map(|node| &mut node.check).for_each(StartupCheck::forget_activity);
+        self.nodes.0.iter_mut().flat_map(|node| &mut node.check).for_each(|check| check.chain.clear());
     }
 
     /// Whether all honest operators sign in this epoch without the dishonest one.

@@ -486,3 +486,19 @@ fn bound_rises_to_the_last_vote_of_a_program_that_stopped_late() {
     assert_eq!(watch(&mut check, 40, until_20), SigningReadiness::Ready);
     assert_eq!(limits(&check), (21, Some(20)), "it stays from the first decision on");
 }
+
+// Shows: split-bound
+#[test]
+fn bound_stays_through_a_watched_silence_and_rises_after_a_break() {
+    for (name, unwatched, attested, bound) in
+        [("unbroken", 0..0, 0, 9), ("no reports", 14..18, 0, 15), ("another program", 0..0, 15, 15)]
+    {
+        let mut check = StartupCheck { decided: None, ..start(Some(HistoryGap::New)) };
+        let chain = |epoch| if epoch == attested { Activity::Attested } else { Activity::Silent };
+        for now in (9..30).filter(|now| !unwatched.contains(now)) {
+            watch(&mut check, now, chain);
+        }
+        check.see_source(Epoch::new(bound));
+        assert_eq!((poll(&mut check, 29), limits(&check).1), (SigningReadiness::Ready, Some(bound)), "{name}");
+    }
+}
