@@ -362,7 +362,10 @@ impl World {
         self.now += 1;
         self.expired = None;
         // The next check gets the same reports again.
-        self.nodes.0.iter_mut().flat_map(|node| &mut node.check).for_each(|check| check.chain.clear());
+        for check in self.nodes.0.iter_mut().flat_map(|node| &mut node.check) {
+            check.chain.clear();
+            check.silence.take_if(|_| check.decided.is_some());
+        }
     }
 
     /// Whether all honest operators sign in this epoch without the dishonest one.
@@ -512,6 +515,14 @@ fn no_order_of_starts_signs_next_to_an_earlier_program() {
 #[test]
 fn no_failed_report_leads_to_a_vote_around_those_of_a_program_that_stops_late() {
     search(World::long_after_split(Bounds { epochs: 4, decisions: 1, reports_fail: true, ..QUIET }));
+}
+
+// Shows: split-bound
+#[test]
+fn no_restart_ends_the_bound_of_a_split_key() {
+    let mut world = World::long_after_split(Bounds { epochs: 3, crashes: 2, decisions: 1, ..QUIET });
+    world.other_program = None;
+    search(world);
 }
 
 // Shows: later-program
