@@ -81,7 +81,7 @@ fn recorded_registry_has_the_committee_and_a_key_share_that_the_operator_opens()
     let mut entries = registry.prepare("SELECT value FROM entries").unwrap();
     let values = entries.query_map([], |row| row.get::<_, String>(0)).unwrap().map(Result::ok);
     let block = BlockRef { number: 1, hash: BlockHash::new([1; 32]) };
-    let state = NetworkState::from_rows(key.public_key(), block, values).unwrap();
+    let state = NetworkState::from_rows(key.public_key(), block, values, false).unwrap();
     assert_eq!((state.own_operator().map(OperatorId::get), state.operators().len()), (Some(1), 4));
 
     let (validator, _, data) = state.own_registrations().next().unwrap();
