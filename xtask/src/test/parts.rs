@@ -101,7 +101,6 @@ const TABLE: &[Row] = &[
     everyday("hearth-keystore", 1),
     everyday("hearth-types", 1),
     everyday("hearth-files", 1),
-    everyday("hearth-stake", 1),
     //
     row(EXTERNAL, "devnet::", Part::Lodestar, Load::PUNCTUAL, 300),
     row(
