@@ -119,14 +119,14 @@ async fn earlier_database_keeps_signing_and_ends_with_the_bindings_of_a_new_one(
 
     // Each start is too short for all events, so the last one must continue the others.
     for _ in 0..2 {
-        let followed = run(&registry, &folder, 4).await;
+        let followed = run(&registry, &folder, 5).await;
         assert_eq!(signing(&followed), [(alone.validator(), true), (copied.validator(), false)].into());
         let mut left_out =
             BTreeMap::from([&fitted_to, &fitted, &successor, &new].map(|it| (it.validator(), Unread)));
         left_out.insert(copy.validator(), Mismatched);
         assert_eq!(followed.left_out, left_out);
     }
-    for requests in [6, 0] {
+    for requests in [7, 0] {
         let followed = run(&registry, &folder, requests).await;
         let expected = [(&alone, true), (&copied, false), (&fitted_to, false), (&new, false)];
         assert_eq!(signing(&followed), expected.map(|(split, has_kept)| (split.validator(), has_kept)).into());
