@@ -41,7 +41,8 @@ const FROM_NOTHING: [&str; 7] =
 const WITH_CLUSTER: [&str; 7] =
     ["alerts", "backup", "change-cluster", "improve", "operations", "privacy", "stake"];
 /// Generated lists, and pages that name a command only in passing.
-const WITHOUT_STEPS: [&str; 5] = ["alert-list", "commands", "create-cluster", "glossary", "what-is-tested"];
+const WITHOUT_STEPS: [&str; 6] =
+    ["alert-list", "commands", "create-cluster", "existing-validator", "glossary", "what-is-tested"];
 
 /// Addresses in the pages. Real clients may listen there.
 const BEACON_NODE: &str = "http://127.0.0.1:5052";
