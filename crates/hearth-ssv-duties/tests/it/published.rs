@@ -1,4 +1,4 @@
-//! Published cases of the protocol, in `ssv/spec` of the shared vectors. Each passes, or is listed with a reason.
+//! A selection of the protocol's published cases, from the shared vectors. Each passes, or is listed with a reason.
 
 mod consensus;
 mod duties;
@@ -19,31 +19,38 @@ struct Kind {
     name: &'static str,
     passes: fn(&Value) -> bool,
     /// Reasons, with the names of the cases that differ or do not apply. Exactly these must fail.
+    /// A `*` in a name stands for any text.
     differing: &'static [(&'static str, &'static [&'static str])],
 }
 
+const SELECTIONS: [&str; 2] = ["ssv/spec", "ssv/spec-more"];
 const BEFORE_ELECTRA: &str = "its data has the form of a fork before Electra, which Hearth does not sign";
 
-/// Paths of all files with cases, from `ssv/spec` on.
-fn files() -> Option<Vec<String>> {
+/// All files with cases: the selection, and the path in it.
+fn files() -> Option<BTreeSet<(&'static str, String)>> {
     let list = |folder| std::fs::read_dir(folder).unwrap().map(Result::unwrap);
-    let folders = list(vectors("ssv/spec")?).filter(|entry| entry.file_name() != "error-codes.json");
-    let paths = folders.flat_map(|folder| {
-        list(folder.path())
-            .map(move |file| format!("{}/{}", folder.file_name().display(), file.file_name().display()))
-    });
-    Some(paths.collect())
+    let mut files = BTreeSet::new();
+    for selection in SELECTIONS {
+        for folder in list(vectors(selection)?).filter(|entry| entry.path().is_dir()) {
+            for file in list(folder.path()) {
+                let path = format!("{}/{}", folder.file_name().display(), file.file_name().display());
+                files.insert((selection, path));
+            }
+        }
+    }
+    Some(files)
 }
 
 /// Cases of the files whose path starts like this. In a file with several, each name starts with that of the file.
 fn cases(start: &str) -> Vec<Value> {
     let Some(paths) = files() else { return Vec::new() };
     let mut cases = Vec::new();
-    for path in paths.iter().filter(|path| path.starts_with(start)) {
-        let mut file = hearth_testkit::vector_json(&format!("ssv/spec/{path}")).unwrap();
+    for (selection, path) in paths.iter().filter(|(_, path)| path.starts_with(start)) {
+        let mut file = hearth_testkit::vector_json(&format!("{selection}/{path}")).unwrap();
         match file["Tests"].take() {
             Value::Array(several) => cases.extend(several.into_iter().map(|mut case| {
                 case["Name"] = format!("{}: {}", json::text(&file["Name"]), json::text(&case["Name"])).into();
+                case["PrivateKeys"] = file["PrivateKeys"].clone();
                 case
             })),
             _ => cases.push(file),
@@ -59,19 +66,32 @@ fn check(kinds: &[Kind]) {
     let mut faults = Vec::new();
     for Kind { name, passes, differing } in kinds {
         let cases = cases(&format!("{name}_"));
-        let failed: BTreeSet<_> =
-            cases.iter().filter(|case| !passes(case)).map(|case| json::text(&case["Name"])).collect();
         let listed: BTreeSet<_> = differing.iter().flat_map(|(_, names)| names.iter().copied()).collect();
-        faults.extend(failed.difference(&listed).map(|case| format!("{name}: \"{case}\" fails")));
-        faults.extend(listed.difference(&failed).map(|case| format!("{name}: \"{case}\" does not fail")));
+        for case in &cases {
+            let is_listed = listed.iter().any(|pattern| has_name(case, pattern));
+            match (passes(case), is_listed) {
+                (false, false) => faults.push(format!("{name}: {} fails", case["Name"])),
+                (true, true) => faults.push(format!("{name}: {} does not fail", case["Name"])),
+                _ => {}
+            }
+        }
+        let unknown = listed.iter().filter(|pattern| !cases.iter().any(|case| has_name(case, pattern)));
+        faults.extend(unknown.map(|pattern| format!("{name}: there is no case {pattern}")));
     }
     assert!(faults.is_empty(), "{faults:#?}");
+}
+
+fn has_name(case: &Value, pattern: &str) -> bool {
+    let name = json::text(&case["Name"]);
+    pattern
+        .split_once('*')
+        .map_or(name == pattern, |(start, end)| name.starts_with(start) && name.ends_with(end))
 }
 
 #[test]
 fn each_kind_of_published_case_is_run_or_listed() {
     let Some(files) = files() else { return };
-    let published: BTreeSet<_> = files.iter().filter_map(|path| path.split('_').next()).collect();
+    let published: BTreeSet<_> = files.iter().filter_map(|(_, path)| path.split('_').next()).collect();
     let known = [consensus::KINDS, duties::KINDS, messages::KINDS, values::KINDS];
     assert_eq!(published, known.into_iter().flatten().map(|kind| kind.name).collect());
 }

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_crypto::Signature;
 use hearth_crypto::threshold::recombine;
+use hearth_crypto::{SecretKey, Signature};
+use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{
-    Ballot, CONSENSUS, Content, Decode, DutyValue, Encode, Envelope, Partial, Partials,
+    Ballot, CONSENSUS, Content, Decode, DutyValue, Encode, Envelope, Partial, Partials, ValidatorDuty, few,
 };
 use hearth_ssv_duties::{Agreed, Role, Task};
 use hearth_testkit::bytes;
@@ -14,44 +15,54 @@ use hearth_types::{AttestationData, NonSlashableMessage, Root, Slot, unsigned_at
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::json::{base64, envelope, items, number, partial, share, signed, text};
-use super::node::{Node, Setup};
+use super::json::{
+    ballot, base64, envelope, items, number, operator_key, partial, share, share_in, signed, signed_with,
+};
+use super::node::{Node, Setup, decided_value};
 use super::values::{chain, fitted};
-use super::{BEFORE_ELECTRA, Kind, cases, check};
+use super::{BEFORE_ELECTRA, Kind, cases, check, has_name};
 
 const FALSE_TARGET: &str = "Hearth refuses a vote whose target, here 1, is not the epoch of its slot";
 const HAPPY_FLOW: &str = "ssv/tests.MultiMsgProcessingSpecTest_full_happy_flow";
+const DECIDED: &str = "ssv/tests.MultiMsgProcessingSpecTest_consensus_valid_decided";
 /// Cases whose block has another slot and proposer than its duty.
 const FALSE_BLOCKS: &[&str] = &[
-    "full happy flow: proposer (electra)",
-    "full happy flow: proposer (fulu)",
-    "full happy flow: proposer blinded block (electra)",
-    "full happy flow: proposer blinded block (fulu)",
+    "*: proposer (electra)",
+    "*: proposer (fulu)",
+    "*: proposer blinded block (electra)",
+    "*: proposer blinded block (fulu)",
 ];
 
 pub(super) const KINDS: &[Kind] = &[
     Kind {
         name: "ssv/tests.MultiMsgProcessingSpecTest",
-        passes: performs,
+        passes: |case| decided_value(case).map_or_else(|| performs(case), |value| completes(case, value)),
         differing: &[
             (
                 BEFORE_ELECTRA,
                 &[
                     "full happy flow: aggregator (phase0)",
-                    "full happy flow: attestation (phase0)",
-                    "full happy flow: attestation and sync committee (phase0)",
-                    "full happy flow: proposer (capella)",
-                    "full happy flow: proposer (deneb)",
-                    "full happy flow: proposer blinded block (capella)",
-                    "full happy flow: proposer blinded block (deneb)",
+                    "full happy flow: attestation*(phase0)",
+                    "full happy flow: proposer*(capella)",
+                    "full happy flow: proposer*(deneb)",
+                    "consensus valid decided: aggregator (phase0)",
+                    "consensus valid decided: attester*(phase0)",
+                    "consensus valid decided: proposer*(capella)",
+                    "consensus valid decided: proposer*(deneb)",
+                    "post consensus valid msg 7 operators: aggregator (phase0)",
+                    "post consensus valid msg 7 operators: attester*(phase0)",
+                    "post consensus valid msg 7 operators: proposer*",
                 ],
             ),
             (
                 FALSE_TARGET,
                 &[
-                    "full happy flow: attestation (electra)",
-                    "full happy flow: attestation and sync committee (electra)",
+                    "full happy flow: attestation*(electra)",
                     "full happy flow: sync committee (electra)",
+                    "consensus valid decided: attester*(electra)",
+                    "consensus valid decided: sync committee (electra)",
+                    "post consensus valid msg 7 operators: attester*(electra)",
+                    "post consensus valid msg 7 operators: sync committee (electra)",
                 ],
             ),
             ("Hearth refuses a block of another slot and proposer", FALSE_BLOCKS),
@@ -63,7 +74,9 @@ pub(super) const KINDS: &[Kind] = &[
     },
     Kind {
         name: "ssv/tests.MsgProcessingSpecTest",
-        passes: performs,
+        passes: |case| {
+            if case["DecidedSlashable"] == true { refuses_double_vote(case) } else { performs(case) }
+        },
         differing: &[(BEFORE_ELECTRA, &["propose regular decide blinded"])],
     },
     Kind {
@@ -73,24 +86,29 @@ pub(super) const KINDS: &[Kind] = &[
             (
                 BEFORE_ELECTRA,
                 &[
-                    "happy flow: 1 attestation (phase0)",
-                    "happy flow: 1 attestations 1 sync committees (phase0)",
-                    "happy flow: 30 attestation (phase0)",
-                    "happy flow: 30 attestations 30 sync committees (phase0)",
+                    "happy flow: * attestation (phase0)",
+                    "happy flow: * sync committees (phase0)",
+                    "sequenced decided duties: * attestation (phase0)",
+                    "sequenced decided duties: * sync committees (phase0)",
                 ],
             ),
             (
                 FALSE_TARGET,
                 &[
-                    "happy flow: 1 attestation (electra)",
-                    "happy flow: 1 attestations 1 sync committees (electra)",
-                    "happy flow: 1 sync committee (electra)",
-                    "happy flow: 30 attestation (electra)",
-                    "happy flow: 30 attestations 30 sync committees (electra)",
-                    "happy flow: 30 sync committee (electra)",
+                    "happy flow: * (electra)",
+                    "sequenced decided duties: * (electra)",
+                    "valid beacon vote: * (electra)",
                 ],
             ),
         ],
+    },
+    Kind {
+        name: "ssv/newduty.MultiStartNewRunnerDutySpecTest",
+        passes: begins,
+        differing: &[(
+            "Hearth begins no duty in slot 0, the slot of the genesis",
+            &["new duty first height: *"],
+        )],
     },
     Kind { name: "ssv/committee.CommitteeSpecTest", passes: performs, differing: &[] },
     Kind { name: "ssv/partialsigcontainer.PartialSigContainerTest", passes: collects, differing: &[] },
@@ -103,8 +121,8 @@ pub(super) const KINDS: &[Kind] = &[
         name: "ssv/runnerconstruction.RunnerConstructionSpecTest",
         passes: |_| false,
         differing: &[(
-            "it tests a constructor in Go. The type of a task allows only one validator",
-            &["many shares"],
+            "it tests a constructor in Go. The type of a task fixes the number of its validators",
+            &["many shares", "no shares", "one share"],
         )],
     },
 ];
@@ -117,7 +135,8 @@ fn duties_are_performed_as_published() {
 /// With one slot in an epoch, the RANDAO reveal stays the same. So all partial signatures are the published ones.
 #[test]
 fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
-    for case in cases(HAPPY_FLOW).iter().filter(|case| FALSE_BLOCKS.contains(&text(&case["Name"]))) {
+    let all = [HAPPY_FLOW, DECIDED].map(cases).concat();
+    for case in all.iter().filter(|case| FALSE_BLOCKS.iter().any(|pattern| has_name(case, pattern))) {
         let value = fitted(DutyValue::from_ssz_bytes(&proposed(case)).unwrap());
         let (slot, index, encoded) = (value.duty.slot, value.duty.index, value.as_ssz_bytes());
         let moved = |Partials { kind, items, .. }| Partials {
@@ -145,26 +164,40 @@ fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
 
 #[test]
 fn published_votes_with_a_false_target_have_the_published_signing_roots() {
-    let all = [cases(HAPPY_FLOW), cases("ssv/committee.MultiCommitteeSpecTest_happy_flow")].concat();
-    for case in all.iter().filter(|case| text(&case["Name"]).ends_with("(electra)")) {
-        let Setup { role: Role::Committee, slot, duties, expected, .. } = Setup::of(case) else { continue };
-        let read = Agreed::read(&chain(8), Slot::new(8), &Task::Votes(Vec::new(), Vec::new()), &proposed(case));
-        let Ok(Agreed::Vote(data)) = read else { panic!("{read:?}") };
-        let vote = unsigned_attestation(&chain(32), &AttestationData { slot, ..data }).unwrap().root;
-        let head =
-            NonSlashableMessage::SyncCommitteeMessage { slot, beacon_block_root: data.beacon_block_root };
-        let head = head.signing_root(&chain(32)).unwrap();
-        let own: BTreeSet<_> =
-            duties.iter().map(|duty| (duty.index, if duty.kind == 0 { vote } else { head })).collect();
-        assert_eq!(own, expected[0].items.iter().map(|item| (item.validator, item.root)).collect());
+    let committees =
+        ["happy_flow", "sequenced"].map(|name| cases(&format!("ssv/committee.MultiCommitteeSpecTest_{name}")));
+    let all = [HAPPY_FLOW, DECIDED].map(cases).into_iter().chain(committees).flatten();
+    for case in all.filter(|case| has_name(case, "* (electra)")) {
+        let Setup { role: Role::Committee, duties, expected, .. } = Setup::of(&case) else { continue };
+        let data = proposed_vote(&case);
+        let root = |duty: &ValidatorDuty| {
+            let slot = duty.slot;
+            let vote = unsigned_attestation(&chain(32), &AttestationData { slot, ..data }).unwrap();
+            let head =
+                NonSlashableMessage::SyncCommitteeMessage { slot, beacon_block_root: data.beacon_block_root };
+            if duty.kind == 0 { vote.root } else { head.signing_root(&chain(32)).unwrap() }
+        };
+        let own: BTreeSet<_> = duties.iter().map(|duty| (duty.index, root(duty))).collect();
+        let published = expected.iter().flat_map(|message| &message.items);
+        assert_eq!(own, published.map(|item| (item.validator, item.root)).collect(), "{}", case["Name"]);
     }
+}
+
+fn inputs(case: &Value) -> impl Iterator<Item = &Value> {
+    items(&case["Messages"]).chain(items(&case["Input"]))
 }
 
 /// Messages of a case, without the repetitions that gossip drops.
 fn messages(case: &Value) -> Vec<Envelope> {
     let mut seen = BTreeSet::new();
-    let all = items(&case["Messages"]).chain(items(&case["Input"])).filter_map(envelope);
-    all.filter(|message| seen.insert(message.as_ssz_bytes())).collect()
+    inputs(case).filter_map(envelope).filter(|message| seen.insert(message.as_ssz_bytes())).collect()
+}
+
+/// Proposed vote, for the first slot of its target.
+fn proposed_vote(case: &Value) -> AttestationData {
+    let read = Agreed::read(&chain(8), Slot::new(8), &Task::Votes(Vec::new(), Vec::new()), &proposed(case));
+    let Ok(Agreed::Vote(data)) = read else { panic!("{read:?}") };
+    data
 }
 
 fn proposed(case: &Value) -> Vec<u8> {
@@ -198,36 +231,128 @@ fn has_results(node: &Node, case: &Value) -> bool {
     sorted(&node.sent) == sorted(&node.setup.expected) && submitted == roots
 }
 
+fn begins(case: &Value) -> bool {
+    let node = start(case);
+    node.has_begun && !node.has_refused && has_results(&node, case)
+}
+
 fn performs(case: &Value) -> bool {
-    let (mut node, messages) = (start(case), messages(case));
-    messages.iter().for_each(|message| node.receive(message));
+    let mut node = start(case);
+    let mut seen = BTreeSet::new();
+    for input in inputs(case).filter(|input| seen.insert(input.to_string())) {
+        if let Some(slot) = input.get("Slot") {
+            node.await_vote(Slot::new(number(slot)));
+        } else if let Some(later) = ballot(input).filter(|one| one.kind == 0 && one.slot > node.setup.slot) {
+            // In the cases, the first operator leads in every slot. The rules for gossip demand the real leader.
+            let Envelope { content, value, .. } = envelope(input).unwrap();
+            node.receive(&signed(later.slot.get() % 4 + 1, content, value));
+        } else {
+            // SSZ cannot leave out the content of a message, so it is empty instead.
+            let empty = Content { kind: CONSENSUS, address: [0; 56], data: Vec::new() };
+            node.receive(&envelope(input).unwrap_or_else(|| signed(1, empty, Vec::new())));
+        }
+    }
     has_results(&node, case)
         && match number(&case["ExpectedErrorCode"]) {
             0 => !node.has_refused,
             // There is no duty, or none of a known validator.
             4 | 26 | 27 => !node.has_begun,
-            _ => node.has_refused || lacks_own_signature(&mut node, &messages[0].content),
+            _ => node.has_refused || lacks_own_signature(&mut node, &messages(case)[0].content),
         }
+}
+
+/// Another vote with the same target enters the history before the last commit. Only that stops the signature.
+fn refuses_double_vote(case: &Value) -> bool {
+    let messages = messages(case);
+    let (last, earlier) = messages.split_last().unwrap();
+    let other = unsigned_attestation(&chain(8), &proposed_vote(case)).unwrap();
+    [false, true].into_iter().all(|is_slashable| {
+        let mut node = start(case);
+        earlier.iter().for_each(|message| node.receive(message));
+        let history = node.history.insert(SlashingDb::in_memory(Root::new([0; 32])).unwrap());
+        if is_slashable {
+            assert!(history.permit_attestations(&[(node.setup.validators[0].0, other)]).unwrap()[0].is_ok());
+        }
+        node.receive(last);
+        node.has_refused == is_slashable && node.sent.is_empty() == is_slashable
+    })
+}
+
+/// The case begins after a decision. Its one message must count: with it, the duty ends exactly at the threshold.
+fn completes(case: &Value, value: Vec<u8>) -> bool {
+    let mut node = start(case);
+    let keys = &case["PrivateKeys"];
+    let quorum = 1..=number(&keys["Threshold"]);
+    let sign = |signer, content| signed_with(&operator_key(keys, signer), signer, content, Vec::new());
+    let published = messages(case).remove(0);
+    let address = published.content.address;
+
+    let commit = Ballot {
+        kind: 2,
+        slot: node.setup.slot,
+        round: 1,
+        address: address.to_vec(),
+        root: Root::new(Sha256::digest(&value).into()),
+        prepared_round: 0,
+        round_change_justification: few([]),
+        prepare_justification: few([]),
+    };
+    let content = Content { kind: CONSENSUS, address, data: commit.as_ssz_bytes() };
+    let signatures = few(quorum.clone().map(|signer| sign(signer, content.clone()).signatures[0].clone()));
+    node.receive(&Envelope { signatures, signers: few(quorum.clone()), content, value });
+    node.receive(&published);
+    assert!(!node.has_refused, "{}", case["Name"]);
+
+    let partials = Partials::from_ssz_bytes(&published.content.data).unwrap();
+    for signer in quorum.skip(1) {
+        assert!(node.submitted.is_empty(), "{}", case["Name"]);
+        let data = signed_by(partials.clone(), signer, &share_in(keys, signer));
+        node.receive(&sign(signer, Content { data, ..published.content.clone() }));
+    }
+    !node.has_refused && node.submitted.len() == partials.items.len()
+}
+
+/// Encoded signatures of the same roots by another operator.
+fn signed_by(mut partials: Partials, signer: u64, key: &SecretKey) -> Vec<u8> {
+    for item in &mut partials.items {
+        item.signer = signer;
+        item.signature = key.sign(&item.root).to_bytes();
+    }
+    partials.as_ssz_bytes()
+}
+
+/// Lets an operator sign the first roots of the duty with this key.
+fn add_signature(node: &mut Node, like: &Content, signer: u64, key: &SecretKey) {
+    let data = signed_by(node.setup.expected[0].clone(), signer, key);
+    node.receive(&signed(signer, Content { data, ..like.clone() }, Vec::new()));
 }
 
 /// Hearth stores signatures of unknown roots. They must not count: the duty needs all three other operators.
 fn lacks_own_signature(node: &mut Node, like: &Content) -> bool {
     let continues = [2, 3, 4].map(|signer| {
-        let mut valid = node.setup.expected[0].clone();
-        for item in &mut valid.items {
-            (item.signer, item.signature) = (signer, share(signer).sign(&item.root).to_bytes());
-        }
-        node.receive(&signed(signer, Content { data: valid.as_ssz_bytes(), ..like.clone() }, Vec::new()));
+        add_signature(node, like, signer, &share(signer));
         node.has_continued
     });
     continues == [false, false, true]
 }
 
-/// The signatures are those of an attestation before Electra. So the same operators sign an exit for the workflow.
+/// The signatures are those of an attestation before Electra. So each operator signs an exit for the workflow, with
+/// the key share that it has used in the case.
 fn collects(case: &Value) -> bool {
-    let (exit, parts) = (happy_flow("voluntary exit"), || items(&case["SignatureMsgs"]).map(partial));
-    let (mut node, messages) = (start(exit), messages(exit));
-    parts().for_each(|part| node.receive(messages.iter().find(|one| *one.signers == [part.signer]).unwrap()));
+    let exit = happy_flow("voluntary exit");
+    let like = messages(exit).remove(0).content;
+    let mut node = start(exit);
+    let parts = || items(&case["SignatureMsgs"]).map(partial);
+    for part in parts() {
+        let key = (1..=4).map(share).find(|key| key.sign(&part.root).to_bytes() == part.signature).unwrap();
+        add_signature(&mut node, &like, part.signer, &key);
+    }
+    // An invalid signature is reported and removed. The fourth operator then completes the duty.
+    if case["ExpectedErrorCode"] != 0 && case["ExpectedQuorum"] == true {
+        let has_waited = node.has_refused && !node.has_continued;
+        add_signature(&mut node, &like, 4, &share(4));
+        return has_waited && has_results(&node, exit);
+    }
     let read = |part: Partial| {
         (OperatorId::new(part.signer).unwrap(), Signature::from_bytes(part.signature.as_bytes()).unwrap())
     };

@@ -84,16 +84,26 @@ pub(super) fn partials(message: &Value) -> Partials {
 
 /// Key share of an operator for the usual validator.
 pub(super) fn share(signer: u64) -> SecretKey {
-    SecretKey::from_bytes(&bytes(&KEYS["Shares"][signer.to_string()])).unwrap()
+    share_in(&KEYS, signer)
+}
+
+pub(super) fn share_in(keys: &Value, signer: u64) -> SecretKey {
+    SecretKey::from_bytes(&bytes(&keys["Shares"][signer.to_string()])).unwrap()
 }
 
 /// Message with the signature of an operator of the usual committee.
 pub(super) fn signed(signer: u64, content: Content, value: Vec<u8>) -> Envelope {
-    static OPERATORS: LazyLock<[OperatorPrivateKey; 4]> = LazyLock::new(|| {
-        let pem = |id| String::from_utf8(hex::decode(text(&KEYS["OperatorKeys"][id])).unwrap()).unwrap();
-        ["1", "2", "3", "4"].map(|id| OperatorPrivateKey::parse(&pem(id)).unwrap())
-    });
-    let key = &OPERATORS[usize::try_from(signer).unwrap() - 1];
+    static OPERATORS: LazyLock<[OperatorPrivateKey; 4]> =
+        LazyLock::new(|| [1, 2, 3, 4].map(|id| operator_key(&KEYS, id)));
+    signed_with(&OPERATORS[usize::try_from(signer).unwrap() - 1], signer, content, value)
+}
+
+pub(super) fn operator_key(keys: &Value, id: u64) -> OperatorPrivateKey {
+    let pem = hex::decode(text(&keys["OperatorKeys"][id.to_string()])).unwrap();
+    OperatorPrivateKey::parse(str::from_utf8(&pem).unwrap()).unwrap()
+}
+
+pub(super) fn signed_with(key: &OperatorPrivateKey, signer: u64, content: Content, value: Vec<u8>) -> Envelope {
     let signature = key.sign_gossip(&content.as_ssz_bytes(), &mut ChaCha8Rng::seed_from_u64(0)).unwrap();
     Envelope { signatures: few([signature.to_vec()]), signers: few([signer]), content, value }
 }

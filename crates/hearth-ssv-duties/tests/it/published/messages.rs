@@ -13,14 +13,23 @@ use super::json::{KEYS, base64, decode, envelope, items, number, partial, partia
 use super::values::{chain, vote};
 use super::{Kind, check};
 
+/// Type of the partial signatures that select the aggregators of the sync committee.
+const CONTRIBUTION_PROOFS: u64 = 3;
+
 pub(super) const KINDS: &[Kind] = &[
     Kind {
         name: "qbft/tests.MsgSpecTest",
         passes: judges_ballots,
-        differing: &[(
-            "they lack their value, so the rules for gossip refuse them",
-            &["rc prev prepared justifications", "round change data encoding", "round change prepared"],
-        )],
+        differing: &[
+            (
+                "they lack their value, so the rules for gossip refuse them",
+                &["rc prev prepared justifications", "round change data encoding", "round change prepared"],
+            ),
+            (
+                "its value has another hash than its root. The case checks only the form, but the rules for gossip reject it",
+                &["invalid hash data root"],
+            ),
+        ],
     },
     Kind { name: "types/signedssvmsg.SignedSSVMessageTest", passes: judges_envelopes, differing: &[] },
     Kind { name: "types/partialsigmessage.MsgSpecTest", passes: judges_partials, differing: &[] },
@@ -29,6 +38,13 @@ pub(super) const KINDS: &[Kind] = &[
     Kind { name: "types/ssvmsg.EncodingTest", passes: is_kept::<Content>, differing: &[] },
     Kind { name: "types/partialsigmessage.EncodingTest", passes: is_kept::<Partials>, differing: &[] },
     Kind { name: "types/validatorconsensusdata.EncodingTest", passes: is_kept::<DutyValue>, differing: &[] },
+    Kind { name: "types/signedssvmsg.EncodingTest", passes: is_kept::<Envelope>, differing: &[] },
+    Kind { name: "types/beaconvote.EncodingTest", passes: keeps_vote, differing: &[] },
+    Kind {
+        name: "types/share.EncodingTest",
+        passes: |_| false,
+        differing: &[("it is a stored record of another program, and in no message", &["share encoding"])],
+    },
     Kind { name: "types/maxmsgsize.StructureSizeTest", passes: has_length, differing: &[] },
     Kind { name: "types/beacon.DepositDataSpecTest", passes: has_deposit_root, differing: &[] },
     Kind { name: "types/encryption.EncryptionSpecTest", passes: decrypts, differing: &[] },
@@ -55,11 +71,12 @@ fn judges_envelopes(case: &Value) -> bool {
     items(&case["Messages"]).all(is_read) == is_valid(case)
 }
 
-/// Puts each message into an envelope of its first signer.
+/// Puts each message into an envelope of its first signer, for a role that has its type.
 fn judges_partials(case: &Value) -> bool {
     let executor = Executor::Validator(ValidatorPubkey::new([1; 48]));
-    let address = Address { domain: [0; 4], role: Role::Proposer, executor }.to_bytes();
     let is_read = |message: Partials| {
+        let role = if message.kind == CONTRIBUTION_PROOFS { Role::Contribution } else { Role::Proposer };
+        let address = Address { domain: [0; 4], role, executor }.to_bytes();
         let signers = few([message.items.first().map_or(1, |item| item.signer)]);
         let content = Content { kind: PARTIALS, address, data: message.as_ssz_bytes() };
         decode(Envelope { signatures: few([vec![0; 256]]), signers, content, value: Vec::new() }, 3).is_some()
@@ -85,12 +102,20 @@ fn is_kept<T: Decode + Encode>(case: &Value) -> bool {
     T::from_ssz_bytes(&base64(&case["Data"])).is_ok_and(|read| read.as_ssz_bytes() == base64(&case["Data"]))
 }
 
+fn keeps_vote(case: &Value) -> bool {
+    let encoded = base64(&case["Data"]);
+    let task = Task::Votes(Vec::new(), Vec::new());
+    let slot = Slot::new(1);
+    Agreed::read(&chain(1), slot, &task, &encoded)
+        .is_ok_and(|vote| vote.write(&chain(1), slot, &task) == Some(encoded))
+}
+
 fn has_length(case: &Value) -> bool {
     let (object, slot) = (&case["Object"], Slot::new(1));
     let encoded = match text(&case["Name"]) {
         name if name.contains("SignedSSVMessage") => envelope(object).unwrap().as_ssz_bytes(),
         name if name.ends_with("PartialSignatureMessage") => partial(object).as_ssz_bytes(),
-        name if name.ends_with("PartialSignatureMessages") => partials(object).as_ssz_bytes(),
+        name if name.contains("PartialSignatureMessages") => partials(object).as_ssz_bytes(),
         name if name.ends_with("BeaconVote") => {
             let vote = Agreed::Vote(vote(slot, &object["Source"], &object["Target"]));
             vote.write(&chain(32), slot, &Task::Votes(Vec::new(), Vec::new())).unwrap()

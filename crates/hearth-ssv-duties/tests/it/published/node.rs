@@ -1,9 +1,12 @@
-//! First operator of a case, with the real gate and workflow. Its signer returns the published signatures.
+//! First operator of a case, with the real gate, workflow and signing history. Its signer returns the published signatures.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, ValidatorRecord};
+use hearth_duties::{
+    Announcement, BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, Signable, ValidatorRecord,
+};
+use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{Encode, Envelope, Partials, ValidatorDuty};
 use hearth_ssv_duties::{
@@ -12,12 +15,12 @@ use hearth_ssv_duties::{
 };
 use hearth_testkit::bytes;
 use hearth_types::{
-    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Epoch, ExecutionAddress, ProposerDuty, Root,
+    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Duty, Epoch, ExecutionAddress, ProposerDuty, Root,
     SignatureBytes, Slot, SyncDuty, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 use serde_json::Value;
 
-use super::json::{SEATS, base64, items, number, partials};
+use super::json::{SEATS, base64, items, number, partials, seats};
 use super::roots;
 use super::values::{attester, duty, task};
 
@@ -48,18 +51,20 @@ impl Setup {
         };
         let whole = [&case["ValidatorDuty"], &case["CommitteeDuty"], &case["Input"][0]];
         let whole = whole.into_iter().find(|whole| !whole.is_null()).unwrap();
-        let mut duties: Vec<_> =
-            items(&whole["ValidatorDuties"]).chain(case.get("ValidatorDuty")).map(duty).collect();
+        let of_committee = items(&case["Input"]).chain([&case["CommitteeDuty"]]);
+        let of_committee = of_committee.flat_map(|whole| items(&whole["ValidatorDuties"]));
+        let mut duties: Vec<_> = of_committee.chain(case.get("ValidatorDuty")).map(duty).collect();
         let role = duties.first().and_then(task).map_or(Role::Committee, |task| task.role());
-        duties.retain(|_| case["DontStartDuty"] != true);
+        duties.retain(|_| case["DontStartDuty"] != true || decided_value(case).is_some());
         // The index names the validator. Some duties have the key of another one.
         for duty in &mut duties {
             let share = shares().find(|share| number(&share["ValidatorIndex"]) == duty.index.get());
             duty.pubkey = share.map_or(duty.pubkey, key);
         }
+        let member = case["Runner"]["BaseRunner"]["QBFTController"].get("CommitteeMember");
         Self {
             committee: Committee {
-                seats: SEATS.clone(),
+                seats: member.map_or_else(|| SEATS.clone(), seats),
                 me: OperatorId::new(1).unwrap(),
                 validators: shares().map(|share| (key(share), validator(share))).collect(),
             },
@@ -74,6 +79,11 @@ impl Setup {
     }
 }
 
+/// Value that the committee has decided before the case begins.
+pub(super) fn decided_value(case: &Value) -> Option<Vec<u8>> {
+    Some(base64(&case["Runner"]["BaseRunner"]["State"]["DecidedValue"])).filter(|value| !value.is_empty())
+}
+
 /// Operator, with all that it has done in the role of the case.
 pub(super) struct Node {
     pub(super) setup: Setup,
@@ -81,6 +91,8 @@ pub(super) struct Node {
     now: UnixMillis,
     gate: Gate,
     workflow: Workflow,
+    /// Signing history, if the case has one.
+    pub(super) history: Option<SlashingDb>,
     /// Whether it has sent any message.
     pub(super) has_begun: bool,
     /// Whether it has refused a message, a value or a signature.
@@ -119,14 +131,34 @@ impl Node {
         let (due, workflow) =
             (spec.slot_start(slot).saturating_add(after_ms), Workflow::new(Arc::clone(&spec), TERMS, now));
         let (has_begun, has_refused, has_continued, sent, submitted) = Default::default();
-        let mut node =
-            Self { setup, spec, now, gate, workflow, has_begun, has_refused, has_continued, sent, submitted };
+        let mut node = Self {
+            setup,
+            spec,
+            now,
+            gate,
+            workflow,
+            history: None,
+            has_begun,
+            has_refused,
+            has_continued,
+            sent,
+            submitted,
+        };
         inputs.into_iter().for_each(|input| node.step(input));
-        while node.now < due {
-            node.now = node.workflow.next_tick().clamp(node.now, due);
-            node.step(Input::Tick);
-        }
+        node.run_until(due);
         node
+    }
+
+    /// Runs until the vote of a later slot is due.
+    pub(super) fn await_vote(&mut self, slot: Slot) {
+        self.run_until(self.spec.due(Duty::attester(slot)));
+    }
+
+    fn run_until(&mut self, due: UnixMillis) {
+        while self.now < due {
+            self.now = self.workflow.next_tick().clamp(self.now, due);
+            self.step(Input::Tick);
+        }
     }
 
     /// Takes a message from the network. The own ones come only this way too, as in the cases.
@@ -145,6 +177,11 @@ impl Node {
                 match output {
                     Output::Sign(job) => {
                         let signatures = job.messages().map(|(validator, message)| {
+                            if let (Some(history), Signable::Vote(vote, _)) = (&mut self.history, message) {
+                                let permit =
+                                    history.permit_attestations(&[(validator, vote)]).unwrap().remove(0);
+                                let _permit = permit.map_err(|refusal| refusal.to_string())?;
+                            }
                             let (_, index) =
                                 self.setup.validators.iter().find(|(key, _)| *key == validator).unwrap();
                             let wanted = (*index, message.root(&self.spec).unwrap());
@@ -169,7 +206,11 @@ impl Node {
                             self.answer(request.query).map(|answer| Input::Answer(committee, run, answer)),
                         );
                     }
-                    Output::Report(DutyEvent::PrepareWithheld { .. } | DutyEvent::Misbehaved { .. }) => {
+                    Output::Report(
+                        DutyEvent::PrepareWithheld { .. }
+                        | DutyEvent::Misbehaved { .. }
+                        | DutyEvent::Refused { .. },
+                    ) => {
                         self.has_refused = true;
                     }
                     _ => {}
