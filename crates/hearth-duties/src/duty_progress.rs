@@ -34,6 +34,8 @@ pub(crate) struct DutyProgress {
     pub(crate) fetched_after_ms: Option<u64>,
     /// The failure code and its details.
     pub(crate) fetch_error: Option<(&'static str, String)>,
+    /// Why the signer would refuse the attestation data of our own beacon node.
+    pub(crate) objection: Option<String>,
     pub(crate) decided: bool,
     pub(crate) decide_error: Option<String>,
     pub(crate) sign_error: Option<String>,
@@ -88,6 +90,9 @@ impl DutyProgress {
             return fail(Stage::Agree, "bug_duty_db_error", error.clone());
         }
         if !self.decided {
+            if let Some(objection) = &self.objection {
+                return fail(Stage::Sign, "no_local_vc_signature", objection.clone());
+            }
             if let Some((code, error)) = &self.fetch_error {
                 return fail(Stage::Fetch, code, error.clone());
             }

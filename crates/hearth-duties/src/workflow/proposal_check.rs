@@ -154,11 +154,12 @@ impl<D: DutyProtocol> Workflow<D> {
     ///
     /// [`LeaderMismatchPolicy::Follow`] relies on the signing history to refuse an old source. The history lacks the
     /// votes of other programs, so the policy applies only to a validator that has attested here in the previous epoch.
+    /// A later vote does not count, because it sets no lower limit for the source of a duty that is still open.
     fn compared_votes(&self, slot: Slot, proposed: &AgreedValue) -> BTreeSet<AttestationData> {
         let AgreedValue::Attestations(attestations) = proposed else { return BTreeSet::new() };
         let epoch = self.spec.epoch_of(slot);
         let follows_leader = |validator: &ValidatorPubkey| {
-            let has_attested = self.last_attested.get(validator).is_some_and(|last| last.next() >= epoch);
+            let has_attested = self.last_attested.get(validator).is_some_and(|last| last.next() == epoch);
             self.mismatch_policy == LeaderMismatchPolicy::Follow && has_attested
         };
         let compared = attestations.iter().filter(|(validator, _)| !follows_leader(validator));
@@ -189,6 +190,13 @@ impl<D: DutyProtocol> Workflow<D> {
             Some(Objection { validator, reason, .. }) => {
                 let leader = agreement.leader(pending.draft.draft.vote.round);
                 let reason = format!("validator {}: {reason}", validator.abbreviated());
+                // No leader can do better if the history forbids our own chain.
+                if let ChainView::Seen(own) = active.view
+                    && !pending.compared.is_empty()
+                    && pending.compared.iter().all(|data| are_of_one_chain(&own, data))
+                {
+                    active.progress.objection = Some(reason.clone());
+                }
                 active.pending = None;
                 out.push(Output::Report(DutyEvent::PrepareWithheld { duty: reply.duty, leader, reason }));
             }

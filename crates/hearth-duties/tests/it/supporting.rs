@@ -174,6 +174,23 @@ fn leader_is_followed_except_for_the_first_vote_after_a_gap() {
     }
 }
 
+// Shows: own-view
+#[test]
+fn leader_of_an_open_duty_is_not_followed_after_a_first_vote_in_the_next_epoch() {
+    let old_source = changed(|data| data.source.epoch = Epoch::new(0));
+    for (proposed, supported) in [(data(SLOT, 1), true), (old_source, false)] {
+        let mut operator = after_votes(LeaderMismatchPolicy::Follow, None);
+        operator.receive_own_data(SLOT);
+        let later = SLOT.next_multiple_of(SLOTS_PER_EPOCH);
+        operator.load_duties(later, 2);
+        let _begun = operator.begin(later);
+        let _signed = operator.decide_and_sign(later, &value(later, 1, 2));
+        let outputs =
+            operator.step(vote_from(SLOT, MessageKind::PrePrepare, 2, 1, &value_of(&[(0, proposed)])));
+        assert_eq!(sent_kinds(&outputs) == [MessageKind::Prepare], supported);
+    }
+}
+
 // Shows: other-chain-proposal
 #[test]
 fn disagreeing_beacon_nodes_block_support_until_they_agree() {
