@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 
 use hearth_world::world::{Disturbance, World};
-use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha20Rng;
 
 use crate::{assert_safe, seeds};
 
@@ -74,35 +72,6 @@ fn all_attest_with_one_syncing_and_one_slow_beacon_node() {
         assert_safe(&world);
         world.assert_every_attestation_included(1..=16);
         world.assert_all_operators_sign();
-    }
-}
-
-/// The wrong chain justifies, and the right one does not. One vote for the wrong source would stop its validator until
-/// the right chain justifies. The seed chooses the beacon nodes that are slow or fail.
-// Shows: own-view
-#[test]
-fn two_beacon_nodes_on_a_wrong_chain_get_no_vote_whatever_the_timing() {
-    for seed in seeds(8) {
-        let mut rng = ChaCha20Rng::seed_from_u64(seed);
-        let mut world = World::seeded(seed).validators(4).with_history_queries().start();
-        world.leave_unjustified(1..20);
-        let first = rng.random_range(1..4);
-        world.disturb(8..20, Disturbance::WrongChain(BTreeSet::from([first, rng.random_range(first + 1..=4)])));
-        for slot in 8..20 {
-            let one = BTreeSet::from([rng.random_range(1..=4)]);
-            let slow = Disturbance::SlowBeaconNode(one.clone(), rng.random_range(0..6_000));
-            world.disturb(
-                slot..slot + 1,
-                if rng.random_bool(0.7) { slow } else { Disturbance::NoBeaconNode(one) },
-            );
-        }
-        world.run_until(20);
-        for number in 1..=4 {
-            assert_eq!(world.voted(number).range(8..20).next(), None, "seed {seed}, operator {number}");
-        }
-        world.run_until(36);
-        assert_safe(&world);
-        world.assert_every_attestation_included(28..=34);
     }
 }
 

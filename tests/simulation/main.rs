@@ -3,6 +3,7 @@
 //! Each test checks safety, and liveness once the faults are over. A failure names its seed.
 
 mod absences;
+mod bad_days;
 mod chain_faults;
 mod combined_faults;
 mod drills;

@@ -7,6 +7,7 @@ mod network;
 mod service;
 mod slashed;
 mod slashing_detector;
+mod splits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,6 +20,7 @@ use serde::Serialize;
 
 pub use answers::ChainView;
 use branch::Branch;
+pub use branch::BranchId;
 pub use service::DutyCounts;
 pub(crate) use service::bytes_of;
 pub use slashing_detector::SlashableMessage;
@@ -104,16 +106,14 @@ pub struct Chain {
     /// request.
     pubkeys: Vec<ValidatorPubkey>,
     indexes: BTreeMap<ValidatorPubkey, ValidatorIndex>,
+    /// The canonical branch.
     branch: Branch,
-    /// Branch before the last reorg. It still grows for beacon nodes that have not received the new one.
-    old_branch: Option<Branch>,
+    side_branches: Vec<Branch>,
+    /// Canonical branch before the last reorg.
+    before_reorg: Option<BranchId>,
     /// Slots without a block.
     empty: BTreeSet<Slot>,
     head: Slot,
-    pool: BTreeMap<(Slot, ValidatorIndex), SingleAttestation>,
-    included: BTreeMap<(Slot, ValidatorIndex), Slot>,
-    /// Attestations that the chain accepted.
-    accepted: BTreeMap<(Slot, ValidatorIndex), SingleAttestation>,
     detector: SlashingDetector,
     /// Signatures that are known to be valid.
     proven: BTreeSet<(ValidatorIndex, SigningRoot, SignatureBytes)>,
@@ -142,12 +142,10 @@ impl Chain {
             pubkeys,
             indexes,
             branch: Branch::genesis(),
-            old_branch: None,
+            side_branches: Vec::new(),
+            before_reorg: None,
             empty: BTreeSet::new(),
             head: Slot::new(0),
-            pool: BTreeMap::new(),
-            included: BTreeMap::new(),
-            accepted: BTreeMap::new(),
             detector: SlashingDetector::default(),
             proven: BTreeSet::new(),
             stolen_key: None,
@@ -181,40 +179,16 @@ impl Chain {
         self.spec.forks = forks;
     }
 
-    /// Leaves these epochs unjustified, as if too few validators voted. The source of all attestations stays
-    /// the same.
-    pub fn leave_unjustified(&mut self, epochs: std::ops::Range<u64>) {
-        epochs.for_each(|epoch| self.branch.leave_unjustified(Epoch::new(epoch)));
-    }
-
     /// Leaves these slots without a block.
     pub fn leave_empty(&mut self, slots: impl IntoIterator<Item = u64>) {
         self.empty.extend(slots.into_iter().map(Slot::new));
-    }
-
-    /// Replaces the newest `depth` slots by another branch. Attestations that only the old branch had can be
-    /// included later. With `justifies`, the new branch has justified the same epochs. Otherwise, the source
-    /// goes back to before the split.
-    pub fn reorg(&mut self, depth: u64, justifies: bool) {
-        let last = self.head.saturating_sub(depth);
-        let other = self.branch.split(&self.spec, last, self.head, justifies);
-        self.old_branch = Some(std::mem::replace(&mut self.branch, other));
-        let lost: Vec<_> =
-            self.included.iter().filter(|(_, block)| **block > last).map(|(vote, _)| *vote).collect();
-        for key in lost {
-            self.included.remove(&key);
-            let again = self.accepted.get(&key).filter(|vote| self.fits(&vote.data)).copied();
-            self.pool.extend(again.map(|vote| (key, vote)));
-        }
     }
 
     /// Creates the blocks of all slots up to `now`, each with the attestations that arrived before it.
     pub fn advance(&mut self, now: Slot) {
         while self.head < now {
             let slot = self.head.next();
-            if let Some(old_branch) = &mut self.old_branch {
-                old_branch.grow(slot);
-            }
+            self.side_branches.iter_mut().for_each(|branch| branch.grow(slot));
             if self.empty.contains(&slot) {
                 self.head = slot;
                 continue;
@@ -225,12 +199,7 @@ impl Chain {
                 && self.head < self.other_program_ends
                 && self.committee(self.head).contains(&stolen)
             {
-                self.included.insert((self.head, stolen), slot);
-            }
-            let due: Vec<_> = self.pool.keys().filter(|(voted, _)| *voted < slot).copied().collect();
-            for key in due {
-                self.pool.remove(&key);
-                self.included.entry(key).or_insert(slot);
+                self.branch.included.insert((self.head, stolen), slot);
             }
             self.head = slot;
         }
@@ -269,9 +238,7 @@ impl Chain {
     /// Attester duty of `validator` in `epoch`: one per epoch, in changing slots.
     pub fn duty(&self, validator: ValidatorIndex, epoch: Epoch) -> Option<AttesterDuty> {
         let pubkey = self.pubkey_of(validator)?;
-        let per_epoch = self.spec.slots_per_epoch();
-        let offset = validator.get().wrapping_add(epoch.get()) % per_epoch;
-        let slot = self.spec.first_slot(epoch).saturating_add(offset);
+        let slot = self.branch.duty_slot(&self.spec, validator, epoch);
         let committee = self.committee(slot);
         Some(AttesterDuty {
             pubkey,
@@ -287,37 +254,15 @@ impl Chain {
     /// The only committee of `slot`, in the order of its aggregation bits.
     pub fn committee(&self, slot: Slot) -> Vec<ValidatorIndex> {
         let per_epoch = self.spec.slots_per_epoch();
-        let (epoch, offset) = (self.spec.epoch_of(slot).get(), slot.get() % per_epoch);
-        let here = |validator: &ValidatorIndex| validator.get().wrapping_add(epoch) % per_epoch == offset;
+        let rotation = self.branch.rotation(self.spec.epoch_of(slot));
+        let offset = slot.get() % per_epoch;
+        let here = |validator: &ValidatorIndex| validator.get().wrapping_add(rotation) % per_epoch == offset;
         self.validators().filter(here).collect()
     }
 
     /// Attestation data of an honest validator in `slot`. `None` before the slot.
     pub fn attestation_data(&self, slot: Slot) -> Option<AttestationData> {
-        (slot <= self.head).then(|| self.vote_on(&self.branch, slot))
-    }
-
-    /// Attestation data of a beacon node for `slot`, which can be in the future if its clock is fast. With
-    /// `late`, the node has not received the last reorg.
-    pub fn vote_as_seen(&self, slot: Slot, late: bool) -> AttestationData {
-        self.vote_on(self.old_branch.as_ref().filter(|_| late).unwrap_or(&self.branch), slot)
-    }
-
-    fn vote_on(&self, branch: &Branch, slot: Slot) -> AttestationData {
-        let epoch = self.spec.epoch_of(slot);
-        AttestationData {
-            slot,
-            index: CommitteeIndex::new(0),
-            beacon_block_root: branch.root_at(slot),
-            source: branch.source(&self.spec, epoch),
-            target: branch.checkpoint(&self.spec, epoch),
-        }
-    }
-
-    /// Whether blocks of this chain can include an attestation with this data.
-    fn fits(&self, data: &AttestationData) -> bool {
-        let honest = self.vote_on(&self.branch, data.slot);
-        (data.source, data.target) == (honest.source, honest.target)
+        (slot <= self.head).then(|| self.branch.vote(&self.spec, slot))
     }
 
     /// Attestation data of a validator for `slot`, as the blocks have it.
@@ -329,7 +274,7 @@ impl Chain {
             let beacon_block_root = self.root_at(slot.saturating_sub(1));
             return Some(AttestationData { beacon_block_root, ..self.attestation_data(slot)? });
         }
-        self.accepted.get(&(slot, of)).map(|vote| vote.data)
+        self.branch.accepted.get(&(slot, of)).map(|vote| vote.data)
     }
 
     /// Adds an attestation to the pool, or returns why it was rejected. Each valid signature is checked against
@@ -338,7 +283,7 @@ impl Chain {
         let SingleAttestation { committee_index, attester_index: validator, data, signature } = attestation;
         let slot = data.slot;
         // Each operator submits the same attestation. It is checked once.
-        if self.accepted.get(&(slot, validator)) != Some(&attestation) {
+        if self.branch.accepted.get(&(slot, validator)) != Some(&attestation) {
             let vote = SlashableMessage::vote(&self.spec, &data).ok_or(Rejection::Elsewhere("fork"))?;
             self.check(validator, &SigningRoot::new(vote.root), &signature)?;
             self.detector.record(&self.spec, validator, vote);
@@ -350,17 +295,34 @@ impl Chain {
         if !duty.is_some_and(|duty| duty.slot == slot && duty.committee_index == committee_index) {
             return Err(Rejection::NotItsDuty { validator, slot, committee: committee_index });
         }
-        let honest = self.vote_on(&self.branch, slot);
+        let honest = self.branch.vote(&self.spec, slot);
         if data.target != honest.target {
             return Err(Rejection::Elsewhere("target"));
         }
         if data.source != honest.source {
             return Err(Rejection::Elsewhere("source"));
         }
-        if !self.included.contains_key(&(slot, validator)) {
-            self.accepted.insert((slot, validator), *self.pool.entry((slot, validator)).or_insert(attestation));
-        }
+        self.gossip(attestation);
         Ok(())
+    }
+
+    /// Adds an attestation of another program, which has the validator's full key.
+    pub fn add_foreign_vote(&mut self, validator: ValidatorIndex, data: AttestationData) {
+        let Some(vote) = SlashableMessage::vote(&self.spec, &data) else { return };
+        self.detector.record(&self.spec, validator, vote);
+        self.gossip(SingleAttestation {
+            committee_index: CommitteeIndex::new(0),
+            attester_index: validator,
+            data,
+            signature: SignatureBytes::new([0; 96]),
+        });
+    }
+
+    /// Passes an attestation to every branch that can include it.
+    fn gossip(&mut self, attestation: SingleAttestation) {
+        for branch in std::iter::once(&mut self.branch).chain(&mut self.side_branches) {
+            branch.offer(&self.spec, attestation);
+        }
     }
 
     /// Attester duties of `validator` in `slots`, each with the block that included it.
@@ -375,29 +337,30 @@ impl Chain {
             .filter(|duty| slots.contains(&duty.slot))
             .map(|duty| Inclusion {
                 slot: duty.slot,
-                included_in: self.included.get(&(duty.slot, validator)).copied(),
+                included_in: self.branch.included.get(&(duty.slot, validator)).copied(),
             })
             .collect()
     }
 
     /// Whether a block includes an attestation of `validator` for `epoch`.
     pub fn has_attested(&self, validator: ValidatorIndex, epoch: Epoch) -> bool {
-        self.duty(validator, epoch).is_some_and(|duty| self.included.contains_key(&(duty.slot, validator)))
+        self.duty(validator, epoch)
+            .is_some_and(|duty| self.branch.included.contains_key(&(duty.slot, validator)))
     }
 
     /// Attestations that are first included in the block of `slot`.
     pub fn included_in(&self, slot: Slot) -> Vec<(Slot, ValidatorIndex)> {
-        self.included.iter().filter(|(_, block)| **block == slot).map(|(vote, _)| *vote).collect()
+        self.branch.included.iter().filter(|(_, block)| **block == slot).map(|(vote, _)| *vote).collect()
     }
 
     /// Whether the chain accepted an attestation of `validator` for `slot`.
     pub fn has_vote(&self, slot: Slot, validator: ValidatorIndex) -> bool {
-        self.accepted.contains_key(&(slot, validator))
+        self.branch.accepted.contains_key(&(slot, validator))
     }
 
     /// Number of accepted attestations of `slot` that vote for its head.
     pub fn head_votes(&self, slot: Slot) -> usize {
-        let votes = self.accepted.values().filter(|vote| vote.data.slot == slot);
+        let votes = self.branch.accepted.values().filter(|vote| vote.data.slot == slot);
         votes.filter(|vote| vote.data.beacon_block_root == self.root_at(slot)).count()
     }
 
@@ -576,7 +539,8 @@ mod tests {
             (after.target.root, after.beacon_block_root),
             (before.target.root, before.beacon_block_root)
         );
-        assert_eq!(chain.vote_as_seen(Slot::new(30), true), before, "some beacon nodes are late");
+        let late = chain.on(Some(BranchId(0)), |chain| chain.attestation_data(Slot::new(30)));
+        assert_eq!(late, Some(before), "some beacon nodes are late");
 
         chain.reorg(7, false);
         assert_eq!(source(&chain, 30), 2, "neither the fifth nor the sixth is justified in this history");
@@ -595,6 +559,27 @@ mod tests {
         assert_eq!(included(&chain), None);
         chain.advance(duty.saturating_add(2));
         assert_eq!(included(&chain), Some(duty.saturating_add(2)));
+    }
+
+    #[test]
+    fn each_branch_has_its_own_sources_duties_and_votes() {
+        let mut chain = chain(1, 4);
+        let validator = ValidatorIndex::new(0);
+        chain.advance(Slot::new(12));
+        let side = Some(chain.split(1, true));
+        chain.on(side, Chain::reshuffle);
+        chain.set_justifying(false);
+        chain.skip_to(Slot::new(4_000_001));
+        chain.on(side, |chain| chain.submit(attest(chain, 0, 4_000_001, |_| {}))).unwrap();
+        chain.advance(Slot::new(4_000_002));
+
+        let seen = |chain: &mut Chain| {
+            let data = chain.attestation_data(chain.head()).unwrap();
+            let duty = chain.duty(validator, data.target.epoch).unwrap();
+            (data.source.epoch.get(), duty.slot.get(), chain.votes_in(chain.head()).len())
+        };
+        assert_eq!(chain.on(side, seen), (999_999, 4_000_001, 1));
+        assert_eq!(chain.on(None, seen), (2, 4_000_000, 0));
     }
 
     #[test]

@@ -4,6 +4,7 @@
 //! Time is virtual, so a minute of the cluster takes milliseconds. The same seed gives the same run. The chain
 //! judges.
 
+mod bad_days;
 mod beacon_node;
 mod clock;
 mod drills;
@@ -31,6 +32,7 @@ use hearth_types::{ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorI
 use rand::RngExt;
 use rand_chacha::ChaCha20Rng;
 
+use crate::clients::{Clients, Route};
 use clock::Clock;
 use drills::Drills;
 use faults::Faults;
@@ -39,6 +41,7 @@ pub use lies::Lie;
 pub use making::Builder;
 use member::Member;
 use memo::Memo;
+use memory::Outside;
 pub use tally::SignedRoots;
 use tally::Tally;
 
@@ -150,6 +153,7 @@ pub struct World {
     chain: Chain,
     members: Vec<Member>,
     faults: Faults,
+    clients: BTreeMap<ProgramIndex, Clients>,
     queue: BTreeMap<(UnixMillis, u64), (ProgramIndex, ProgramEvent)>,
     queued: u64,
     chain_events: BTreeMap<(UnixMillis, u64), ChainEvent>,
@@ -179,7 +183,10 @@ pub struct Traffic {
 impl World {
     /// Runs the simulation until the start of `slot`.
     pub fn run_until(&mut self, slot: u64) {
-        let end = self.slot_start(slot);
+        self.run_to(self.slot_start(slot));
+    }
+
+    fn run_to(&mut self, end: UnixMillis) {
         while let Some(at) = self.queue.first_key_value().map(|((at, _), _)| *at).filter(|at| *at < end) {
             self.advance_to(at);
             if let Some((_, (program, event))) = self.queue.pop_first() {
@@ -213,8 +220,15 @@ impl World {
         for block in new {
             // One slot behind the head, when the duties of the slot are done.
             let at = self.slot_start(block + 1).saturating_add(SLOT_MS * 5 / 6);
-            (0..self.members.len())
-                .for_each(|program| self.schedule(at, program, ProgramEvent::ReadBlock(Slot::new(block))));
+            for program in 0..self.members.len() {
+                if let Some(delay_ms) = self.clients_of(program).delay_ms(Route::Blocks) {
+                    self.schedule(
+                        at.saturating_add(delay_ms),
+                        program,
+                        ProgramEvent::ReadBlock(Slot::new(block)),
+                    );
+                }
+            }
         }
     }
 
@@ -274,10 +288,7 @@ impl World {
             ProgramEvent::LeaveForCharon => return member.leave_for_charon(),
             ProgramEvent::ReturnToHearth => return member.return_to_hearth(),
             ProgramEvent::Poll { instance } => return self.poll(program, instance),
-            ProgramEvent::ReadBlock(slot) => {
-                let votes = self.chain.votes_in(slot);
-                return votes.iter().for_each(|(data, validators)| member.see_on_chain(data, validators));
-            }
+            ProgramEvent::ReadBlock(slot) => return self.read_block(program, slot),
             ProgramEvent::SetClock(ahead_ms) => return self.change_clock(program, ahead_ms),
             ProgramEvent::Sleep(for_ms) => return clock.sleep(self.now, for_ms),
             ProgramEvent::Connect(peer) => member.step(now, member.instance(), Input::Connected(peer)),
@@ -290,6 +301,7 @@ impl World {
                 let all = self.chain.validators().filter_map(|index| self.chain.pubkey_of(index)).collect();
                 member.step(now, member.instance(), Input::ExitRequested(all))
             }
+            ProgramEvent::Frame { .. } if !member.is_running() => return,
             ProgramEvent::Frame { from, frame: Frame::Connected } => {
                 let questions = member.connect(from, moment);
                 return self.ask(program, questions);
@@ -325,7 +337,7 @@ impl World {
             self.poll(program, instance);
         }
         self.perform(program, outputs);
-        if instance > 1 {
+        if instance > 0 {
             self.tell_peers(program, ProgramEvent::Connect);
         }
     }
@@ -366,12 +378,16 @@ impl World {
     /// Checks whether anything may be signed, queries the others if that is unknown, and schedules the next
     /// check.
     fn poll(&mut self, program: ProgramIndex, instance: u32) {
+        let clients = self.clients_of(program);
         let Some((clock, member)) = self.clocks.get(program).zip(self.members.get_mut(program)) else { return };
         if member.instance() != instance {
             return;
         }
         let responds = !self.faults.beacon_node(self.now, number_of(program)).refuses;
-        let questions = member.poll(clock.moment(self.now), (self.now, responds.then_some(&self.chain)));
+        let delay_ms = clients.delay_ms(Route::Activity).filter(|_| responds);
+        let questions = self.chain.on(clients.beacon_branch, |chain| {
+            member.poll(clock.moment(self.now), Outside { true_time: self.now, chain, delay_ms })
+        });
         self.ask(program, questions);
         self.schedule(self.now.saturating_add(POLL_MS), program, ProgramEvent::Poll { instance });
     }
@@ -402,9 +418,9 @@ impl World {
                     self.schedule(rings, program, ProgramEvent::Alarm { instance, at, alarm });
                 }
                 Output::SendBeaconRequest(question) => {
-                    let node = self.faults.beacon_node(self.now, number_of(program));
-                    let at = self.later(BEACON_NODE_MS).saturating_add(node.slower_ms);
-                    let input = Input::Chain(self.answer(question.query, node));
+                    let (response, delay_ms) = self.answer(program, question.query);
+                    let at = self.later(BEACON_NODE_MS).saturating_add(delay_ms);
+                    let input = Input::Chain(response);
                     self.schedule(at, program, ProgramEvent::Input { instance, input });
                 }
                 Output::Sign(request) => {
@@ -460,6 +476,7 @@ impl World {
                 Output::RepeatPartials(to, set) => {
                     let Some(member) = self.members.get_mut(program) else { continue };
                     let frames = member.write_partials(&set).into_iter().filter(|(peer, _)| *peer == to);
+                    self.tally.count(program, operator, &set, &mut self.chain);
                     for (to, bytes) in frames.collect::<Vec<_>>() {
                         self.send(program, to, &Frame::Partials(bytes), 0);
                     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
 use hearth_types::{Root, ValidatorIndex, ValidatorPubkey};
 
-use super::Chain;
+use super::{BranchId, Chain};
 
 /// Way in which a beacon node sees the chain.
 #[derive(Clone, Copy, Debug, Default)]
@@ -16,11 +16,18 @@ pub struct ChainView {
     pub other_head: bool,
     /// Whether it has missed the last reorg.
     pub old_history: bool,
+    /// Branch that it follows, whichever is canonical.
+    pub branch: Option<BranchId>,
 }
 
 impl Chain {
     /// Answers a request, and takes what it submits.
     pub fn answer(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
+        let branch = view.branch.or(self.before_reorg.filter(|_| view.old_history));
+        self.on(branch, |chain| chain.respond(query, view))
+    }
+
+    fn respond(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
         match query {
             BeaconRequest::Validators { pubkeys } => {
                 let record = |pubkey: &ValidatorPubkey| {
@@ -45,7 +52,8 @@ impl Chain {
                 }
             }
             BeaconRequest::AttestationData { slot } => {
-                let mut data = self.vote_as_seen(slot, view.old_history);
+                // The slot can be in the future if the clock of the caller is fast.
+                let mut data = self.branch.vote(&self.spec, slot);
                 if view.other_head {
                     data.beacon_block_root = Root::new([0xee; 32]);
                 }

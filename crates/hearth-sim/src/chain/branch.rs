@@ -1,49 +1,123 @@
-//! Branch of the chain: its blocks, and the epochs that it never justified.
+//! Branch of the chain: its blocks with their votes, and the epochs that it never justified.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::Range;
 
 use hearth_crypto::k1::keccak256;
-use hearth_types::{ChainSpec, Checkpoint, Epoch, Root, Slot};
+use hearth_types::{
+    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Epoch, Root, SingleAttestation, Slot,
+    ValidatorIndex,
+};
 
-/// After a reorg there are two branches, and some beacon nodes may still follow the old one.
-#[derive(Clone, Debug)]
+/// Number of a branch, in the order of their creation. The chain begins with number 0.
+#[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
+pub struct BranchId(pub u64);
+
+/// One version of the chain, from genesis on.
+#[derive(Clone, Debug, Default)]
 pub(super) struct Branch {
-    /// Distinguishes the blocks from those of other branches.
-    number: u64,
+    pub(super) id: BranchId,
     blocks: BTreeMap<Slot, Root>,
-    unjustified: BTreeSet<Epoch>,
+    unjustified: Vec<Range<Epoch>>,
+    /// Slots by which attester duties are rotated, from each of these epochs on.
+    rotations: BTreeMap<Epoch, u64>,
+    /// Attestations that the branch accepted.
+    pub(super) accepted: BTreeMap<(Slot, ValidatorIndex), SingleAttestation>,
+    /// Those that wait for a block.
+    pub(super) pool: BTreeMap<(Slot, ValidatorIndex), SingleAttestation>,
+    /// Block of each of the others.
+    pub(super) included: BTreeMap<(Slot, ValidatorIndex), Slot>,
 }
 
 impl Branch {
     pub(super) fn genesis() -> Self {
         let blocks = BTreeMap::from([(Slot::new(0), Root::new(keccak256(b"genesis")))]);
-        Self { number: 0, blocks, unjustified: BTreeSet::new() }
+        Self { blocks, ..Self::default() }
     }
 
     /// Creates another branch with the same blocks up to `last`. Without `justifies`, it does not justify the
-    /// epochs that end later.
-    pub(super) fn split(&self, spec: &ChainSpec, last: Slot, now: Slot, justifies: bool) -> Self {
-        let mut other = self.clone();
-        other.number += 1;
+    /// epochs that have ended since. Attestations of the replaced blocks return to the pool if they still fit.
+    pub(super) fn split(&self, id: BranchId, spec: &ChainSpec, last: Slot, now: Slot, justifies: bool) -> Self {
+        let mut other = Self { id, ..self.clone() };
         other.blocks.retain(|slot, _| *slot <= last);
         if !justifies {
-            let past = spec.epoch_of(last).get()..spec.epoch_of(now).get();
-            other.unjustified.extend(past.map(Epoch::new));
+            other.leave_unjustified(spec.epoch_of(last)..spec.epoch_of(now));
         }
-        ((last.get() + 1)..=now.get()).for_each(|slot| other.grow(Slot::new(slot)));
+        ((last.get() + 1)..=now.get()).for_each(|slot| other.add_block(Slot::new(slot)));
+
+        other.included.retain(|_, block| *block <= last);
+        let waiting = self.accepted.iter().filter(|(key, _)| !other.included.contains_key(key));
+        let fitting = waiting.filter(|(_, vote)| other.fits(spec, vote));
+        other.pool = fitting.map(|(key, vote)| (*key, *vote)).collect();
         other
     }
 
-    /// Adds the block of the next slot.
+    /// Adds the block of the next slot, with the attestations that arrived before it.
     pub(super) fn grow(&mut self, slot: Slot) {
+        self.add_block(slot);
+        for (key, _) in self.pool.extract_if(.., |(voted, _), _| *voted < slot) {
+            self.included.entry(key).or_insert(slot);
+        }
+    }
+
+    fn add_block(&mut self, slot: Slot) {
         let parent = self.root_at(slot);
-        let seed = [parent.as_bytes().as_slice(), &slot.get().to_le_bytes(), &self.number.to_le_bytes()];
+        let seed = [parent.as_bytes().as_slice(), &slot.get().to_le_bytes(), &self.id.0.to_le_bytes()];
         self.blocks.insert(slot, Root::new(keccak256(&seed.concat())));
     }
 
-    /// Marks an epoch as not justified, because too few validators voted.
-    pub(super) fn leave_unjustified(&mut self, epoch: Epoch) {
-        self.unjustified.insert(epoch);
+    /// Adds an attestation to the pool, if it fits and is the first one for its duty.
+    pub(super) fn offer(&mut self, spec: &ChainSpec, vote: SingleAttestation) {
+        let key = (vote.data.slot, vote.attester_index);
+        if self.fits(spec, &vote) && !self.included.contains_key(&key) {
+            self.accepted.insert(key, *self.pool.entry(key).or_insert(vote));
+        }
+    }
+
+    /// Whether blocks of this branch can include an attestation.
+    fn fits(&self, spec: &ChainSpec, vote: &SingleAttestation) -> bool {
+        let honest = self.vote(spec, vote.data.slot);
+        let has_duty = self.duty_slot(spec, vote.attester_index, honest.target.epoch) == honest.slot;
+        has_duty && (vote.data.source, vote.data.target) == (honest.source, honest.target)
+    }
+
+    /// Marks epochs as not justified, because too few validators voted.
+    pub(super) fn leave_unjustified(&mut self, epochs: Range<Epoch>) {
+        self.unjustified.push(epochs);
+    }
+
+    /// Justifies this epoch and all later ones.
+    pub(super) fn justify_from(&mut self, epoch: Epoch) {
+        self.unjustified.iter_mut().for_each(|epochs| epochs.end = epochs.end.min(epoch));
+    }
+
+    /// Gives the branch attester duties of its own, from this epoch on.
+    pub(super) fn reshuffle_from(&mut self, epoch: Epoch) {
+        self.rotations.insert(epoch, self.id.0);
+    }
+
+    /// Slot in which a validator attests. It changes with each epoch.
+    pub(super) fn duty_slot(&self, spec: &ChainSpec, validator: ValidatorIndex, epoch: Epoch) -> Slot {
+        let offset = validator.get().wrapping_add(self.rotation(epoch)) % spec.slots_per_epoch();
+        spec.first_slot(epoch).saturating_add(offset)
+    }
+
+    /// Slots by which the attester duties of an epoch are rotated.
+    pub(super) fn rotation(&self, epoch: Epoch) -> u64 {
+        let own = self.rotations.range(..=epoch).next_back().map_or(0, |(_, slots)| *slots);
+        epoch.get().wrapping_add(own)
+    }
+
+    /// Attestation data of an honest validator.
+    pub(super) fn vote(&self, spec: &ChainSpec, slot: Slot) -> AttestationData {
+        let epoch = spec.epoch_of(slot);
+        AttestationData {
+            slot,
+            index: CommitteeIndex::new(0),
+            beacon_block_root: self.root_at(slot),
+            source: self.source(spec, epoch),
+            target: self.checkpoint(spec, epoch),
+        }
     }
 
     /// Root of the newest block at or before `slot`.
@@ -57,10 +131,12 @@ impl Branch {
     }
 
     /// Source of attestations in `epoch`: the last justified checkpoint before it.
-    pub(super) fn source(&self, spec: &ChainSpec, epoch: Epoch) -> Checkpoint {
+    fn source(&self, spec: &ChainSpec, epoch: Epoch) -> Checkpoint {
         let mut source = epoch.saturating_sub(1);
-        while source > Epoch::new(0) && self.unjustified.contains(&source) {
-            source = source.saturating_sub(1);
+        while source > Epoch::new(0)
+            && let Some(stall) = self.unjustified.iter().find(|epochs| epochs.contains(&source))
+        {
+            source = stall.start.saturating_sub(1);
         }
         self.checkpoint(spec, source)
     }

@@ -254,7 +254,8 @@ impl Chain {
     /// Aggregates the attestations for `data_root` that have arrived.
     pub fn aggregate(&self, data_root: Root, slot: Slot) -> Option<AggregatedAttestation> {
         let members = self.committee(slot);
-        let votes = self.pool.range((slot, ValidatorIndex::new(0))..(slot.next(), ValidatorIndex::new(0)));
+        let votes =
+            self.branch.pool.range((slot, ValidatorIndex::new(0))..(slot.next(), ValidatorIndex::new(0)));
         let votes: Vec<_> = votes.map(|(_, vote)| vote).filter(|vote| vote.data.root() == data_root).collect();
         let data: AttestationData = votes.first()?.data;
         let voted = |member: &ValidatorIndex| votes.iter().any(|vote| vote.attester_index == *member);

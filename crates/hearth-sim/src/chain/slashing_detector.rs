@@ -68,7 +68,7 @@ impl SlashableMessage {
     ///
     /// Source: consensus-specs, phase0/beacon-chain.md, `is_slashable_attestation_data`,
     /// `process_proposer_slashing`.
-    fn conflict(&self, other: &Self) -> Option<&'static str> {
+    pub fn conflict(&self, other: &Self) -> Option<&'static str> {
         if self.root == other.root {
             return None;
         }

@@ -1,61 +1,36 @@
 //! Responses of the simulated beacon nodes.
 
-use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse};
+use hearth_duties::{BeaconRequest, BeaconResponse};
 use hearth_sim::chain::ChainView;
-use hearth_types::{Checkpoint, Root};
+use hearth_types::Slot;
 
-use super::World;
 use super::faults::BeaconNode;
-
-/// Root of the checkpoints of a wrong chain.
-const WRONG_ROOT: Root = Root::new([0xdd; 32]);
+use super::{ProgramIndex, World, number_of};
+use crate::clients::{Clients, Route, syncing_response};
 
 impl World {
-    pub(super) fn answer(&mut self, query: BeaconRequest, node: BeaconNode) -> BeaconResponse {
-        if node.refuses {
-            return syncing_response(query);
-        }
-        let BeaconNode { number, other_head, old_history, .. } = node;
-        let mut response = self.chain.answer(query, ChainView { number, other_head, old_history });
-        if node.wrong_chain
-            && let BeaconResponse::AttestationData { data: Ok(data), .. } = &mut response
-        {
-            data.source = Checkpoint { epoch: data.target.epoch.saturating_sub(1), root: WRONG_ROOT };
-            data.target.root = WRONG_ROOT;
-        }
-        response
+    /// Returns the response of a program's beacon node, and the milliseconds by which it is late.
+    pub(super) fn answer(&mut self, program: ProgramIndex, query: BeaconRequest) -> (BeaconResponse, u64) {
+        let BeaconNode { number, other_head, old_history, refuses, slower_ms } =
+            self.faults.beacon_node(self.now, number_of(program));
+        let clients = self.clients_of(program);
+        let Some(delay_ms) = clients.delay_ms(Route::of(&query)).filter(|_| !refuses) else {
+            return (syncing_response(query), slower_ms);
+        };
+        let view = ChainView { number, other_head, old_history, branch: clients.beacon_branch };
+        let response = self.chain.answer(query, view);
+        self.tally.judge.see_response(program, &response);
+        (response, slower_ms + delay_ms)
     }
-}
 
-/// Response of a beacon node that is syncing.
-fn syncing_response(query: BeaconRequest) -> BeaconResponse {
-    let syncing = BeaconFailure::Unreachable("503: the beacon node is syncing".into());
-    match query {
-        BeaconRequest::Validators { .. } => BeaconResponse::Validators(Err(syncing)),
-        BeaconRequest::AttesterDuties { epoch, .. } => {
-            BeaconResponse::AttesterDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::ProposerDuties { epoch } => {
-            BeaconResponse::ProposerDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::ProposalBasis { slot } => BeaconResponse::ProposalBasis { slot, basis: Err(syncing) },
-        BeaconRequest::SyncDuties { epoch, .. } => BeaconResponse::SyncDuties { epoch, duties: Err(syncing) },
-        BeaconRequest::PayloadDuties { epoch, .. } => {
-            BeaconResponse::PayloadDuties { epoch, duties: Err(syncing) }
-        }
-        BeaconRequest::PayloadStatus { slot } => BeaconResponse::PayloadStatus { slot, status: Err(syncing) },
-        BeaconRequest::AttestationData { slot } => BeaconResponse::AttestationData { slot, data: Err(syncing) },
-        BeaconRequest::HeadRoot { slot } => BeaconResponse::HeadRoot { slot, root: Err(syncing) },
-        BeaconRequest::Block { slot, .. } => BeaconResponse::Block { slot, proposal: Err(syncing) },
-        BeaconRequest::Aggregates { data, .. } => {
-            BeaconResponse::Aggregates { slot: data.slot, aggregates: Err(syncing) }
-        }
-        BeaconRequest::Contributions { slot, .. } => {
-            BeaconResponse::Contributions { slot, contributions: Err(syncing) }
-        }
-        BeaconRequest::Submit { duty, finished } => {
-            BeaconResponse::Submitted { duty, validators: finished.count(), outcome: Err(syncing) }
-        }
-        BeaconRequest::Announce(_) => BeaconResponse::Announced(Err(syncing)),
+    /// Shows a program the attestations in a block of its branch.
+    pub(super) fn read_block(&mut self, program: ProgramIndex, slot: Slot) {
+        let votes = self.chain.on(self.clients_of(program).beacon_branch, |chain| chain.votes_in(slot));
+        let Some(member) = self.members.get_mut(program) else { return };
+        votes.iter().for_each(|(data, validators)| member.see_on_chain(data, validators));
+    }
+
+    pub(super) fn clients_of(&self, program: ProgramIndex) -> Clients {
+        self.clients.get(&program).cloned().unwrap_or_default()
     }
 }

@@ -28,8 +28,6 @@ pub enum Disturbance {
     OtherHead(BTreeSet<u8>),
     /// The beacon nodes of these programs have not received the last reorg.
     OldHistory(BTreeSet<u8>),
-    /// The beacon nodes of these programs report the checkpoints of another chain, which justifies every epoch.
-    WrongChain(BTreeSet<u8>),
     /// The beacon nodes of these programs are syncing or overloaded, and reject every request.
     NoBeaconNode(BTreeSet<u8>),
     /// The beacon nodes of these programs respond this many milliseconds later.
@@ -84,7 +82,6 @@ pub(super) struct BeaconNode {
     pub(super) number: u8,
     pub(super) other_head: bool,
     pub(super) old_history: bool,
-    pub(super) wrong_chain: bool,
     pub(super) refuses: bool,
     pub(super) slower_ms: u64,
 }
@@ -107,7 +104,6 @@ impl Faults {
             match fault {
                 Disturbance::OtherHead(side) => node.other_head |= side.contains(&number),
                 Disturbance::OldHistory(side) => node.old_history |= side.contains(&number),
-                Disturbance::WrongChain(side) => node.wrong_chain |= side.contains(&number),
                 Disturbance::NoBeaconNode(side) => node.refuses |= side.contains(&number),
                 Disturbance::SlowBeaconNode(side, ms) if side.contains(&number) => node.slower_ms += ms,
                 _ => {}
@@ -147,7 +143,6 @@ impl Faults {
                 }
                 Disturbance::OtherHead(_)
                 | Disturbance::OldHistory(_)
-                | Disturbance::WrongChain(_)
                 | Disturbance::NoBeaconNode(_)
                 | Disturbance::SlowBeaconNode(..) => {}
                 Disturbance::OneWay(deaf_from, deaf_to) => {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{SecretKey, threshold};
-use hearth_duties::{Cluster, ClusterValidator};
+use hearth_duties::{Cluster, ClusterValidator, LeaderMismatchPolicy};
 use hearth_obol::wire::{ConsensusCodec, ObolProtocol};
 use hearth_sim::chain::Chain;
 use hearth_types::{
@@ -37,6 +37,7 @@ pub struct Builder {
     blocks: Option<u64>,
     reports_heads: bool,
     protocol: ObolProtocol,
+    pub(super) mismatch_policy: LeaderMismatchPolicy,
 }
 
 impl Builder {
@@ -170,6 +171,7 @@ impl World {
             blocks: None,
             reports_heads: false,
             protocol,
+            mismatch_policy: LeaderMismatchPolicy::default(),
         }
     }
 
@@ -220,6 +222,7 @@ impl World {
                 key,
                 shares,
                 behaviour,
+                mismatch_policy: plan.mismatch_policy,
                 remembering: plan.remembering,
                 alone: programs.iter().filter(|(of, ..)| *of == me).count() == 1,
                 gullible: gullible.clone(),
@@ -233,10 +236,11 @@ impl World {
             rng,
             reports_heads: plan.reports_heads,
             reads_blocks: plan.remembering,
-            tally: Tally::new(threshold.count(), bad, &chain),
+            tally: Tally::new(threshold.count(), bad, validators, &chain),
             memo: Memo::default(),
             chain,
             faults: Faults::default(),
+            clients: BTreeMap::new(),
             queue: BTreeMap::new(),
             queued: 0,
             chain_events: BTreeMap::new(),

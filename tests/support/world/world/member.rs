@@ -14,6 +14,7 @@ use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, partial};
 use hearth_obol_node::peer_history::{HistoryVerifier, answer, proofs_to_store};
 use hearth_obol_node::startup_check::{Moment, StartupCheckTask};
 use hearth_qbft::MessageKind;
+use hearth_slashing::SigningReadiness;
 use hearth_types::{
     AttestationData, ChainSpec, Duty, DutyKind, OperatorIndex, Slot, UnixMillis, ValidatorIndex,
     ValidatorPubkey, unsigned_attestation,
@@ -48,6 +49,7 @@ pub(super) struct MemberConfig<'a> {
     pub(super) key: &'a NodeKey,
     pub(super) shares: &'a [(ValidatorPubkey, SecretKey)],
     pub(super) behaviour: Behaviour,
+    pub(super) mismatch_policy: LeaderMismatchPolicy,
     pub(super) remembering: bool,
     /// Whether no other program here has the same keys.
     pub(super) alone: bool,
@@ -64,6 +66,7 @@ pub(super) struct Member {
     key: NodeKey,
     record: Record,
     behaviour: Behaviour,
+    mismatch_policy: LeaderMismatchPolicy,
     protocol: ObolProtocol,
     workflow: Option<Workflow<ObolProtocol>>,
     guard: ConsensusGuard,
@@ -90,6 +93,7 @@ impl Member {
             key,
             shares,
             behaviour,
+            mismatch_policy,
             remembering,
             alone,
             gullible,
@@ -102,6 +106,7 @@ impl Member {
             consensus,
             key: NodeKey::from_bytes(&key.to_bytes()).expect("it is one"),
             behaviour,
+            mismatch_policy,
             workflow: None,
             guard: ConsensusGuard::default(),
             memory: Memory::new(remembering && behaviour == Behaviour::Honest),
@@ -209,7 +214,7 @@ impl Member {
         let workflow = if follows {
             workflow.on_leader_mismatch(LeaderMismatchPolicy::Follow).on_builders(true)
         } else {
-            workflow
+            workflow.on_leader_mismatch(self.mismatch_policy)
         };
         self.workflow.insert(workflow).start(moment.now)
     }
@@ -422,6 +427,11 @@ impl Member {
     /// Whether it may sign attestations and blocks.
     pub(super) fn may_sign(&self) -> bool {
         self.memory.task.as_ref().is_none_or(|task| task.check.may_sign(task.epoch()))
+    }
+
+    /// Result of its startup check, as the status shows it.
+    pub(super) fn readiness(&self) -> Option<SigningReadiness> {
+        self.memory.task.as_ref().map(|task| task.check.readiness(task.epoch()))
     }
 
     /// Resumes stopped validators, as the owner requested.

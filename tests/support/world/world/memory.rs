@@ -20,8 +20,13 @@ type Query = (OperatorIndex, Vec<u8>);
 /// Whether a validator may have voted in a slot, as far as its duties are known.
 type MayVote<'a> = &'a dyn Fn(&ValidatorPubkey, Slot) -> bool;
 
-/// The true time, and the chain if the beacon node responds.
-pub(super) type Outside<'a> = (UnixMillis, Option<&'a Chain>);
+/// Surroundings of a check.
+pub(super) struct Outside<'a> {
+    pub(super) true_time: UnixMillis,
+    pub(super) chain: &'a Chain,
+    /// Time that the beacon node takes to report an epoch. `None`: it fails.
+    pub(super) delay_ms: Option<u64>,
+}
 
 /// Knowledge of an operator about its past, in addition to its signing history.
 #[derive(Debug)]
@@ -34,11 +39,13 @@ pub(super) struct Memory {
     pub(super) task: Option<StartupCheckTask>,
     /// Queried operators, with the time limit for their reply.
     asking: BTreeMap<OperatorIndex, u64>,
+    /// Report of a slow beacon node, with the time of its arrival.
+    late_report: Option<(u64, EpochWatch, Option<Activity>)>,
 }
 
 impl Memory {
     pub(super) const fn new(remembering: bool) -> Self {
-        Self { remembering, mark: None, task: None, asking: BTreeMap::new() }
+        Self { remembering, mark: None, task: None, asking: BTreeMap::new(), late_report: None }
     }
 
     pub(super) const fn is_remembering(&self) -> bool {
@@ -77,6 +84,7 @@ impl Memory {
         }
         self.mark = Some(history.mark);
         self.asking.clear();
+        self.late_report = None;
     }
 
     /// Runs a check. Returns the queries to send, and whether the clock has jumped.
@@ -85,20 +93,23 @@ impl Memory {
         record: &mut Record,
         may_vote: MayVote<'_>,
         moment: Moment,
-        (truly, chain): Outside<'_>,
+        Outside { true_time, chain, delay_ms }: Outside<'_>,
     ) -> (Vec<Query>, bool) {
         let Some(task) = &mut self.task else { return (Vec::new(), false) };
         for (peer, _) in self.asking.extract_if(.., |_, until| *until <= moment.passed_ms) {
             task.end_query(peer, None);
         }
-        let has_jumped = task.poll(moment, truly);
+        let has_jumped = task.poll(moment, true_time);
         if let Some((update, agreed)) = task.begin_storing() {
             agreed.into_iter().for_each(|agreed| record.close(moment.now, agreed.with_duties(may_vote)));
             record.raise_fence(moment.now, update);
             task.end_storing(true);
         }
+        if let Some((_, watch, activity)) = self.late_report.take_if(|(at, ..)| *at <= moment.passed_ms) {
+            task.end_watch(watch, activity);
+        }
         while let Some(watch @ EpochWatch { past, asked: now }) = task.begin_watch() {
-            let synced = chain.filter(|chain| chain.spec().epoch_of(chain.head()) >= now);
+            let synced = delay_ms.and(Some(chain)).filter(|chain| chain.spec().epoch_of(chain.head()) >= now);
             let activity = synced.map(|chain| {
                 let stopped = record.db().stopped();
                 let is_ours = |index: &_| chain.pubkey_of(*index).is_some_and(|key| !stopped.contains(&key));
@@ -106,7 +117,10 @@ impl Memory {
                     chain.validators().filter(is_ours).any(|index| chain.has_attested(index, past));
                 if has_attested { Activity::Attested } else { Activity::Silent }
             });
-            task.end_watch(watch, activity);
+            match delay_ms {
+                None | Some(0) => task.end_watch(watch, activity),
+                Some(delay_ms) => self.late_report = Some((moment.passed_ms + delay_ms, watch, activity)),
+            }
         }
         let queries = task.queries();
         self.asking.extend(queries.iter().map(|(peer, _)| (*peer, moment.passed_ms.saturating_add(ANSWER_MS))));

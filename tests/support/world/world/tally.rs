@@ -1,15 +1,13 @@
-//! Partial signatures, as an attacker sees them who gets every message and has the key shares of all dishonest
-//! operators.
-//!
-//! A validator is slashable for two signatures that can be created, even if no program here creates them.
+//! Partial signatures that the programs have sent. The judge gets each of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::{DutyMessage, PartialSet};
+use hearth_duties::{ClusterValidator, DutyMessage, PartialSet};
 use hearth_sim::chain::{Chain, SlashableMessage};
 use hearth_types::{DutyKind, OperatorIndex, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::ProgramIndex;
+use crate::judge::{Judge, Signed};
 
 /// Signers of each message, by the validator and the signing root.
 pub type SignedRoots = BTreeMap<(ValidatorIndex, [u8; 32]), BTreeSet<OperatorIndex>>;
@@ -17,24 +15,33 @@ pub type SignedRoots = BTreeMap<(ValidatorIndex, [u8; 32]), BTreeSet<OperatorInd
 /// Partial signatures that operators have sent.
 #[derive(Debug)]
 pub(super) struct Tally {
-    needed: usize,
+    pub(super) judge: Judge,
+    /// Whether the judge finds the key share of each signature by verifying it, which costs a pairing.
+    pub(super) verifies: bool,
     /// Operators that sign everything.
     bad: BTreeSet<OperatorIndex>,
-    validators: BTreeMap<ValidatorPubkey, ValidatorIndex>,
+    validators: BTreeMap<ValidatorPubkey, ClusterValidator>,
     signers: BTreeMap<(ValidatorIndex, SlashableMessage), BTreeSet<OperatorIndex>>,
     /// Programs that signed an attestation or a block in a slot.
     active: BTreeSet<(DutyKind, Slot, ProgramIndex)>,
 }
 
 impl Tally {
-    pub(super) fn new(needed: usize, bad: BTreeSet<OperatorIndex>, chain: &Chain) -> Self {
-        let validators = chain.validators().filter_map(|index| Some((chain.pubkey_of(index)?, index)));
-        let validators = validators.collect();
-        Self { needed, bad, validators, signers: BTreeMap::new(), active: BTreeSet::new() }
+    pub(super) fn new(
+        threshold: usize,
+        bad: BTreeSet<OperatorIndex>,
+        validators: BTreeMap<ValidatorPubkey, ClusterValidator>,
+        chain: &Chain,
+    ) -> Self {
+        let mut judge = Judge::default();
+        for (pubkey, validator) in &validators {
+            let index = chain.index_of(pubkey).expect("the chain has all validators");
+            judge.add_split(index, &validator.shares, threshold.saturating_sub(bad.len()));
+        }
+        Self { judge, verifies: false, bad, validators, signers: BTreeMap::new(), active: BTreeSet::new() }
     }
 
-    /// Counts the partial signatures of a program. Reports a message to the chain if its group signature can be
-    /// created.
+    /// Counts the partial signatures of a program.
     pub(super) fn count(
         &mut self,
         program: ProgramIndex,
@@ -47,18 +54,20 @@ impl Tally {
         }
         for partial in &set.partials {
             let signed = match &partial.message {
-                DutyMessage::Attestation { data, .. } => SlashableMessage::vote(chain.spec(), data),
-                DutyMessage::Block(proposal) => SlashableMessage::block(chain.spec(), &proposal.header),
+                DutyMessage::Attestation { data, .. } => Signed::Vote(*data),
+                DutyMessage::Block(proposal) => Signed::Block(proposal.header),
                 _ => return,
             };
-            let Some((signed, validator)) = signed.zip(self.validators.get(&partial.validator).copied()) else {
-                continue;
-            };
+            let validator = chain.index_of(&partial.validator).expect("a signer has only our validators");
             self.active.insert((set.duty.kind, set.duty.slot, program));
-            let signers = self.signers.entry((validator, signed)).or_default();
-            signers.insert(by);
-            if signers.union(&self.bad).count() >= self.needed {
-                chain.add_unpublished(validator, signed);
+            self.signers.entry((validator, signed.message(chain))).or_default().insert(by);
+
+            let claimed = self.validators.get(&partial.validator).and_then(|it| it.shares.get(by.position()));
+            let claimed = claimed.expect("each operator has a key share");
+            if self.verifies {
+                self.judge.see_signature(chain, signed, &partial.signature, claimed);
+            } else {
+                self.judge.count(chain, signed, claimed);
             }
         }
     }

@@ -1,0 +1,78 @@
+//! A cluster on the bad days of Ethereum. `hearth_world::bad_day` draws and judges them.
+
+use hearth_duties::LeaderMismatchPolicy;
+use hearth_types::{Epoch, ValidatorIndex};
+use hearth_world::bad_day::{BadDay, Ending, Failure, OPERATORS, Runner, Scope};
+use hearth_world::world::World;
+
+use crate::seeds;
+
+#[test]
+fn bad_days_cause_no_slashable_pair_and_signing_recovers() {
+    let mut failed = Vec::new();
+    for seed in seeds(6) {
+        let day = BadDay::draw(seed, Scope::Cluster);
+        let verdict = play(&day);
+        println!("seed {seed}: {verdict:?}");
+        failed.extend(verdict.is_err().then_some(day));
+    }
+    assert!(failed.is_empty(), "{failed:?}");
+}
+
+/// One vote for the wrong source would stop its validator until the right chain justifies.
+// Shows: own-view
+#[test]
+fn two_beacon_nodes_on_a_wrong_chain_get_no_vote_whatever_the_timing() {
+    for seed in seeds(4) {
+        assert_eq!(play(&BadDay::two_on_a_wrong_chain(seed)), Ok(Ending::Recovered), "seed {seed}");
+    }
+}
+
+#[test]
+fn operators_that_follow_the_leader_keep_voting_in_a_chain_split() {
+    let day = BadDay { mismatch_policy: LeaderMismatchPolicy::Follow, ..BadDay::two_on_a_wrong_chain(1) };
+    let mut world = World::before(&day);
+    assert_eq!(day.play(&mut world), Ok(Ending::Recovered));
+    let judge = world.judge();
+    let disputed = judge.votes(ValidatorIndex::new(0)).filter(|vote| judge.witnesses(vote).len() <= 2);
+    assert_eq!(disputed.map(|vote| vote.target.epoch).collect::<Vec<_>>(), [5, 6, 7, 8].map(Epoch::new));
+}
+
+// Shows: own-view, later-program
+#[test]
+fn first_vote_after_another_program_has_no_old_source_even_if_operators_follow_the_leader() {
+    for mismatch_policy in [LeaderMismatchPolicy::Refuse, LeaderMismatchPolicy::Follow] {
+        // The two validators attest in adjacent slots, so one of these operators leads a first vote.
+        for liar in (0..OPERATORS).step_by(2) {
+            let day = BadDay { mismatch_policy, ..BadDay::old_source_after_another_program(liar) };
+            assert_eq!(play(&day), Ok(Ending::Recovered), "{mismatch_policy:?}, liar {liar}");
+        }
+    }
+}
+
+// Shows: split-bound
+#[test]
+fn split_key_surrounds_no_vote_of_an_abandoned_branch_after_a_restart() {
+    assert_eq!(play(&BadDay::restart_after_a_split_on_an_abandoned_branch()), Ok(Ending::Justified));
+}
+
+// Shows: unjustified-chain
+#[test]
+fn after_weeks_without_finality_a_cluster_needs_all_operators_or_their_resume() {
+    let day = BadDay::pause_without_finality(5_000);
+    assert_eq!(play(&day), Ok(Ending::Recovered));
+    assert_eq!(play(&BadDay { absent: Some(0), ..day }), Ok(Ending::Resumed));
+}
+
+#[test]
+fn duties_name_the_surround_vote_while_the_chain_has_an_older_source() {
+    assert_eq!(play(&BadDay::source_goes_back()), Ok(Ending::Justified));
+}
+
+fn play(day: &BadDay) -> Result<Ending, Failure> {
+    let mut world = World::before(day);
+    let ending = day.play(&mut world)?;
+    world.assert_agreement();
+    world.assert_no_conflicting_votes();
+    Ok(ending)
+}

@@ -1,0 +1,156 @@
+//! Judges a day: no slashable pair, no vote for the source of a minority, and votes soon after its end.
+
+use hearth_duties::{DutyEvent, LeaderMismatchPolicy};
+use hearth_sim::chain::SlashablePair;
+use hearth_slashing::SigningReadiness;
+use hearth_types::{AttestationData, DutyKind, ValidatorIndex};
+
+use super::other_program::current_vote;
+use super::play::Play;
+use super::{BadDay, Incident, OPERATORS, QUORUM, Runner, SLOTS_PER_EPOCH, Scope, Step};
+use crate::clients::Clients;
+
+/// Epochs in which each validator has to attest, once the operators have good clients.
+const MAX_RECOVERY_EPOCHS: u64 = 4;
+
+/// What it took for all validators to attest again.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Ending {
+    /// Good clients were enough.
+    Recovered,
+    /// The operators could not know that a vote was safe, and said so. Their owners ran `hearth resume`.
+    Resumed,
+    /// A vote would have been slashable, and the operators said so. The chain justified again.
+    Justified,
+}
+
+/// Broken promise.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Failure {
+    /// Someone could complete both messages.
+    Slashable(SlashablePair),
+    /// A key share has signed this vote, although too few beacon nodes reported its source.
+    MinoritySource(Box<AttestationData>),
+    /// The validator does not attest, and the statuses give no true reason.
+    Silent(ValidatorIndex, Vec<SigningReadiness>),
+    /// The validator does not attest after this way out.
+    Stuck(ValidatorIndex, Ending, Vec<SigningReadiness>),
+}
+
+pub(super) fn judge(day: &BadDay, play: &mut Play<'_, impl Runner>) -> Result<Ending, Failure> {
+    let ending = recover(day, play);
+    if let Some(pair) = play.runner.chain_mut().slashable_pairs().first() {
+        return Err(Failure::Slashable(pair.clone()));
+    }
+    check_sources(day, play.runner)?;
+    ending
+}
+
+/// The source of each vote needs a quorum of beacon nodes, in which that of the liar always counts. The policy
+/// "follow" waives this for a validator that has voted in the previous epoch.
+fn check_sources(day: &BadDay, runner: &impl Runner) -> Result<(), Failure> {
+    let judge = runner.judge();
+    for validator in runner.validators() {
+        for vote in judge.votes(validator) {
+            let has_voted =
+                judge.votes(validator).any(|earlier| earlier.target.epoch.next() == vote.target.epoch);
+            let may_follow = day.mismatch_policy == LeaderMismatchPolicy::Follow && has_voted;
+            let mut witnesses = judge.witnesses(vote);
+            witnesses.extend(day.liar);
+            if witnesses.len() < QUORUM && !may_follow {
+                return Err(Failure::MinoritySource(Box::new(*vote)));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Ends all faults of operators and clients. The chain stays as it is, unless the statuses ask for more.
+fn recover(day: &BadDay, play: &mut Play<'_, impl Runner>) -> Result<Ending, Failure> {
+    play.other_program.is_running = false;
+    play.finish_epoch();
+    for operator in 0..OPERATORS {
+        play.runner.apply(operator, &Incident::Clients(Clients::default()));
+        play.runner
+            .apply(operator, if day.absent == Some(operator) { &Incident::Stop } else { &Incident::Start });
+    }
+    let silent = await_votes(play);
+    if silent.is_empty() {
+        return Ok(Ending::Recovered);
+    }
+
+    // At the start of an epoch, the status is that of a pending request.
+    play.perform(&Step::Run(super::SLOT_MS / 4));
+    let vote = current_vote(play.runner);
+    let mut ending = Ending::Resumed;
+    for validator in silent {
+        let statuses = statuses(day, play.runner, validator);
+        let shows_bound = statuses.contains(&SigningReadiness::SourceUnconfirmed);
+        let is_explained = if play.other_program.is_slashable(play.runner, validator, vote) {
+            ending = Ending::Justified;
+            shows_bound || has_refused(play.runner, &vote)
+        } else {
+            shows_bound && is_past_unknown(day, play.runner, validator, &vote)
+        };
+        if !is_explained {
+            return Err(Failure::Silent(validator, statuses));
+        }
+    }
+
+    if ending == Ending::Resumed {
+        present(day).for_each(|operator| play.runner.apply(operator, &Incident::Resume));
+    } else {
+        play.runner.chain_mut().set_justifying(true);
+    }
+    match await_votes(play).first() {
+        Some(validator) => Err(Failure::Stuck(*validator, ending, statuses(day, play.runner, *validator))),
+        None => Ok(ending),
+    }
+}
+
+/// Runs until the chain has a new vote of each validator. Returns those that have none in time.
+fn await_votes(play: &mut Play<'_, impl Runner>) -> Vec<ValidatorIndex> {
+    let mut silent = play.runner.validators();
+    let mut epochs = Vec::new();
+    while !silent.is_empty() && (epochs.len() as u64) < MAX_RECOVERY_EPOCHS {
+        epochs.push(play.finish_epoch());
+        let chain = play.runner.chain_mut();
+        silent.retain(|validator| !epochs.iter().any(|epoch| chain.has_attested(*validator, *epoch)));
+    }
+    silent
+}
+
+/// Whether the operators have a reason to fear an unknown vote that this one would surround.
+fn is_past_unknown<R: Runner>(
+    day: &BadDay,
+    runner: &R,
+    validator: ValidatorIndex,
+    vote: &AttestationData,
+) -> bool {
+    let is_stalled = vote.source.epoch.next() < vote.target.epoch;
+    let is_key_new = runner.judge().votes(validator).next().is_none();
+    let is_loss =
+        |step: &Step| matches!(step, Step::Operator(_, Incident::LoseHistory | Incident::LoseComputer));
+    // After a pause, a cluster of four needs the answers of all operators.
+    let lacks_answer = R::SCOPE == Scope::Cluster && day.absent.is_some();
+    is_stalled && (is_key_new || day.steps.iter().any(is_loss) || lacks_answer)
+}
+
+/// Whether the result of a recent attestation says that the signing history forbids its source.
+fn has_refused(runner: &impl Runner, now: &AttestationData) -> bool {
+    runner.events().any(|event| {
+        let DutyEvent::Finished { duty, failure: Some(failure), .. } = event else { return false };
+        let is_recent = duty.slot.saturating_add(MAX_RECOVERY_EPOCHS * SLOTS_PER_EPOCH) >= now.slot;
+        let names_source = ["it surrounds", "is below"].iter().any(|words| failure.detail.contains(words));
+        duty.kind == DutyKind::Attester && is_recent && names_source
+    })
+}
+
+fn statuses(day: &BadDay, runner: &impl Runner, validator: ValidatorIndex) -> Vec<SigningReadiness> {
+    present(day).filter_map(|operator| runner.readiness(operator, validator)).collect()
+}
+
+/// Honest operators that run after the day.
+fn present(day: &BadDay) -> impl Iterator<Item = usize> {
+    (0..OPERATORS).filter(|operator| ![day.liar, day.absent].contains(&Some(*operator)))
+}
