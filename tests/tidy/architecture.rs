@@ -21,7 +21,7 @@ const MAY_KNOW: &[(&str, &[&str])] = &[
     ("hearth-signer", &["crypto", "files", "keystore", "slashing", "types"]),
     // The signer uses it.
     ("hearth-home", &["types", "text", "files", "slashing", "signer"]),
-    ("hearth-runtime", &["api", "files", "home", "text"]),
+    ("hearth-runtime", &["api", "files", "home", "text", "types"]),
     // No network and no messages of other operators.
     ("hearth-signer-process", &["crypto", "home", "signer", "slashing", "ssv", "text", "types"]),
     ("hearth-dkg", &["types", "crypto"]),

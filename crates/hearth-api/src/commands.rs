@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
+use hearth_types::{DutyKind, ExecutionAddress, LockHash, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -360,6 +360,10 @@ pub struct ResumeRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub cluster: Option<LockHash>,
+    /// In committees of SSV Network: the account whose validators are resumed. Default: the only one that waits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, type = "string"))]
+    pub owner: Option<ExecutionAddress>,
 }
 
 /// Confirms that the validators were resumed.

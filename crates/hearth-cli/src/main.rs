@@ -189,6 +189,9 @@ enum Command {
     ///
     /// Never end that wait for a split key before the cluster has attested for it. The validator could be slashed for
     /// a vote of its old client, even with an imported history. The wait ends when the chain justifies again.
+    ///
+    /// An operator of SSV Network decides for one owner at a time. End the wait only if that owner confirms that the
+    /// validators have never attested with a later source than the chain has, in any program or on another branch.
     Resume(node_commands::ResumeArguments),
     /// Look for a release of Hearth, and install it at a good time.
     ///

@@ -175,6 +175,12 @@ pub fn read(path: &Path, keys: &ClusterKeys) -> Result<Foreign, SlashingDataErro
     Ok(Foreign { interchange, silent: keys.validators() - named.len(), unknown })
 }
 
+/// Reads a file, and rejects one of another chain. Blocks.
+pub fn read_for_chain(path: &Path, keys: &ClusterKeys, chain: Root) -> Result<Foreign, SlashingDataError> {
+    let foreign = read(path, keys)?;
+    check_chain(path, foreign.chain(), Some(chain)).map(|()| foreign)
+}
+
 /// Reads a file without a check of its validators. Blocks.
 pub fn read_file(path: &Path) -> Result<Interchange, SlashingDataError> {
     let unreadable = |source| SlashingDataError::Unreadable { path: path.to_owned(), source };

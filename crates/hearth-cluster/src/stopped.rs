@@ -1,14 +1,15 @@
 //! Signing history of a stopped node.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
 use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
-use hearth_home::folder::DataFolder;
+use hearth_home::folder::{DataFolder, SIGNING_HISTORY};
 use hearth_obol::cluster::Networks;
 use hearth_slashing::{OpenError, SlashingDb};
-use hearth_types::Network;
+use hearth_types::{Epoch, Network, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_folder::{ClusterFolder, OpenClusterError};
@@ -16,13 +17,27 @@ use crate::cluster_keys::ClusterKeys;
 use crate::slashing_data::{self, SlashingDataError, first_in_the_future_of};
 use crate::verify::VerifyOptions;
 
-/// Data directory of a stopped node, locked so that no node starts on it.
+/// Signing history of a stopped node.
 #[derive(Debug)]
 pub struct StoppedNode {
-    folder: DataFolder,
+    database: PathBuf,
     keys: ClusterKeys,
-    /// Network, if it is known. It converts time to epochs.
-    network: Option<Network>,
+    kind: Kind,
+}
+
+#[derive(Debug)]
+enum Kind {
+    Cluster {
+        /// Locked, so that no node starts on it.
+        _folder: DataFolder,
+        /// Network, if it is known. It converts time to epochs.
+        network: Option<Network>,
+    },
+    /// Operator of SSV Network. The lock of the database keeps it from starting.
+    Operator {
+        /// First epoch of each validator's key share.
+        firsts: BTreeMap<ValidatorPubkey, Epoch>,
+    },
 }
 
 /// Reason why the signing history of a stopped node is not accessible. Nothing was changed.
@@ -37,6 +52,11 @@ pub enum StoppedNodeError {
     /// There is no signing history.
     #[error("there is no signing history: this folder has signed nothing, and no file was imported")]
     Empty,
+    /// Only a running operator knows its chain and its validators.
+    #[error(
+        "an operator of SSV Network imports a signing history while it runs. Start the node, and repeat this command once `hearth ssv operator status` shows its validators. After a move or a pause, it waits more than an epoch before it signs"
+    )]
+    OperatorImport,
     /// The export or import failed.
     #[error(transparent)]
     Record(#[from] SlashingDataError),
@@ -47,17 +67,31 @@ impl StoppedNode {
     pub fn open(folder: &Path, options: &VerifyOptions) -> Result<Self, StoppedNodeError> {
         let (folder, ClusterFolder { lock, me, .. }) = ClusterFolder::open_stopped(folder, options)?;
         let network = Networks::known().by_fork_version(lock.fork_version()).cloned();
-        Ok(Self { folder, keys: ClusterKeys::of(&lock, me), network })
+        let database = folder.slashing();
+        Ok(Self {
+            database,
+            keys: ClusterKeys::of(&lock, me),
+            kind: Kind::Cluster { _folder: folder, network },
+        })
+    }
+
+    /// Signing history in the folder of an operator of SSV Network. `firsts`: the first epoch of each key share.
+    pub fn of_operator(folder: &Path, keys: ClusterKeys, firsts: BTreeMap<ValidatorPubkey, Epoch>) -> Self {
+        Self { database: folder.join(SIGNING_HISTORY), keys, kind: Kind::Operator { firsts } }
     }
 
     fn history(&self) -> Result<SlashingDb, StoppedNodeError> {
-        SlashingDb::open_existing(&self.folder.slashing())?.ok_or(StoppedNodeError::Empty)
+        let mut history = SlashingDb::open_existing(&self.database)?.ok_or(StoppedNodeError::Empty)?;
+        if let Kind::Operator { firsts } = &self.kind {
+            history.restore_source_bounds(firsts).map_err(SlashingDataError::from)?;
+        }
+        Ok(history)
     }
 
     /// Summarizes the signing history of each validator.
     pub fn slashing(&self) -> Result<SlashingReply, StoppedNodeError> {
         let validators = self.history()?.overview().map_err(SlashingDataError::from)?;
-        Ok(slashing_data::summarize(validators, &self.folder.slashing()))
+        Ok(slashing_data::summarize(validators, &self.database))
     }
 
     /// Exports the signing history to an interchange file.
@@ -78,17 +112,18 @@ impl StoppedNode {
         &self,
         request: &SlashingImportRequest,
     ) -> Result<SlashingImportReply, StoppedNodeError> {
+        let Kind::Cluster { network, .. } = &self.kind else { return Err(StoppedNodeError::OperatorImport) };
         let foreign = slashing_data::read(Path::new(&request.path), &self.keys)?;
         // With the history of another chain the node would not start.
-        let expected = self.network.as_ref().and_then(Network::genesis_validators_root);
+        let expected = network.as_ref().and_then(Network::genesis_validators_root);
         slashing_data::check_chain(Path::new(&request.path), foreign.chain(), expected)?;
-        let existing = SlashingDb::open_existing(&self.folder.slashing())?;
+        let existing = SlashingDb::open_existing(&self.database)?;
         let mut db = match existing {
             Some(db) => db,
-            None if request.confirmed => SlashingDb::open(&self.folder.slashing(), foreign.chain())?,
+            None if request.confirmed => SlashingDb::open(&self.database, foreign.chain())?,
             None => SlashingDb::in_memory(foreign.chain())?,
         };
-        let limit = self.network.as_ref().and_then(|network| first_in_the_future_of(network, foreign.chain()));
+        let limit = network.as_ref().and_then(|network| first_in_the_future_of(network, foreign.chain()));
         Ok(foreign.add_to(&mut db, limit, request.confirmed)?)
     }
 }

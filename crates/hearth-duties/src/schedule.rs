@@ -189,12 +189,7 @@ impl Schedule {
     }
 
     /// The slot of `epoch` in which a validator attests, if it is known.
-    pub(crate) fn attests_in(
-        &self,
-        spec: &ChainSpec,
-        validator: &ValidatorPubkey,
-        epoch: Epoch,
-    ) -> Option<Slot> {
+    pub fn attests_in(&self, spec: &ChainSpec, validator: &ValidatorPubkey, epoch: Epoch) -> Option<Slot> {
         let of_epoch = spec.first_slot(epoch)..spec.first_slot(epoch.next());
         let mut slots = self.attesters.range(of_epoch);
         slots.find(|(_, of_slot)| of_slot.contains_key(validator)).map(|(slot, _)| *slot)

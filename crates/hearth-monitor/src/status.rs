@@ -390,7 +390,9 @@ impl StatusTask {
     fn open(&mut self, membership: Membership, is_committee: bool) {
         let cluster = hearth_api::view::ClusterView { is_committee, ..membership.view() };
         self.load_history(cluster.id);
-        self.states.insert(cluster.id, ClusterState::new(membership));
+        let mut state = ClusterState::new(membership);
+        state.is_committee = is_committee;
+        self.states.insert(cluster.id, state);
         self.view.clusters.push(cluster);
         self.view.clusters.sort_by_key(|cluster| cluster.is_committee);
     }

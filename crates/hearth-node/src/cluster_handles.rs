@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_obol_node::{NodeAbsences, RunningHandles};
 use hearth_setup::{KeysHandle, SettingsHandle};
+use hearth_ssv_node::OperatorHistory;
 use hearth_text::{listed, text};
 use hearth_types::LockHash;
 
@@ -19,6 +20,14 @@ pub(crate) struct ClusterHandles {
     each: Arc<Mutex<Vec<ClusterHandle>>>,
     /// Key shares of clusters that cannot start on this network.
     left_out: Arc<Mutex<BTreeMap<LockHash, KeysHandle>>>,
+    /// Signing history of the operator of SSV Network, since its latest start.
+    operator: Arc<Mutex<Option<OperatorHistory>>>,
+}
+
+/// Runner that has a signing history.
+pub(crate) enum HistoryHandle {
+    Cluster(Arc<RunningHandles>),
+    Operator(OperatorHistory),
 }
 
 struct ClusterHandle {
@@ -35,7 +44,13 @@ struct ClusterHandle {
 
 impl ClusterHandles {
     pub(crate) fn new(no_cluster: KeysHandle) -> Self {
-        Self { no_cluster, absences: NodeAbsences::default(), each: Arc::default(), left_out: Arc::default() }
+        Self {
+            no_cluster,
+            absences: NodeAbsences::default(),
+            each: Arc::default(),
+            left_out: Arc::default(),
+            operator: Arc::default(),
+        }
     }
 
     pub(crate) fn add(&self, id: LockHash, name: &str) {
@@ -122,6 +137,28 @@ impl ClusterHandles {
         match which(&each, wanted)? {
             Some(handle) if handle.is_committee => Err(UiError::value_refused(text!("node.ofCommittee"))),
             handle => handle.and_then(|handle| handle.running.clone()).ok_or_else(closed),
+        }
+    }
+
+    /// Accepts requests about the signing history of the operator of SSV Network.
+    pub(crate) fn set_operator(&self, history: OperatorHistory) {
+        *self.operator.lock().unwrap_or_else(PoisonError::into_inner) = Some(history);
+    }
+
+    /// Handle of the operator of SSV Network.
+    pub(crate) fn operator(&self) -> Option<OperatorHistory> {
+        self.operator.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Handle for the signing history of a cluster. All committees have the same one.
+    pub(crate) fn history(&self, wanted: Option<LockHash>) -> Result<HistoryHandle, UiError> {
+        let is_of_operator = match wanted {
+            Some(_) => which(&self.each(), wanted)?.is_some_and(|handle| handle.is_committee),
+            None => self.each().iter().all(|handle| handle.is_committee),
+        };
+        match self.operator().filter(|_| is_of_operator) {
+            Some(operator) => Ok(HistoryHandle::Operator(operator)),
+            None => self.running(wanted).map(HistoryHandle::Cluster),
         }
     }
 

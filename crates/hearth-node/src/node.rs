@@ -26,6 +26,7 @@ use hearth_obol_node::{ObolServices, Observer, SignerPlace};
 use hearth_runtime::{DriverError, TaskMonitor};
 use hearth_setup::forming::{FormingHandle, LobbyResources, settle_formed};
 use hearth_setup::{ClusterImporter, KeysHandle, SettingsHandle, check_settings};
+use hearth_ssv_node::folder::operator_folder;
 use hearth_ssv_owner::SsvFollow;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -88,11 +89,11 @@ async fn run_with(
         program: signer.clone(),
         in_node: signer_in_node,
     };
-    runners.insert(0, Arc::new(SsvKind(place.clone(), Arc::clone(&observer))));
     let stays_without_cluster = settings.wait_for_cluster;
     let of_obol = cluster_folders(folder.path())
         .map_err(|source| FolderError::Unlisted { path: folder.path().to_owned(), source })?;
-    let clusters = of_obol.len() + runner_folders(&runners, folder.path())?.len();
+    let of_ssv = usize::from(operator_folder(folder.path()).is_some());
+    let clusters = of_obol.len() + of_ssv + runner_folders(&runners, folder.path())?.len();
     match check_settings(&settings, folder.path()) {
         // The owner can correct the settings in the window, and the other clusters still run.
         Err(error) if stays_without_cluster || clusters > 1 => tracing::warn!(%error, "invalid settings"),
@@ -173,6 +174,9 @@ async fn run_with(
         tasks.spawn(UpdateTask::new(updates, status.update_handles(forming), orders).run());
     }
 
+    let ssv =
+        SsvKind { signer: place.clone(), observer: Arc::clone(&observer), commands: status.clusters.clone() };
+    runners.insert(0, Arc::new(ssv));
     let obol = ObolKind {
         signer: place,
         node: ObolServices {

@@ -30,7 +30,6 @@ mod obol_error;
 pub mod peer_history;
 mod peer_penalty;
 mod peer_protocols;
-mod quiet_time;
 mod registration_watch;
 mod reported;
 mod signing;

@@ -21,13 +21,13 @@ use hearth_duties::Cluster;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{ObolRequest, ObolUser, Oversize, ParseError};
 use hearth_runtime::WeakMailbox;
+use hearth_runtime::quiet_time::until_quiet;
 use hearth_setup::SettingsHandle;
 use hearth_text::text;
 use hearth_types::{ChainSpec, DomainError, LockHash, NonSlashableMessage, ValidatorPubkey};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
-use crate::quiet_time::until_quiet;
 use crate::signing::{FreeRequest, Work};
 
 /// Access of one cluster to the service.

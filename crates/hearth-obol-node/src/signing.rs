@@ -22,7 +22,7 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::peer_history;
-use crate::task_result::TaskResult;
+use crate::task_result::{GateEvent, TaskResult};
 use crate::validator_api::ClientHandle;
 use hearth_home::RollbackMarkerFile;
 
@@ -101,6 +101,17 @@ impl Connection {
     fn send(&self, result: Input) {
         if let Some(cluster) = &self.cluster {
             drop(cluster.results.blocking_send(TaskResult::Input(result)));
+        }
+    }
+
+    /// Tells the signing gate of a source that the history refuses, so that the status can name it.
+    fn report_refused_source(&self, request: &CheckRequest, refusals: &[(ValidatorPubkey, Refusal)]) {
+        let Some((refused, _)) = refusals.iter().find(|(_, refusal)| refusal.is_source_behind()) else {
+            return;
+        };
+        let message = request.messages.iter().find(|(validator, _)| validator == refused);
+        if let (Some((_, Signable::Vote(vote, _))), Some(cluster)) = (message, &self.cluster) {
+            drop(cluster.results.blocking_send(TaskResult::Gate(GateEvent::SourceRefused(vote.source))));
         }
     }
 
@@ -263,6 +274,7 @@ impl SigningThread {
         let duty = request.duty;
         let work = Work::of(move |connection| {
             let refusals = connection.signer.call(Check(whole(&request.messages)))?;
+            connection.report_refused_source(&request, &refusals);
             connection.send(Input::Checked(check_reply(&request, refusals)));
             Ok(())
         });

@@ -10,16 +10,16 @@ use hearth_api::slashing::{
 };
 use hearth_cluster::ClusterKeys;
 use hearth_cluster::slashing_data::{
-    SlashingDataError, check_chain, first_in_the_future, read, rename, summarize, write,
+    SlashingDataError, first_in_the_future, read_for_chain, rename, summarize, write,
 };
 use hearth_home::clock;
+use hearth_runtime::quiet_time::until_quiet;
 use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
 use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
 use hearth_text::text;
 use hearth_types::ChainSpec;
 use tokio::sync::{Mutex, mpsc, oneshot};
 
-use crate::quiet_time::until_quiet;
 use crate::signing::Work;
 use crate::task_result::{GateEvent, TaskResult};
 
@@ -83,11 +83,7 @@ impl SigningHistoryHandle {
         let SlashingImportRequest { cluster: _, path, confirmed } = request;
         let (path, cluster) = (absolute(&path)?, Arc::clone(&self.keys));
         let chain = self.spec.genesis_validators_root;
-        let foreign = run_blocking(move || {
-            let foreign = read(&path, &cluster)?;
-            check_chain(&path, foreign.chain(), Some(chain)).map(|()| foreign)
-        })
-        .await?;
+        let foreign = run_blocking(move || read_for_chain(&path, &cluster, chain)).await?;
         let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
         Ok(foreign.effect(self.ask(Import { file, confirmed }).await?, confirmed))
     }

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterEvent, ClusterStatusSender};
+use hearth_runtime::quiet_time::until_quiet;
 use hearth_signer_process::{NewlyStopped, Registrations, SetRegistered};
 use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv_owner::commands::{ChainError, Progress, RegisteredValidators, registered_validators};
@@ -18,7 +19,6 @@ use hearth_types::{ChainSpec, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
-use crate::quiet_time::until_quiet;
 use crate::signing::Work;
 use crate::task_result::{GateEvent, TaskResult};
 

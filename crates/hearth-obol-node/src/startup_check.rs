@@ -9,13 +9,13 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::Cluster;
+use hearth_runtime::quiet_time::is_quiet;
 use hearth_slashing::{
     Activity, Agreements, FenceUpdate, OpenedHistory, PeerStatement, SigningReadiness, StartupCheck,
 };
 use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis};
 
 use crate::peer_history::question_since;
-use crate::quiet_time::is_quiet;
 
 /// Time between two checks, also while the node signs.
 pub const POLL_MS: u64 = 500;
@@ -108,7 +108,7 @@ impl StartupCheckTask {
     ) -> Self {
         let slot = spec.slot_at(moment.now).unwrap_or_default();
         let mut check = StartupCheck::new(cluster.operators, cluster.threshold, history, spec.epoch_of(slot));
-        last_agreed.into_iter().for_each(|slot| check.see_decision(spec.epoch_of(slot)));
+        last_agreed.into_iter().for_each(|slot| check.see_signed_decision(spec.epoch_of(slot)));
         // The last decision may be on a block whose attestations came later.
         let complete_until = last_agreed.filter(|_| history.gap.is_none()).unwrap_or_default();
         Self {

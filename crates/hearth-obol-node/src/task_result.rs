@@ -8,7 +8,7 @@ use hearth_history::chain_search::FoundAttestation;
 use hearth_p2p::Reply;
 use hearth_signer_process::StillStopped;
 use hearth_slashing::{ImportError, PeerStatement};
-use hearth_types::{OperatorIndex, UnixMillis, ValidatorPubkey};
+use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
 use crate::peer_history::VerifiedReply;
@@ -67,6 +67,8 @@ pub(crate) enum GateEvent {
     Resumed(oneshot::Sender<StillStopped>),
     /// The owner has resumed signing while only the bound on sources could be meant.
     BoundLifted,
+    /// The signing history has refused this source as too old.
+    SourceRefused(Epoch),
     /// All validators for which signing stopped, because another program signs for them.
     Stopped(BTreeSet<ValidatorPubkey>),
     /// Report about a past epoch for all validators except these.

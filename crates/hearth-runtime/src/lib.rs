@@ -6,6 +6,7 @@ mod blocking;
 mod driver_error;
 pub mod http_server;
 mod mailbox;
+pub mod quiet_time;
 mod sentence;
 mod stored_file;
 mod task_monitor;

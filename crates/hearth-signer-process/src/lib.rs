@@ -40,8 +40,9 @@ pub use history::{
 };
 pub use open_history::{Chain, HistoryAtStart, OpenHistory, Registrations};
 pub use operator::{
-    AnswerCeremony, Held, Hold, OPERATOR_KEY, OpenOperatorKey, RefusedCeremony, SignAsOperator, StoreGap,
-    open_operator_key, seal_operator_key,
+    AnswerCeremony, Held, Hold, OPERATOR_KEY, OpenOperatorKey, ReadValidatorPasts, RecordAgreements,
+    RefusedCeremony, ResumeValidators, SetSourceBounds, SignAsOperator, StoreGap, open_operator_key,
+    seal_operator_key,
 };
 pub use operator_state::HeldShare;
 pub use perform::Perform;

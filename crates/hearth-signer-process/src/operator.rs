@@ -1,8 +1,5 @@
 //! Requests of an operator of SSV Network. Its key opens all of its key shares, so only the signer has it.
 //!
-//! Other programs cannot return lost signatures. So there is one rule: a validator signs from its first epoch on,
-//! and after a possible gap nothing signs until the fence is above it.
-//!
 //! Source: ssv-network.md 10.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +9,7 @@ use std::path::Path;
 
 use hearth_home::Installation;
 use hearth_signer::{Binding, SealingKey, Signer};
-use hearth_slashing::{EpochStart, Fence, FenceUpdate, Gap, ImportError, StorageError};
+use hearth_slashing::{Agreements, EpochStart, Fence, Gap, ImportError, StorageError, ValidatorPast};
 use hearth_ssv::ceremony::{Arrival, CeremonyOperator, Refusal as CeremonyRefusal, Route};
 use hearth_ssv::{EncryptedShare, OperatorId, OperatorPrivateKey};
 use hearth_text::text;
@@ -50,14 +47,11 @@ pub enum OpenOperatorKey {
     ForCeremonies(OperatorId),
 }
 
-/// Replaces all key shares, and ends a gap whose wait is over. The history and the binding of a removed validator
-/// stay.
+/// Replaces all key shares. The history and the binding of a removed validator stay.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Hold {
     /// Key shares by validator.
     pub shares: BTreeMap<ValidatorPubkey, HeldShare>,
-    /// Epoch that both the clock and the chain have reached.
-    pub now: Epoch,
 }
 
 /// Reply to [`Hold`].
@@ -65,13 +59,27 @@ pub struct Hold {
 pub struct Held {
     /// Validators whose key share is not the one that their registration names, or is not bound to them.
     pub unusable: BTreeSet<ValidatorPubkey>,
-    /// Gap because of which nothing may be signed.
-    pub gap: Option<Gap>,
 }
 
 /// Stores that another program may have signed with the operator key. The reply has the widest open gap.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct StoreGap(pub Gap);
+
+/// Reads the part of each validator's history that the signing gate needs at a start.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub struct ReadValidatorPasts {}
+
+/// Sets the lowest source of these validators, as the signing gate has decided.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct SetSourceBounds(pub BTreeMap<ValidatorPubkey, Epoch>);
+
+/// Records decisions of committees, or attestations in blocks. They only forbid.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct RecordAgreements(pub Agreements);
+
+/// Resumes these stopped validators, by decision of the owner. The reply has all that are still stopped.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct ResumeValidators(pub BTreeSet<ValidatorPubkey>);
 
 /// Signs a message to the other operators of a committee. The reply is `None` if the library fails.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -166,9 +174,7 @@ impl Hold {
             }
         }
         for (first, validators) in new {
-            // Earlier signers of the key had a target before the first epoch, and a source before that target.
-            let fence = Fence { epoch: first, source: first.saturating_sub(2) };
-            signer.history().fence(&validators, fence, EpochStart::of(spec, first))?;
+            signer.history().fence(&validators, Fence { epoch: first }, EpochStart::of(spec, first))?;
             for (validator, share) in
                 validators.iter().filter_map(|validator| self.shares.get_key_value(validator))
             {
@@ -182,14 +188,8 @@ impl Hold {
                 held.insert(*validator, share.clone());
             }
         }
-        let validators: Vec<_> = self.shares.keys().copied().collect();
-        if let Some(gap) = signer.history().open_gap().filter(|gap| gap.first_epoch() <= self.now) {
-            let fence = Fence { epoch: gap.first_epoch(), source: gap.lowest_source() };
-            let start = EpochStart::of(spec, fence.epoch);
-            signer.history().raise_fence(&validators, FenceUpdate { fence, fenced: None }, start)?;
-        }
-        let unusable = validators.into_iter().filter(|validator| !signer.keyring().holds(validator)).collect();
-        Ok(Held { unusable, gap: signer.history().open_gap() })
+        let unusable = self.shares.into_keys().filter(|validator| !signer.keyring().holds(validator)).collect();
+        Ok(Held { unusable })
     }
 }
 
@@ -198,6 +198,40 @@ impl Perform for StoreGap {
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
         Ok(signer.history()?.store_gap(self.0.reason, self.0.since).map(|stored| stored.gap()))
+    }
+}
+
+impl Perform for ReadValidatorPasts {
+    type Reply = Result<BTreeMap<ValidatorPubkey, ValidatorPast>, StorageError>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        Ok(signer.history()?.validator_pasts())
+    }
+}
+
+impl Perform for SetSourceBounds {
+    type Reply = ();
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        signer.history()?.set_source_bounds(self.0);
+        Ok(())
+    }
+}
+
+impl Perform for RecordAgreements {
+    type Reply = Result<(), ImportError>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        Ok(signer.history()?.close(&self.0))
+    }
+}
+
+impl Perform for ResumeValidators {
+    type Reply = Result<BTreeSet<ValidatorPubkey>, StorageError>;
+
+    fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
+        let history = signer.history()?;
+        Ok(history.resume_validators(&self.0).map(|()| history.stopped().clone()))
     }
 }
 

@@ -31,6 +31,11 @@ pub enum Refusal {
 }
 
 impl Refusal {
+    /// Whether the history refuses every later attestation with the same source too.
+    pub const fn is_source_behind(&self) -> bool {
+        matches!(self, Self::Rule(rule) if rule.is_source_behind())
+    }
+
     /// Whether the message conflicts with an earlier signature, so that both together are slashable.
     pub fn is_slashable(&self) -> bool {
         matches!(self, Self::Rule(rule) if rule.is_slashable())

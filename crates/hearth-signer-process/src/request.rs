@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     AnswerCeremony, Check, CloseGap, EndEpoch, Export, Hold, Import, OpenHistory, OpenOperatorKey, OpenShares,
-    Perform, Permit, ReadPeerHistory, RecoverSignatures, Resume, SeeOnChain, SetRegistered, Sign,
-    SignAsOperator, SignFree, SignerError, SignerState, StoreGap, StorePeerSignatures, Summarize,
+    Perform, Permit, ReadPeerHistory, ReadValidatorPasts, RecordAgreements, RecoverSignatures, Resume,
+    ResumeValidators, SeeOnChain, SetRegistered, SetSourceBounds, Sign, SignAsOperator, SignFree, SignerError,
+    SignerState, StoreGap, StorePeerSignatures, Summarize,
 };
 
 /// Request to the signer.
@@ -84,6 +85,14 @@ requests! {
     Hold,
     /// Stops signing, because another program has that key.
     StoreGap,
+    /// Reads what the signing gate needs at a start.
+    ReadValidatorPasts,
+    /// Sets the lowest source of single validators.
+    SetSourceBounds,
+    /// Records decisions and attestations of others.
+    RecordAgreements,
+    /// Resumes single validators.
+    ResumeValidators,
     /// Signs a message to other operators.
     SignAsOperator,
     /// Takes a step in a key ceremony.

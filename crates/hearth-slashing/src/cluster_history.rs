@@ -44,6 +44,16 @@ pub struct RollbackMarker {
     pub signed: Epoch,
 }
 
+impl RollbackMarker {
+    /// Returns this marker of a start with at most the epoch of the one before. The history of an SSV operator also
+    /// grows while it waits, and its marker must show when it was last in use.
+    #[must_use]
+    pub fn until_last_use(self, before: Option<&Self>) -> Self {
+        let last_use = before.map(|before| before.signed).unwrap_or_default();
+        Self { signed: self.signed.min(last_use), ..self }
+    }
+}
+
 /// Signing history that was opened for signing.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct OpenedHistory {
@@ -227,6 +237,8 @@ impl SlashingDb {
         let gap = update.fenced.map(StoredGap::Fenced);
         save_gap(&self.conn, gap)?;
         self.gap = gap;
+        let of_all = gap.map(StoredGap::source_bound).unwrap_or_default();
+        self.source_bounds.values_mut().for_each(|bound| *bound = of_all.max(*bound));
         Ok(())
     }
 
@@ -242,7 +254,7 @@ impl SlashingDb {
         if fence.epoch == Epoch::default() {
             return Ok(());
         }
-        let attestation = Some((fence.source, fence.epoch.saturating_sub(1)));
+        let attestation = Some((Epoch::default(), fence.epoch.saturating_sub(1)));
         let reach = Reach { attestation, slot: Some(start.slot().saturating_sub(1)) };
         let closed =
             Interchange::new(self.chain, validators.iter().map(|key| reach.to_history(*key)).collect());

@@ -1,9 +1,9 @@
 //! State of an open slashing database.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 
-use hearth_types::{Root, ValidatorPubkey};
+use hearth_types::{Epoch, Root, ValidatorPubkey};
 use rusqlite::Connection;
 
 use crate::progress_cache::ProgressCache;
@@ -25,6 +25,8 @@ pub struct SlashingDb {
     pub(crate) registered: Option<BTreeSet<ValidatorPubkey>>,
     /// Possible gap. Nothing is permitted while it is open.
     pub(crate) gap: Option<StoredGap>,
+    /// Lowest sources of single validators, in place of that of the gap.
+    pub(crate) source_bounds: BTreeMap<ValidatorPubkey, Epoch>,
     /// Whether the file was created by this start.
     pub(crate) is_new: bool,
     /// Proofs that are written to disk with the next permit.

@@ -9,7 +9,7 @@ use crate::interchange::Reach;
 use crate::records::{SigningProgress, number, root};
 use crate::{
     Extent, Form, Interchange, Overview, SignedAttestation, SignedBlock, SigningHistory, SlashingDb,
-    StorageError, StoredGap,
+    StorageError,
 };
 
 /// Attestations above the watermark, and the one at the watermark. Lower rows would move the beginning of the
@@ -34,8 +34,8 @@ impl SlashingDb {
             Form::Complete => self.complete_histories()?,
             Form::Minimal => self.minimal_histories()?,
         };
-        if let Some(StoredGap::Fenced(gap)) = self.gap {
-            data.iter_mut().for_each(|history| close_sources(history, gap.lowest_source()));
+        for history in &mut data {
+            close_sources(history, self.source_bound(&history.pubkey));
         }
         let slashed = self.conn.query_row("SELECT slashed FROM ledger", [], |row| number(row, 0))?;
         Ok(Interchange { stopped: self.stopped.clone(), slashed, ..Interchange::new(self.chain, data) })
@@ -90,7 +90,7 @@ impl SlashingDb {
 /// Makes a provisional bound on sources the watermark of a history, unless a later attestation covers it.
 fn close_sources(history: &mut SigningHistory, bound: Epoch) {
     let votes = &mut history.signed_attestations;
-    if votes.iter().all(|vote| vote.source_epoch < bound) {
+    if bound > Epoch::default() && votes.iter().all(|vote| vote.source_epoch < bound) {
         let target_epoch = votes.iter().map(|vote| vote.target_epoch).fold(bound, Epoch::max);
         *votes = vec![SignedAttestation { source_epoch: bound, target_epoch, signing_root: None }];
     }

@@ -75,6 +75,20 @@ impl SlashingDb {
         Ok(())
     }
 
+    /// Resumes these stopped validators, as the owner decided. Those that another network has registered stay stopped.
+    ///
+    /// Errors: [`StorageError`]. Then nothing has changed.
+    pub fn resume_validators(&mut self, validators: &BTreeSet<ValidatorPubkey>) -> Result<(), StorageError> {
+        let resumed = validators - self.registered.as_ref().unwrap_or(&self.stopped);
+        let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        for validator in &resumed {
+            tx.execute("DELETE FROM stopped WHERE pubkey = ?1", [validator.as_bytes()])?;
+        }
+        tx.commit()?;
+        self.stopped.retain(|validator| !resumed.contains(validator));
+        Ok(())
+    }
+
     /// Returns the validators for which nothing is signed, because another program signs with the complete key.
     pub const fn stopped(&self) -> &BTreeSet<ValidatorPubkey> {
         &self.stopped

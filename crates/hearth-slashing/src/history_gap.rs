@@ -148,6 +148,14 @@ impl StoredGap {
         gap
     }
 
+    /// Provisional bound on sources. An open gap needs none.
+    pub(crate) fn source_bound(self) -> Epoch {
+        match self {
+            Self::Open(_) => Epoch::default(),
+            Self::Fenced(gap) => gap.lowest_source(),
+        }
+    }
+
     /// Returns the gap at a start in epoch `now`, which has `found` a reason for one. An open gap begins again,
     /// because the key shares may have signed elsewhere while the history was not in use.
     pub fn at_start(known: Option<Self>, found: Option<HistoryGap>, now: Epoch) -> Option<Self> {
@@ -167,13 +175,11 @@ impl StoredGap {
     }
 }
 
-/// Lower limits for everything that a validator signs. They are stored as its watermarks, so they only rise.
+/// Lower limit for everything that a validator signs. It is stored as its watermarks, so it only rises.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Hash, PartialEq, Serialize)]
 pub struct Fence {
     /// First epoch with attestations and blocks.
     pub epoch: Epoch,
-    /// Lowest source of an attestation.
-    pub source: Epoch,
 }
 
 /// Result of a startup check, to store before anything is signed.

@@ -48,6 +48,7 @@ mod records;
 mod rules;
 #[cfg(test)]
 mod search;
+mod source_bound;
 mod startup_check;
 
 pub use cluster_history::{Agreements, OpenedHistory, RollbackMarker, SLOTS_KEPT};
@@ -63,4 +64,5 @@ pub use permit::SigningPermit;
 pub use prune::{EpochStart, RETENTION_EPOCHS};
 pub use records::DecisionRecord;
 pub use rules::{RecordedVote, SigningRefusal};
+pub use source_bound::ValidatorPast;
 pub use startup_check::{Activity, PeerStatement, SigningReadiness, StartupCheck};

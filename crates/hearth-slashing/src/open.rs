@@ -3,7 +3,7 @@
 //! A database is created under another name and renamed when it is complete. So an existing file was complete
 //! once. An empty, truncated or unreadable file is damaged, and is reported instead of replaced.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
@@ -77,8 +77,18 @@ impl SlashingDb {
         let stopped = load_stopped(&conn).map_err(at(path))?;
         let gap = cluster_history::load_gap(&conn).map_err(at(path))?;
         settle(&conn, path)?;
-        let (registered, unwritten, _lock) = (Some(BTreeSet::new()), Vec::new(), Some(lock));
-        Ok(Some(Self { conn, chain, progress_cache, stopped, registered, gap, is_new, unwritten, _lock }))
+        Ok(Some(Self {
+            conn,
+            chain,
+            progress_cache,
+            stopped,
+            registered: Some(BTreeSet::new()),
+            gap,
+            source_bounds: BTreeMap::new(),
+            is_new,
+            unwritten: Vec::new(),
+            _lock: Some(lock),
+        }))
     }
 
     /// A database without a file, for simulations and tests. It forgets everything when it is dropped.
@@ -94,6 +104,7 @@ impl SlashingDb {
             stopped,
             registered: Some(BTreeSet::new()),
             gap: None,
+            source_bounds: BTreeMap::new(),
             is_new: true,
             unwritten: Vec::new(),
             _lock: None,

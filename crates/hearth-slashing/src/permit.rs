@@ -1,7 +1,5 @@
 //! Permits for signatures that can be slashed.
 
-use std::collections::BTreeSet;
-
 use hearth_types::{Epoch, SigningRoot, Slot, UnsignedAttestation, ValidatorPubkey};
 use rusqlite::TransactionBehavior;
 
@@ -11,7 +9,7 @@ use crate::records::Records;
 use crate::rules::{
     BlockRow, Neighbors, Origin, RecordedVote, Row, SigningRefusal, Verdict, judge_block, judge_gap, judge_vote,
 };
-use crate::{SlashingDb, StorageError, StoredGap};
+use crate::{SlashingDb, StorageError};
 
 /// Proof that one message is on disk and safe to sign. Created only by [`SlashingDb`].
 ///
@@ -57,11 +55,14 @@ impl SlashingDb {
         &mut self,
         votes: &[(ValidatorPubkey, UnsignedAttestation)],
     ) -> Result<Vec<Result<SigningPermit, SigningRefusal>>, StorageError> {
+        let barred: Vec<_> =
+            votes.iter().map(|(validator, vote)| self.barred(validator, Some(vote.source))).collect();
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let mut pending = PendingProgress::new(&tx, &self.progress_cache);
         let verdicts = votes
             .iter()
-            .map(|(validator, vote)| match barred(self.gap, &self.stopped, validator, Some(vote.source)) {
+            .zip(barred)
+            .map(|((validator, vote), barred)| match barred {
                 Some(refusal) => Ok(Err(refusal)),
                 None => judge_and_record(&mut pending, validator, vote),
             })
@@ -89,7 +90,7 @@ impl SlashingDb {
         let records = Records(&self.conn);
         let mut refusals = Vec::new();
         for (validator, vote) in votes {
-            if let Some(refusal) = barred(self.gap, &self.stopped, validator, Some(vote.source)) {
+            if let Some(refusal) = self.barred(validator, Some(vote.source)) {
                 refusals.push((*validator, refusal));
                 continue;
             }
@@ -111,7 +112,7 @@ impl SlashingDb {
         slot: Slot,
         root: SigningRoot,
     ) -> Result<Option<SigningRefusal>, StorageError> {
-        if let Some(refusal) = barred(self.gap, &self.stopped, validator, None) {
+        if let Some(refusal) = self.barred(validator, None) {
             return Ok(Some(refusal));
         }
         let Some(progress) = self.progress_cache.get(validator) else {
@@ -130,7 +131,7 @@ impl SlashingDb {
         slot: Slot,
         root: SigningRoot,
     ) -> Result<Result<SigningPermit, SigningRefusal>, StorageError> {
-        if let Some(refusal) = barred(self.gap, &self.stopped, &validator, None) {
+        if let Some(refusal) = self.barred(&validator, None) {
             return Ok(Err(refusal));
         }
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
@@ -158,17 +159,12 @@ impl SlashingDb {
         self.progress_cache.extend(changed);
         Ok(verdict.map(|_| SigningPermit { validator, root }))
     }
-}
 
-/// Returns the reason why a message is not signed, whatever is recorded. `source`: that of an attestation.
-fn barred(
-    gap: Option<StoredGap>,
-    stopped: &BTreeSet<ValidatorPubkey>,
-    validator: &ValidatorPubkey,
-    source: Option<Epoch>,
-) -> Option<SigningRefusal> {
-    let elsewhere = stopped.contains(validator).then_some(SigningRefusal::SignsElsewhere);
-    elsewhere.or(judge_gap(gap, source).err())
+    /// Returns the reason why a message is not signed, whatever is recorded. `source`: that of an attestation.
+    fn barred(&self, validator: &ValidatorPubkey, source: Option<Epoch>) -> Option<SigningRefusal> {
+        let elsewhere = self.stopped.contains(validator).then_some(SigningRefusal::SignsElsewhere);
+        elsewhere.or(judge_gap(self.gap, self.source_bound(validator), source).err())
+    }
 }
 
 fn judge_and_record(

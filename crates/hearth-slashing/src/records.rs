@@ -1,5 +1,7 @@
 //! Tables of the signing history, and their queries. Every query uses an index.
 
+use std::collections::BTreeMap;
+
 use hearth_types::{Duty, Epoch, SigningRoot, Slot, ValidatorPubkey};
 use rusqlite::{Connection, OptionalExtension, Row as SqlRow, params};
 
@@ -171,6 +173,25 @@ impl Records<'_> {
             progress.slot_watermark.map(|slot| integer(slot.get())),
         ])?;
         Ok(())
+    }
+
+    /// Returns the latest target that was signed here, by the number of its validator. Reads from the newest row on,
+    /// until it has found this many validators.
+    pub(crate) fn latest_signed_targets(
+        &self,
+        validators: usize,
+    ) -> Result<BTreeMap<i64, Epoch>, StorageError> {
+        let mut statement = self
+            .0
+            .prepare("SELECT validator, target FROM attestations WHERE origin = ?1 ORDER BY target DESC")?;
+        let mut rows = statement.query([Origin::SignedHere.number()])?;
+        let mut latest = BTreeMap::new();
+        while latest.len() < validators
+            && let Some(row) = rows.next()?
+        {
+            latest.entry(row.get(0)?).or_insert(Epoch::new(number(row, 1)?));
+        }
+        Ok(latest)
     }
 
     /// Returns the rows around `target`. At or below the watermark it returns only `at`, since no new row fits

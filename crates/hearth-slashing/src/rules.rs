@@ -99,6 +99,11 @@ pub enum SigningRefusal {
 }
 
 impl SigningRefusal {
+    /// Whether the history refuses every later attestation with the same source too.
+    pub const fn is_source_behind(&self) -> bool {
+        matches!(self, Self::Surrounds { .. } | Self::SourceBelowWatermark { .. })
+    }
+
     /// Whether the message would form a slashable pair. Otherwise it is only too old or invalid.
     pub const fn is_slashable(&self) -> bool {
         matches!(
@@ -112,7 +117,7 @@ impl SigningRefusal {
 }
 
 /// Epochs of a recorded attestation.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, PartialEq, Serialize)]
 pub struct RecordedVote {
     /// Source epoch.
     pub source: Epoch,
@@ -204,12 +209,16 @@ pub(crate) enum Verdict {
 /// Last epoch or slot that can be recorded: the largest integer of the storage engine.
 pub(crate) const LAST_RECORDABLE: u64 = i64::MAX as u64;
 
-/// Decides whether a possible gap allows a message. `source`: that of an attestation.
-pub(crate) fn judge_gap(gap: Option<StoredGap>, source: Option<Epoch>) -> Result<(), SigningRefusal> {
+/// Decides whether a possible gap allows a message. `bound`: the lowest source of its validator. `source`: that of an attestation.
+pub(crate) fn judge_gap(
+    gap: Option<StoredGap>,
+    bound: Epoch,
+    source: Option<Epoch>,
+) -> Result<(), SigningRefusal> {
     match (gap, source) {
         (Some(StoredGap::Open(gap)), _) => Err(SigningRefusal::Incomplete(gap.reason)),
-        (Some(StoredGap::Fenced(gap)), Some(source_epoch)) if source_epoch < gap.lowest_source() => {
-            Err(SigningRefusal::SourceUnconfirmed { source_epoch, bound: gap.lowest_source() })
+        (_, Some(source_epoch)) if source_epoch < bound => {
+            Err(SigningRefusal::SourceUnconfirmed { source_epoch, bound })
         }
         _ => Ok(()),
     }

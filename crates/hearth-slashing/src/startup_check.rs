@@ -1,4 +1,4 @@
-//! Startup check: decides when an operator may sign. Pure.
+//! Signing gate: decides when an operator may sign, in a cluster and in committees of SSV Network. Pure.
 //!
 //! Two things can contradict a new signature, and each has one rule:
 //!
@@ -10,8 +10,12 @@
 //!   have no attestation, as far as they follow the latest decision of the cluster. A node supports no proposal
 //!   without this, so every decision goes back to such evidence.
 //!
+//! Committees have the same gaps, fence and bound. Their operators give no answers, and their validators have many
+//! owners, so [`committees`] brings other evidence.
+//!
 //! Source: ADR 16.
 
+mod committees;
 #[cfg(test)]
 mod model;
 #[cfg(test)]
@@ -22,6 +26,7 @@ use std::collections::BTreeMap;
 use hearth_types::{Epoch, OperatorIndex, Threshold, faulty_tolerated};
 
 use crate::{Fence, FenceUpdate, Gap, HistoryGap, OpenedHistory, StoredGap};
+use committees::CommitteeEvidence;
 
 /// Epochs for which an operator must have stored signatures before its answer counts.
 const WATCHED: u64 = 2;
@@ -31,11 +36,21 @@ const SILENT: u64 = 2;
 /// signatures, the last target of the earlier ones, and one more.
 const BEFORE_FIRST: u64 = 4;
 
+/// Validators that one check decides for.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+enum Scope {
+    /// One cluster. Its operators answer for each other, and its validators stop together.
+    Cluster { operators: u8, threshold: Threshold },
+    /// All committees of an operator of SSV Network. No validator affects another one.
+    Committees,
+}
+
 /// All that a node knows about earlier signatures of its validators.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct StartupCheck {
-    operators: u8,
-    threshold: Threshold,
+    scope: Scope,
+    /// Empty in a cluster.
+    committees: CommitteeEvidence,
     /// Gap that neither answers nor the stored fence cover.
     open: Option<Gap>,
     /// Content of the history.
@@ -44,10 +59,14 @@ pub struct StartupCheck {
     answers: BTreeMap<OperatorIndex, (Epoch, bool)>,
     /// Source of the attestations that our own beacon node proposes.
     source: Option<Epoch>,
+    /// Highest source that the history has refused, because a recorded attestation has a later one.
+    refused_source: Option<Epoch>,
     /// Gap whose bound on sources the owner has lifted.
     lifted: Option<Gap>,
     /// First epoch that these key shares may sign for, because the validators had earlier ones.
     first: Epoch,
+    /// Epoch of the latest decision that this node has signed before its start.
+    signed_decision: Epoch,
     /// Latest epoch with a decision of the cluster on an attestation or a block.
     decided: Option<Epoch>,
     /// Latest such epoch before that one.
@@ -116,27 +135,53 @@ pub enum SigningReadiness {
     },
     /// Only blocks are signed. The chain has justified no epoch since the gap, so its source is below the bound.
     SourceUnconfirmed,
+    /// Only blocks are signed. The source of the chain is below that of a recorded attestation.
+    SourceBehind,
     /// Signing is allowed.
     Ready,
 }
 
+impl SigningReadiness {
+    /// Readiness after all waits, for the source that the own beacon node proposes.
+    fn of_source(source: Option<Epoch>, bound: Epoch, refused: Option<Epoch>) -> Self {
+        match source {
+            Some(source) if Some(source) <= refused => Self::SourceBehind,
+            Some(source) if source < bound => Self::SourceUnconfirmed,
+            _ => Self::Ready,
+        }
+    }
+
+    /// Whether all waits are over, so that the history alone judges each message.
+    pub const fn has_waited(self) -> bool {
+        matches!(self, Self::Ready | Self::SourceUnconfirmed | Self::SourceBehind)
+    }
+}
+
 impl StartupCheck {
-    /// Begins the check of a start in epoch `now`.
+    /// Begins the check of a cluster's start in epoch `now`.
     pub fn new(operators: u8, threshold: Threshold, history: &OpenedHistory, now: Epoch) -> Self {
+        let mut check = Self::with_scope(Scope::Cluster { operators, threshold }, history);
+        check.open.get_or_insert(gap_of_start(history.mark.signed, now));
+        check
+    }
+
+    fn with_scope(scope: Scope, history: &OpenedHistory) -> Self {
         let (open, fenced) = match history.gap {
             Some(StoredGap::Open(gap)) => (Some(gap), None),
             known => (None, known.map(StoredGap::gap)),
         };
-        let fence = Fence { epoch: fenced.map(Gap::first_epoch).unwrap_or_default(), ..Fence::default() };
+        let fence = Fence { epoch: fenced.map(Gap::first_epoch).unwrap_or_default() };
         Self {
-            operators,
-            threshold,
-            open: Some(open.unwrap_or(gap_of_start(history.mark.signed, now))),
+            scope,
+            committees: CommitteeEvidence::default(),
+            open,
             stored: FenceUpdate { fence, fenced },
             answers: BTreeMap::new(),
             source: None,
+            refused_source: None,
             lifted: None,
             first: Epoch::default(),
+            signed_decision: Epoch::default(),
             decided: None,
             decided_before: None,
             voted: None,
@@ -157,7 +202,7 @@ impl StartupCheck {
         if now < self.first || (self.open.is_none() && self.stored.fence.epoch < self.first) {
             return SigningReadiness::Waiting { gap: HistoryGap::Renewed, last };
         }
-        let known = self.open.filter(|gap| !gap.reason.is_answerable());
+        let known = self.unanswerable_gap();
         let widest = known.map(|gap| gap.or_wider(self.stored.fenced)).or(self.stored.fenced);
         if let Some(gap) = widest.filter(|gap| known.is_some() || now < gap.first_epoch()) {
             return SigningReadiness::Waiting { gap: gap.reason, last: gap.first_epoch().saturating_sub(1) };
@@ -171,10 +216,8 @@ impl StartupCheck {
             let attested = self.judged(now).any(|epoch| self.report(epoch, now) == Some(Activity::Attested));
             return SigningReadiness::Watching { attested };
         }
-        match self.stored.fenced.zip(self.source) {
-            Some((gap, source)) if source < gap.lowest_source() => SigningReadiness::SourceUnconfirmed,
-            _ => SigningReadiness::Ready,
-        }
+        let bound = self.stored.fenced.map(Gap::lowest_source).unwrap_or_default();
+        SigningReadiness::of_source(self.source, bound, self.refused_source)
     }
 
     /// Whether this node may support and sign attestations and blocks of an epoch, as far as its history permits.
@@ -184,16 +227,18 @@ impl StartupCheck {
     pub fn may_sign(&self, epoch: Epoch) -> bool {
         let is_silent =
             self.judged_for_duty(epoch).all(|past| self.report(past, epoch) == Some(Activity::Silent));
-        is_silent
-            && matches!(self.readiness(epoch), SigningReadiness::Ready | SigningReadiness::SourceUnconfirmed)
+        is_silent && self.readiness(epoch).has_waited()
     }
 
     /// Decides the fence in epoch `now`. `None`: there is nothing to store. `waited`: the others had time to answer,
     /// so a part of them is enough.
     pub fn update(&self, now: Epoch, waited: bool) -> Option<FenceUpdate> {
+        if self.is_listening(now) {
+            return None;
+        }
         let mut fenced = self.stored.fenced;
         if let Some(gap) = self.open {
-            let needed = if waited { self.needed(gap) } else { self.others() };
+            let needed = if waited { self.needed(gap) } else { self.scope.others() };
             match gap.reason.is_answerable() {
                 true if self.is_confirmed(StoredGap::Open(gap), needed) => {}
                 true if now < gap.first_epoch() => return None,
@@ -202,25 +247,32 @@ impl StartupCheck {
         }
         let mut fence = self.stored.fence;
         fence.epoch = fence.epoch.max(fenced.map(Gap::first_epoch).unwrap_or_default());
-        if now >= self.first {
+        fence.epoch = fence.epoch.max(self.committees.pause.map(Gap::first_epoch).unwrap_or_default());
+        if now >= self.first && self.stored.fence.epoch < self.first {
             fence.epoch = fence.epoch.max(self.first);
-            fence.source = fence.source.max(self.first.saturating_sub(BEFORE_FIRST));
+            // A node that has signed with these key shares has stored this bound before.
+            if self.signed_decision < self.first {
+                let earlier_shares = Gap::new(HistoryGap::Renewed, self.first.saturating_sub(BEFORE_FIRST));
+                fenced = Some(earlier_shares.or_wider(fenced));
+            }
         }
         // Until the wait is over, a copy of this node may add to the gap.
         let is_known = |gap: &Gap| {
-            let is_confirmed = self.is_confirmed(StoredGap::Fenced(*gap), self.sure());
+            let is_confirmed = self.is_confirmed(StoredGap::Fenced(*gap), self.scope.sure());
             now >= gap.first_epoch() && (is_confirmed || self.lifted == Some(*gap))
         };
         let fenced = fenced.filter(|gap| !is_known(gap)).map(|gap| self.up_to_silence(gap, now));
         fence.epoch = fence.epoch.max(fenced.map(Gap::first_epoch).unwrap_or_default());
         let update = FenceUpdate { fence, fenced };
-        (self.open.is_some() || update != self.stored).then_some(update)
+        let ends_wait = self.open.is_some() || self.committees.pause.is_some();
+        (ends_wait || update != self.stored).then_some(update)
     }
 
     /// Records that the history has an update. A gap stays open if the update is outdated.
     pub fn confirm_stored(&mut self, update: FenceUpdate, now: Epoch) {
         if self.update(now, true) == Some(update) {
             self.open = None;
+            self.committees.pause = None;
         }
         self.stored = update;
     }
@@ -289,6 +341,12 @@ impl StartupCheck {
         }
     }
 
+    /// Records the latest decision that the history has stored with a signature of this node.
+    pub fn see_signed_decision(&mut self, epoch: Epoch) {
+        self.signed_decision = epoch;
+        self.see_decision(epoch);
+    }
+
     /// Records an attestation of the cluster that an operator has proved. The history has it with the next update at
     /// the latest.
     pub fn see_vote(&mut self, target: Epoch) {
@@ -330,6 +388,11 @@ impl StartupCheck {
         self.source = Some(source);
     }
 
+    /// Records that the history has refused a source as too old.
+    pub fn see_refused_source(&mut self, source: Epoch) {
+        self.refused_source = self.refused_source.max(Some(source));
+    }
+
     /// Sets the number of slashed validators of the cluster, as the chain reports it. The cause is unknown at
     /// first, so nothing is signed for the others until the owner resumes them.
     pub fn see_slashed(&mut self, slashed: u64) {
@@ -356,6 +419,14 @@ impl StartupCheck {
         self.accepted
     }
 
+    /// Widest gap that only a wait can end.
+    fn unanswerable_gap(&self) -> Option<Gap> {
+        match self.scope {
+            Scope::Cluster { .. } => self.open.filter(|gap| !gap.reason.is_answerable()),
+            Scope::Committees => self.committees.pause.map(|pause| pause.or_wider(self.open)).or(self.open),
+        }
+    }
+
     /// Report about a past epoch that counts in epoch `now`. Silence is requested again in each epoch: a beacon node
     /// takes the previous one from its memory, which is empty after a restart, and older ones from the state.
     fn report(&self, past: Epoch, now: Epoch) -> Option<Activity> {
@@ -378,7 +449,12 @@ impl StartupCheck {
     fn judged_after(&self, decided: Option<Epoch>, now: Epoch) -> impl Iterator<Item = Epoch> + use<> {
         let skipped = self.report(now.saturating_sub(1), now) == Some(Activity::Unknown);
         let past = (decided.map_or(0, |decided| decided.next().get())..now.get()).rev().map(Epoch::new);
-        past.skip(usize::from(skipped)).take(SILENT as usize)
+        let needed = match self.scope {
+            Scope::Cluster { .. } => SILENT as usize,
+            // The other operators attest without this one, so there is no silence to wait for.
+            Scope::Committees => 0,
+        };
+        past.skip(usize::from(skipped)).take(needed)
     }
 
     /// Whether the chain shows that the epochs since the latest decision are silent.
@@ -401,7 +477,7 @@ impl StartupCheck {
     /// Whether this many operators without a gap have answered, or all operators.
     fn is_confirmed(&self, gap: StoredGap, needed: usize) -> bool {
         let (all, certain) = self.answered(gap);
-        certain >= needed || all >= self.others()
+        certain >= needed || all >= self.scope.others()
     }
 
     /// Returns the number of answers that cover a gap, and of those from operators without one of their own.
@@ -409,12 +485,15 @@ impl StartupCheck {
         let gap = stored.gap();
         // Until the cluster has attested, the latest votes are those of another program, which no operator has seen.
         let is_own_past = matches!(stored, StoredGap::Open(_)) && gap.reason != HistoryGap::New;
-        let is_witnessed = is_own_past || self.voted.is_some();
+        // Nor have their histories the votes of earlier key shares.
+        let voted = self.voted.filter(|target| *target >= self.first);
+        let is_witnessed = is_own_past || voted.is_some();
         // A vote in the history forbids the same as the missing ones before it.
-        let missing = gap.earliest().max(self.voted.unwrap_or_default()).min(gap.since);
-        // Nothing is older than the chain.
+        let missing = gap.earliest().max(voted.unwrap_or_default()).min(gap.since);
+        // Nothing is older than the chain, but earlier key shares had another history.
+        let is_from_genesis = |watching: Epoch| watching == Epoch::new(0) && self.first == Epoch::new(0);
         let covers = |watching: Epoch| {
-            watching == Epoch::new(0) || (is_witnessed && watching.saturating_add(WATCHED) <= missing)
+            is_from_genesis(watching) || (is_witnessed && watching.saturating_add(WATCHED) <= missing)
         };
         let answers = self.answers.values().filter(|(watching, _)| covers(*watching));
         (answers.clone().count(), answers.filter(|(_, certain)| *certain).count())
@@ -423,22 +502,28 @@ impl StartupCheck {
     /// If a history was in use until the start, only a dishonest operator can report a gap in it. For
     /// signatures from before its creation, or from a pause, the answers of the others are the only source.
     fn needed(&self, gap: Gap) -> usize {
-        if gap.reason == HistoryGap::Restarted { self.one_cosigner() } else { self.sure() }
+        if gap.reason == HistoryGap::Restarted { self.scope.one_cosigner() } else { self.scope.sure() }
     }
+}
 
+/// Numbers of answers. None is enough in committees, whose operators store nothing for each other.
+impl Scope {
     /// Returns the number of answers that include one operator that signed with us.
-    fn one_cosigner(&self) -> usize {
-        usize::from(self.operators).saturating_sub(self.threshold.count()) + 1
+    fn one_cosigner(self) -> usize {
+        let Self::Cluster { operators, threshold } = self else { return usize::MAX };
+        usize::from(operators).saturating_sub(threshold.count()) + 1
     }
 
     /// Returns the same number for the case that as many operators as the cluster tolerates conceal our
     /// signatures.
-    fn sure(&self) -> usize {
-        (self.one_cosigner() + faulty_tolerated(self.operators)).min(self.others())
+    fn sure(self) -> usize {
+        let Self::Cluster { operators, .. } = self else { return usize::MAX };
+        (self.one_cosigner() + faulty_tolerated(operators)).min(self.others())
     }
 
-    fn others(&self) -> usize {
-        usize::from(self.operators).saturating_sub(1)
+    fn others(self) -> usize {
+        let Self::Cluster { operators, .. } = self else { return usize::MAX };
+        usize::from(operators).saturating_sub(1)
     }
 }
 

@@ -3,8 +3,9 @@
 //! Source: ssv-network.md 7.
 
 mod chain;
+mod decisions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::{BeaconResponse, Schedule};
 use hearth_ssv::OperatorId;
@@ -53,12 +54,14 @@ pub(crate) struct Moment<'a> {
 #[derive(Debug)]
 pub(crate) struct CommitteeWork {
     pub(crate) committee: Committee,
-    schedule: Schedule,
+    pub(crate) schedule: Schedule,
     /// Validators that the chain gives duties.
     active: BTreeMap<ValidatorPubkey, ValidatorIndex>,
     /// Runs stay until their messages are late, so that none begins twice.
     runs: BTreeMap<RunId, Run>,
     inbox: Inbox,
+    /// Recent duties whose decision is reported.
+    decided: BTreeSet<RunId>,
     outcomes: Outcomes,
     /// Requests of owners, with the slots of their blocks.
     requests: Vec<(Slot, ValidatorPubkey, OwnerEvent)>,
@@ -79,6 +82,7 @@ impl CommitteeWork {
             active: BTreeMap::new(),
             runs: BTreeMap::new(),
             inbox: Inbox::default(),
+            decided: BTreeSet::new(),
             outcomes: Outcomes::default(),
             requests: Vec::new(),
             registered: BTreeMap::new(),
@@ -129,6 +133,7 @@ impl CommitteeWork {
             role => now < late_from(spec, role, id.slot),
         };
         self.runs.retain(|id, _| is_kept(id));
+        self.decided.retain(is_kept);
         self.inbox.forget(|id| !id.may_begin(slot, spec.slots_per_epoch()));
         self.requests.retain(|(block, ..)| slot <= block.saturating_add(EVENT_DELAY + EVENT_LIFE));
         self.begin_duties(moment, out);
@@ -159,6 +164,9 @@ impl CommitteeWork {
             for operator in message.envelope.operators() {
                 self.heard.entry(operator).and_modify(|last| *last = id.slot.max(*last)).or_insert(id.slot);
             }
+        }
+        if message.is_decision() {
+            self.report_decision(id, &message.envelope.value, moment, out);
         }
         if self.runs.contains_key(&id) {
             self.with_run(id, moment, out, |run, scene| run.receive(&message, scene));
@@ -213,6 +221,9 @@ impl CommitteeWork {
             run,
             &mut Scene { spec, terms, now, committee: &self.committee, outcomes: &mut self.outcomes, out },
         );
+        if let Some(value) = run.take_decision() {
+            self.report_decision(id, &value, moment, out);
+        }
         if matches!(id.executor, Executor::Validator(validator) if !self.committee.validators.contains_key(&validator))
         {
             out.truncate(before);

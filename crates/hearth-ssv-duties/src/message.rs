@@ -205,6 +205,11 @@ impl Authentic {
         &self.body
     }
 
+    /// Whether a quorum has signed its value as decided.
+    pub(crate) const fn is_decision(&self) -> bool {
+        matches!(self.body, Body::Ballot(MessageKind::Decided, _))
+    }
+
     /// Its only signer. `None`: it is a decision.
     pub(crate) fn author(&self) -> Option<OperatorId> {
         self.envelope.operators().next().filter(|_| self.envelope.signers.len() == 1)

@@ -28,6 +28,11 @@ pub struct Job {
 }
 
 impl Job {
+    /// Slot of the duty.
+    pub const fn slot(&self) -> Slot {
+        self.run.slot
+    }
+
     /// Validators and their messages.
     pub fn messages(&self) -> impl Iterator<Item = (ValidatorPubkey, Signable)> {
         self.items.iter().map(|item| (item.who.0, item.signable))
@@ -43,6 +48,8 @@ pub enum Output {
     Send(Box<Draft>),
     /// Send this decision.
     Publish(Envelope),
+    /// A quorum has decided these attestations or this block. Record them, whether or not this operator signs them.
+    Decided(Vec<(ValidatorPubkey, Signable)>),
     /// Ask the beacon nodes, and answer with [`crate::Input::Answer`].
     Ask(Option<RunId>, Deadlined),
     /// Progress of a duty.

@@ -6,6 +6,7 @@ mod fetch;
 mod finish;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use hearth_duties::{BeaconRequest, Deadlined, DutyEvent, DutyMessage, SignedDuty, Stage};
 use hearth_qbft::Round;
@@ -71,6 +72,8 @@ pub(crate) struct Run {
     /// Value of our own beacon node.
     own: Option<Agreed>,
     agreed: Option<Agreed>,
+    /// Decided value until it is reported, also one that this operator does not sign.
+    unreported: Option<Arc<[u8]>>,
     /// Preferences that this operator has signed.
     preferred: Vec<ProposerPreferences>,
     /// Signed payload, and whether a beacon node has its block.
@@ -104,6 +107,7 @@ impl Run {
             proofs: BTreeMap::new(),
             own: None,
             agreed: None,
+            unreported: None,
             preferred: Vec::new(),
             payload: (None, false),
             is_expected: false,
@@ -137,6 +141,11 @@ impl Run {
     /// Attestation data of the committee, or else of our own beacon node.
     pub(crate) fn vote(&self) -> Option<AttestationData> {
         if let Agreed::Vote(data) = self.agreed.as_ref().or(self.own.as_ref())? { Some(*data) } else { None }
+    }
+
+    /// Returns the decided value once.
+    pub(crate) const fn take_decision(&mut self) -> Option<Arc<[u8]>> {
+        self.unreported.take()
     }
 
     /// Does what is due. `vote`: that of the same slot.
@@ -249,7 +258,10 @@ impl Run {
                     self.round_ends =
                         Some(round_end(scene.spec, self.id.role, self.id.slot, round.get(), scene.now));
                 }
-                Step::Decided(round, value) => self.decide(round, &value, scene),
+                Step::Decided(round, value) => {
+                    self.decide(round, &value, scene);
+                    self.unreported = Some(value);
+                }
             }
         }
     }
@@ -264,7 +276,7 @@ impl Run {
         // A later source than that of the chain would forbid the following attestations.
         let can_judge = self.id.role != Role::Committee || self.own.is_some();
         let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
-        // False roots would cost the attestations. Later rounds accept them, because beacon nodes differ after a late block.
+        // A false target would cost the attestations. Later rounds accept it, because beacon nodes differ after a late block.
         let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
         let objection = self.check(scene.spec, &value, is_first).err();
         if let Some(((duty, _), reason)) =

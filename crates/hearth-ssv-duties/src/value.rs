@@ -126,11 +126,14 @@ impl Agreed {
         messages.into_iter().filter_map(|message| Some((task.who()?, message))).collect()
     }
 
-    /// Reason why a value contradicts that of our own beacon node. Heads may differ, and roots unless `is_strict`.
+    /// Reason why a value contradicts that of our own beacon node. Heads may differ, and the target's root unless `is_strict`.
     pub fn contradicts(&self, own: &Self, is_strict: bool) -> Option<String> {
         let (Self::Vote(proposed), Self::Vote(own)) = (self, own) else { return None };
         if is_strict && (proposed.source, proposed.target) != (own.source, own.target) {
             return Some("our beacon node has another source or target".into());
+        }
+        if proposed.source.epoch == own.source.epoch && proposed.source.root != own.source.root {
+            return Some("our beacon node has justified another block".into());
         }
         let epochs = |data: &AttestationData| (data.source.epoch, data.target.epoch);
         (epochs(proposed) != epochs(own)).then(|| {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_duties::BeaconResponse;
-use hearth_types::{ChainSpec, Root, SignatureBytes, Slot, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, Epoch, Root, SignatureBytes, Slot, UnixMillis, ValidatorPubkey};
 
 use crate::address::{CommitteeId, Executor};
 use crate::committee::{CommitteeWork, Moment, OwnerEvent};
@@ -71,6 +71,17 @@ impl Workflow {
     pub fn next_tick(&self) -> UnixMillis {
         let of_duties = self.committees.values().filter_map(|work| work.next_tick(&self.spec));
         of_duties.fold(self.spec.slot_start(self.slot.next()), UnixMillis::min)
+    }
+
+    /// Validators of all committees that attest in a recent or coming slot.
+    pub fn attesters(&self, slot: Slot) -> impl Iterator<Item = ValidatorPubkey> {
+        self.committees.values().flat_map(move |work| work.attesters(slot)).map(|duty| duty.pubkey)
+    }
+
+    /// Slot of a recent epoch in which a validator attests, if it is known.
+    pub fn attests_in(&self, validator: &ValidatorPubkey, epoch: Epoch) -> Option<Slot> {
+        let work = self.committees.get(self.of_validator.get(validator)?)?;
+        work.schedule.attests_in(&self.spec, validator, epoch)
     }
 
     /// Applies one input, and returns what to do for each committee, in order.

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_beacon::BeaconNodes;
-use hearth_duties::{BeaconRequest, BeaconResponse, Deadlined};
+use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse, Deadlined, ValidatorRecord};
 use hearth_home::clock;
 use hearth_ssv_duties::{ChainFacts, Directory, Gate};
 use hearth_types::{ChainSpec, Epoch, ProposerDuty, ValidatorPubkey};
@@ -48,24 +48,11 @@ async fn read(
     epoch: Epoch,
     validators: &[ValidatorPubkey],
 ) -> Option<ChainFacts> {
-    let ask = async |query| {
-        let now = clock::now();
-        beacon.answer(Deadlined { query, until: now.saturating_add(spec.slot_ms()) }, now).await
-    };
     let mut facts = ChainFacts::default();
-    for pubkeys in validators.chunks(BATCH) {
-        let BeaconResponse::Validators(records) =
-            ask(BeaconRequest::Validators { pubkeys: pubkeys.to_vec() }).await
-        else {
-            return None;
-        };
-        // One that waits may be active before the next read, and one that has left may be in the sync committee.
-        let records = records
-            .ok()?
-            .into_iter()
-            .filter(|record| record.leaves.is_none_or(|left| epoch < spec.serves_until(left)));
-        facts.active.extend(records.map(|record| (record.pubkey, record.index)));
-    }
+    let mut records = validator_records(spec, beacon, validators).await.ok()?;
+    // One that waits may be active before the next read, and one that has left may be in the sync committee.
+    records.retain(|record| record.leaves.is_none_or(|left| epoch < spec.serves_until(left)));
+    facts.active.extend(records.iter().map(|record| (record.pubkey, record.index)));
     let indexes: Vec<_> = facts.active.values().copied().collect();
     let slots = |duties: Vec<ProposerDuty>| duties.into_iter().map(|duty| (duty.slot, duty.pubkey)).collect();
     let mut queries = vec![BeaconRequest::ProposerDuties { epoch }];
@@ -77,7 +64,7 @@ async fn read(
             .then(|| BeaconRequest::PayloadDuties { epoch, validators: indexes.clone() }),
     );
     for query in if indexes.is_empty() { Vec::new() } else { queries } {
-        match ask(query).await {
+        match ask(spec, beacon, query).await {
             BeaconResponse::ProposerDuties { epoch, duties: Ok(duties) } => {
                 _ = facts.proposers.insert(epoch, slots(duties))
             }
@@ -91,4 +78,25 @@ async fn read(
         }
     }
     Some(facts)
+}
+
+/// State of those validators that the chain has.
+pub(crate) async fn validator_records(
+    spec: &ChainSpec,
+    beacon: &BeaconNodes,
+    validators: &[ValidatorPubkey],
+) -> Result<Vec<ValidatorRecord>, BeaconFailure> {
+    let mut all = Vec::new();
+    for pubkeys in validators.chunks(BATCH) {
+        match ask(spec, beacon, BeaconRequest::Validators { pubkeys: pubkeys.to_vec() }).await {
+            BeaconResponse::Validators(records) => all.extend(records?),
+            _ => return Err(BeaconFailure::Unusable("it is the answer to another request".into())),
+        }
+    }
+    Ok(all)
+}
+
+async fn ask(spec: &ChainSpec, beacon: &BeaconNodes, query: BeaconRequest) -> BeaconResponse {
+    let now = clock::now();
+    beacon.answer(Deadlined { query, until: now.saturating_add(spec.slot_ms()) }, now).await
 }

@@ -8,7 +8,7 @@ use hearth_api::ssv_operator::OperatorTerms;
 use hearth_runtime::DriverError;
 use hearth_ssv_duties::{Authentic, Input};
 
-use crate::operator::{Reading, Roster};
+use crate::operator::{BlockVotes, Operator, Reading, Roster};
 
 /// Most bytes of gossip that wait for the event loop.
 const MOST_WAITING_BYTES: usize = 32 << 20;
@@ -21,6 +21,10 @@ pub(crate) enum Event {
     LeftOut(usize),
     Reading(Reading),
     Terms(OperatorTerms),
+    /// Answer to the request for a block. `None`: it has failed.
+    Block(Option<BlockVotes>),
+    /// Command of the owner.
+    Command(Box<dyn FnOnce(&mut Operator) + Send>),
     /// The node stops, or a part has failed.
     End(Result<(), DriverError>),
 }

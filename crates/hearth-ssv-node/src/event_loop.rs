@@ -14,10 +14,10 @@ use hearth_ssv_duties::{Committee, CommitteeId, Input, Output};
 use hearth_ssv_gossip::{Gossip, Subnets};
 use hearth_types::{Epoch, Slot, UnixMillis, ValidatorPubkey};
 use tokio::runtime::Handle;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 use crate::event::{Event, Events, Queue};
-use crate::operator::{Operator, Surroundings};
+use crate::operator::{BlockQuery, Operator, Surroundings};
 use crate::shown::Shown;
 
 /// Longest wait, so that a change of the clock or of the peers is noticed.
@@ -31,6 +31,7 @@ pub(crate) struct EventLoop {
     /// Runtime of the node, for requests to the beacon nodes.
     pub(crate) runtime: Handle,
     pub(crate) events: Events,
+    pub(crate) blocks: mpsc::Sender<BlockQuery>,
     pub(crate) shown: Shown,
     /// Number of the operator, for its key ceremonies.
     pub(crate) number: watch::Sender<Option<OperatorId>>,
@@ -63,13 +64,15 @@ impl EventLoop {
                 }
                 Event::Reading(reading) => operator.set_reading(reading, self)?,
                 Event::Terms(terms) => (self.shown.terms, shown) = (Some(terms), None),
+                Event::Block(votes) => operator.see_block(votes, self)?,
+                Event::Command(command) => command(operator),
                 Event::End(outcome) => return outcome,
             }
             let standing = operator.standing();
             let has_other_peers = peers.has_changed().map_err(|_| DriverError::Network)?;
             if shown.replace(standing.reviews) != Some(standing.reviews) || has_other_peers {
                 let peers = peers.borrow_and_update().clone();
-                self.shown.refresh(standing, &peers);
+                self.shown.refresh(operator, &peers);
             }
         }
     }
@@ -101,6 +104,12 @@ impl Surroundings for EventLoop {
         self.marker.has_signed(target);
     }
 
+    fn read_block(&mut self, query: BlockQuery) {
+        if self.blocks.try_send(query).is_err() {
+            self.events.send(Event::Block(None));
+        }
+    }
+
     fn publish(&mut self, committee: CommitteeId, message: &Envelope) {
         self.gossip.publish(committee.subnet(), message.as_ssz_bytes());
     }
@@ -124,7 +133,7 @@ impl Surroundings for EventLoop {
             Output::OtherRecipient(slot, pays) => {
                 tracing::warn!(%slot, %pays, "agreed block pays another fee recipient")
             }
-            Output::Sign(_) | Output::Send(_) | Output::Publish(_) | Output::Copy => {}
+            Output::Sign(_) | Output::Send(_) | Output::Publish(_) | Output::Decided(_) | Output::Copy => {}
         }
         None
     }

@@ -6,10 +6,11 @@
 //! registry      reads the events of the contract; store has them in SQLite, roster selects the key shares,
 //!               and upgrade adds bindings to the database of an earlier version
 //! chain_facts   duties of other committees, for the validation of their messages
-//! operator      workflow and signer, and whether they may send
+//! operator      workflow, signing gate and signer; decisions and blocks enter the signing history there
+//! block_votes   attestations of its validators in blocks
 //! event_loop    runs it with the clock, the beacon nodes and gossip
 //! shown         committees and the operator in the status view
-//! requests      commands of the owner: key, backup and transactions
+//! requests      commands of the owner: key, backup and transactions; signing_history has the others
 //! moving_in     key and settings in the file of an SSV node
 //! transactions  calls for the wallet of the operator's owner
 //! ```
@@ -19,6 +20,7 @@
 //! Invariants: only the signer has the operator key. No duty begins unless the registry is recent and has no gap.
 //! A key share is in the roster only for the validator that it is bound to.
 
+mod block_votes;
 mod chain_facts;
 mod error;
 mod event;
@@ -29,10 +31,12 @@ pub mod operator;
 mod registry;
 mod requests;
 mod shown;
+mod signing_history;
 mod start;
 mod transactions;
 
 pub use error::OperatorError;
 pub use requests::{Answer, answer};
 pub use shown::{Observer, Progress};
+pub use signing_history::{OperatorHistory, stopped_operator};
 pub use start::{OpenOperator, RunningOperator};

@@ -1,18 +1,28 @@
-//! Workflow, standing and signer of an operator. It has no clock and no socket, so simulations run it too.
+//! Workflow, signing gate and signer of an operator. It has no clock and no socket, so simulations run it too.
 
+mod block_reader;
+mod history;
+mod resume;
+mod signing_gate;
 mod standing;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use hearth_duties::Signable;
+use hearth_duties::BeaconResponse;
 use hearth_runtime::DriverError;
-use hearth_signer_process::{DutyMessages, HexBytes, Message, Request, Sign, SignAsOperator, SignerHandle};
-use hearth_slashing::{Gap, HistoryGap};
+use hearth_signer_process::{
+    HexBytes, HistoryAtStart, ReadValidatorPasts, Request, SignAsOperator, SignerHandle,
+};
+use hearth_slashing::StartupCheck;
 use hearth_ssv_duties::wire::Envelope;
 use hearth_ssv_duties::{Committee, CommitteeId, Input, Output, Terms, Workflow};
 use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
 
+use block_reader::BlockReader;
+pub use block_reader::{BlockQuery, BlockVotes};
+use history::Decisions;
+pub use resume::ResumeError;
 pub(crate) use standing::Standing;
 pub use standing::{Reading, Roster};
 
@@ -28,8 +38,11 @@ pub trait Surroundings {
     fn claim(&mut self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey>;
     /// Learns of all committees that have duties.
     fn set_committees(&mut self, committees: &[Committee]);
-    /// Learns of the latest target epoch in the signing history.
+    /// Learns of an epoch that the signing history has reached while the operator had peers and did not wait. The
+    /// next start needs it.
     fn has_signed(&mut self, target: Epoch);
+    /// Asks the beacon nodes for a block. [`Operator::see_block`] must follow, also after a failure.
+    fn read_block(&mut self, query: BlockQuery);
     /// Sends a message to the peers.
     fn publish(&mut self, committee: CommitteeId, message: &Envelope);
     /// Sees each output first, and performs requests and reports. Returns an answer that is there at once.
@@ -42,22 +55,38 @@ pub struct Operator {
     workflow: Workflow,
     signer: SignerHandle,
     standing: Standing,
+    gate: StartupCheck,
+    /// Lowest sources that the signer has.
+    source_bounds: BTreeMap<ValidatorPubkey, Epoch>,
+    /// Validators for which another program has signed.
+    stopped: BTreeSet<ValidatorPubkey>,
+    decisions: Decisions,
+    blocks: BlockReader,
 }
 
 impl Operator {
-    /// Operator that starts at `now`. `past`: the open gap of its history, and the last epoch in which that was in use.
+    /// Operator that starts at `now`. `in_use`: the latest epoch of [`Surroundings::has_signed`] in earlier runs.
     pub fn new(
         (spec, terms): (Arc<ChainSpec>, Terms),
-        signer: SignerHandle,
-        past: (Option<Gap>, Epoch),
+        mut signer: SignerHandle,
+        opened: HistoryAtStart,
+        in_use: Epoch,
         now: UnixMillis,
-    ) -> Self {
-        Self {
+    ) -> Result<Self, DriverError> {
+        let pasts = signer.call(ReadValidatorPasts {}).map_err(|_| DriverError::Signer)?;
+        let pasts = pasts.map_err(|_| DriverError::Part("the signing history"))?;
+        let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
+        Ok(Self {
             workflow: Workflow::new(Arc::clone(&spec), terms, now),
             spec,
             signer,
-            standing: Standing::new(past),
-        }
+            standing: Standing::new(opened.history.mark.signed),
+            gate: StartupCheck::for_committees(&opened.history, pasts, in_use, epoch),
+            source_bounds: BTreeMap::new(),
+            stopped: opened.stopped,
+            decisions: Decisions::default(),
+            blocks: BlockReader::default(),
+        })
     }
 
     /// Time at which it needs [`Input::Tick`].
@@ -79,12 +108,15 @@ impl Operator {
     fn run(&mut self, input: Input, around: &mut impl Surroundings) -> Result<(), DriverError> {
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
+            if let Input::Answer(_, _, BeaconResponse::AttestationData { data: Ok(data), .. }) = &input {
+                self.see_own_vote(data);
+            }
             for (committee, output) in self.workflow.step(around.now(), input) {
                 inputs.extend(around.perform(committee, &output));
                 inputs.extend(self.perform(committee, output, around)?);
             }
         }
-        Ok(())
+        self.record_decisions()
     }
 
     fn perform(
@@ -95,12 +127,10 @@ impl Operator {
     ) -> Result<Option<Input>, DriverError> {
         match output {
             Output::Sign(job) => {
-                let messages =
-                    job.messages().map(|(validator, signable)| (validator, message(signable))).collect();
-                let signed = self.call(Sign(DutyMessages { messages, decision: None }))?;
-                let signed = signed.into_iter().map(|one| one.map_err(|refusal| refusal.to_string()));
-                return Ok(Some(Input::Signed(committee, job, signed.collect())));
+                let signatures = self.sign(&job)?;
+                return Ok(Some(Input::Signed(committee, job, signatures)));
             }
+            Output::Decided(messages) => self.decisions.add(messages),
             Output::Send(draft) => {
                 let signature =
                     self.call(SignAsOperator(HexBytes(draft.to_sign())))?.ok_or(DriverError::Signer)?;
@@ -114,29 +144,27 @@ impl Operator {
                     remedy = "stop the other program permanently",
                     "another program signs with this operator key"
                 );
-                self.wait(Gap::new(HistoryGap::Shared, self.spec.epoch_of(self.slot(around))))?;
+                self.see_copy(self.epoch_at(around.now()))?;
             }
             _ => {}
         }
         Ok(None)
     }
 
+    /// Epoch at this time.
+    pub(crate) fn epoch_at(&self, now: UnixMillis) -> Epoch {
+        self.spec.epoch_of(self.spec.slot_at(now).unwrap_or_default())
+    }
+
     fn slot(&self, around: &impl Surroundings) -> Slot {
         self.spec.slot_at(around.now()).unwrap_or_default()
     }
 
-    fn call<R: Request>(&mut self, request: R) -> Result<R::Reply, DriverError> {
+    /// Sends a request to the signer.
+    pub fn call<R: Request>(&mut self, request: R) -> Result<R::Reply, DriverError> {
         self.signer.call(request).map_err(|error| {
             tracing::error!(%error, "signer ended, signing history is intact");
             DriverError::Signer
         })
-    }
-}
-
-const fn message(signable: Signable) -> Message {
-    match signable {
-        Signable::Vote(_, data) => Message::Vote(data),
-        Signable::Block(header) => Message::Block(header),
-        Signable::Free(message) => Message::Free(message),
     }
 }

@@ -27,6 +27,7 @@ use hearth_types::{ChainSpec, ContractLog, UnixMillis, ValidatorPubkey};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+pub(crate) use self::store::running_shares;
 use crate::event::{Event, Events};
 use crate::operator::Reading;
 use roster::LeftOut;

@@ -6,19 +6,19 @@ use std::sync::Arc;
 use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
 use hearth_api::ssv_operator::{OperatorTerms, SsvOperatorView};
 use hearth_duties::DutyEvent;
+use hearth_home::clock;
 use hearth_monitor::ClusterHost;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{
     ClusterEvent, ClusterStatusSender, Membership, SigningObstacle, StatusEvent, StatusSender,
 };
-use hearth_slashing::SigningReadiness;
 use hearth_ssv_duties::{Committee, CommitteeId};
 use hearth_ssv_gossip::{Status, Subnets};
 use hearth_text::{listed, text};
 use hearth_types::typed::checksum_address;
 use hearth_types::{LockHash, OperatorIndex};
 
-use crate::operator::{Reading, Standing};
+use crate::operator::{Operator, Reading, Standing};
 
 /// Event of a committee, for programs that follow the node.
 pub enum Progress<'a> {
@@ -158,11 +158,9 @@ impl Shown {
 
     /// Shows who is there, and whether this node signs. Messages come through any peer, so an operator counts as
     /// present while its topic has a peer and it took part in the last vote.
-    pub(crate) fn refresh(&mut self, standing: &Standing, peers: &Status) {
-        let readiness = standing.gap.map_or(SigningReadiness::Ready, |gap| SigningReadiness::Waiting {
-            gap: gap.reason,
-            last: gap.first_epoch().saturating_sub(1),
-        });
+    pub(crate) fn refresh(&mut self, own: &Operator, peers: &Status) {
+        let standing = own.standing();
+        let epoch = own.epoch_at(clock::now());
         let unread =
             (!standing.is_read).then(|| standing.problem().unwrap_or_else(|| text!("ssvOperator.reading")));
         for (id, Open { starting, present, events, metrics, operators, absent }) in &mut self.committees {
@@ -179,13 +177,15 @@ impl Shown {
                     ClusterEvent::Away(operator)
                 });
             }
+            let readiness = own.readiness(*id, epoch);
             let is_free = unread.is_none() && standing.unwritten.is_none();
-            let is_ready = is_reached && is_free && matches!(readiness, SigningReadiness::Ready);
+            let is_ready = is_reached && is_free && readiness.has_waited();
             if let Some((me, validators)) = starting.take_if(|_| is_ready) {
                 (self.observer)(id.cluster(), Progress::Started(me, validators));
             }
             metrics.readiness(&readiness);
             events.send(ClusterEvent::SigningReadiness(readiness));
+            events.send(ClusterEvent::SignedElsewhere(own.stopped(*id)));
             events.send(ClusterEvent::Obstacle(SigningObstacle::Registry, unread.clone()));
             events.send(ClusterEvent::Obstacle(SigningObstacle::Record, standing.unwritten.clone()));
         }
@@ -196,7 +196,7 @@ impl Shown {
     }
 
     fn view(&self, standing: &Standing, peers: &Status) -> SsvOperatorView {
-        let Standing { roster, reading, is_read, left_out, gap, unwritten, .. } = standing;
+        let Standing { roster, reading, is_read, left_out, is_waiting, unwritten, .. } = standing;
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let validators = roster.shares.len().saturating_sub(left_out.len());
         let unusable = left_out.len().saturating_add(self.not_in_roster);
@@ -213,7 +213,7 @@ impl Shown {
             (_, Some((number, _))) if peers.reached == Subnets::default() => {
                 text!("ssvOperator.state.alone", number)
             }
-            (_, Some((number, _))) if gap.is_some() => text!("ssvOperator.state.waiting", number),
+            (_, Some((number, _))) if *is_waiting => text!("ssvOperator.state.waiting", number),
             (_, Some((number, _))) => text!("ssvOperator.state.running", number, n = validators),
         };
         SsvOperatorView {

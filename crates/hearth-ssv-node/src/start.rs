@@ -14,7 +14,6 @@ use hearth_monitor::inclusion::{ChainListener, ChainNews};
 use hearth_p2p::PortMapping;
 use hearth_runtime::DriverError;
 use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
-use hearth_slashing::StoredGap;
 use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Gate, Input, Terms, Verdict, wire};
@@ -22,7 +21,7 @@ use hearth_ssv_gossip::{self as gossip, Gossip};
 use hearth_ssv_owner::serve_ceremonies;
 use hearth_types::{ChainSpec, LockHash, OperatorIndex};
 use sha2::{Digest, Sha256};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio_util::sync::CancellationToken;
 
@@ -32,7 +31,8 @@ use crate::event_loop::EventLoop;
 use crate::operator::Operator;
 use crate::registry::Registry;
 use crate::shown::{Observer, Shown};
-use crate::{chain_facts, folder};
+use crate::signing_history::OperatorHistory;
+use crate::{block_votes, chain_facts, folder};
 
 /// Operator whose signer has its key. It signs nothing yet.
 pub struct OpenOperator {
@@ -56,6 +56,8 @@ struct Parts {
 pub struct RunningOperator {
     /// Receives news of the chain.
     pub listener: ChainListener,
+    /// Takes the owner's commands about the signing history.
+    pub history: OperatorHistory,
     /// Performs the duties until the stop.
     pub work: BoxFuture<'static, Result<(), DriverError>>,
 }
@@ -138,14 +140,19 @@ impl OpenOperator {
             registered,
             knows_previous: false,
         };
+        let gas_limit = settings.gas_limit.unwrap_or(Terms::USUAL_GAS_LIMIT);
+        let terms = Terms { domain: network.domain, gas_limit, builders: settings.builders };
+        let chain_spec = Arc::clone(&spec);
         let open = move || {
             let gossip = Gossip::start(config, judge)?;
-            let history = signer.call(request)?.map_err(refused)?.history;
-            let past = (history.gap.map(StoredGap::gap), history.mark.signed);
-            marker.set(history.mark);
-            Ok::<_, OperatorError>((gossip, signer, marker, past))
+            let opened = signer.call(request)?.map_err(refused)?;
+            let mark = opened.history.mark.clone().until_last_use(marker.mark());
+            let in_use = mark.signed;
+            marker.set(mark);
+            let operator = Operator::new((chain_spec, terms), signer, opened, in_use, now)?;
+            Ok::<_, OperatorError>((gossip, operator, marker))
         };
-        let (gossip, signer, marker, past) = spawn_blocking(open).await.map_err(|_| DriverError::Fault)??;
+        let (gossip, operator, marker) = spawn_blocking(open).await.map_err(|_| DriverError::Fault)??;
         tracing::info!(
             network = network.name,
             address = gossip.status().borrow().address,
@@ -170,15 +177,16 @@ impl OpenOperator {
             directory,
             events: events.clone(),
         };
-        let gas_limit = settings.gas_limit.unwrap_or(Terms::USUAL_GAS_LIMIT);
-        let terms = Terms { domain: network.domain, gas_limit, builders: settings.builders };
-        let operator = Operator::new((spec, terms), signer, past, now);
+        let (blocks, queries) = mpsc::channel(1);
+        tasks.spawn(block_votes::serve(Arc::clone(&spec), Arc::clone(&beacon), queries, events.clone()));
+        let history = OperatorHistory::new(events.clone(), spec, &folder);
         let event_loop = EventLoop {
             marker,
             gossip,
             beacon,
             runtime: tokio::runtime::Handle::current(),
             events: events.clone(),
+            blocks,
             shown: Shown::new(host, status.node().clone(), observer, (key.to_string(), signer_in_node)),
             number,
         };
@@ -195,7 +203,7 @@ impl OpenOperator {
             let _kept = (tasks, mapping);
             run(move || event_loop.run(operator, &queue), registry, &events, &stop).await
         };
-        Ok(RunningOperator { listener, work: work.boxed() })
+        Ok(RunningOperator { listener, history, work: work.boxed() })
     }
 }
 
@@ -289,6 +297,7 @@ fn listener(events: Events) -> ChainListener {
     Arc::new(move |news| match news {
         ChainNews::Event(ChainEvent::BlockCame(slot)) => events.send(Event::Input(Input::BlockCame(slot))),
         ChainNews::Event(ChainEvent::ProposersChanged) => events.send(Event::Input(Input::ProposersChanged)),
+        // The operator reads the blocks itself, because it also needs the duties in which it took no part.
         ChainNews::Event(ChainEvent::Head(..)) | ChainNews::Attested(_) => {}
     })
 }

@@ -14,6 +14,7 @@ use hearth_api::slashing::{
 };
 use hearth_api::slashings::{KnownSlashing, known_slashings};
 use hearth_cluster::{StoppedNode, StoppedNodeError};
+use hearth_node::stopped_operator;
 use hearth_types::LockHash;
 
 use super::which::ClusterArguments;
@@ -200,6 +201,9 @@ impl Source {
                         folder.display(),
                         output::argument(&folder.join("clusters").join("FOLDER"))
                     );
+                }
+                if let Some(operator) = stopped_operator(folder) {
+                    return Ok((Self::Stopped(operator), None));
                 }
                 let cluster = cluster_folder(folder.clone())?;
                 let verify = arguments.verify.for_own(&cluster)?;

@@ -38,6 +38,7 @@ use validators::{exiting_validators, follow_exits, needed_until, stage, update_v
 /// Data of a cluster that its view does not contain.
 pub(super) struct ClusterState {
     pub(super) signer_in_node: Option<String>,
+    pub(super) is_committee: bool,
     duty_log: DutyLog,
     facts: ClusterReply,
     /// Progress of the startup check, and its time.
@@ -78,6 +79,7 @@ impl ClusterState {
             duty_log: DutyLog::new(&membership),
             me: membership.me,
             signer_in_node: membership.signer_in_node,
+            is_committee: false,
             facts: membership.facts,
             readiness: None,
             watch_failure: None,

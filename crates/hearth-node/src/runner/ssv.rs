@@ -14,12 +14,18 @@ use hearth_ssv_node::{OpenOperator, Progress, RunningOperator};
 use tokio_util::sync::CancellationToken;
 
 use super::{Clusters, Duties, Opening, Runner, RunnerKind};
+use crate::cluster_handles::ClusterHandles;
 use crate::run_error::RunError;
 
 /// The protocol of SSV Network.
-pub(crate) struct SsvKind(pub(crate) SignerPlace, pub(crate) Arc<dyn Observer>);
+#[derive(Clone)]
+pub(crate) struct SsvKind {
+    pub(crate) signer: SignerPlace,
+    pub(crate) observer: Arc<dyn Observer>,
+    pub(crate) commands: ClusterHandles,
+}
 
-struct SsvRunner(OpenOperator, Arc<dyn Observer>);
+struct SsvRunner(OpenOperator, SsvKind);
 
 impl RunnerKind for SsvKind {
     fn folders(&self, home: &Path) -> io::Result<Vec<PathBuf>> {
@@ -27,8 +33,9 @@ impl RunnerKind for SsvKind {
     }
 
     fn open<'a>(&'a self, opening: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>> {
-        let operator = OpenOperator::open(opening.path.to_owned(), opening.settings.clone(), self.0.clone());
-        Box::pin(async { Ok(Box::new(SsvRunner(operator.await?, Arc::clone(&self.1))) as _) })
+        let operator =
+            OpenOperator::open(opening.path.to_owned(), opening.settings.clone(), self.signer.clone());
+        Box::pin(async { Ok(Box::new(SsvRunner(operator.await?, self.clone())) as _) })
     }
 }
 
@@ -42,13 +49,14 @@ impl Runner for SsvRunner {
         services: Services,
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
-        let Self(operator, observer) = *self;
+        let Self(operator, SsvKind { observer, commands, .. }) = *self;
         let observe = move |committee, progress: Progress<'_>| {
             observer.observe(clock::now(), committee, &event(&progress))
         };
-        Box::pin(async {
-            let RunningOperator { listener, work } =
+        Box::pin(async move {
+            let RunningOperator { listener, history, work } =
                 Box::pin(operator.start(services, Arc::new(observe), stop)).await?;
+            commands.set_operator(history);
             Ok(Duties { listener, work })
         })
     }

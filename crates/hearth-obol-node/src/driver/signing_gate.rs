@@ -136,6 +136,10 @@ impl Driver {
                 let remedy = "wait until the chain justifies";
                 tracing::warn!(remedy, "not attesting, earlier attestations are unconfirmed");
             }
+            SigningReadiness::SourceBehind => {
+                let remedy = "wait until the chain justifies";
+                tracing::warn!(remedy, "not attesting, source is behind the history");
+            }
             SigningReadiness::Ready => tracing::info!("signing history is complete, signing starts"),
         }
         self.metrics.readiness(&readiness);
@@ -215,6 +219,7 @@ impl Driver {
                 self.gate.stopped.clone_from(&validators);
                 self.events.send(ClusterEvent::SignedElsewhere(validators));
             }
+            GateEvent::SourceRefused(source) => self.gate.task.check.see_refused_source(source),
             GateEvent::BoundLifted => {
                 let now = self.gate.task.epoch();
                 self.gate.task.check.lift_bound(now);

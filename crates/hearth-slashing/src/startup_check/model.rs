@@ -11,6 +11,8 @@
 //! Checked: no two attestations of the validator are slashable, and after each epoch the honest operators sign
 //! again once they run and reach each other.
 
+mod committee;
+
 use std::collections::HashSet;
 use std::hash::{Hash, Hasher};
 
@@ -92,8 +94,12 @@ impl Disk {
     }
 
     fn judge(&self, vote: Vote) -> Option<Verdict> {
+        self.judge_with(self.gap.map(StoredGap::source_bound).unwrap_or_default(), vote)
+    }
+
+    fn judge_with(&self, bound: Epoch, vote: Vote) -> Option<Verdict> {
         let RecordedVote { source, target } = vote.recorded();
-        judge_gap(self.gap, Some(source)).ok()?;
+        judge_gap(self.gap, bound, Some(source)).ok()?;
         let asked = UnsignedAttestation { slot: Slot::new(0), source, target, root: vote.root() };
         judge_vote(self.watermark, &self.neighbors(vote.target), &asked).ok()
     }
@@ -126,13 +132,17 @@ impl Disk {
     }
 
     fn raise(&mut self, FenceUpdate { fence, fenced }: FenceUpdate) {
+        self.fence(fence);
+        self.gap = fenced.map(StoredGap::Fenced);
+    }
+
+    fn fence(&mut self, fence: Fence) {
         if fence.epoch > Epoch::default() {
             let below = self.rows.iter().map(|row| row.0.recorded()).filter(|row| row.target < fence.epoch);
-            let source = below.map(|row| row.source).fold(fence.source, Epoch::max);
+            let source = below.map(|row| row.source).fold(Epoch::default(), Epoch::max);
             let target = fence.epoch.saturating_sub(1);
             self.watermark = Some(Watermark::raised(self.watermark, Watermark { source, target }));
         }
-        self.gap = fenced.map(StoredGap::Fenced);
     }
 }
 
@@ -160,7 +170,7 @@ impl Hash for Nodes {
 }
 
 impl Node {
-    fn start(&mut self, now: u8) {
+    fn open_history(&mut self, now: u8) -> OpenedHistory {
         let lost = if self.has_marker { HistoryGap::Gone } else { HistoryGap::New };
         let found = self.disk.begun.is_none().then_some(lost);
         self.disk.gap = StoredGap::at_start(self.disk.gap, found, epoch(now));
@@ -169,7 +179,11 @@ impl Node {
         let newest = self.disk.rows.last().map(|row| epoch(row.0.target));
         let signed = newest.max(self.disk.watermark.map(|watermark| watermark.target)).unwrap_or_default();
         let mark = RollbackMarker { line: String::new(), starts: 1, signed };
-        let history = OpenedHistory { gap: self.disk.gap, slashed: 0, mark };
+        OpenedHistory { gap: self.disk.gap, slashed: 0, mark }
+    }
+
+    fn start(&mut self, now: u8) {
+        let history = self.open_history(now);
         let mut check = StartupCheck::new(4, Threshold::default_for(4), &history, epoch(now));
         check.decided = self.disk.decisions.last().map(|vote| epoch(vote.target));
         self.check = Some(check);
@@ -218,6 +232,13 @@ struct Bounds {
     reports_fail: bool,
     /// Whether the owners may run the key in another program, from the epoch after the last decision on.
     may_combine: bool,
+}
+
+impl Bounds {
+    fn possible_losses(self) -> impl Iterator<Item = Loss> {
+        let numbers = self.losses.iter().filter(move |_| self.crashes > 0);
+        numbers.map(|number| [Loss::Nothing, Loss::History, Loss::Computer][usize::from(*number)])
+    }
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -402,8 +423,8 @@ impl World {
             change(&mut world);
             next.push((step, world));
         };
-        let (now, Bounds { epochs, crashes, decisions, losses, reports_fail, may_combine }) =
-            (self.now, self.bounds);
+        let now = self.now;
+        let Bounds { epochs, decisions, reports_fail, may_combine, .. } = self.bounds;
         if now == FIRST + epochs {
             return Ok(next);
         }
@@ -416,8 +437,7 @@ impl World {
                 }
                 continue;
             }
-            for loss in losses.iter().filter(|_| crashes > 0) {
-                let loss = [Loss::Nothing, Loss::History, Loss::Computer][usize::from(*loss)];
+            for loss in self.bounds.possible_losses() {
                 add(Step::Crash(me, loss), &|world| {
                     let Node { disk, signed, .. } = std::mem::take(&mut world.nodes.0[me]);
                     world.nodes.0[me].signed = signed;

@@ -390,7 +390,45 @@ fn new_key_shares_wait_for_the_earlier_ones_whatever_others_answer() {
         }
         assert!(!signs(&check, 902), "the fence is not stored");
         assert_eq!(poll(&mut check, 902), SigningReadiness::Ready, "{reason:?}");
-        assert_eq!(check.stored.fence, Fence { epoch: Epoch::new(902), source: Epoch::new(898) });
+        assert_eq!(limits(&check), (902, Some(898)), "{reason:?}");
+    }
+}
+
+#[test]
+fn bound_of_new_key_shares_ends_by_the_owner_or_by_a_proven_vote_of_their_own() {
+    let mut check = start(Some(HistoryGap::Renewed));
+    check.follow_earlier(Some(Epoch::new(20)));
+    check.see_source(Epoch::new(2));
+    answer_all(&mut check, 9, Some(15));
+    assert_eq!(poll(&mut check, 20), SigningReadiness::SourceUnconfirmed, "a vote of the earlier key shares");
+
+    let mut resumed = check.clone();
+    resumed.resume(Epoch::new(20));
+    answer_all(&mut check, 9, Some(20));
+    assert_eq!([ready(&resumed, 21), ready(&check, 21)], [true; 2]);
+}
+
+#[test]
+fn restart_brings_that_bound_back_only_until_the_new_key_shares_have_signed() {
+    for (signed, bound) in [(5, Some(4)), (8, None)] {
+        let mut check = start(None);
+        check.see_signed_decision(Epoch::new(signed));
+        check.follow_earlier(Some(Epoch::new(8)));
+        answer_all(&mut check, 5, None);
+        poll(&mut check, 9);
+        assert_eq!(limits(&check), (8, bound), "signed in {signed}");
+    }
+}
+
+#[test]
+fn source_that_the_history_refuses_is_shown_only_while_the_own_beacon_node_has_it() {
+    let mut check = start(None);
+    answer(&mut check, 1..4, true);
+    check.see_refused_source(Epoch::new(4));
+    for (own, readiness) in [(4, SigningReadiness::SourceBehind), (5, SigningReadiness::Ready)] {
+        check.see_source(Epoch::new(own));
+        assert_eq!(poll(&mut check, 9), readiness);
+        assert!(signs(&check, 9), "the history judges each message");
     }
 }
 

@@ -199,8 +199,9 @@ fn decision_that_contradicts_our_history_is_not_signed() {
 #[test]
 fn wait_closes_votes_and_blocks_up_to_its_end() {
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
-    let fence = Fence { epoch: Epoch::new(10), source: Epoch::new(8) };
-    db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: None }, start_of(10)).unwrap();
+    let fence = Fence { epoch: Epoch::new(10) };
+    let fenced = Some(Gap::new(HistoryGap::Gone, Epoch::new(8)));
+    db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced }, start_of(10)).unwrap();
     for (source, target, allowed) in [(8, 9, false), (7, 10, false), (8, 10, true), (10, 11, true)] {
         assert_eq!(
             ask(&mut db, validator(1), vote(source, target, 1)).is_ok(),
@@ -291,7 +292,7 @@ fn signature_from_the_last_epoch_of_a_wait_is_new() {
     for (target, is_new) in [(9, false), (10, true)] {
         let mut db = SlashingDb::in_memory(CHAIN).unwrap();
         let gap = Gap::new(HistoryGap::Moved, Epoch::new(9));
-        let fence = Fence { epoch: gap.first_epoch(), source: Epoch::new(0) };
+        let fence = Fence { epoch: gap.first_epoch() };
         db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: Some(gap) }, start_of(11)).unwrap();
         let target_epoch = Epoch::new(target);
         let signed =
@@ -305,7 +306,7 @@ fn signature_from_the_last_epoch_of_a_wait_is_new() {
 fn returned_signature_is_not_new_after_the_wait_for_it() {
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
     db.close(&Agreements { votes: vec![(validator(1), vote(4, 5, 1))], blocks: Vec::new() }).unwrap();
-    let fence = Fence { epoch: Epoch::new(7), source: Epoch::new(5) };
+    let fence = Fence { epoch: Epoch::new(7) };
     db.raise_fence(&[validator(1)], FenceUpdate { fence, fenced: None }, start_of(7)).unwrap();
     let signed = SignedAttestation {
         source_epoch: Epoch::new(4),

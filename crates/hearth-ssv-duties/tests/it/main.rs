@@ -8,5 +8,6 @@ mod operator;
 mod published;
 mod record;
 mod recorded;
+mod signing_gate;
 mod validation;
 mod world;

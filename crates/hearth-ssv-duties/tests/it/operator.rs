@@ -7,11 +7,11 @@ use std::sync::Arc;
 use hearth_duties::{BeaconRequest, BeaconResponse, DutyEvent, Signable};
 use hearth_home::Installation;
 use hearth_signer_process::{OpenHistory, Registrations, SignerHandle, SignerState};
-use hearth_slashing::{RollbackMarker, StoredGap};
+use hearth_slashing::RollbackMarker;
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_duties::wire::{Decode, Envelope, PARTIALS, Partials};
 use hearth_ssv_duties::{Committee, CommitteeId, Gate, Input, Output, Terms};
-use hearth_ssv_node::operator::{self, Reading, Roster, Surroundings};
+use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Reading, Roster, Surroundings};
 use hearth_types::{ChainSpec, Epoch, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
 pub(crate) const TERMS: Terms =
@@ -24,10 +24,12 @@ pub(crate) struct Operator {
     pub(crate) contested: BTreeSet<ValidatorPubkey>,
     /// Whether it finds no peers.
     pub(crate) is_alone: bool,
+    /// Slot in which its beacon node has stopped.
+    pub(crate) frozen_head: Option<Slot>,
     /// Number of the committees whose topics it has.
     committees: usize,
     spec: Arc<ChainSpec>,
-    real: operator::Operator,
+    pub(crate) real: operator::Operator,
 }
 
 /// Event for an operator.
@@ -36,6 +38,7 @@ pub(crate) enum News {
     Input(Input),
     Roster(Roster),
     Reading(Reading),
+    Block(Option<BlockVotes>),
 }
 
 /// All that follows from an event.
@@ -45,6 +48,7 @@ pub(crate) struct Effects {
     pub(crate) signed: Vec<(ValidatorIndex, Signable)>,
     pub(crate) reports: Vec<DutyEvent>,
     pub(crate) has_seen_copy: bool,
+    pub(crate) wanted_block: Option<BlockQuery>,
 }
 
 /// Copy of a key, as its file gives one.
@@ -66,22 +70,24 @@ impl Operator {
         let (chain, epoch) = ((&**spec).into(), spec.epoch_of(spec.slot_at(now).unwrap()));
         let open = OpenHistory {
             chain,
-            marker,
+            marker: marker.clone(),
             epoch,
             now,
             registered: Registrations::Unwatched,
             knows_previous: false,
         };
-        let history = signer.call(open).unwrap().unwrap().history;
-        let past = (history.gap.map(StoredGap::gap), history.mark.signed);
+        let opened = signer.call(open).unwrap().unwrap();
+        let marker = opened.history.mark.clone().until_last_use(marker.as_ref());
+        let in_use = marker.signed;
         Self {
             gate: Gate::new(Arc::clone(spec), TERMS.domain),
-            marker: history.mark,
+            marker,
             contested: BTreeSet::new(),
             is_alone: false,
+            frozen_head: None,
             committees: 0,
             spec: Arc::clone(spec),
-            real: operator::Operator::new((Arc::clone(spec), TERMS), signer, past, now),
+            real: operator::Operator::new((Arc::clone(spec), TERMS), signer, opened, in_use, now).unwrap(),
         }
     }
 
@@ -96,13 +102,24 @@ impl Operator {
         news: News,
         beacon: impl FnMut(BeaconRequest) -> BeaconResponse,
     ) -> Effects {
-        let Self { spec, marker, contested, is_alone, committees, real, .. } = self;
+        let Self { spec, marker, contested, is_alone, frozen_head, committees, real, .. } = self;
         let (asked, effects) = Default::default();
-        let mut around =
-            Around { spec, now, beacon, marker, contested, is_alone: *is_alone, committees, asked, effects };
+        let mut around = Around {
+            spec,
+            now,
+            beacon,
+            marker,
+            contested,
+            is_alone: *is_alone,
+            frozen_head: *frozen_head,
+            committees,
+            asked,
+            effects,
+        };
         match news {
             News::Input(input) => real.step(input, &mut around),
             News::Roster(roster) => real.set_roster(roster, &mut around),
+            News::Block(votes) => real.see_block(votes, &mut around),
             News::Reading(reading) => real.set_reading(reading, &mut around),
         }
         .unwrap();
@@ -117,6 +134,7 @@ struct Around<'a, B> {
     marker: &'a mut RollbackMarker,
     contested: &'a BTreeSet<ValidatorPubkey>,
     is_alone: bool,
+    frozen_head: Option<Slot>,
     committees: &'a mut usize,
     /// Messages that the signer has been asked for.
     asked: BTreeMap<SigningRoot, Signable>,
@@ -129,7 +147,7 @@ impl<B: FnMut(BeaconRequest) -> BeaconResponse> Surroundings for Around<'_, B> {
     }
 
     fn head(&self) -> Slot {
-        self.spec.slot_at(self.now).unwrap()
+        self.frozen_head.or(self.spec.slot_at(self.now)).unwrap()
     }
 
     fn claim(&mut self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey> {
@@ -146,6 +164,10 @@ impl<B: FnMut(BeaconRequest) -> BeaconResponse> Surroundings for Around<'_, B> {
 
     fn has_signed(&mut self, target: Epoch) {
         self.marker.signed = self.marker.signed.max(target);
+    }
+
+    fn read_block(&mut self, query: BlockQuery) {
+        self.effects.wanted_block = Some(query);
     }
 
     fn publish(&mut self, _: CommitteeId, message: &Envelope) {

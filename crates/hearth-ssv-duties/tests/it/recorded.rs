@@ -121,7 +121,7 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
 
     let committees = |events| {
         let committees = Committee::all_of(&record.registry(events), |_| Some(first));
-        News::Roster(Roster { me: None, committees, shares: shares.clone() })
+        News::Roster(Roster { me: None, committees, shares: shares.clone(), owners: BTreeMap::new() })
     };
     let at = |slot| spec.slot_start(Slot::new(slot)).saturating_add(6_000);
     let mut inputs = vec![(at(73), Input::Owner(EXIT_BLOCK, record.validators[11].0, OwnerEvent::Exit))];

@@ -12,7 +12,7 @@ use hearth_sim::chain::{Chain, ChainView, SlashableMessage};
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::wire::{Encode, Envelope};
 use hearth_ssv_duties::{ChainFacts, Committee, Directory, Input, Member, OwnerEvent, Seats, Verdict};
-use hearth_ssv_node::operator::{Reading, Roster};
+use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading, Roster};
 use hearth_types::{
     ChainSpec, Epoch, ExecutionAddress, PayloadStatus, PtcDuty, Slot, UnixMillis, ValidatorIndex,
     ValidatorPubkey,
@@ -36,6 +36,11 @@ pub(crate) fn key(position: usize) -> &'static OperatorPrivateKey {
         .get_or_init(|| OperatorPrivateKey::generate(&mut ChaCha8Rng::seed_from_u64(position as u64)).unwrap())
 }
 
+/// Each validator has an owner of its own.
+pub(crate) fn owner(validator: u64) -> ExecutionAddress {
+    ExecutionAddress::new([1 + u8::try_from(validator).unwrap(); 20])
+}
+
 /// Program with the key of an operator.
 pub(crate) struct Program {
     pub(crate) position: usize,
@@ -48,6 +53,8 @@ pub(crate) struct Program {
     read: BTreeMap<ValidatorPubkey, (Arc<Vec<SecretKey>>, Epoch)>,
     /// Answer of its execution client in each slot. `None`: it is silent.
     pub(crate) reading: Option<Reading>,
+    /// Whether its beacon node fails each request for a block.
+    pub(crate) lacks_blocks: bool,
     /// Whether its computer sleeps.
     pub(crate) is_asleep: bool,
     pub(crate) is_honest: bool,
@@ -147,6 +154,7 @@ impl World {
             read,
             reading,
             is_asleep,
+            lacks_blocks: false,
             is_honest: true,
             signed,
         });
@@ -219,7 +227,14 @@ impl World {
                 HeldShare { public, encrypted: HexBytes(encrypted.as_bytes().to_vec()), first: *first },
             )
         });
-        let roster = Roster { me: Some((me, RECIPIENT)), committees: vec![committee], shares: held.collect() };
+        let owners =
+            self.chain.validators().map(|index| (self.chain.pubkey_of(index).unwrap(), owner(index.get())));
+        let roster = Roster {
+            owners: owners.collect(),
+            me: Some((me, RECIPIENT)),
+            committees: vec![committee],
+            shares: held.collect(),
+        };
         self.tell(number, News::Roster(roster));
         self.ask_execution_client(number);
     }
@@ -246,7 +261,7 @@ impl World {
         self.spec.slot_at(self.now).unwrap()
     }
 
-    fn epoch(&self) -> Epoch {
+    pub(crate) fn epoch(&self) -> Epoch {
         self.spec.epoch_of(self.slot())
     }
 
@@ -311,12 +326,12 @@ impl World {
         self.tell(number, News::Input(input));
     }
 
-    fn tell(&mut self, number: usize, news: News) {
+    pub(crate) fn tell(&mut self, number: usize, news: News) {
         let Program { operator: Some(operator), view, is_asleep: false, .. } = &mut self.programs[number]
         else {
             return;
         };
-        let Effects { sent, signed, reports, has_seen_copy } =
+        let Effects { sent, signed, reports, has_seen_copy, wanted_block } =
             operator.step(self.now, news, |query| answer(&mut self.chain, *view, query, &mut self.of_gloas));
         self.copies.extend(has_seen_copy.then_some(number));
         if self.programs[number].is_honest {
@@ -324,6 +339,19 @@ impl World {
             signed.into_iter().for_each(|(validator, signable)| self.judge(number, validator, signable));
         }
         sent.into_iter().for_each(|message| self.send(number, message));
+        if let Some(query) = wanted_block {
+            let votes = (!self.programs[number].lacks_blocks).then(|| self.votes_in_block(&query));
+            self.tell(number, News::Block(votes));
+        }
+    }
+
+    fn votes_in_block(&self, query: &BlockQuery) -> BlockVotes {
+        let mut votes = Vec::new();
+        for (data, indexes) in self.chain.votes_in(query.slot) {
+            let validators = indexes.into_iter().filter_map(|index| self.chain.pubkey_of(index));
+            votes.extend(validators.filter(|key| query.validators.contains(key)).map(|key| (key, data)));
+        }
+        votes
     }
 
     /// Counts a signature. The liars sign everything in secret.

@@ -1,12 +1,12 @@
 //! Standing of the operator: which validators it has, and whether it may send.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 use hearth_runtime::DriverError;
-use hearth_signer_process::{EndEpoch, Held, HeldShare, Hold, StoreGap};
-use hearth_slashing::{Gap, HistoryGap};
+use hearth_signer_process::{EndEpoch, Held, HeldShare, Hold};
 use hearth_ssv::OperatorId;
-use hearth_ssv_duties::{Committee, Input};
+use hearth_ssv_duties::{Committee, CommitteeId, Input};
 use hearth_text::text;
 use hearth_types::{Epoch, ExecutionAddress, Slot, ValidatorPubkey};
 
@@ -26,6 +26,8 @@ pub struct Roster {
     pub committees: Vec<Committee>,
     /// Its key shares.
     pub shares: BTreeMap<ValidatorPubkey, HeldShare>,
+    /// Account that has registered each validator.
+    pub owners: BTreeMap<ValidatorPubkey, ExecutionAddress>,
 }
 
 /// Result of a read of the registry.
@@ -49,15 +51,16 @@ pub(crate) struct Standing {
     pub(crate) is_read: bool,
     /// Validators that the signer cannot sign for, or that another runner has.
     pub(crate) left_out: BTreeSet<ValidatorPubkey>,
-    pub(crate) gap: Option<Gap>,
+    /// Whether the signing gate holds back all validators.
+    pub(crate) is_waiting: bool,
     /// Reason why the signing history cannot be written.
     pub(crate) unwritten: Option<String>,
     /// Whether the signing history had validators at the start.
     has_past: bool,
     /// Slot of the newest block when the registry was last complete.
     read_in: Option<Slot>,
-    /// Latest epoch in which this node would have heard another program with its key.
-    in_use: Epoch,
+    /// Latest epoch in which old messages were removed from the signing history.
+    pruned_in: Option<Epoch>,
     /// Epoch up to which the signer has the roster. `None`: it lacks the latest one.
     held_in: Option<Epoch>,
     /// Slot of the last review. `None`: something else has changed.
@@ -67,21 +70,51 @@ pub(crate) struct Standing {
 }
 
 impl Standing {
-    pub(super) fn new((gap, in_use): (Option<Gap>, Epoch)) -> Self {
+    /// `newest_target`: that of the signing history.
+    pub(super) fn new(newest_target: Epoch) -> Self {
         Self {
             roster: Roster::default(),
             reading: Reading::Behind(0),
             is_read: false,
             left_out: BTreeSet::new(),
-            gap,
+            is_waiting: true,
             unwritten: None,
-            has_past: in_use > Epoch::default(),
+            has_past: newest_target > Epoch::default(),
             read_in: None,
-            in_use,
+            pruned_in: None,
             held_in: None,
             reviewed: None,
             reviews: 0,
         }
+    }
+
+    /// Validators that the operator signs for in one committee, or in all.
+    pub(super) fn validators_of(&self, wanted: Option<CommitteeId>) -> impl Iterator<Item = ValidatorPubkey> {
+        let committees = self.roster.committees.iter();
+        let committees = committees.filter(move |committee| wanted.is_none_or(|id| committee.seats.id() == id));
+        committees
+            .flat_map(|committee| committee.validators.keys().copied())
+            .filter(|key| !self.left_out.contains(key))
+    }
+
+    /// Whether the signer has the latest roster, and its last write has succeeded.
+    pub(super) const fn is_held(&self) -> bool {
+        self.held_in.is_some()
+    }
+
+    /// Asks for a review before the next input.
+    pub(super) const fn mark_changed(&mut self) {
+        self.reviewed = None;
+    }
+
+    /// Takes the result of a write to the signing history. After an error, the next slot tries again.
+    pub(super) fn note_write<T>(&mut self, result: Result<T, impl Display>) -> Option<T> {
+        if let Err(error) = &result {
+            tracing::error!(%error, "cannot write signing history");
+            self.held_in = None;
+            self.unwritten = Some(error.to_string());
+        }
+        result.ok()
     }
 
     /// Whether validators may be without their duties until the registry is read.
@@ -106,7 +139,9 @@ impl Operator {
 
     /// Takes other validators.
     pub fn set_roster(&mut self, roster: Roster, around: &mut impl Surroundings) -> Result<(), DriverError> {
-        (self.standing.roster, self.standing.held_in, self.standing.reviewed) = (roster, None, None);
+        self.standing.roster = roster;
+        self.standing.held_in = None;
+        self.standing.mark_changed();
         self.review(around)
     }
 
@@ -141,55 +176,44 @@ impl Operator {
         slot < newest.saturating_add(MIN_BLIND_SLOTS.max(BLIND_EPOCHS * self.spec.slots_per_epoch()))
     }
 
-    /// Waits as after a lost history, also if that cannot be stored.
-    pub(super) fn wait(&mut self, gap: Gap) -> Result<(), DriverError> {
-        let gap = self.call(StoreGap(gap))?.unwrap_or_else(|_| gap.or_wider(self.standing.gap));
-        (self.standing.gap, self.standing.reviewed) = (Some(gap), None);
-        Ok(())
-    }
-
     /// Acts on changes of the standing, at least once in each slot.
     pub(super) fn review(&mut self, around: &mut impl Surroundings) -> Result<(), DriverError> {
-        let (slot, epoch_slots) = (self.slot(around), self.spec.slots_per_epoch());
-        // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
-        let reached = self.spec.epoch_of(slot.min(around.head().saturating_add(epoch_slots)));
+        let slot = self.slot(around);
+        let epoch = self.spec.epoch_of(slot);
         let is_read = self.standing.read_in.is_some_and(|newest| self.is_recent(newest, slot));
         let is_idle = is_read && self.standing.roster.committees.is_empty();
-        self.count_time(reached, is_idle || around.hears())?;
-        if self.standing.reviewed == Some(slot) {
+        let would_hear = is_idle || around.hears();
+        self.gate.listen(epoch, would_hear);
+        let is_waiting = !self.gate.may_sign(epoch);
+        if self.standing.reviewed == Some(slot) && self.standing.is_waiting == is_waiting {
             return Ok(());
         }
-        // The fence must cover all validators, so a gap stays open until they are known.
-        let holds = self.standing.held_in != Some(reached) && (is_read || self.standing.gap.is_none());
-        let ends_epoch = holds && self.standing.held_in.is_some();
+
+        // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
+        let reached = epoch.min(self.spec.epoch_of(around.head()).next());
+        let holds = self.standing.held_in != Some(reached) && (is_read || !is_waiting);
         let committees = if holds { Some(self.hold(reached, around)?) } else { None };
-        let may_send = is_read && self.standing.gap.is_none() && self.standing.held_in.is_some();
+        // The fence must cover all validators, so a gap stays open until they are known.
+        if is_read && self.standing.is_held() {
+            self.store_fence(reached)?;
+        }
+        self.send_source_bounds()?;
+        self.standing.is_read = is_read;
+        self.standing.is_waiting = !self.gate.may_sign(epoch);
+        self.standing.reviewed = Some(slot);
+        self.standing.reviews += 1;
+
+        let may_send = is_read && !self.standing.is_waiting && self.standing.is_held();
         // Before any other input, which would begin the duties of this slot.
         self.run(Input::SendsFrom(if may_send { slot } else { Slot::new(u64::MAX) }), around)?;
         if let Some(committees) = committees {
             around.set_committees(&committees);
             self.run(Input::Committees(committees), around)?;
         }
-        if ends_epoch {
-            around.has_signed(self.call(EndEpoch(reached))?.newest_target);
+        if may_send && would_hear && self.standing.pruned_in.replace(reached) != Some(reached) {
+            around.has_signed(self.call(EndEpoch(reached))?.newest_target.min(reached));
         }
-        let standing = &mut self.standing;
-        (standing.is_read, standing.reviewed, standing.reviews) = (is_read, Some(slot), standing.reviews + 1);
-        Ok(())
-    }
-
-    /// Another program may have signed while this one was stopped, asleep, at a wrong time, or could not hear it.
-    fn count_time(&mut self, now: Epoch, would_hear: bool) -> Result<(), DriverError> {
-        let Standing { in_use, gap, reviews, .. } = self.standing;
-        // A start has no peers for some seconds, which must not lengthen its pause.
-        if would_hear || reviews == 0 {
-            self.standing.in_use = in_use.max(now);
-            if now > in_use.next() {
-                self.wait(Gap::new(HistoryGap::Paused, now))?;
-            }
-        } else if let Some(gap) = gap.filter(|gap| gap.since < now) {
-            self.wait(gap.until(now))?;
-        }
+        self.read_next_block(around);
         Ok(())
     }
 
@@ -200,17 +224,13 @@ impl Operator {
         // The fence stays ahead of the other runner, also for the time after that one has gone.
         let contested = shares.iter_mut().filter(|(validator, _)| left_out.contains(*validator));
         contested.for_each(|(_, share)| share.first = now.saturating_add(2));
-        match self.call(Hold { shares, now })? {
-            Ok(Held { unusable, gap }) => {
-                left_out.extend(unusable);
-                let unstored = self.standing.gap.filter(|known| now < known.first_epoch());
-                self.standing.gap = gap.or(unstored);
-                (self.standing.held_in, self.standing.unwritten) = (Some(now), None);
-            }
-            Err(error) => {
-                tracing::error!(%error, "cannot write signing history");
-                (self.standing.held_in, self.standing.unwritten) = (None, Some(error.to_string()));
-            }
+        self.gate.set_validators(shares.iter().map(|(validator, share)| (*validator, share.first)));
+        self.blocks.set_validators(shares.keys().copied().collect());
+        let held = self.call(Hold { shares })?;
+        if let Some(Held { unusable }) = self.standing.note_write(held) {
+            left_out.extend(unusable);
+            self.standing.held_in = Some(now);
+            self.standing.unwritten = None;
         }
         for validator in left_out.difference(&self.standing.left_out) {
             tracing::warn!(%validator, "validator left out");
@@ -230,7 +250,7 @@ mod tests {
 
     #[test]
     fn long_read_of_the_registry_is_a_problem_only_for_an_operator_that_has_signed() {
-        let mut standings = [0, 7].map(|signed| Standing::new((None, Epoch::new(signed))));
+        let mut standings = [0, 7].map(|signed| Standing::new(Epoch::new(signed)));
         assert_eq!(standings.each_ref().map(Standing::is_missed), [false, true]);
         standings[1].is_read = true;
         assert!(!standings[1].is_missed());

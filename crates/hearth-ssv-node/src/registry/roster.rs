@@ -33,5 +33,8 @@ pub(super) fn select(
     });
     let committees = Committee::all_of(state, |validator| firsts.get(validator).copied());
     let me = state.own_operator().and_then(|me| Some((me, state.operators().get(&me)?.owner)));
-    Ok((Roster { me, committees, shares: shares.collect() }, left_out))
+    let owners = state
+        .own_registrations()
+        .map(|(validator, registration, _)| (*validator, *registration.cluster.owner.account()));
+    Ok((Roster { me, committees, shares: shares.collect(), owners: owners.collect() }, left_out))
 }

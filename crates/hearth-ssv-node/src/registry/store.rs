@@ -6,7 +6,7 @@ use std::path::Path;
 use hearth_ssv::OperatorPublicKey;
 use hearth_ssv::contract::{NetworkState, Row, SsvNetwork};
 use hearth_types::{BlockHash, BlockRef, Epoch, UnixMillis, ValidatorPubkey};
-use rusqlite::{Connection, OptionalExtension, Result, params};
+use rusqlite::{Connection, OpenFlags, OptionalExtension, Result, params};
 
 /// `source`: the contract and the operator that the rows are for. `running`: first epoch of each key share.
 /// `newest`: time of the newest block of the chain when the block with this hash was read.
@@ -133,13 +133,7 @@ impl Store {
 
     /// Key shares that run, each with its first epoch.
     pub(super) fn running(&self) -> Result<BTreeMap<Share, Epoch>> {
-        let read = |row: &rusqlite::Row<'_>| {
-            let share = (ValidatorPubkey::new(row.get(0)?), ValidatorPubkey::new(row.get(1)?));
-            Ok((share, Epoch::new(row.get::<_, i64>(2)?.cast_unsigned())))
-        };
-        let mut select =
-            self.connection.prepare("SELECT substr(share, 1, 48), substr(share, 49), first FROM running")?;
-        select.query_map([], read)?.collect()
+        running(&self.connection)
     }
 
     /// Stores the time of the newest block of the chain, for the stored position.
@@ -184,6 +178,21 @@ impl Store {
         }
         transaction.commit().map(|()| firsts)
     }
+}
+
+/// First epoch of each key share in the database of an operator that does not run.
+pub(crate) fn running_shares(path: &Path) -> Result<BTreeMap<Share, Epoch>> {
+    running(&Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_WRITE)?)
+}
+
+fn running(connection: &Connection) -> Result<BTreeMap<Share, Epoch>> {
+    let read = |row: &rusqlite::Row<'_>| {
+        let share = (ValidatorPubkey::new(row.get(0)?), ValidatorPubkey::new(row.get(1)?));
+        Ok((share, Epoch::new(row.get::<_, i64>(2)?.cast_unsigned())))
+    };
+    let mut select =
+        connection.prepare("SELECT substr(share, 1, 48), substr(share, 49), first FROM running")?;
+    select.query_map([], read)?.collect()
 }
 
 /// Replaces a row. `None` removes it.

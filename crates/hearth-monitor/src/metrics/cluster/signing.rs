@@ -30,6 +30,7 @@ impl Metrics {
             SigningReadiness::Asking { .. } | SigningReadiness::Watching { attested: false } => 0,
             SigningReadiness::Waiting { .. }
             | SigningReadiness::Watching { attested: true }
+            | SigningReadiness::SourceBehind
             | SigningReadiness::SourceUnconfirmed => 1,
             SigningReadiness::Halted { .. } => 2,
             SigningReadiness::Ready => 3,

@@ -45,11 +45,18 @@ impl ClusterState {
                 let operators: Vec<String> = self.awaited_operators.iter().map(u8::to_string).collect();
                 Some(text!("refuses.awaited", operators = listed(&operators)))
             }
+            (SigningReadiness::Waiting { gap: HistoryGap::Paused, last }, _) if self.is_committee => {
+                Some(text!("refuses.historyGap", gap = text!("historyGap.paused"), minutes = minutes(last)?))
+            }
             (SigningReadiness::Waiting { gap, last }, _) => {
                 Some(text!("refuses.historyGap", gap, minutes = minutes(last)?))
             }
             (SigningReadiness::Halted { .. }, _) => Some(text!("refuses.slashed")),
             (SigningReadiness::Watching { attested: true }, _) => Some(text!("refuses.attested")),
+            (SigningReadiness::SourceBehind, _) => Some(text!("refuses.sourceBehind")),
+            (SigningReadiness::SourceUnconfirmed, _) if self.is_committee => {
+                Some(text!("refuses.sourceInCommittee"))
+            }
             (SigningReadiness::SourceUnconfirmed, _) => Some(text!("refuses.source")),
             // After the first reason, which a new operator sees until the others accept its node.
             _ if self.rejecting.len() > self.dispensable => Some(text!("refuses.rejected")),

@@ -9,10 +9,10 @@ use hearth_home::Installation;
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_signer::BINDINGS_FILE;
 use hearth_signer_process::{
-    DutyMessages, HeldShare, HexBytes, Hold, Message, OpenHistory, Registrations, Sign, SignerHandle,
+    CloseGap, DutyMessages, HeldShare, HexBytes, Hold, Message, OpenHistory, Registrations, Sign, SignerHandle,
     SignerState,
 };
-use hearth_slashing::RollbackMarker;
+use hearth_slashing::{Fence, FenceUpdate, Gap, RollbackMarker, StoredGap};
 use hearth_ssv::OperatorPrivateKey;
 use hearth_testkit::chain_spec;
 use hearth_types::{
@@ -36,6 +36,7 @@ struct Node {
     signer: Option<SignerHandle>,
     folder: Folder,
     marker: Option<RollbackMarker>,
+    gap: Option<Gap>,
 }
 
 impl Node {
@@ -62,10 +63,17 @@ impl Node {
                 registered: Registrations::Unwatched,
                 knows_previous: false,
             };
-            self.marker = Some(signer.call(open).unwrap().unwrap().history.mark);
+            let history = signer.call(open).unwrap().unwrap().history;
+            self.gap = history.gap.map(StoredGap::gap);
+            self.marker = Some(history.mark);
             signer
         });
-        signer.call(Hold { shares, now: epoch }).unwrap().unwrap();
+        let validators = shares.keys().copied().collect();
+        signer.call(Hold { shares }).unwrap().unwrap();
+        if let Some(gap) = self.gap.take_if(|gap| gap.first_epoch() <= epoch) {
+            let update = FenceUpdate { fence: Fence { epoch: gap.first_epoch() }, fenced: Some(gap) };
+            signer.call(CloseGap { agreed: Vec::new(), validators, update }).unwrap().unwrap();
+        }
         signer
     }
 }
@@ -115,7 +123,7 @@ struct World {
 
 impl World {
     fn new(seed: u64) -> Self {
-        let node = |number| Node { signer: None, folder: Folder::new(number), marker: None };
+        let node = |number| Node { signer: None, folder: Folder::new(number), marker: None, gap: None };
         let nodes = HONEST.map(node).into();
         Self { seed, network: Network::new(seed), nodes, judge: Judge::default(), epoch: 5, splits: Vec::new() }
     }

@@ -6,7 +6,7 @@ use hearth_home::clock;
 use hearth_types::{ChainSpec, UnixMillis};
 
 /// Waits until no duty is due.
-pub(crate) async fn until_quiet(spec: &ChainSpec) {
+pub async fn until_quiet(spec: &ChainSpec) {
     loop {
         let wait = quiet_from(spec, clock::now());
         if wait.is_zero() {
@@ -17,13 +17,13 @@ pub(crate) async fn until_quiet(spec: &ChainSpec) {
 }
 
 /// Whether no duty is due.
-pub(crate) fn is_quiet(spec: &ChainSpec, now: UnixMillis) -> bool {
+pub fn is_quiet(spec: &ChainSpec, now: UnixMillis) -> bool {
     quiet_from(spec, now).is_zero()
 }
 
 /// Time until a peer's query is answered: after the attestations of this slot, if they are signed about now.
 /// The peer waits longer.
-pub(crate) fn reply_delay(spec: &ChainSpec, now: UnixMillis) -> Duration {
+pub fn reply_delay(spec: &ChainSpec, now: UnixMillis) -> Duration {
     let Some(slot) = spec.slot_at(now) else { return Duration::ZERO };
     reply_delay_in(now.get().saturating_sub(spec.slot_start(slot).get()), spec.slot_ms())
 }

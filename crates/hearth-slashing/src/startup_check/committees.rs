@@ -1,0 +1,166 @@
+//! Evidence for the signing gate in committees of SSV Network.
+//!
+//! No operator answers, so every gap needs its wait. The node listens meanwhile for another program with its key.
+//! The bound on sources then ends for each validator alone, as [`ValidatorBound`] describes. After a pause with an
+//! intact history, it ends for all once the node has read the recent blocks.
+//!
+//! Source: ADR 45.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use hearth_types::{Epoch, ValidatorPubkey};
+
+use super::{Scope, SigningReadiness, StartupCheck};
+use crate::source_bound::ValidatorBound;
+use crate::{Gap, HistoryGap, OpenedHistory, RecordedVote, StoredGap, ValidatorPast};
+
+/// All that an operator knows besides its stored gap.
+#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
+pub(super) struct CommitteeEvidence {
+    /// Latest epoch in which this node would have heard another program with its key.
+    listened: Epoch,
+    /// Pause that the stored fence does not cover. It is never merged with a stored gap, whose bound must outlast it.
+    pub(super) pause: Option<Gap>,
+    /// Pause whose bound applies until the recent blocks are read.
+    unread: Option<Gap>,
+    /// Content of the history at the start.
+    past: BTreeMap<ValidatorPubkey, ValidatorPast>,
+    validators: BTreeMap<ValidatorPubkey, ValidatorEvidence>,
+}
+
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+struct ValidatorEvidence {
+    bound: ValidatorBound,
+    /// Latest attestation that the own beacon node has proposed for it.
+    proposed: Option<RecordedVote>,
+    /// Highest source that the history has refused as too old.
+    refused_source: Option<Epoch>,
+}
+
+impl StartupCheck {
+    /// Begins the check of an operator's start in epoch `now`. `in_use`: the latest epoch in which it is known to have
+    /// run with peers and without a wait.
+    pub fn for_committees(
+        history: &OpenedHistory,
+        past: BTreeMap<ValidatorPubkey, ValidatorPast>,
+        in_use: Epoch,
+        now: Epoch,
+    ) -> Self {
+        let mut check = Self::with_scope(Scope::Committees, history);
+        // Reports and imports enter the history during a pause too, so only own signatures show that it was in use.
+        check.committees.listened = past.values().filter_map(|past| past.signed).fold(in_use, Epoch::max);
+        check.committees.past = past;
+        // The last run may have ended before it could read the blocks. Its bound was at most this one.
+        check.committees.unread = Some(Gap::new(HistoryGap::Restarted, now.saturating_sub(2)));
+        // A start has no peers for some seconds, which must not lengthen its pause.
+        check.listen(now, true);
+        check
+    }
+
+    /// Records whether the node has peers in epoch `now`. Another program may have signed while this one was stopped,
+    /// asleep, at a wrong time, or could not hear it.
+    pub fn listen(&mut self, now: Epoch, has_peers: bool) {
+        let listened = self.committees.listened;
+        let wait = self.unanswerable_gap();
+        let returns = has_peers && now > listened.next();
+        let waits_unheard = !has_peers && wait.is_some_and(|gap| gap.since < now);
+        let clock_was_ahead = wait.map_or(listened, |gap| gap.since.max(listened)) > now.next();
+
+        if returns || waits_unheard || clock_was_ahead {
+            let pause = Gap::new(HistoryGap::Paused, now);
+            self.open = self.open.map(|gap| gap.until(now));
+            self.committees.pause = Some(pause);
+            self.committees.unread = Some(pause);
+            self.committees.listened = listened.min(now);
+        }
+        if has_peers {
+            self.committees.listened = self.committees.listened.max(now);
+        }
+    }
+
+    /// Whether an operator still has to listen in epoch `now`. Its gap stays open, so that a restart repeats the wait.
+    pub(super) fn is_listening(&self, now: Epoch) -> bool {
+        self.scope == Scope::Committees && self.unanswerable_gap().is_some_and(|gap| now < gap.first_epoch())
+    }
+
+    /// Records a message of another program with the operator key, in epoch `now`. Returns the gap to store.
+    pub fn see_copy(&mut self, now: Epoch) -> Gap {
+        let gap = Gap::new(HistoryGap::Shared, now);
+        self.open = Some(StoredGap::with(self.open.map(StoredGap::Open), gap).gap());
+        gap
+    }
+
+    /// Replaces the validators. Each has the first epoch of its key share.
+    pub fn set_validators(&mut self, firsts: impl IntoIterator<Item = (ValidatorPubkey, Epoch)>) {
+        let mut before = std::mem::take(&mut self.committees.validators);
+        for (validator, first) in firsts {
+            let past = self.committees.past.get(&validator).copied().unwrap_or_default();
+            let bound = ValidatorBound::new(first, past);
+            let new = ValidatorEvidence { bound, proposed: None, refused_source: None };
+            let mut evidence = before.remove(&validator).unwrap_or(new);
+            evidence.bound.begin_in(first);
+            self.committees.validators.insert(validator, evidence);
+        }
+    }
+
+    /// Records that the history has an attestation of a validator from a block.
+    pub fn see_vote_in_block(&mut self, validator: &ValidatorPubkey, target: Epoch) {
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.bound.confirm(target);
+        }
+    }
+
+    /// Records that the history has the attestations of all recent blocks, up to a head in this epoch.
+    pub fn see_blocks_read(&mut self, head: Epoch) {
+        self.committees.unread.take_if(|pause| head.next() >= pause.first_epoch());
+    }
+
+    /// Records the attestation that the own beacon node proposes for a validator.
+    pub fn see_source_of(&mut self, validator: &ValidatorPubkey, proposed: RecordedVote) {
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.proposed = Some(proposed);
+        }
+    }
+
+    /// Records that the history has refused a source of a validator as too old.
+    pub fn see_refused_source_of(&mut self, validator: &ValidatorPubkey, source: Epoch) {
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.refused_source = evidence.refused_source.max(Some(source));
+        }
+    }
+
+    /// Lowest source of each validator. The history must have them before it permits an attestation.
+    pub fn source_bounds(&self) -> impl Iterator<Item = (ValidatorPubkey, Epoch)> {
+        self.committees.validators.iter().map(|(validator, evidence)| (*validator, self.bound_of(evidence)))
+    }
+
+    /// Returns whether a validator may sign for epoch `now`.
+    pub fn readiness_of(&self, validator: &ValidatorPubkey, now: Epoch) -> SigningReadiness {
+        match (self.readiness(now), self.committees.validators.get(validator)) {
+            (SigningReadiness::Ready, Some(evidence)) => {
+                // A validator without a recent duty has exited, or has waited.
+                let source = evidence.proposed.filter(|vote| vote.target.next() >= now).map(|vote| vote.source);
+                SigningReadiness::of_source(source, self.bound_of(evidence), evidence.refused_source)
+            }
+            (of_all, _) => of_all,
+        }
+    }
+
+    /// Ends the bound of a validator, as the owner decided, if it is the reason for not attesting in epoch `now`.
+    pub fn lift_bound_of(&mut self, validator: &ValidatorPubkey, now: Epoch) {
+        if self.readiness_of(validator, now) == SigningReadiness::SourceUnconfirmed
+            && let Some(evidence) = self.committees.validators.get_mut(validator)
+        {
+            evidence.bound.confirm(now);
+        }
+    }
+
+    fn bound_of(&self, evidence: &ValidatorEvidence) -> Epoch {
+        evidence
+            .bound
+            .lowest_source([self.open, self.stored.fenced, self.committees.unread].into_iter().flatten())
+    }
+}

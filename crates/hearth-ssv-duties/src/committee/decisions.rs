@@ -1,0 +1,62 @@
+//! Decisions of a committee for the signing history, also those in which this operator took no part.
+//!
+//! Any account can register a committee and hold its quorum. So a decision counts only for validators of that
+//! committee with a duty in its slot, never for a future slot, and once for each duty.
+//!
+//! Source: ADR 45.
+
+use hearth_duties::Signable;
+use hearth_types::{AttesterDuty, Slot};
+
+use super::{CommitteeWork, Moment};
+use crate::address::{Executor, Role};
+use crate::output::{Output, RunId};
+use crate::task::{Item, Task};
+use crate::timing::late_from;
+use crate::value::Agreed;
+
+impl CommitteeWork {
+    /// Duties of the committee's validators that attest in a slot.
+    pub(crate) fn attesters(&self, slot: Slot) -> impl Iterator<Item = AttesterDuty> {
+        let duties = self.schedule.attesters(slot).into_iter().flat_map(|duties| duties.values().copied());
+        duties.filter(|duty| self.committee.validators.contains_key(&duty.pubkey))
+    }
+
+    /// Reports the slashable messages that follow from a decided value.
+    pub(super) fn report_decision(
+        &mut self,
+        id: RunId,
+        value: &[u8],
+        moment: Moment<'_>,
+        out: &mut Vec<Output>,
+    ) {
+        let spec = moment.spec;
+        let is_current = id.slot <= moment.slot && moment.now < late_from(spec, id.role, id.slot);
+        if !is_current || self.decided.contains(&id) {
+            return;
+        }
+        let Some(task) = self.slashable_task(id) else { return };
+        let Ok(agreed) = Agreed::read(spec, id.slot, &task, value) else { return };
+
+        let messages = agreed.messages(id.slot, &task).into_iter();
+        let items = messages.filter_map(|(who, message)| Item::new(spec, id.slot, who, message).ok());
+        let slashable = items.filter(|item| !matches!(item.signable, Signable::Free(_)));
+        out.push(Output::Decided(slashable.map(|item| (item.who.0, item.signable)).collect()));
+        self.decided.insert(id);
+    }
+
+    /// Attestations or the block that the own beacon node expects of a duty.
+    fn slashable_task(&self, id: RunId) -> Option<Task> {
+        match (id.role, id.executor) {
+            (Role::Committee, _) => {
+                let attesters: Vec<_> = self.attesters(id.slot).collect();
+                (!attesters.is_empty()).then(|| Task::Votes(attesters, Vec::new()))
+            }
+            (Role::Proposer, Executor::Validator(validator)) => {
+                let duty = self.schedule.proposer(id.slot).filter(|duty| duty.pubkey == validator)?;
+                Some(Task::Block((validator, duty.validator_index)))
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! Connects the signing gate with the signer. [`hearth_slashing::StartupCheck`] has the rules.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_duties::Signable;
+use hearth_runtime::DriverError;
+use hearth_signer_process::{CloseGap, DutyMessages, Message, SetSourceBounds, Sign, StoreGap};
+use hearth_slashing::{RecordedVote, SigningReadiness, StartupCheck};
+use hearth_ssv_duties::{CommitteeId, Job};
+use hearth_text::text;
+use hearth_types::{AttestationData, Epoch, SignatureBytes, ValidatorPubkey};
+
+use super::Operator;
+
+impl Operator {
+    /// Returns whether the operator signs for a committee in epoch `now`. If only some of its validators cannot
+    /// attest, it returns their reason.
+    pub fn readiness(&self, committee: CommitteeId, now: Epoch) -> SigningReadiness {
+        let running = self.standing.validators_of(Some(committee)).filter(|key| !self.stopped.contains(key));
+        let mut each = running.map(|validator| self.gate.readiness_of(&validator, now));
+        each.find(|readiness| *readiness != SigningReadiness::Ready).unwrap_or_else(|| self.gate.readiness(now))
+    }
+
+    /// The signing gate, for the readiness of single validators.
+    pub const fn gate(&self) -> &StartupCheck {
+        &self.gate
+    }
+
+    /// Validators of a committee for which another program has signed.
+    pub fn stopped(&self, committee: CommitteeId) -> BTreeSet<ValidatorPubkey> {
+        self.standing.validators_of(Some(committee)).filter(|key| self.stopped.contains(key)).collect()
+    }
+
+    /// Lets the key shares sign what the gate and the history permit.
+    pub(super) fn sign(&mut self, job: &Job) -> Result<Vec<Result<SignatureBytes, String>>, DriverError> {
+        if job.messages().any(|(_, signable)| !matches!(signable, Signable::Free(_))) {
+            // A duty can outlast the start of a wait.
+            if !self.gate.may_sign(self.spec.epoch_of(job.slot())) || !self.standing.is_held() {
+                return Ok(job.messages().map(|_| Err(text!("refuses.unconfirmed"))).collect());
+            }
+            self.send_source_bounds()?;
+        }
+        let messages = job.messages().map(|(validator, signable)| (validator, message(signable))).collect();
+        let signatures = self.call(Sign(DutyMessages { messages, decision: None }))?;
+
+        for ((validator, signable), signature) in job.messages().zip(&signatures) {
+            match (signable, signature) {
+                (_, Ok(_)) => self.decisions.mark_signed(validator, signable),
+                (Signable::Vote(vote, _), Err(refusal)) if refusal.is_source_behind() => {
+                    self.gate.see_refused_source_of(&validator, vote.source);
+                }
+                _ => {}
+            }
+        }
+        Ok(signatures.into_iter().map(|one| one.map_err(|refusal| refusal.to_string())).collect())
+    }
+
+    /// Takes the attestation data of the own beacon node.
+    pub(super) fn see_own_vote(&mut self, data: &AttestationData) {
+        let proposed = RecordedVote { source: data.source.epoch, target: data.target.epoch };
+        for validator in self.workflow.attesters(data.slot) {
+            self.gate.see_source_of(&validator, proposed);
+        }
+    }
+
+    /// Waits as after a lost history, also if that cannot be stored.
+    pub(super) fn see_copy(&mut self, now: Epoch) -> Result<(), DriverError> {
+        let gap = self.gate.see_copy(now);
+        self.standing.mark_changed();
+        let stored = self.call(StoreGap(gap))?;
+        self.standing.note_write(stored);
+        Ok(())
+    }
+
+    /// Stores the fence of all validators if a wait is over in epoch `now`.
+    pub(super) fn store_fence(&mut self, now: Epoch) -> Result<(), DriverError> {
+        let Some(update) = self.gate.update(now, true) else { return Ok(()) };
+        let validators = self.standing.roster.shares.keys().copied().collect();
+        let stored = self.call(CloseGap { agreed: Vec::new(), validators, update })?;
+        // The signer has raised them.
+        self.source_bounds.clear();
+        if self.standing.note_write(stored).is_some() {
+            self.gate.confirm_stored(update, now);
+        }
+        Ok(())
+    }
+
+    /// Gives the signer each bound that has changed.
+    pub(super) fn send_source_bounds(&mut self) -> Result<(), DriverError> {
+        let is_new =
+            |(validator, bound): &(ValidatorPubkey, Epoch)| self.source_bounds.get(validator) != Some(bound);
+        let changed: BTreeMap<_, _> = self.gate.source_bounds().filter(is_new).collect();
+        if !changed.is_empty() {
+            self.call(SetSourceBounds(changed.clone()))?;
+            self.source_bounds.extend(changed);
+        }
+        Ok(())
+    }
+}
+
+const fn message(signable: Signable) -> Message {
+    match signable {
+        Signable::Vote(_, data) => Message::Vote(data),
+        Signable::Block(header) => Message::Block(header),
+        Signable::Free(message) => Message::Free(message),
+    }
+}
