@@ -412,8 +412,9 @@ fn call_in(file: &std::path::Path) -> hearth_types::ContractCall {
     }
 }
 
+// Shows: copied-key-shares
 #[test]
-fn ssv_commands_name_key_shares_that_cannot_sign() {
+fn ssv_commands_name_key_shares_that_cannot_sign_or_were_copied() {
     let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
     let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
     work.cluster("--cluster-dir c --num-validators 1");
@@ -439,6 +440,53 @@ fn ssv_commands_name_key_shares_that_cannot_sign() {
     contract.lock().unwrap().leave(220);
     let status = output_text(&work.hearth(&format!("ssv status {validator} {chain}")));
     assert!(status.contains("do not match its key") && status.contains("quorum      none"), "{status}");
+    commands_find_a_copy(&work, &file.validators()[0]);
+}
+
+/// Registers these key shares of the folder `keys` on a new chain, and then a copy of them.
+fn commands_find_a_copy(work: &WorkingFolder, shares: &hearth_ssv::KeyShares) {
+    const COPIED: &str = "was also registered for";
+    let contract = Arc::new(Mutex::new(ssv_world::Contract::new()));
+    let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
+    let split = format!(
+        "create cluster --network hoodi --insecure-keys --withdrawal-addresses {ADDRESS} --fee-recipient-addresses \
+         {ADDRESS} --split-existing-keys --split-keys-dir keys"
+    );
+    // The command warns before it checks the proofs.
+    let proofs = include_str!("../fuzz/corpus/ssv_ceremony/proofs.json");
+    fs::write(
+        work.path("proofs"),
+        proofs.replace(&"01".repeat(48), &hex::encode(shares.validator().as_bytes())),
+    )
+    .unwrap();
+    let operator =
+        |(position, id)| format!(" {id}=https://127.0.0.1:{id},{}", ssv_world::operator_key(position));
+    let operators: String = ssv_world::IDS.iter().enumerate().map(operator).collect();
+    let change = format!(
+        "ssv change --proofs proofs --network hoodi --owner-address {ADDRESS} --owner-nonce 1 --withdrawal-address \
+         {ADDRESS} --operator{operators}"
+    );
+    let commands = [format!("ssv status {}", shares.validator()), format!("ssv status {ADDRESS}"), change];
+    let assert_warnings = |is_expected: bool| {
+        for command in &commands {
+            let text = output_text(&work.hearth(&format!("{command} {chain}")));
+            assert_eq!(text.contains(COPIED), is_expected, "{text}");
+        }
+    };
+
+    contract.lock().unwrap().add(shares);
+    assert_warnings(false);
+    work.succeeds(&format!("{split} --cluster-dir before {chain}"));
+
+    contract.lock().unwrap().add_copy(shares);
+    assert_warnings(true);
+    work.refuses(&format!("{split} --cluster-dir after {chain}"), COPIED);
+    let blind = work.hearth(&format!("{split} --cluster-dir after"));
+    assert!(
+        blind.status.success() && output_text(&blind).contains("has not looked"),
+        "{}",
+        output_text(&blind)
+    );
 }
 
 #[test]

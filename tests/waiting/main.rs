@@ -26,6 +26,10 @@ mod signing_history;
 mod slashed;
 mod ssv_load;
 mod ssv_operator;
+#[allow(dead_code, reason = "other tests use the rest")]
+#[allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test may fail")]
+#[path = "../../crates/hearth-ssv-owner/tests/ssv_world/mod.rs"]
+mod ssv_world;
 mod stopped;
 #[cfg(target_os = "linux")]
 mod unknown_peers;

@@ -1,7 +1,7 @@
 // Made from crates/hearth-api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 13;
+export const LEVEL = 14;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -377,7 +377,13 @@ export type AlertKind = { "code": "not_signing",
   /** Cause for the first of them, as a sentence without its full stop. */
   reason: string, } | { "code": "ssv_registry",
   /** The cause as a sentence without its full stop. */
-  reason: string, } | { "code": "ssv_left_out",
+  reason: string, } | { "code": "ssv_copied",
+  /** Number of these validators. */
+  validators: number,
+  /** Abbreviated key of the one in the greatest danger. */
+  validator: string,
+  /** Whether that one can be slashed or miss its duties as it runs. */
+  acute: boolean, } | { "code": "ssv_left_out",
   /** Number of these validators. */
   validators: number, } | { "code": "ssv_operator_left",
   /** Number of the operator. */
@@ -2276,7 +2282,9 @@ export type OpenKeystoresReply = {
   /** Whether the rewards of all compound. */
   compounding: boolean,
   /** A sentence for each other validator, and for each file that may be a key and was not used. */
-  left_out: Array<string>, };
+  left_out: Array<string>,
+  /** Sentences about a check that the node could not make. */
+  warning?: string, };
 
 export type OpenKeystoresRequest = {
   /** Folder with the keystores, and possibly their passwords. */

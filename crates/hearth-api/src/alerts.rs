@@ -437,6 +437,15 @@ pub enum AlertKind {
         /// The cause as a sentence without its full stop.
         reason: String,
     },
+    /// Key shares of the owner's validators appear under another key in SSV Network.
+    SsvCopied {
+        /// Number of these validators.
+        validators: u32,
+        /// Abbreviated key of the one in the greatest danger.
+        validator: String,
+        /// Whether that one can be slashed or miss its duties as it runs.
+        acute: bool,
+    },
     /// The node runs an operator of SSV Network, and does not sign for some validators that name it.
     SsvLeftOut {
         /// Number of these validators.

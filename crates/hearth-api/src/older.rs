@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 13;
+pub(crate) const LEVEL: u32 = 14;
 
 /// States that were added after level 0, with the closest older one.
 const STATES: [(&str, &str); 4] =
@@ -12,7 +12,7 @@ const STATES: [(&str, &str); 4] =
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 31] = [
+const ALERTS: [&str; 32] = [
     "alerts_not_sent",
     "budget",
     "change_requested",
@@ -33,6 +33,7 @@ const ALERTS: [&str; 31] = [
     "signer_in_node",
     "slow_start",
     "ssv_balance_low",
+    "ssv_copied",
     "ssv_fee_announced",
     "ssv_ignored",
     "ssv_left_out",

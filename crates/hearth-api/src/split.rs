@@ -59,6 +59,10 @@ pub struct OpenKeystoresReply {
     pub compounding: bool,
     /// A sentence for each other validator, and for each file that may be a key and was not used.
     pub left_out: Vec<String>,
+    /// Sentences about a check that the node could not make.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub warning: Option<String>,
 }
 
 /// Validator that can be split.

@@ -272,6 +272,7 @@ impl StatusTask {
             StatusEvent::Clients(clients) => self.view.node.clients = clients.map(|clients| *clients),
             StatusEvent::Socket(failed) => self.socket_failed = failed,
             StatusEvent::PastAlerts(past) => self.alerts.add_past(past),
+            StatusEvent::SsvCopies(copies) => self.alerts.set_ssv_copies(copies),
             StatusEvent::Ssv(status) => self.alerts.follow_ssv(status),
             StatusEvent::Cluster(id, event) => self.handle_cluster(id, event, now),
             StatusEvent::Found(id, finding) => self.handle_finding(id, finding, now),

@@ -1,5 +1,6 @@
 //! Handler of requests over the local socket.
 
+mod copies;
 mod new_keys;
 
 use std::ops::Range;
@@ -26,9 +27,9 @@ use hearth_api::commands::{
 use hearth_api::contact::{AllowContactReply, AllowContactRequest};
 use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::deposit::{
-    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositReply,
-    DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest,
-    SignDepositsReply, SignDepositsRequest,
+    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest,
+    DepositProgress, DepositReply, DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply,
+    PlanDepositsRequest, SignDepositsReply, SignDepositsRequest,
 };
 use hearth_api::disclosure::{DiscloseRequest, DisclosureReply, DisclosureRequest};
 use hearth_api::display::{ChangeDisplayRequest, DisplayRequest, DisplaySettings};
@@ -84,7 +85,7 @@ use hearth_obol_node::{Contacts, LAST_DUTY, explain, typed_fee_recipient};
 use hearth_runtime::{Mailbox, run_blocking};
 use hearth_setup::forming::{FormingHandle, Order};
 use hearth_setup::{ClusterImporter, DisplayHandle, SettingsHandle};
-use hearth_ssv_owner::SsvTasks;
+use hearth_ssv_owner::{CopyWatch, SsvTasks};
 use hearth_stake::StakeService;
 use hearth_status::{Publisher, checks, compare, without_this_node};
 use hearth_text::text;
@@ -113,6 +114,7 @@ pub(crate) struct ApiHandler {
     pub(crate) importer: ClusterImporter,
     pub(crate) forming: FormingHandle,
     pub(crate) ssv: SsvTasks,
+    pub(crate) copies: Arc<CopyWatch>,
     pub(crate) updates: Option<UpdatesHandle>,
     pub(crate) contacts: Contacts,
     pub(crate) restart: Option<RestartHandle>,
@@ -425,12 +427,19 @@ impl Handler for ApiHandler {
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
         // Without a running cluster there is no chain to query, but the files can still be checked.
         let reply = self.clusters.keys(request.cluster)?.deposit().await?;
+        // Lido's page takes the files without an announcement.
+        if reply.lido.is_some() {
+            Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await?;
+        }
         let Ok(handles) = self.clusters.running(request.cluster) else { return Ok(reply) };
         handles.deposits.refresh();
         handles.deposits.only_needed(reply).await
     }
 
     async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {
+        if request.progress == DepositProgress::Making {
+            Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await?;
+        }
         let handles = self.clusters.running(request.cluster)?;
         let view = self.publisher.current();
         let mut clusters = view.clusters.iter();
@@ -448,6 +457,7 @@ impl Handler for ApiHandler {
     }
 
     async fn sign_deposits(&self, request: SignDepositsRequest) -> Result<SignDepositsReply, UiError> {
+        Box::pin(self.check_copies_for_deposit(request.cluster, &request.validators)).await?;
         self.clusters.running(request.cluster)?.obol_api.sign_deposits(request).await
     }
 
@@ -482,6 +492,7 @@ impl Handler for ApiHandler {
     async fn open_keystores(&self, request: OpenKeystoresRequest) -> Result<OpenKeystoresReply, UiError> {
         let (keys, unused) = self.forming.open_keystores(&request).await?;
         let mut reply = Box::pin(self.stake.splittable(keys, request.validator)).await;
+        Box::pin(self.leave_out_copied(&mut reply)).await;
         reply.left_out.extend(unused.iter().map(|file| hearth_runtime::sentence(file)));
         Ok(reply)
     }
@@ -493,6 +504,7 @@ impl Handler for ApiHandler {
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
         let split = request.split.as_deref().unwrap_or_default();
         Box::pin(self.stake.check_split(split, &request.network, &request.withdrawal_address)).await?;
+        Box::pin(self.check_copies_for_plan(split)).await?;
         self.forming.plan(request).await
     }
 
@@ -558,6 +570,7 @@ impl Handler for ApiHandler {
         // A lobby can be open for days.
         if let Some(forming) = self.forming.order(Order::Show(None)).await?.forming {
             Box::pin(self.stake.check_finality(&forming.plan.split)).await?;
+            Box::pin(self.check_copies_for_ceremony(&forming.plan.split)).await?;
         }
         self.forming.order(Order::Begin(request)).await
     }

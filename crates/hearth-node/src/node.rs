@@ -268,5 +268,6 @@ fn start_tasks(folder: &DataFolder, lifetime: &Lifetime, status: &StatusService)
     };
     tasks.spawn(Arc::clone(&status.stake).run());
     tasks.spawn(following.run());
+    tasks.spawn(Arc::clone(&status.copies).run(status.events.clone()));
     tasks
 }

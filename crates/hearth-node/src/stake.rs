@@ -11,9 +11,10 @@ use hearth_cluster::StakePlan;
 use hearth_monitor::status::{Question, StatusEvent, StatusSender};
 use hearth_runtime::Mailbox;
 use hearth_setup::SettingsHandle;
+use hearth_ssv_owner::CopyWatch;
 use hearth_stake::Host;
 use hearth_status::Publisher;
-use hearth_types::{LockHash, Network};
+use hearth_types::{LockHash, Network, ValidatorPubkey};
 use tokio::sync::watch;
 
 use crate::cluster_handles::ClusterHandles;
@@ -25,6 +26,7 @@ pub(crate) struct StakeHost {
     pub(crate) questions: Mailbox<Question>,
     pub(crate) settings: SettingsHandle,
     pub(crate) clusters: ClusterHandles,
+    pub(crate) copies: Arc<CopyWatch>,
     pub(crate) test_network: Option<Network>,
     /// They end with the clusters, or with the wait for one.
     pub(crate) beacons: watch::Receiver<Weak<BeaconNodes>>,
@@ -68,6 +70,12 @@ impl Host for StakeHost {
 
     fn plan(&self, cluster: LockHash) -> Option<StakePlan> {
         Some(self.clusters.running(Some(cluster)).ok()?.stake_plan.clone())
+    }
+
+    async fn check_copies(&self, key: ValidatorPubkey, is_own: bool) -> Result<Option<String>, String> {
+        let verdict =
+            if is_own { self.copies.check_own(&[key]).await } else { self.copies.check(&[key]).await };
+        verdict.for_deposit()
     }
 
     async fn announce_deposit(&self, cluster: LockHash, progress: DepositProgress) {

@@ -21,7 +21,7 @@ use hearth_obol_node::Contacts;
 use hearth_runtime::TaskMonitor;
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
-use hearth_ssv_owner::SsvTasks;
+use hearth_ssv_owner::{CopyWatch, SsvTasks};
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, LockHash};
 use tokio::task::JoinHandle;
@@ -63,6 +63,7 @@ pub(crate) struct StatusService {
     waking: JoinHandle<()>,
     pub(crate) settings: SettingsHandle,
     pub(crate) ssv_runway: SsvRunway,
+    pub(crate) copies: Arc<CopyWatch>,
     pub(crate) metrics: StatusMetrics,
     pub(crate) watch_list: WatchList,
     pub(crate) clusters: ClusterHandles,
@@ -114,7 +115,14 @@ impl StatusService {
         let (clusters, watch_list) = (ClusterHandles::new(keys), WatchList::load(view.history()));
         let contacts = Contacts::open(folder, channels.clone());
         let beacons = watch::Sender::new(Weak::new());
+        let copies = Arc::new(CopyWatch::new(
+            folder,
+            settings.clone(),
+            Arc::clone(&installation),
+            view.publisher.clone(),
+        ));
         let host = StakeHost {
+            copies: Arc::clone(&copies),
             publisher: view.publisher.clone(),
             events: events.clone(),
             questions: view.questions.clone(),
@@ -139,6 +147,7 @@ impl StatusService {
             importer,
             forming,
             ssv,
+            copies: Arc::clone(&copies),
             updates,
             contacts: contacts.clone(),
             restart,
@@ -157,6 +166,7 @@ impl StatusService {
             waking,
             settings,
             ssv_runway: SsvRunway::default(),
+            copies,
             metrics: StatusMetrics::default(),
             watch_list,
             clusters,

@@ -13,7 +13,9 @@ use hearth_monitor::status::{ClusterEvent, ClusterStatusSender};
 use hearth_runtime::quiet_time::until_quiet;
 use hearth_signer_process::{NewlyStopped, Registrations, SetRegistered};
 use hearth_ssv::contract::SsvNetwork;
-use hearth_ssv_owner::commands::{ChainError, Progress, RegisteredValidators, registered_validators};
+use hearth_ssv_owner::commands::{
+    ChainError, Progress, RegisteredValidators, WATCHED_EVENTS, registered_validators,
+};
 use hearth_ssv_owner::{PATIENCE, read_chain};
 use hearth_types::{ChainSpec, ValidatorPubkey};
 use tokio::sync::mpsc;
@@ -22,8 +24,6 @@ use tokio::time::sleep;
 use crate::signing::Work;
 use crate::task_result::{GateEvent, TaskResult};
 
-/// File in the cluster's folder with the events so far.
-const EVENTS: &str = "ssv-registrations.json";
 /// File with the events of a new read from the start, until it is known to have no gap.
 const EVENTS_AGAIN: &str = "ssv-registrations.new.json";
 /// Time between two checks. Operators of SSV Network follow the chain eight blocks behind its head, and a check
@@ -109,7 +109,7 @@ impl SsvWatch {
         let read = tokio::select! { read = self.read(EVENTS_AGAIN) => read, never = checks => never };
         let again = self.folder.join(EVENTS_AGAIN);
         match &read {
-            Ok(_) => std::fs::rename(again, self.folder.join(EVENTS)).map_err(ChainError::System)?,
+            Ok(_) => std::fs::rename(again, self.folder.join(WATCHED_EVENTS)).map_err(ChainError::System)?,
             Err(error) if error.is_of_history() => drop(std::fs::remove_file(again)),
             Err(_) => {}
         }
@@ -118,7 +118,7 @@ impl SsvWatch {
 
     /// Reads the registrations, and stops signing for registered validators.
     async fn check(&self) -> Result<(), ChainError> {
-        self.apply(self.read(EVENTS).await).await
+        self.apply(self.read(WATCHED_EVENTS).await).await
     }
 
     async fn apply(&self, read: Result<RegisteredValidators, ChainError>) -> Result<(), ChainError> {

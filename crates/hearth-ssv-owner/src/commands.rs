@@ -3,6 +3,7 @@
 mod ceremony;
 mod chain;
 mod choice;
+mod copies;
 mod duties;
 mod follow;
 mod handover;
@@ -42,10 +43,12 @@ pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
 };
 pub use chain::{
-    ChainError, ChainSource, Progress, WATCHED_BLOCKS, advance, check_client, registered_validators,
-    ssv_network,
+    ChainError, ChainSource, Progress, WATCHED_BLOCKS, WATCHED_EVENTS, advance, check_client,
+    registered_validators, ssv_network,
 };
+pub(crate) use chain::{WHOLE_BY_NODE, possibly_registered};
 pub use choice::{TypedOperators, choice_warnings, parse_operators};
+pub use copies::Copies;
 pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};

@@ -24,7 +24,7 @@ use crate::reader::{PATIENCE, read_chain};
 /// File in the data folder of the node with the events so far.
 const EVENTS: &str = "ssv-accounts.json";
 /// Time between two polls. A balance lasts for days, and each poll takes some requests.
-const PAUSE: Duration = Duration::from_secs(30 * 60);
+pub(crate) const PAUSE: Duration = Duration::from_secs(30 * 60);
 /// Time between two blocks.
 const BLOCK_MS: u64 = 12_000;
 
@@ -84,7 +84,7 @@ impl SsvFollow {
 }
 
 /// Accounts to follow, and an execution client that can show them.
-fn accounts(folder: &Path, in_effect: &Settings) -> (BTreeSet<OwnerAddress>, Option<String>) {
+pub(crate) fn accounts(folder: &Path, in_effect: &Settings) -> (BTreeSet<OwnerAddress>, Option<String>) {
     // New accounts in the file need no restart.
     let file = Settings::load(folder);
     let mut owners = file.map_or_else(|_| in_effect.ssv_owners.clone(), |settings| settings.ssv_owners);

@@ -5,6 +5,7 @@
 //! splitter          process that splits whole keys
 //! tasks             these commands for the window
 //! following         alerts about the owner's accounts
+//! copy_watch        alert and refusals for key shares that appear under another key
 //! reader            long reads of the chain next to duties
 //! ceremony_server   server of an operator for key ceremonies
 //! ```
@@ -12,6 +13,7 @@
 //! This crate performs no duties.
 
 mod ceremony_server;
+mod copy_watch;
 mod following;
 mod reader;
 mod splitter;
@@ -27,6 +29,7 @@ pub mod commands;
 mod ssv_world;
 
 pub use ceremony_server::{run_ssv_operator, serve_ceremonies};
+pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use following::SsvFollow;
 pub use reader::{PATIENCE, read_chain};
 pub use splitter::{KeySplitter, run_splitter};

@@ -48,6 +48,13 @@ pub trait Host: Send + Sync + 'static {
     fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
     /// Planned stake of a running cluster.
     fn plan(&self, cluster: LockHash) -> Option<StakePlan>;
+    /// Looks for copied key shares of a validator that gets stake. Returns a warning, or the refusal. `is_own`: it
+    /// belongs to a cluster of the node.
+    fn check_copies(
+        &self,
+        key: ValidatorPubkey,
+        is_own: bool,
+    ) -> impl Future<Output = Result<Option<String>, String>> + Send;
     /// Tells the other operators about a deposit.
     fn announce_deposit(&self, cluster: LockHash, progress: DepositProgress)
     -> impl Future<Output = ()> + Send;

@@ -52,6 +52,7 @@ pub(crate) fn splittable(
         withdrawal_address: taken.first().and_then(|it| it.address()).as_ref().map(checksum_address),
         compounding: taken.iter().all(|it| it.compounds()),
         left_out,
+        warning: None,
     }
 }
 

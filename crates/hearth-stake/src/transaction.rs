@@ -51,6 +51,15 @@ impl Action {
         }
     }
 
+    /// Validator that gets stake by this action of the validator `key`.
+    pub(crate) const fn recipient(self, key: ValidatorPubkey) -> Option<ValidatorPubkey> {
+        match self {
+            Self::Deposit(_) | Self::Add(_) => Some(key),
+            Self::Move(target) => Some(target),
+            Self::Compound | Self::Withdraw(_) | Self::ForceExit => None,
+        }
+    }
+
     /// The request for this validator. `None`: it is a deposit.
     pub(crate) fn request(self, key: ValidatorPubkey) -> Option<Call> {
         let amount = |gwei: u64| gwei.to_be_bytes().to_vec();

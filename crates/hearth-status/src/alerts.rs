@@ -27,7 +27,7 @@ use hearth_api::alerts::AlertKind;
 
 pub use away::Absence;
 pub use engine::AlertEngine;
-pub use ssv::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
+pub use ssv::{SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus};
 pub use track::Transition;
 
 /// Suggested action against an alert of this kind, if there is one.

@@ -93,6 +93,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         | AlertKind::SsvRemoved { .. }
         | AlertKind::SsvOperatorLeft { .. }
         | AlertKind::SsvFeeAnnounced { .. }
+        | AlertKind::SsvCopied { .. }
         | AlertKind::SsvIgnored { .. }
         | AlertKind::SsvRegistry { .. }
         | AlertKind::SsvLeftOut { .. }
@@ -111,7 +112,9 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
 /// Cost of waiting with the steps, as a sentence.
 pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
     match kind {
-        AlertKind::Slashed { .. } | AlertKind::SignedElsewhere { .. } => text!("runbook.wait.slashing"),
+        AlertKind::Slashed { .. }
+        | AlertKind::SignedElsewhere { .. }
+        | AlertKind::SsvCopied { acute: true, .. } => text!("runbook.wait.slashing"),
         AlertKind::NotSigning { .. }
         | AlertKind::DutiesMissed { .. }
         | AlertKind::BudgetUsed { .. }
@@ -158,6 +161,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         | AlertKind::ConnectionFlood { .. }
         | AlertKind::SsvRemoved { .. }
         | AlertKind::SsvFeeAnnounced { .. }
+        | AlertKind::SsvCopied { acute: false, .. }
         | AlertKind::SsvUnknown { .. }
         | AlertKind::UpdateUndone { .. } => text!("runbook.wait.nothing"),
         AlertKind::SsvLeftOut { .. } => text!("runbook.wait.leftOut"),

@@ -11,7 +11,7 @@ use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_stake::{Host, StakeService};
-use hearth_types::{LockHash, Network, Root};
+use hearth_types::{LockHash, Network, Root, ValidatorPubkey};
 use serde_json::Value;
 
 use super::{lost, text_of};
@@ -44,6 +44,10 @@ impl Host for Alone {
 
     fn plan(&self, _cluster: LockHash) -> Option<StakePlan> {
         None
+    }
+
+    async fn check_copies(&self, _key: ValidatorPubkey, _is_own: bool) -> Result<Option<String>, String> {
+        Ok(None)
     }
 
     async fn announce_deposit(&self, _cluster: LockHash, _progress: DepositProgress) {}

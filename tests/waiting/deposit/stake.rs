@@ -2,11 +2,15 @@
 
 use std::path::PathBuf;
 use std::process::Command;
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::client::Client;
+use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress};
 use hearth_api::error::UiError;
+use hearth_api::forming::PlanClusterRequest;
+use hearth_api::split::OpenKeystoresRequest;
 use hearth_api::stake::{
     FollowedRequest, PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, RequestStage, StakeKind,
 };
@@ -21,11 +25,12 @@ use hearth_sim::requests::{CONSOLIDATION_CONTRACT, Constants, Validator, WITHDRA
 use hearth_testkit::LATE;
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, copy, create_cluster, hearth,
-    new_chain, node_commands, open_window, output_text, pubkeys, run, wait_for_view,
+    new_chain, node_commands, open_window, output_text, pubkeys, run, wait_for_view, write_keystores,
 };
 use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
 use super::{ETH, OPERATORS};
+use crate::ssv_world;
 
 /// Epochs after which a request is paid: too many for any test.
 const NEVER: u64 = 100_000;
@@ -292,6 +297,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     until("it exits", async || world.validator(0).exit_epoch != Epoch::FAR_FUTURE).await;
 }
 
+// Shows: copied-key-shares
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert() {
     let world = World::new(Some(&["--num-validators", "4", "--compounding"]), 1);
@@ -345,4 +351,56 @@ async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert
          3 ETH leave validator 1 for its withdrawal address.",
     );
     wait_for_view(&mut sam, "a critical alert", critical).await;
+
+    Box::pin(copied_keys_get_no_stake_and_no_split(&world, next())).await;
+}
+
+/// A thief was first with key shares of validator 1 of the cluster, and of validator 4. The third operator sees that.
+async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Command) {
+    const COPIED: &str = "was also registered for";
+    let mut contract = ssv_world::Contract::new();
+    contract.chain_id = 3_735_928;
+    let file = ssv_world::split(world.folder.path(), "keyshares.json", (2, 0));
+    for (validator, shares) in [1, 4].into_iter().zip(file.validators()) {
+        contract.add_copy(shares);
+        contract.add_for(ssv_world::owner(), world.key(validator), &shares.data().to_bytes());
+    }
+    let path = world.home(2).join("settings.toml");
+    let settings = format!(
+        "ssv-owners = ['{}']\n{}\n[ssv.network]\nchain-id = {}\ndomain = '0x0000de30'\ncontract = '{}'\nfirst-block = 0",
+        ssv_world::OWNER,
+        std::fs::read_to_string(&path).unwrap_or_default(),
+        contract.chain_id,
+        ssv_world::logs::network().contract
+    );
+    std::fs::write(path, settings).expect("the folder is ours");
+    command.args(["--execution-client-rpc-endpoint", &ssv_world::serve(&Arc::new(Mutex::new(contract)))]);
+    let (_node, mut window) = world.start(2, &command).await;
+    let is_copied = |kind: &AlertKind| matches!(kind, AlertKind::SsvCopied { validators: 2, acute: true, .. });
+    wait_for_view(&mut window, "the copies", |view| view.alerts.iter().any(|it| is_copied(&it.kind))).await;
+
+    assert_refused(&mut window, order(StakeKind::Add, 1, ETH), COPIED).await;
+    assert_refused(&mut window, order(StakeKind::Add, 4, ETH), COPIED).await;
+    let by_file = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Making };
+    assert!(window.announce_deposit(by_file).await.expect_err(COPIED).remedy.contains(COPIED));
+
+    let folder = world.folder.path().join("solo");
+    write_keystores(&folder, &[SecretKey::from_bytes(&[1; 32]).expect("a key")], "the password");
+    let folder = folder.display().to_string();
+    let open = OpenKeystoresRequest { folder, password: Some("the password".into()), validator: None };
+    until("the key is left out", async || {
+        let opened = window.open_keystores(open.clone()).await.expect("they open");
+        opened.validators.is_empty() && opened.left_out.concat().contains(COPIED)
+    })
+    .await;
+    let plan = PlanClusterRequest {
+        split: Some(vec![world.key(4)]),
+        network: "devnet".into(),
+        withdrawal_address: ExecutionAddress::new([0xbb; 20]).to_string(),
+        ..PlanClusterRequest::default()
+    };
+    until("its split is refused", async || {
+        window.plan_cluster(plan.clone()).await.expect_err(COPIED).remedy.contains(COPIED)
+    })
+    .await;
 }

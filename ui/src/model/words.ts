@@ -142,6 +142,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "ssv_balance_low":
     case "ssv_liquidated":
     case "ssv_removed":
+    case "ssv_copied":
     case "ssv_ignored":
     case "ssv_registry":
     case "ssv_left_out":

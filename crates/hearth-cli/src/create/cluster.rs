@@ -12,6 +12,7 @@ use hearth_cluster::{
 use hearth_signer_process::give_up_network;
 
 use super::cluster_options::ClusterOptionArguments;
+use super::copies::CopyCheck;
 use crate::given::path;
 use crate::installation::warn_after_sudo;
 use crate::output;
@@ -45,7 +46,7 @@ pub(crate) struct Arguments {
     /// Split the keys of existing validators instead of creating new ones.
     ///
     /// First stop their old validator client, and wait for two finalized epochs, about 13 minutes. Two signers
-    /// with one key get it slashed.
+    /// with one key get it slashed. With an execution client, keys whose shares were copied in SSV Network are refused.
     #[arg(long, requires = "split_keys_dir", conflicts_with = "num_validators")]
     split_existing_keys: bool,
     /// Folder with the keystores (keystore-*.json) and passwords (keystore-*.txt) of the existing validators.
@@ -60,18 +61,22 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     warn_after_sudo(&arguments.cluster_dir);
     let splits = arguments.split_existing_keys;
     let keys_dir = arguments.split_keys_dir.clone();
+    let execution_client = arguments.execution.url();
     let (creation, validators, order) = creation(arguments)?;
+    let copies =
+        splits.then(|| CopyCheck::read(&creation.blueprint, execution_client.as_deref())).transpose()?;
     // An execution client checks the signatures of a definition.
     if !matches!(&creation.blueprint, Blueprint::Definition { verify, .. } if verify.execution_client.is_some())
     {
         give_up_network();
     }
-    let keys = match keys_dir {
-        Some(folder) => {
+    let keys = match keys_dir.zip(copies) {
+        Some((folder, copies)) => {
             let opened = work("Opening the existing keys", |progress| read_keys(&folder, order, progress))??;
             output::warnings(
                 &opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>(),
             );
+            copies.check(&opened.validators())?;
             Keys::Split(opened.keys)
         }
         None => Keys::Fresh(validators),

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod cluster_options;
+mod copies;
 mod dkg;
 mod enr;
 

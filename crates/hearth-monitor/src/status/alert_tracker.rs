@@ -8,7 +8,7 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
 use hearth_api::runbook::RunbookStep;
 use hearth_api::view::{NodeView, StartStep};
-use hearth_status::{Absence, AlertEngine, Situation, SsvStatus, Transition, runbook, waiting};
+use hearth_status::{Absence, AlertEngine, Situation, SsvCopy, SsvStatus, Transition, runbook, waiting};
 use hearth_text::text;
 use hearth_types::system::System;
 use hearth_types::{LockHash, ValidatorIndex};
@@ -91,6 +91,10 @@ impl AlertTracker {
     /// Stores the state of the accounts in SSV Network that the owner follows.
     pub(super) fn follow_ssv(&mut self, status: SsvStatus) {
         self.engine.follow_ssv(status);
+    }
+
+    pub(super) fn set_ssv_copies(&mut self, copies: Vec<SsvCopy>) {
+        self.engine.set_ssv_copies(copies);
     }
 
     /// Stores why this operator cannot read the registry of SSV Network. `None`: it can.

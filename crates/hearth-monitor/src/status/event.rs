@@ -16,7 +16,7 @@ use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::{DutyEvent, ValidatorRecord};
 use hearth_history::chain_search::ChainSearch;
 use hearth_slashing::SigningReadiness;
-use hearth_status::{Machine, SsvStatus};
+use hearth_status::{Machine, SsvCopy, SsvStatus};
 use hearth_text::text;
 use hearth_types::{ChainSpec, Duty, ExecutionAddress, LockHash, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{Semaphore, mpsc, watch};
@@ -71,6 +71,8 @@ pub enum StatusEvent {
     PastAlerts(Vec<Alert>),
     /// State of the accounts in SSV Network that the owner follows.
     Ssv(SsvStatus),
+    /// Validators of the owner whose key shares were copied there.
+    SsvCopies(Vec<SsvCopy>),
     /// State of this node as an operator of SSV Network. `None`: it runs none.
     SsvOperator(Option<Box<SsvOperatorView>>),
     /// Event of a cluster.

@@ -262,7 +262,7 @@ async fn events_without_counts_keep_guarding_until_a_new_read_is_complete() {
     home.change(|contract| contract.advance_days(1));
     node.watch.check().await.unwrap();
     // As an earlier version wrote it.
-    let path = home.folder.path().join(EVENTS);
+    let path = home.folder.path().join(WATCHED_EVENTS);
     let mut saved: serde_json::Map<_, _> = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
     saved.retain(|field, _| !["operator_count", "cluster_counts", "compared"].contains(&field.as_str()));
     std::fs::write(&path, serde_json::to_vec(&saved).unwrap()).unwrap();

@@ -34,7 +34,7 @@ const PRUNED: i64 = 4444;
 
 /// Pace of a reader.
 #[derive(Clone, Copy)]
-pub(super) struct Pace {
+pub(crate) struct Pace {
     /// Maximum number of blocks in a request. `None`: the usual one.
     request_blocks: Option<u64>,
     /// Most blocks that are read again after a sudden end.
@@ -42,13 +42,18 @@ pub(super) struct Pace {
 }
 
 /// Pace of a command. The state of the whole network is large, so it is saved about every five months.
-const BY_COMMAND: Pace = Pace { request_blocks: None, lost_blocks: 1_000_000 };
+pub(super) const BY_COMMAND: Pace = Pace { request_blocks: None, lost_blocks: 1_000_000 };
 /// Blocks in a request of a node, about a day. Its beacon node uses the same execution client, so no request
 /// may keep it busy for long.
 pub const WATCHED_BLOCKS: u64 = 10_000;
 /// Pace of a node. Its state is small, so it is saved after ten requests.
 pub(super) const BY_NODE: Pace =
     Pace { request_blocks: Some(WATCHED_BLOCKS), lost_blocks: 10 * WATCHED_BLOCKS };
+/// Pace of a node that reads the whole network.
+pub(crate) const WHOLE_BY_NODE: Pace = Pace { request_blocks: Some(WATCHED_BLOCKS), ..BY_COMMAND };
+
+/// File in a cluster's folder with the events about its validators.
+pub const WATCHED_EVENTS: &str = "ssv-registrations.json";
 
 /// Reason why the chain gave no answer about SSV Network.
 #[derive(Debug, Error)]
@@ -170,28 +175,32 @@ pub(super) fn ask<T>(question: impl Future<Output = Result<T, ChainError>>) -> R
 impl Chain {
     /// Reads all events up to the newest block. The first time takes minutes.
     pub(super) async fn open(source: ChainSource<'_>, progress: Progress<'_>) -> Result<Self, ChainError> {
+        Self::open_at(source, BY_COMMAND, progress).await
+    }
+
+    async fn open_at(source: ChainSource<'_>, pace: Pace, progress: Progress<'_>) -> Result<Self, ChainError> {
         let (client, network) = connect(source.execution_client, source.private).await?;
         let path = source.installation.ssv_state(network.name);
         // If the folder cannot be made, the state is not saved.
         let _made = Installation::make(Some(parent(&path)));
-        Self::read_whole(client, network, &path, NetworkState::new(), BY_COMMAND, progress).await
+        Self::read_whole(client, network, &path, NetworkState::new(), pace, progress).await
     }
 
     /// The same with a state that shows copied key shares. That of an earlier version does not. It stays until all
     /// events are read again, because the execution client may have pruned them.
     pub(super) async fn open_with_copies(
         source: ChainSource<'_>,
+        pace: Pace,
         progress: Progress<'_>,
     ) -> Result<Self, ChainError> {
-        let chain = Self::open(source, progress).await?;
+        let chain = Self::open_at(source, pace, progress).await?;
         if chain.state.knows_copies() {
             return Ok(chain);
         }
         let Self { client, network, .. } = chain;
         let path = source.installation.ssv_state(network.name);
         let second = path.with_extension("new.json");
-        let chain =
-            Self::read_whole(client, network, &second, NetworkState::new(), BY_COMMAND, progress).await?;
+        let chain = Self::read_whole(client, network, &second, NetworkState::new(), pace, progress).await?;
         let _tried_again_next_time = std::fs::rename(second, path);
         Ok(chain)
     }
@@ -329,6 +338,12 @@ pub fn registered_validators(
             Err(cause) => Err(ChainError::Incomplete { cause: Box::new(cause), found }),
         }
     })
+}
+
+/// Validators of the cluster in this folder, if its saved events have a registration of one. It may be removed.
+pub(crate) fn possibly_registered(folder: &Path) -> BTreeSet<ValidatorPubkey> {
+    let saved = read(&folder.join(WATCHED_EVENTS), MOST_STATE_BYTES);
+    saved.map(|json| NetworkState::possibly_registered(&json)).unwrap_or_default()
 }
 
 /// Fails if the execution client does not follow the chain of this network. Blocks, and must not be called

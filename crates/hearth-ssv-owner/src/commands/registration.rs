@@ -17,7 +17,7 @@ use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, ValidatorPubkey};
 use serde_json::json;
 
-use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
+use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Progress, ask};
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 
 /// Comparison of a file with the chain.
@@ -68,7 +68,7 @@ pub fn check_terms(
         // A key ceremony has no validators yet.
         let chain = match validators {
             [] => Chain::open(source, progress).await?,
-            _ => Chain::open_with_copies(source, progress).await?,
+            _ => Chain::open_with_copies(source, BY_COMMAND, progress).await?,
         };
         Ok(contract::check_terms(terms, validators, &chain.state)?)
     })
@@ -95,7 +95,7 @@ pub fn check_on_chain(
     progress: Progress<'_>,
 ) -> Result<ChainCheck, ChainError> {
     ask(async {
-        let chain = Chain::open_with_copies(source, progress).await?;
+        let chain = Chain::open_with_copies(source, BY_COMMAND, progress).await?;
         chain.check(file).await
     })
 }
@@ -109,7 +109,7 @@ pub fn plan_registration(
     progress: Progress<'_>,
 ) -> Result<Option<RegistrationPlan>, ChainError> {
     ask(async {
-        let chain = Chain::open_with_copies(source, progress).await?;
+        let chain = Chain::open_with_copies(source, BY_COMMAND, progress).await?;
         let ChainCheck { missing, .. } = chain.check(file).await?;
         chain.plan(file, &missing, coverage).await
     })

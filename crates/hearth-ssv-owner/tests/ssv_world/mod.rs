@@ -14,9 +14,9 @@ use hearth_crypto::SecretKey;
 use hearth_home::clock;
 use hearth_ssv::contract::ClusterSnapshot;
 use hearth_ssv_owner::commands::{
-    KeysharesFile, Operators, OwnerAddress, OwnerNonce, Registration, parse_operator, split_for_ssv,
+    KeyShares, KeysharesFile, Operators, OwnerAddress, OwnerNonce, Registration, parse_operator, split_for_ssv,
 };
-use hearth_types::{BlockRef, ContractCall, ContractLog, ExecutionAddress};
+use hearth_types::{BlockRef, ContractCall, ContractLog, ExecutionAddress, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use logs::{
@@ -152,6 +152,31 @@ impl Contract {
         self.fork = self.head - count + 1;
         self.logs.retain(|log| log.block.number < self.fork);
         self.head += 1;
+    }
+
+    /// Registers key shares for the owner, without a balance.
+    pub(crate) fn add(&mut self, shares: &KeyShares) {
+        self.add_for(owner(), shares.validator(), &shares.data().to_bytes());
+    }
+
+    /// Registers them for another validator of a new account, with a valid signature.
+    pub(crate) fn add_copy(&mut self, shares: &KeyShares) {
+        let key = SecretKey::generate(&mut rand::rng());
+        let thief = OwnerAddress::new(ExecutionAddress::new(rand::random())).unwrap();
+        let signature = key.sign(&thief.message(OwnerNonce::after(0))).to_bytes();
+        let payload = [&signature.as_bytes()[..], &shares.data().to_bytes()[96..]].concat();
+        self.add_for(thief, ValidatorPubkey::new(key.public_key().to_bytes()), &payload);
+    }
+
+    pub(crate) fn add_for(&mut self, owner: OwnerAddress, key: ValidatorPubkey, payload: &[u8]) {
+        let cluster = ClusterSnapshot { validators: 1, is_active: false, ..ClusterSnapshot::NEW };
+        self.emit(vec![validator_added(owner.account(), (&IDS, key.as_bytes(), payload), &cluster)]);
+    }
+
+    /// Reverts [`Self::add`].
+    pub(crate) fn take_out(&mut self, shares: &KeyShares) {
+        let key = shares.validator();
+        self.emit(vec![validator_removed(owner().account(), (&IDS, key.as_bytes()), &ClusterSnapshot::NEW)]);
     }
 
     /// Removes an operator from the network.

@@ -1,8 +1,8 @@
 //! Finds validators whose key shares also appear under another validator key.
 //!
 //! Operators may sign the votes of that other validator with them, and anyone can combine those to signatures of
-//! the true key. Together with a second signer of that key, they are slashable. The order of the events does not
-//! matter, because other programs have no bindings.
+//! the true key. Together with a second signer of that key, they are slashable. Other programs have no bindings,
+//! so a later copy counts too. The order decides only its [`CopyRisk`].
 //!
 //! Source: ssv-network.md 10.
 
@@ -37,6 +37,40 @@ pub struct CopiedShares {
     pub other: ValidatorPubkey,
 }
 
+/// Danger of a copy for a validator that gets no new key shares, in ascending order.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum CopyRisk {
+    /// The copy came later. It is not registered, or the validator still runs with its only key shares. Each of those
+    /// has one signing history in every program.
+    Harmless,
+    /// The copy came first, and neither validator is registered. Operators would sign for it again.
+    Dormant,
+    /// Operators leave the validator out, or may sign for the copy next to another signer of the key.
+    Acute,
+}
+
+/// The most dangerous copy of a validator's key shares.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct FoundCopy {
+    /// Both validators.
+    pub shares: CopiedShares,
+    /// Its danger.
+    pub risk: CopyRisk,
+    /// Whether one of the given accounts has ever registered the validator.
+    pub is_of_owner: bool,
+}
+
+/// Fingerprints of the key shares of validators.
+type Fingerprints = BTreeMap<ValidatorPubkey, BTreeSet<u64>>;
+
+/// Key share in an event that an operator may accept, or that may bind it.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+struct ShareUse<'a> {
+    fingerprint: u64,
+    block: u64,
+    validator: &'a ValidatorPubkey,
+}
+
 impl NetworkState {
     /// Whether the state has the key shares of all events. It must be of the whole network, and not from an earlier
     /// version.
@@ -49,7 +83,8 @@ impl NetworkState {
     /// Any account can name any validator. So key shares count as a validator's only if its key has signed a
     /// registration of their account, or if that account is `owner`.
     pub fn copies(&self, validators: &[ValidatorPubkey], owner: Option<OwnerAddress>) -> Vec<CopiedShares> {
-        self.find_copies(self.shares_of(&validators.iter().map(|validator| (*validator, owner)).collect()))
+        let own = self.shares_of(&validators.iter().map(|validator| (*validator, owner)).collect());
+        self.find_copies(&own).into_iter().map(|(shares, _)| shares).collect()
     }
 
     /// The same for all validators that an account has ever registered.
@@ -58,15 +93,37 @@ impl NetworkState {
         self.copies(&Vec::from_iter(own.map(|(validator, _)| *validator)), Some(owner))
     }
 
+    /// The same for all validators of the network. `owners` are the accounts of the caller.
+    pub fn all_copies(&self, owners: &[OwnerAddress]) -> Vec<FoundCopy> {
+        let mut all = Fingerprints::new();
+        let mut of_owners = BTreeSet::new();
+        for ((validator, account), published) in &self.tables.published {
+            if owners.contains(account) {
+                of_owners.insert(validator);
+            }
+            if published.is_signed || owners.contains(account) {
+                all.entry(*validator).or_default().extend(published.fingerprints());
+            }
+        }
+        let found = self.find_copies(&all).into_iter();
+        found
+            .map(|(shares, risk)| FoundCopy {
+                shares,
+                risk,
+                is_of_owner: of_owners.contains(&shares.validator),
+            })
+            .collect()
+    }
+
     /// The same for the validators of a file. Its key shares may have been copied before their registration.
     pub(super) fn copies_of_file(&self, file: &[KeyShares]) -> Vec<CopiedShares> {
         let mut own = self.shares_of(&file.iter().map(|one| (one.validator(), Some(one.owner()))).collect());
         for one in file {
             let shares =
                 one.operators().set().ids().iter().zip(one.data().shares.iter().map(|it| &it.public_key));
-            own.extend(shares.map(|share| (fingerprint(share), one.validator())));
+            own.entry(one.validator()).or_default().extend(shares.map(fingerprint));
         }
-        self.find_copies(own)
+        self.find_copies(&own).into_iter().map(|(shares, _)| shares).collect()
     }
 
     /// Change by the key shares of an event, whether it is accepted or not. `is_signed`: it has the right length, and
@@ -84,41 +141,83 @@ impl NetworkState {
             // Other programs accept a signed event, and Hearth binds key shares that give their key.
             let has_effect =
                 is_signed || RegisteredShares::of(&validator, &cluster.operators, payload).gives_key;
-            let list = if has_effect { &mut published.effective } else { &mut published.void };
-            list.extend(operators.iter().zip(SharesData::public_keys(payload)).map(fingerprint));
-            list.sort_unstable();
-            list.dedup();
+            let shares = operators.iter().zip(SharesData::public_keys(payload)).map(fingerprint);
+            if has_effect {
+                let block = self.position.map_or(0, |block| block.number);
+                published.effective.extend(shares.map(|share| (share, block)));
+                published.effective.sort_unstable();
+                published.effective.dedup_by_key(|(share, _)| *share);
+            } else {
+                published.void.extend(shares);
+                published.void.sort_unstable();
+                published.void.dedup();
+            }
             Change::Published(key, Some(published))
         })
     }
 
-    /// Published key shares of validators, each with its validator.
-    fn shares_of(
-        &self,
-        owners: &BTreeMap<ValidatorPubkey, Option<OwnerAddress>>,
-    ) -> Vec<(u64, ValidatorPubkey)> {
-        let mut own = Vec::new();
-        for ((validator, account), Published { is_signed, effective, void }) in &self.tables.published {
-            if owners.get(validator).is_some_and(|owner| *is_signed || *owner == Some(*account)) {
-                own.extend(effective.iter().chain(void).map(|share| (*share, *validator)));
+    /// Published key shares of validators.
+    fn shares_of(&self, owners: &BTreeMap<ValidatorPubkey, Option<OwnerAddress>>) -> Fingerprints {
+        let mut own = Fingerprints::new();
+        for ((validator, account), published) in &self.tables.published {
+            if owners.get(validator).is_some_and(|owner| published.is_signed || *owner == Some(*account)) {
+                own.entry(*validator).or_default().extend(published.fingerprints());
             }
         }
         own
     }
 
-    fn find_copies(&self, own: Vec<(u64, ValidatorPubkey)>) -> Vec<CopiedShares> {
-        let mut validators: BTreeMap<u64, BTreeSet<ValidatorPubkey>> = BTreeMap::new();
-        for (share, validator) in own {
-            validators.entry(share).or_default().insert(validator);
+    /// The most dangerous copy for each validator that has one.
+    fn find_copies(&self, own: &Fingerprints) -> Vec<(CopiedShares, CopyRisk)> {
+        let mut all = Vec::new();
+        for ((validator, _), published) in &self.tables.published {
+            all.extend(published.effective.iter().map(|&(fingerprint, block)| ShareUse {
+                fingerprint,
+                block,
+                validator,
+            }));
         }
-        let mut others = BTreeMap::new();
-        for ((other, _), published) in &self.tables.published {
-            let affected = published.effective.iter().filter_map(|share| validators.get(share)).flatten();
-            others
-                .extend(affected.filter(|validator| *validator != other).map(|validator| (*validator, *other)));
-        }
-        others.into_iter().map(|(validator, other)| CopiedShares { validator, other }).collect()
+        all.sort_unstable();
+        let registered =
+            Vec::from_iter(all.iter().filter(|it| self.registration(it.validator).is_some()).copied());
+
+        let worst = |(validator, shares): (&ValidatorPubkey, &BTreeSet<u64>)| {
+            let registration = self.registration(validator);
+            let has_one_signer = registration
+                .is_some_and(|it| it.cluster.operators.ids().len() == shares.len())
+                && self.shares(validator).is_some_and(|shares| shares.gives_key);
+            let copy_of = |share: &u64| {
+                let earliest = uses(&all, *share).find(|it| it.validator != validator)?;
+                let running = uses(&registered, *share).find(|it| it.validator != validator);
+                // Within one block, the order is not known.
+                let is_later = uses(&all, *share).next().is_some_and(|first| first.block < earliest.block);
+                let risk = match (is_later, running) {
+                    (true, None) => CopyRisk::Harmless,
+                    (true, Some(_)) if has_one_signer => CopyRisk::Harmless,
+                    (false, None) if registration.is_none() => CopyRisk::Dormant,
+                    _ => CopyRisk::Acute,
+                };
+                Some((
+                    CopiedShares { validator: *validator, other: *running.unwrap_or(earliest).validator },
+                    risk,
+                ))
+            };
+            shares.iter().filter_map(copy_of).max_by_key(|(_, risk)| *risk)
+        };
+        own.iter().filter_map(worst).collect()
     }
+}
+
+impl Published {
+    fn fingerprints(&self) -> impl Iterator<Item = &u64> {
+        self.effective.iter().map(|(share, _)| share).chain(&self.void)
+    }
+}
+
+/// Uses of one key share, the earliest first.
+fn uses<'a>(sorted: &'a [ShareUse<'a>], fingerprint: u64) -> impl Iterator<Item = &'a ShareUse<'a>> {
+    let start = sorted.partition_point(|it| it.fingerprint < fingerprint);
+    sorted.iter().skip(start).take_while(move |it| it.fingerprint == fingerprint)
 }
 
 /// Short hash of an operator and its public key share. No other operator can decrypt that key share.

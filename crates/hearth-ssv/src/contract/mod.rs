@@ -44,7 +44,7 @@ mod view;
 pub use bindings::LeftOutBecause;
 pub use call::OwnerAction;
 pub use cluster::{ClusterId, ClusterSnapshot};
-pub use copies::CopiedShares;
+pub use copies::{CopiedShares, CopyRisk, FoundCopy};
 pub use event::{ClusterEvent, Event};
 pub use follower::{FollowError, Follower, Request, Response};
 pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, yearly};

@@ -42,6 +42,9 @@ struct Saved {
     /// Validator, account, and the fields of [`Published`]. Only a state of the whole network has them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     published: Option<Vec<SavedShares>>,
+    /// Blocks of their effective key shares, in the same order. Earlier versions have none, which counts as block 0.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    published_blocks: Vec<u64>,
     /// Earlier versions have no counts. That is found as a gap, so the events are read again.
     #[serde(default)]
     operator_count: Count,
@@ -100,8 +103,11 @@ impl NetworkState {
             cluster_counts,
             ..
         } = tables;
+        let published_blocks =
+            published.values().flat_map(|it| &it.effective).map(|(_, block)| *block).collect();
         let published =
             published.into_iter().map(|((validator, owner), Published { is_signed, effective, void })| {
+                let effective = effective.into_iter().map(|(share, _)| share).collect();
                 (validator, *owner.account(), is_signed, effective, void)
             });
         let published = self.knows_copies().then(|| published.collect());
@@ -143,6 +149,7 @@ impl NetworkState {
                 .collect(),
             removed: removed.into_iter().map(SavedRemoval::new).collect(),
             published,
+            published_blocks,
             operator_count,
             compared,
             cluster_counts: (cluster_counts.into_iter())
@@ -150,6 +157,13 @@ impl NetworkState {
                 .collect(),
         };
         serde_json::to_string(&saved).ok()
+    }
+
+    /// Validators of a saved state that watches some, if a registration has ever named one of them.
+    pub fn possibly_registered(json: &[u8]) -> BTreeSet<ValidatorPubkey> {
+        // Such a state has only the clusters of these registrations, and keeps them after a removal.
+        let saved = serde_json::from_slice::<Saved>(json).ok().filter(|saved| !saved.clusters.is_empty());
+        saved.and_then(|saved| saved.watched).unwrap_or_default()
     }
 
     /// Reads a saved state of this network. `None`: it is damaged, or of another network or version.
@@ -194,7 +208,10 @@ impl NetworkState {
             (None, None) if tables.shares.len() != tables.validators.len() => return None,
             (None, None) => {
                 tables.lacks_published = saved.published.is_none();
+                let mut blocks = saved.published_blocks.into_iter();
                 for (validator, owner, is_signed, effective, void) in saved.published.unwrap_or_default() {
+                    let effective =
+                        effective.into_iter().map(|share| (share, blocks.next().unwrap_or(0))).collect();
                     tables.published.insert(
                         (validator, OwnerAddress::new(owner)?),
                         Published { is_signed, effective, void },

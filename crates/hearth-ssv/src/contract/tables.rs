@@ -98,8 +98,9 @@ pub(super) struct Owner {
 pub(super) struct Published {
     /// Whether the validator key has signed one of these events.
     pub(super) is_signed: bool,
-    /// Fingerprints of the key shares in events that an operator may accept, or that may bind them.
-    pub(super) effective: Vec<u64>,
+    /// Fingerprints of the key shares in events that an operator may accept, or that may bind them. Each has the block
+    /// of its first such event.
+    pub(super) effective: Vec<(u64, u64)>,
     /// Those in all other events.
     pub(super) void: Vec<u64>,
 }

@@ -1,9 +1,9 @@
 //! Events, state and calls of the contract.
 
 use hearth_ssv::contract::{
-    AnnouncedFee, ClusterId, ClusterSnapshot, ContractRefusal, CopiedShares, Currency, Event, IgnoredBecause,
-    NetworkState, OwnerAction, RegistrationProblem, SsvNetwork, check_registration, check_terms,
-    first_transaction,
+    AnnouncedFee, ClusterId, ClusterSnapshot, ContractRefusal, CopiedShares, CopyRisk, Currency, Event,
+    IgnoredBecause, NetworkState, OwnerAction, RegistrationProblem, SsvNetwork, check_registration,
+    check_terms, first_transaction,
 };
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{KeyShares, OwnerAddress, OwnerNonce};
@@ -674,6 +674,44 @@ fn key_whose_shares_appear_under_another_key_gets_no_deposit_and_no_new_split() 
         let by_owner = check_terms(&registration(4, 1), &[validator], &state).err() == refusal;
         assert_eq!([by_file, by_owner, state.copies(&[validator], None) == [copied]], expected, "{name}");
         assert_eq!(state.copies_of_owner(owner()) == [copied], by_owner, "{name}");
+    }
+}
+
+// Shows: copied-key-shares
+#[test]
+fn later_copy_is_harmless_unless_it_runs_next_to_another_signer() {
+    use CopyRisk::{Acute, Dormant, Harmless};
+
+    let own = shares(1, 0);
+    let other = shares(2, 0).validator();
+    let thief = OwnerAddress::new(ExecutionAddress::new([9; 20])).unwrap();
+    let signature = secrets(1, 2)[0].sign(&thief.message(OwnerNonce::after(0)));
+    let signed = [&signature.to_bytes().as_bytes()[..], &own.data().to_bytes()[96..]].concat();
+    let copy = &validator_added(thief.account(), (&IDS[..4], other.as_bytes(), &signed), &SNAPSHOT);
+    let remove_copy = &validator_removed(thief.account(), (&IDS[..4], other.as_bytes()), &SNAPSHOT);
+    let register = &added(&own, &SNAPSHOT);
+    let remove = &removed(&own, &SNAPSHOT);
+    let newer = split_keys(&secrets(1, 1), &registration(4, 1), &mut rng(7), &mut |_, _| true).unwrap();
+    let register_newer = &added(&newer.validators()[0], &SNAPSHOT);
+    let risk = |json: &Value| {
+        let state = NetworkState::from_json(json.to_string().as_bytes(), &network()).unwrap();
+        state.all_copies(&[owner()]).iter().find(|copy| copy.is_of_owner).unwrap().risk
+    };
+    for (name, events, expected, without_blocks) in [
+        ("later", vec![register, copy], Harmless, Acute),
+        ("later, and the validator has left", vec![register, copy, remove], Acute, Acute),
+        ("later, with newer key shares", vec![register, remove, register_newer, copy], Acute, Acute),
+        ("later and removed", vec![register, remove, copy, remove_copy], Harmless, Dormant),
+        ("first", vec![copy, register], Acute, Acute),
+        ("first and removed", vec![copy, remove_copy, register], Acute, Acute),
+        ("first, and both are removed", vec![copy, register, remove_copy, remove], Dormant, Dormant),
+    ] {
+        let mut state = after(four_operators().into_iter().chain(events.into_iter().cloned()));
+        state.apply(block(5_000, 0), &[]).unwrap();
+        let mut json: Value = serde_json::from_str(&state.to_json(&network()).unwrap()).unwrap();
+        assert_eq!(risk(&json), expected, "{name}");
+        json.as_object_mut().unwrap().remove("published_blocks").unwrap();
+        assert_eq!(risk(&json), without_blocks, "{name}, saved by an earlier version");
     }
 }
 

@@ -76,6 +76,10 @@ impl<H: Host> StakeService<H> {
             Err(refusal) => return Err(refused(refusal)),
         };
         book.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind)).map_err(refused)?;
+        let copy_warning = match checked.action.recipient(checked.validator) {
+            Some(key) => self.host.check_copies(key, clusters.of(key).is_some()).await.map_err(refused)?,
+            None => None,
+        };
         let url = self.host.execution_client().filter(|_| !deposits || checked.sender.is_some());
         let contracts = Contracts::connect(url, checked.chain_id).await;
         let requests = contracts.as_ref().filter(|_| !deposits);
@@ -86,6 +90,7 @@ impl<H: Host> StakeService<H> {
         let form = Form::choose(&sender, &checked, &mut explanation).map_err(refused)?;
         let Explanation { title, effects, mut warnings } = explanation;
         warnings.extend(doubt);
+        warnings.extend(copy_warning);
         let paid =
             state.filter(|_| kind == StakeKind::Add).and_then(|it| it.validator(checked.validator)?.address());
         if let Some(address) = paid

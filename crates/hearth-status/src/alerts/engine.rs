@@ -237,14 +237,13 @@ impl AlertEngine {
         self.updated_ms = Some(now_ms);
 
         let findings = self.findings(now_ms, view);
-        let knows_ssv = self.ssv.is_known();
         let mut transitions = Vec::new();
         let mut found = BTreeSet::new();
         for finding in findings {
             found.insert(finding.cause.clone());
             self.adopt(&finding);
             let track = self.tracks.entry(finding.cause.clone()).or_default();
-            if finding.verdict == Verdict::Good && track.is_unknown(view, knows_ssv) {
+            if finding.verdict == Verdict::Good && track.is_unknown(view, &self.ssv) {
                 track.start_again();
             } else {
                 transitions.extend(track.step(now_ms, finding));
@@ -255,7 +254,7 @@ impl AlertEngine {
             if found.contains(cause) {
                 return true;
             }
-            if track.is_unknown(view, knows_ssv) {
+            if track.is_unknown(view, &self.ssv) {
                 track.start_again();
                 return true;
             }

@@ -9,6 +9,7 @@ use hearth_types::LockHash;
 
 use super::AlertEngine;
 use super::engine::{Cause, Finding, MINUTE};
+use super::ssv::SsvReports;
 use super::track::Track;
 use crate::checks::DISK_LOW_MIB;
 
@@ -65,7 +66,7 @@ impl AlertEngine {
 }
 
 /// Whether the view cannot show yet that the problem of an alert is over.
-pub(super) fn is_hidden(alert: &Alert, view: &NodeView, knows_ssv: bool) -> bool {
+pub(super) fn is_hidden(alert: &Alert, view: &NodeView, ssv: &SsvReports) -> bool {
     // A cluster that fails to start is not in the view.
     let is_left_out =
         |cluster: LockHash| !view.left_out.is_empty() && !view.clusters.iter().any(|known| known.id == cluster);
@@ -80,7 +81,8 @@ pub(super) fn is_hidden(alert: &Alert, view: &NodeView, knows_ssv: bool) -> bool
     );
     view.node.state != NodeState::Running
         || alert.cluster.is_some_and(is_left_out)
-        || (is_about_ssv && !knows_ssv)
+        || (is_about_ssv && !ssv.is_known())
+        || (matches!(alert.kind, AlertKind::SsvCopied { .. }) && !ssv.knows_copies())
 }
 
 /// Time in which a running node sees the problem of an alert again, if it still exists. `has_subject`: the subject

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_types::{LockHash, SSV_LOW_DAYS, SSV_URGENT_DAYS};
+use hearth_types::{LockHash, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
 
 use super::AlertEngine;
 use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
@@ -64,6 +64,15 @@ pub struct SsvOperator {
     pub new_fee: Option<(String, String)>,
 }
 
+/// Validator of the owner whose key shares appear under another key.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct SsvCopy {
+    /// Its key.
+    pub validator: ValidatorPubkey,
+    /// Whether it can be slashed or miss its duties as it runs.
+    pub is_acute: bool,
+}
+
 /// Identifies a problem. Those of a cluster have its account and operators.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) enum SsvCause {
@@ -73,6 +82,7 @@ pub(super) enum SsvCause {
     OperatorLeft(u64),
     FeeAnnounced(u64),
     Ignored(String),
+    Copied,
     Registry,
     LeftOut,
     Unknown,
@@ -83,6 +93,8 @@ pub(super) enum SsvCause {
 #[derive(Debug, Default)]
 pub(super) struct SsvReports {
     status: SsvStatus,
+    /// `None`: the node has not read them since its start.
+    copies: Option<Vec<SsvCopy>>,
     /// Clusters of this node for which the registrations are not known yet.
     unread: BTreeSet<LockHash>,
     /// Why the operator of this node cannot read the registry.
@@ -95,6 +107,11 @@ impl AlertEngine {
     /// Stores the state of the accounts in SSV Network that the owner follows.
     pub fn follow_ssv(&mut self, status: SsvStatus) {
         self.ssv.status = status;
+    }
+
+    /// Stores the validators of the owner whose key shares were copied.
+    pub fn set_ssv_copies(&mut self, copies: Vec<SsvCopy>) {
+        self.ssv.copies = Some(copies);
     }
 
     /// Stores why the operator of this node cannot read the registry of SSV Network. `None`: it can.
@@ -121,6 +138,11 @@ impl SsvReports {
     /// Whether the state of the followed accounts is known, as far as the node has tried to read it.
     pub(super) fn is_known(&self) -> bool {
         self.status.unknown.is_none() || !self.status.clusters.is_empty()
+    }
+
+    /// Whether the node has looked for copied key shares.
+    pub(super) const fn knows_copies(&self) -> bool {
+        self.copies.is_some()
     }
 
     /// Findings about the followed accounts.
@@ -150,6 +172,7 @@ impl SsvReports {
                 AlertKind::SsvIgnored { owner, validators, reason },
             ));
         }
+        findings.extend(self.copied());
         let kind = AlertKind::SsvRegistry { reason: self.registry.clone().unwrap_or_default() };
         findings.push(Finding {
             verdict: Verdict::bad_if(Some(self.registry.is_some())),
@@ -167,6 +190,19 @@ impl SsvReports {
             ..found(SsvCause::Unknown, Severity::Warning, kind)
         });
         findings
+    }
+
+    /// Any account can publish a copy, and it stays forever. So one that does no harm is only a note.
+    fn copied(&self) -> Option<Finding> {
+        let copies = self.copies.as_ref()?;
+        let worst = copies.iter().max_by_key(|copy| copy.is_acute)?;
+        let validators = u32::try_from(copies.len()).unwrap_or(u32::MAX);
+        let kind = AlertKind::SsvCopied {
+            validators,
+            validator: worst.validator.abbreviated(),
+            acute: worst.is_acute,
+        };
+        Some(found(SsvCause::Copied, if worst.is_acute { Severity::Critical } else { Severity::Info }, kind))
     }
 
     /// Finding for a cluster of this node whose validators may run in SSV Network.
@@ -365,6 +401,26 @@ mod tests {
             changes(engine.update(HOUR, &view)),
             [("resolved", "ssv_left_out".into(), Severity::Warning)]
         );
+    }
+
+    #[test]
+    fn copy_is_critical_only_if_it_is_acute_and_outlasts_a_restart_without_a_read() {
+        let copy = |byte, is_acute| SsvCopy { validator: ValidatorPubkey::new([byte; 48]), is_acute };
+        let mut view = NodeView::default();
+        view.node.state = NodeState::Running;
+        let mut engine = AlertEngine::default();
+        engine.set_ssv_copies(vec![copy(1, false)]);
+        assert_eq!(changes(engine.update(0, &view)), [("raised", "ssv_copied".into(), Severity::Info)]);
+        engine.set_ssv_copies(vec![copy(2, true), copy(1, false)]);
+        assert_eq!(changes(engine.update(1, &view)), [("changed", "ssv_copied".into(), Severity::Critical)]);
+
+        let mut restarted = AlertEngine::default();
+        restarted.recall(0, engine.current());
+        assert!((0..120).all(|minute| restarted.update(minute * MINUTE, &view).is_empty()));
+        restarted.set_ssv_copies(Vec::new());
+        let ended =
+            Vec::from_iter((120..130).flat_map(|minute| changes(restarted.update(minute * MINUTE, &view))));
+        assert_eq!(ended, [("resolved", "ssv_copied".into(), Severity::Critical)]);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use hearth_text::text;
 
 use super::engine::{Cause, Finding, MINUTE, Verdict};
 use super::recalled::{is_hidden, seen_within_ms};
+use super::ssv::SsvReports;
 use super::why::why;
 use super::words;
 
@@ -82,9 +83,8 @@ impl Track {
     }
 
     /// Whether its alert is from before a start, and the view cannot show yet that the problem is over.
-    /// `knows_ssv`: the state of SSV Network is known.
-    pub(super) fn is_unknown(&self, view: &NodeView, knows_ssv: bool) -> bool {
-        self.is_recalled && self.alert.as_ref().is_some_and(|alert| is_hidden(alert, view, knows_ssv))
+    pub(super) fn is_unknown(&self, view: &NodeView, ssv: &SsvReports) -> bool {
+        self.is_recalled && self.alert.as_ref().is_some_and(|alert| is_hidden(alert, view, ssv))
     }
 
     /// Restarts the measurement of its length.

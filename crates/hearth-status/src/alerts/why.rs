@@ -94,6 +94,7 @@ fn condition(kind: &AlertKind) -> String {
         AlertKind::SsvRemoved { .. } => text!("condition.ssvRemoved"),
         AlertKind::SsvOperatorLeft { .. } => text!("condition.ssvOperatorLeft"),
         AlertKind::SsvFeeAnnounced { .. } => text!("condition.ssvFeeAnnounced"),
+        AlertKind::SsvCopied { .. } => text!("condition.ssvCopied"),
         AlertKind::SsvIgnored { .. } => text!("condition.ssvIgnored"),
         AlertKind::SsvRegistry { .. } => text!("condition.ssvRegistry"),
         AlertKind::SsvLeftOut { .. } => text!("condition.ssvLeftOut"),

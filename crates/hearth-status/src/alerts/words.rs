@@ -310,6 +310,16 @@ pub(super) fn of(kind: &AlertKind) -> (String, String, Option<String>) {
             text!("alert.ssvFeeAnnounced.text", current, announced),
             Some(text!("alert.ssvFeeAnnounced.action")),
         ),
+        AlertKind::SsvCopied { validators, validator, acute: true } => (
+            text!("alert.ssvCopied.title", n = validators),
+            text!("alert.ssvCopied.acute", validator),
+            Some(text!("alert.ssvCopied.exit")),
+        ),
+        AlertKind::SsvCopied { validators, validator, acute: false } => (
+            text!("alert.ssvCopied.title", n = validators),
+            text!("alert.ssvCopied.text", validator),
+            Some(text!("alert.ssvCopied.keep")),
+        ),
         AlertKind::SsvIgnored { owner, validators, reason } => (
             text!("alert.ssvIgnored.title", n = validators),
             text!("alert.ssvIgnored.text", owner, reason),

@@ -85,6 +85,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::SsvOperatorLeft { operator: 12, too_few: false },
         AlertKind::SsvRemoved { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvFeeAnnounced { operator: 12, current: "1".into(), announced: "2".into() },
+        AlertKind::SsvCopied { validators, validator: "0x…".into(), acute: true },
         AlertKind::SsvIgnored { owner: owner(), validators, reason: reason.clone() },
         AlertKind::SsvRegistry { reason: reason.clone() },
         AlertKind::SsvLeftOut { validators },

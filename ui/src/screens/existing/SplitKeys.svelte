@@ -34,6 +34,7 @@
         {/each}
         {#each reply.left_out as sentence, position (position)}<p class="left">{sentence}</p>{/each}
         {#if dropped.size + reply.left_out.length > 0}<p><strong>{t("split.others")}</strong></p>{/if}
+        {#if reply.warning !== undefined}<p class="left muted">{reply.warning}</p>{/if}
         <div class="buttons">
           <Button onclick={() => { reply = null; }}>{t("setup.back")}</Button>
           <Button kind="first" disabled={split.length === 0} onclick={() => { plans = true; }}>{t("setup.next")}</Button>

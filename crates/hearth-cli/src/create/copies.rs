@@ -1,0 +1,49 @@
+//! Refuses to split keys whose key shares were copied in SSV Network.
+
+use anyhow::Context as _;
+use hearth_cluster::Blueprint;
+use hearth_ssv_owner::CopyVerdict;
+use hearth_ssv_owner::commands::{ChainSource, Copies, check_client, ssv_network};
+use hearth_types::{ForkVersion, ValidatorPubkey};
+
+use crate::installation::installation;
+use crate::output;
+use crate::progress::work;
+
+/// Copies on the chain of a new cluster, or the reason why they are unknown. The command reads all of them, because
+/// it gives up the network before it opens a key.
+pub(super) struct CopyCheck(Result<Copies, String>);
+
+impl CopyCheck {
+    pub(super) fn read(blueprint: &Blueprint, execution_client: Option<&str>) -> anyhow::Result<Self> {
+        let genesis = match blueprint {
+            Blueprint::Options { options, .. } => Some(options.network.fork_version),
+            Blueprint::Definition { definition, .. } => {
+                definition.fork_version.as_slice().try_into().ok().map(ForkVersion::new)
+            }
+        };
+        let Some(network) = genesis.and_then(ssv_network) else { return Ok(Self(Ok(Copies::default()))) };
+        let Some(execution_client) = execution_client else {
+            return Ok(Self(Err("--execution-client-rpc-endpoint is not given".to_owned())));
+        };
+
+        let source = ChainSource { execution_client, installation: &installation(), private: None };
+        let read = work("Reading SSV Network", |progress| {
+            check_client(execution_client, network)?;
+            Copies::read(source, progress)
+        })?;
+        match read {
+            Err(error) if error.is_of_history() => Ok(Self(Err(error.to_string()))),
+            read => Ok(Self(Ok(read.context("cannot look for copied key shares in SSV Network")?))),
+        }
+    }
+
+    pub(super) fn check(self, validators: &[ValidatorPubkey]) -> anyhow::Result<()> {
+        let verdict = match self.0 {
+            Ok(copies) => copies.worst(validators).map_or(CopyVerdict::Clear, CopyVerdict::Copied),
+            Err(reason) => CopyVerdict::Unavailable(reason),
+        };
+        output::warnings(verdict.for_split().map_err(anyhow::Error::msg)?.as_slice());
+        Ok(())
+    }
+}

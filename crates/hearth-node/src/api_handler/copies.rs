@@ -1,0 +1,60 @@
+//! Refuses deposit files and splits for keys whose key shares were copied in SSV Network.
+
+use hearth_api::cluster::ClusterRequest;
+use hearth_api::error::UiError;
+use hearth_api::split::OpenKeystoresReply;
+use hearth_monitor::status::Question;
+use hearth_ssv_owner::CopyVerdict;
+use hearth_text::text;
+use hearth_types::{LockHash, ValidatorPubkey};
+
+use super::ApiHandler;
+
+impl ApiHandler {
+    /// Checks validators of a cluster before a deposit with a file. `chosen` is empty for all of them.
+    pub(super) async fn check_copies_for_deposit(
+        &self,
+        cluster: Option<LockHash>,
+        chosen: &[ValidatorPubkey],
+    ) -> Result<(), UiError> {
+        let details =
+            self.questions.request(|reply| Question::Cluster(ClusterRequest { cluster }, reply)).await?;
+        let all = details.iter().flat_map(|details| &details.validators).map(|validator| validator.pubkey);
+        let keys = Vec::from_iter(all.filter(|key| chosen.is_empty() || chosen.contains(key)));
+        self.copies.check_own(&keys).await.for_deposit_file().map_err(refused)
+    }
+
+    /// Checks the keys of a new plan. It waits for a read of the network.
+    pub(super) async fn check_copies_for_plan(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
+        self.copies.check(keys).await.for_split().map(drop).map_err(refused)
+    }
+
+    /// Checks them again. The old validator client has stopped, so only a copy delays the key ceremony.
+    pub(super) async fn check_copies_for_ceremony(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
+        match self.copies.check(keys).await {
+            CopyVerdict::Pending(_) => Ok(()),
+            verdict => verdict.for_split().map(drop).map_err(refused),
+        }
+    }
+
+    /// Leaves out validators with copied key shares, and warns if copies are unknown.
+    pub(super) async fn leave_out_copied(&self, reply: &mut OpenKeystoresReply) {
+        let keys = Vec::from_iter(reply.validators.iter().map(|validator| validator.pubkey));
+        reply.warning = match self.copies.check(&keys).await {
+            CopyVerdict::Copied(_) => None,
+            verdict => verdict.for_split().unwrap_or_else(Some),
+        };
+        for validator in std::mem::take(&mut reply.validators) {
+            let verdict =
+                self.copies.known(&[validator.pubkey]).map_or(CopyVerdict::Clear, CopyVerdict::Copied);
+            match verdict.for_split() {
+                Ok(_) => reply.validators.push(validator),
+                Err(reason) => reply.left_out.push(text!("split.leftOut", validator = validator.index, reason)),
+            }
+        }
+    }
+}
+
+fn refused(remedy: String) -> UiError {
+    UiError { message: text!("ssv.copies.refused"), ..UiError::value_refused(remedy) }
+}

@@ -1,0 +1,42 @@
+//! Copied key shares in all of SSV Network, for the checks before a deposit and before a split for a cluster.
+
+use std::collections::BTreeMap;
+
+use hearth_ssv::OwnerAddress;
+use hearth_ssv::contract::FoundCopy;
+use hearth_types::ValidatorPubkey;
+
+use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Pace, Progress, ask};
+
+/// All validators whose key shares appear under another key.
+#[derive(Clone, Debug, Default)]
+pub struct Copies {
+    /// Chain of the execution client that has shown them.
+    pub chain_id: u64,
+    /// The most dangerous copy for each of these validators.
+    pub by_validator: BTreeMap<ValidatorPubkey, FoundCopy>,
+}
+
+impl Copies {
+    /// Reads the whole network. Blocks, and must not be called from a task of an async runtime.
+    pub fn read(source: ChainSource<'_>, progress: Progress<'_>) -> Result<Self, ChainError> {
+        Self::read_for(&[], source, BY_COMMAND, progress)
+    }
+
+    /// The same for an owner with these accounts.
+    pub(crate) fn read_for(
+        owners: &[OwnerAddress],
+        source: ChainSource<'_>,
+        pace: Pace,
+        progress: Progress<'_>,
+    ) -> Result<Self, ChainError> {
+        let chain = ask(Chain::open_with_copies(source, pace, progress))?;
+        let found = chain.state.all_copies(owners).into_iter().map(|copy| (copy.shares.validator, copy));
+        Ok(Self { chain_id: chain.network.chain_id, by_validator: found.collect() })
+    }
+
+    /// The most dangerous copy that concerns one of these validators.
+    pub fn worst(&self, validators: &[ValidatorPubkey]) -> Option<FoundCopy> {
+        validators.iter().filter_map(|key| self.by_validator.get(key)).max_by_key(|copy| copy.risk).copied()
+    }
+}

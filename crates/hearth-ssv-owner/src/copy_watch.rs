@@ -1,0 +1,224 @@
+//! Looks for copies of the owner's key shares in SSV Network, for an alert and before a deposit or a split.
+//!
+//! Only the state of the whole network shows copies, and it is large. So a node reads it regularly only if it follows
+//! an account, or if a registration has named a validator of its clusters. It keeps only the copies in memory.
+
+mod verdict;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use hearth_cluster::settings::Settings;
+use hearth_home::Installation;
+use hearth_home::folder::cluster_folders;
+use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_setup::SettingsHandle;
+use hearth_ssv::contract::{CopyRisk, FoundCopy, SsvNetwork};
+use hearth_status::{Publisher, SsvCopy};
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+use tokio::sync::{Notify, watch};
+use tokio::time::timeout;
+
+use crate::commands::{
+    ChainError, ChainSource, Copies, OwnerAddress, Progress, WHOLE_BY_NODE, possibly_registered,
+};
+use crate::following::{PAUSE, accounts};
+use crate::reader::read_chain;
+pub use verdict::CopyVerdict;
+
+/// Age up to which a read answers a check. A slow computer needs longer for a read than a check waits.
+const MAX_AGE: Duration = Duration::from_secs(10 * 60);
+/// The same if the execution client lacks events. Each attempt then reads the whole chain.
+const MAX_AGE_WITHOUT_HISTORY: Duration = Duration::from_secs(24 * 60 * 60);
+/// Time for which a check waits for a read. A client of the node waits 30 seconds for the whole reply.
+const MAX_WAIT: Duration = Duration::from_secs(10);
+
+/// Copied key shares, as a node knows them. [`Self::run`] reads them.
+pub struct CopyWatch {
+    folder: PathBuf,
+    settings: SettingsHandle,
+    installation: Arc<Installation>,
+    view: Publisher,
+    state: watch::Sender<State>,
+    /// A check waits for a read.
+    wanted: Notify,
+}
+
+#[derive(Default)]
+struct State {
+    /// Result of the latest successful read. A failure keeps it.
+    copies: Copies,
+    latest: Option<Attempt>,
+}
+
+/// Finished read.
+struct Attempt {
+    execution_client: String,
+    ended: Instant,
+    error: Option<ChainError>,
+}
+
+/// Connections of this node with SSV Network.
+#[derive(Default)]
+struct Interests {
+    owners: BTreeSet<OwnerAddress>,
+    /// Validators of its clusters that may have had key shares there.
+    validators: BTreeSet<ValidatorPubkey>,
+    execution_client: Option<String>,
+}
+
+impl CopyWatch {
+    /// Reads nothing yet. `folder` is the data folder of the node.
+    pub fn new(
+        folder: &Path,
+        settings: SettingsHandle,
+        installation: Arc<Installation>,
+        view: Publisher,
+    ) -> Self {
+        let state = watch::Sender::default();
+        Self { folder: folder.to_owned(), settings, installation, view, state, wanted: Notify::new() }
+    }
+
+    /// Runs until it is dropped.
+    pub async fn run(self: Arc<Self>, events: StatusSender) {
+        let mut is_wanted = false;
+        loop {
+            if let Some(copies) = self.poll(is_wanted).await {
+                events.send(StatusEvent::SsvCopies(copies));
+            }
+            is_wanted = timeout(PAUSE, self.wanted.notified()).await.is_ok();
+        }
+    }
+
+    /// Checks validators with a recent read of the network.
+    pub async fn check(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
+        let has_no_ssv = self.view.current().network.is_some() && self.network().is_none();
+        if validators.is_empty() || has_no_ssv {
+            return CopyVerdict::Clear;
+        }
+        let without_copy = match self.interests().await.execution_client {
+            Some(client) => self.refresh(&client).await,
+            None => CopyVerdict::Unavailable(text!("ssv.noExecutionClient")),
+        };
+        self.known(validators).map_or(without_copy, CopyVerdict::Copied)
+    }
+
+    /// Checks validators of the node's clusters. They need no read unless a registration has named one.
+    pub async fn check_own(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
+        let named = self.interests().await.validators;
+        if self.known(validators).is_some() || validators.iter().any(|validator| named.contains(validator)) {
+            self.check(validators).await
+        } else {
+            CopyVerdict::Clear
+        }
+    }
+
+    /// The most dangerous copy for these validators in the reads so far.
+    pub fn known(&self, validators: &[ValidatorPubkey]) -> Option<FoundCopy> {
+        self.state.borrow().copies.worst(validators)
+    }
+
+    /// Waits for a recent read. Returns the verdict for validators without a known copy.
+    async fn refresh(&self, client: &str) -> CopyVerdict {
+        let mut updates = self.state.subscribe();
+        if !updates.borrow_and_update().is_recent(client) {
+            self.wanted.notify_one();
+            if timeout(MAX_WAIT, updates.changed()).await.is_err() {
+                return CopyVerdict::Pending(text!("ssv.copies.reading"));
+            }
+        }
+
+        let state = updates.borrow();
+        let found = state.copies.chain_id;
+        let expected = self.network().map_or(found, |network| network.chain_id);
+        match state.latest.as_ref().and_then(|attempt| attempt.error.as_ref()) {
+            Some(error) if error.is_of_history() => CopyVerdict::Unavailable(error.to_string()),
+            Some(error) => CopyVerdict::Pending(error.to_string()),
+            None if found == expected => CopyVerdict::Clear,
+            None => CopyVerdict::Pending(ChainError::ClusterChain { expected, found }.to_string()),
+        }
+    }
+
+    /// Reads the network if there is a reason. Returns the copies that concern the owner. `None`: they are unknown.
+    async fn poll(&self, is_wanted: bool) -> Option<Vec<SsvCopy>> {
+        let Interests { owners, validators, execution_client } = self.interests().await;
+        if !is_wanted && owners.is_empty() && validators.is_empty() {
+            return Some(Vec::new());
+        }
+        let client = execution_client?;
+        if !self.state.borrow().is_recent(&client) {
+            self.read(Vec::from_iter(owners), client).await;
+        }
+
+        let state = self.state.borrow();
+        let all = state.copies.by_validator.values();
+        let own = all.filter(|copy| copy.is_of_owner || validators.contains(&copy.shares.validator));
+        let own = own
+            .map(|copy| SsvCopy { validator: copy.shares.validator, is_acute: copy.risk == CopyRisk::Acute });
+        (!state.has_failed()).then(|| own.collect())
+    }
+
+    async fn read(&self, owners: Vec<OwnerAddress>, execution_client: String) {
+        let installation = Arc::clone(&self.installation);
+        let private = self.private_network();
+        let url = execution_client.clone();
+        let read = read_chain(move |progress: Progress<'_>| {
+            let source = ChainSource { execution_client: &url, installation: &installation, private };
+            Copies::read_for(&owners, source, WHOLE_BY_NODE, progress)
+        })
+        .await;
+
+        self.state.send_modify(|state| {
+            let error = read.map(|copies| state.copies = copies).err();
+            if let Some(error) = error.as_ref().filter(|_| !state.has_failed()) {
+                tracing::warn!(%error, "cannot look for copied key shares");
+            }
+            state.latest = Some(Attempt { execution_client, ended: Instant::now(), error });
+        });
+    }
+
+    async fn interests(&self) -> Interests {
+        let folder = self.folder.clone();
+        let settings =
+            Settings { execution_client: self.settings.execution_client(), ..self.settings.in_effect() };
+        let read = move || {
+            let (owners, execution_client) = accounts(&folder, &settings);
+            let clusters = cluster_folders(&folder).unwrap_or_default();
+            let validators = clusters.iter().flat_map(|cluster| possibly_registered(cluster)).collect();
+            Interests { owners, validators, execution_client }
+        };
+        tokio::task::spawn_blocking(read).await.unwrap_or_default()
+    }
+
+    /// SSV Network on the chain of the node's beacon nodes.
+    fn network(&self) -> Option<SsvNetwork> {
+        let public = SsvNetwork::by_name(&self.view.current().network.as_ref()?.name);
+        public.or_else(|| self.private_network())
+    }
+
+    fn private_network(&self) -> Option<SsvNetwork> {
+        let settings = self.settings.in_effect().ssv;
+        settings.network_on(settings.network?.chain_id)
+    }
+}
+
+impl State {
+    fn has_failed(&self) -> bool {
+        self.latest.as_ref().is_some_and(|attempt| attempt.error.is_some())
+    }
+
+    /// Whether another read from this execution client is needless.
+    fn is_recent(&self, client: &str) -> bool {
+        let latest = self.latest.as_ref().filter(|attempt| attempt.execution_client == client);
+        latest.is_some_and(|Attempt { ended, error, .. }| match error {
+            None => ended.elapsed() < MAX_AGE,
+            Some(error) => error.is_of_history() && ended.elapsed() < MAX_AGE_WITHOUT_HISTORY,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

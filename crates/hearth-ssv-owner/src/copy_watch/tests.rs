@@ -1,0 +1,132 @@
+//! Copies on a simulated contract, as a node finds them.
+
+use std::sync::Mutex;
+
+use hearth_api::view::NodeView;
+use hearth_home::folder::LOCK;
+use hearth_status::judge;
+
+use super::*;
+use crate::commands::{KeyShares, WATCHED_EVENTS, registered_validators};
+use crate::ssv_world::logs::network;
+use crate::ssv_world::{Contract, owner, serve, split};
+
+// Shows: copied-key-shares
+#[tokio::test]
+async fn owner_is_told_of_each_copy_and_a_later_one_prevents_only_a_split() {
+    for is_first in [true, false] {
+        let home = Home::new();
+        std::fs::write(home.folder.path().join("settings.toml"), format!("ssv-owners = ['{}']", owner()))
+            .unwrap();
+        let mut events = [Contract::add, Contract::add_copy];
+        events.rotate_left(is_first.into());
+        events.into_iter().for_each(|event| home.emit(event));
+
+        let node = home.start(Some(&home.url));
+        assert_eq!(node.poll(false).await, Some(vec![SsvCopy { validator: home.key(), is_acute: is_first }]));
+        let verdict = node.check(&[home.key()]).await;
+        assert_eq!(verdict.for_deposit().is_ok_and(|warning| warning.is_some()), !is_first);
+        assert_eq!(verdict.for_deposit_file().is_ok(), !is_first);
+        assert!(verdict.for_split().is_err());
+        assert_eq!(node.check(&[ValidatorPubkey::new([1; 48])]).await, CopyVerdict::Clear);
+    }
+}
+
+// Shows: copied-key-shares
+#[tokio::test]
+async fn cluster_reads_the_whole_network_only_if_its_validator_has_been_there() {
+    let home = Home::new();
+    let node = home.start(Some(&home.url));
+    home.watch_cluster().await;
+    assert_eq!(node.poll(false).await, Some(Vec::new()));
+    assert_eq!(node.check_own(&[home.key()]).await, CopyVerdict::Clear);
+    assert!(node.state.borrow().latest.is_none());
+
+    [Contract::add, Contract::take_out, Contract::add_copy].into_iter().for_each(|event| home.emit(event));
+    home.watch_cluster().await;
+    assert_eq!(node.poll(false).await, Some(vec![SsvCopy { validator: home.key(), is_acute: true }]));
+    assert!(node.check_own(&[home.key()]).await.for_deposit().is_err());
+
+    home.contract.lock().unwrap().age_ms = 3_600_000;
+    node.read(Vec::new(), home.url.clone()).await;
+    assert_eq!(node.poll(false).await, None, "a failure ends no alert");
+    assert!(node.known(&[home.key()]).is_some(), "nor a refusal");
+}
+
+#[tokio::test]
+async fn split_waits_for_a_failing_client_and_only_warns_without_a_usable_one() {
+    let home = Home::new();
+    let warning = home.start(None).check(&[home.key()]).await.for_split().unwrap().unwrap();
+    assert!(warning.contains("no execution client"), "{warning}");
+
+    let node = home.start(Some(&home.url));
+    tokio::spawn(Arc::clone(&node).run(StatusSender::new().0));
+    home.contract.lock().unwrap().age_ms = 3_600_000;
+    let verdict = home.verdict_after_read(&node).await;
+    assert!(verdict.for_split().unwrap_err().contains("60 minutes old"));
+    assert!(verdict.for_deposit().unwrap().is_some() && verdict.for_deposit_file().is_err());
+
+    home.contract.lock().unwrap().age_ms = 0;
+    home.contract.lock().unwrap().pruned_before = 100_000;
+    let warning = home.verdict_after_read(&node).await.for_split().unwrap().unwrap();
+    assert!(warning.contains("no old events"), "{warning}");
+}
+
+/// Data folder of an owner with key shares of one validator.
+struct Home {
+    folder: tempfile::TempDir,
+    contract: Arc<Mutex<Contract>>,
+    url: String,
+    shares: KeyShares,
+}
+
+impl Home {
+    fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let shares = split(folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+        Self { folder, url: serve(&contract), contract, shares }
+    }
+
+    fn key(&self) -> ValidatorPubkey {
+        self.shares.validator()
+    }
+
+    fn emit(&self, event: fn(&mut Contract, &KeyShares)) {
+        event(&mut self.contract.lock().unwrap(), &self.shares);
+    }
+
+    fn start(&self, execution_client: Option<&str>) -> Arc<CopyWatch> {
+        let folder = self.folder.path();
+        let settings =
+            Settings { execution_client: execution_client.map(str::to_owned), ..Settings::default() };
+        let installation = Arc::new(Installation::at(folder.join("state")));
+        let view = Publisher::new(judge(NodeView::default()));
+        Arc::new(CopyWatch::new(folder, SettingsHandle::new(folder, settings), installation, view))
+    }
+
+    /// Reads the registrations two days later, as a cluster with the validator does.
+    async fn watch_cluster(&self) {
+        self.contract.lock().unwrap().advance_days(2);
+        let cluster = self.folder.path().join("clusters/family");
+        std::fs::create_dir_all(&cluster).unwrap();
+        std::fs::write(cluster.join(LOCK), "{}").unwrap();
+        let keys = [self.key()].into();
+        let url = self.url.clone();
+        let file = cluster.join(WATCHED_EVENTS);
+        read_chain(move |_| registered_validators(&keys, &file, network(), &url, &mut |_, _| true))
+            .await
+            .unwrap();
+    }
+
+    async fn verdict_after_read(&self, node: &CopyWatch) -> CopyVerdict {
+        let reading = CopyVerdict::Pending(text!("ssv.copies.reading"));
+        for _ in 0..12 {
+            let verdict = node.check(&[self.key()]).await;
+            if verdict != reading {
+                return verdict;
+            }
+        }
+        reading
+    }
+}
