@@ -31,9 +31,9 @@ const EVENTS_AGAIN: &str = "ssv-registrations.new.json";
 ///
 /// Source: docs/protocol/ssv-network.md 2.2.
 const PAUSE: Duration = Duration::from_secs(8 * 12 / 2);
-/// Time after its removal in which a validator counts as registered. The operators there stop later than this
-/// node finds the removal, and their last signatures must be outdated: two epochs.
-pub(crate) const REMOVAL: Duration = Duration::from_secs(768);
+/// Time after its removal in which a validator counts as registered. An operator whose execution client stalls can
+/// sign for two epochs and eight blocks, so this is three epochs.
+pub(crate) const REMOVAL: Duration = Duration::from_secs(3 * 384);
 
 /// Registrations of validators in SSV Network.
 pub(crate) struct SsvWatch {
@@ -157,7 +157,7 @@ impl SsvWatch {
                 for validator in &validators {
                     tracing::error!(
                         validator = %validator.abbreviated(),
-                        remedy = "remove it in SSV Network, wait two epochs, then run: hearth resume",
+                        remedy = "remove it in SSV Network, wait three epochs, then run: hearth resume",
                         "SSV Network runs validator, signing stopped"
                     );
                 }

@@ -74,8 +74,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     runtime.block_on(registration.conclude(&connections, &[finished]))?;
     if !new_operators.is_empty() {
         output::line(
-            "  3. First remove the validators in the web app, then register them with the new file. In between\n     \
-             they miss duties for about two epochs. The old operators keep key shares that can still sign.",
+            "  3. First remove the validators in the web app. Wait three epochs, then register them with the new file.\n     \
+             Meanwhile they miss duties. The old operators keep key shares that can still sign.",
         );
     }
     Ok(ExitCode::SUCCESS)
