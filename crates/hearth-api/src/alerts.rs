@@ -437,7 +437,7 @@ pub enum AlertKind {
         /// The cause as a sentence without its full stop.
         reason: String,
     },
-    /// Key shares of the owner's validators appear under another key in SSV Network.
+    /// Key shares of own validators appear under another key in SSV Network.
     SsvCopied {
         /// Number of these validators.
         validators: u32,

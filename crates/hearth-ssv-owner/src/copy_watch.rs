@@ -1,4 +1,4 @@
-//! Looks for copies of the owner's key shares in SSV Network, for an alert and before a deposit or a split.
+//! Looks for copies of own key shares in SSV Network, for an alert and before a deposit or a split.
 //!
 //! Only the state of the whole network shows copies, and it is large. So a node reads it regularly only if it follows
 //! an account, or if a registration has named a validator of its clusters. It keeps only the copies in memory.
