@@ -533,6 +533,7 @@ fn lobby(recorded: &All, all: &mut All) {
         version: None,
         contributions: None,
         change: None,
+        history: None,
     };
     for (name, reply) in [("seated", seated), ("refused", OrganizerReply::Refused(Refusal::Expired))] {
         assert_eq!(OrganizerReply::decode(&reply.encode()).as_ref(), Some(&reply));

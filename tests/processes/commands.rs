@@ -229,10 +229,24 @@ fn created_cluster_can_be_imported_exported_and_combined() {
     );
 
     // The combined keys can be split into a new cluster, in the same order.
-    let split = work.succeeds(&format!(
+    let command = format!(
         "create cluster --cluster-dir d --nodes 7 --network hoodi --insecure-keys --split-existing-keys --split-keys-dir keys \
          --withdrawal-addresses {ADDRESS},{OTHER} --fee-recipient-addresses {ADDRESS}"
-    ));
+    );
+    let hoodi = hearth_cluster::Networks::known().by_name("hoodi").unwrap().genesis_validators_root().unwrap();
+    let validator = shown["validators"][1]["public_key"].as_str().unwrap().parse().unwrap();
+    hearth_tests::write_teku_history(&work.path("keys"), hoodi, validator, 1 << 40);
+    work.refuses(&command, "is still in the future");
+    hearth_tests::write_teku_history(&work.path("keys"), hoodi, validator, 77);
+    work.refuses(
+        &format!("{command} --slashing-protection validator.db"),
+        "slashing-protection-history export",
+    );
+    let split = work.succeeds(&command);
+    work.succeeds("import charon d/node6 --data-dir split");
+    let history: Value = serde_json::from_str(&work.succeeds("slashing show --json --data-dir split")).unwrap();
+    assert_eq!(history["validators"][0]["pubkey"], validator.to_string());
+    assert_eq!(history["validators"][0]["reach"]["target"], "77");
     assert!(split.contains("do not deposit for them again"), "{split}");
     let again: Value = serde_json::from_str(&work.succeeds("cluster show --json d/node6")).unwrap();
     for (number, address) in [(0, ADDRESS), (1, OTHER)] {

@@ -5,6 +5,8 @@
 use std::io::{BufRead as _, Write as _};
 use std::path::PathBuf;
 use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use hearth_api::client::Client;
@@ -23,9 +25,11 @@ use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, free_ports, hearth, new_chain,
-    open_window, output_text, run, wait_for_view, write_keystores,
+    open_window, output_text, run, wait_for_view, write_keystores, write_teku_history,
 };
 use hearth_types::ValidatorPubkey;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
 
 const NAMES: [&str; 4] = ["Sam", "Maya", "Priya", "Tomás"];
 /// Operator with a node and a connection as the app has it.
@@ -136,9 +140,40 @@ impl Friends {
             seats.all(|seat| seat.ready && seat.here && seat.rtt_ms.is_some() == (seat.number > 1))
         };
         self.all[0].sees("that all are ready", ready).await;
-        let request = BeginCeremonyRequest { keys_removed: Some(true) };
+        let request = BeginCeremonyRequest { keys_removed: Some(true), ..BeginCeremonyRequest::default() };
         self.all[0].window.begin_ceremony(request).await.expect("all are ready");
     }
+}
+
+/// Starts a proxy to a beacon node. While the flag is set, it shows the genesis block as the finalized one.
+async fn finality_proxy(beacon: &Server) -> (String, Arc<AtomicBool>) {
+    async fn forward(near: TcpStream, to: String, is_stalled: Arc<AtomicBool>) -> std::io::Result<()> {
+        const FINALIZED: &[u8] = b"GET /eth/v1/beacon/headers/finalized";
+        let (mut requests, mut to_node) = near.into_split();
+        let (mut responses, mut to_beacon) = TcpStream::connect(to).await?.into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut responses, &mut to_node).await });
+        let mut bytes = Vec::with_capacity(1 << 16);
+        while requests.read_buf(&mut bytes).await? > 0 {
+            if is_stalled.load(Ordering::SeqCst) && bytes.starts_with(FINALIZED) {
+                bytes.splice(..FINALIZED.len(), *b"GET /eth/v1/beacon/headers/0");
+            }
+            to_beacon.write_all(&bytes).await?;
+            bytes.clear();
+        }
+        Ok(())
+    }
+
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
+    let url = format!("http://{}", listener.local_addr().expect("it listens"));
+    let to = beacon.url().replace("http://", "");
+    let flag = Arc::new(AtomicBool::new(false));
+    let is_stalled = Arc::clone(&flag);
+    tokio::spawn(async move {
+        while let Ok((near, _)) = listener.accept().await {
+            tokio::spawn(forward(near, to.clone(), Arc::clone(&is_stalled)));
+        }
+    });
+    (url, flag)
 }
 
 /// Starts a web server on loopback that always sends `body`.
@@ -179,10 +214,12 @@ impl Owner {
     }
 
     pub(crate) async fn follow(&mut self, beacon: &Server) {
-        let choice = ChangeSettingsRequest {
-            beacon_nodes: Some(vec![beacon.url()]),
-            ..ChangeSettingsRequest::default()
-        };
+        self.follow_url(beacon.url()).await;
+    }
+
+    async fn follow_url(&mut self, url: String) {
+        let choice =
+            ChangeSettingsRequest { beacon_nodes: Some(vec![url]), ..ChangeSettingsRequest::default() };
         self.window.change_settings(choice).await.expect("it is accepted");
     }
 
@@ -239,6 +276,19 @@ impl Owner {
         }
     }
 
+    /// Tries to start the ceremony without any confirmation, until the node refuses it for this reason.
+    async fn cannot_begin(&mut self, reason: &str) {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let refused = self.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err(reason);
+            if refused.remedy.contains(reason) {
+                return;
+            }
+            self.node.assert_in_time(deadline, format_args!("{reason}: {refused:?}"));
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
     pub(crate) async fn restart(&mut self) {
         self.node.kill();
         self.node = node(&self.folder);
@@ -246,6 +296,7 @@ impl Owner {
     }
 }
 
+// Shows: split-history
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organizer_splits_an_existing_key_also_after_a_restart() {
     let mut friends = Friends::new().await;
@@ -258,7 +309,10 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
     let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), vec![keys[0].public_key()]));
     let (_watch, beacon) =
         (SlashingWatch::of(&chain), Server::start(chain.clone()).await.expect("a port is free"));
-    friends.all[0].follow(&beacon).await;
+    let (proxy, is_stalled) = finality_proxy(&beacon).await;
+    friends.all[0].follow_url(proxy).await;
+    let root = chain.lock().spec().genesis_validators_root;
+    write_teku_history(&folder, root, known, 1);
     let open = |password: &str| OpenKeystoresRequest {
         folder: folder.display().to_string(),
         password: Some(password.into()),
@@ -309,6 +363,11 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
     let early =
         sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("the old client runs");
     assert!(early.remedy.contains("old validator client"), "{early:?}");
+    is_stalled.store(true, Ordering::SeqCst);
+    sam.cannot_begin("does not finalize").await;
+    is_stalled.store(false, Ordering::SeqCst);
+    // The old client has voted since its keystores were opened.
+    write_teku_history(&folder, root, known, 3);
     friends.start_ceremony().await;
     assert_eq!(friends.formed().await.validators, [known.to_string()]);
     wait_for_view(&mut friends.all[3].window, "an attestation on the chain", |view| {
@@ -316,6 +375,11 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
         strips.any(|duty| duty.mark == Mark::Done && duty.delay.is_some())
     })
     .await;
+    for (owner, seen) in friends.all.iter_mut().zip(&seen) {
+        let stored = std::fs::read_to_string(PathBuf::from(&seen.folder).join("slashing-protection.json"));
+        assert!(stored.expect("it was sent").contains(r#""target_epoch":"3""#));
+        owner.node.wait_for("old signing history imported");
+    }
     let lock = std::fs::read(PathBuf::from(&seen[3].folder).join("cluster-lock.json")).expect("it was written");
     let lock: serde_json::Value = serde_json::from_slice(&lock).expect("a lock is JSON");
     let registered = lock["distributed_validators"][0]["builder_registration"]["message"]["timestamp"].as_u64();

@@ -128,6 +128,23 @@ pub fn new_chain(slot_ms: u64, slots_per_epoch: u64) -> ChainSpec {
     ChainSpec::new(genesis, Root::new([7; 32]), slot_ms, slots_per_epoch, schedule).expect("a chain")
 }
 
+/// Writes the signing history that Teku has after a vote for the epoch `target`.
+pub fn write_teku_history(
+    data_folder: &Path,
+    chain: Root,
+    validator: hearth_types::ValidatorPubkey,
+    target: u64,
+) {
+    let folder = data_folder.join("slashprotection");
+    let name = format!("{validator}.yml").replace("0x", "");
+    let yaml = format!(
+        "---\ngenesisValidatorsRoot: \"{chain}\"\nlastSignedBlockSlot: 0\n\
+         lastSignedAttestationSourceEpoch: 0\nlastSignedAttestationTargetEpoch: {target}\n"
+    );
+    std::fs::create_dir_all(&folder).expect("the folder is ours");
+    std::fs::write(folder.join(name), yaml).expect("the folder is ours");
+}
+
 /// Writes a fast keystore for each key into a new folder, without its password.
 pub fn write_keystores(folder: &Path, keys: &[hearth_crypto::SecretKey], password: &str) {
     use hearth_signer::keystore::{Cost, Password, encrypt};

@@ -507,7 +507,11 @@ export type BeaconView = {
 
 export type BeginCeremonyRequest = {
   /** For a split: whether the old validator client can no longer sign with these keys. */
-  keys_removed?: boolean, };
+  keys_removed?: boolean,
+  /** For a split: path of that client's signing history. Default: the one next to the keystores, if it needs no export. */
+  history?: string,
+  /** For a split: whether to leave out the history next to the keystores. */
+  without_history?: boolean, };
 
 export type BudgetStatus = {
   /** Budget of the month so far, from the notes of all operators. */
@@ -1649,6 +1653,8 @@ export type Forming = {
   silent: Array<number>,
   /** Whether the organizer must open the keystores again. A node that restarts forgets the keys to split. */
   needs_keystores: boolean,
+  /** For the organizer of a split: the signing history of the old validator client. */
+  old_history?: OldHistoryView,
   /** Current step of the ceremony, from 0 (connecting) to 7 (done). */
   step: number | null,
   /** Written and total key shares, while they are saved. */
@@ -1716,6 +1722,14 @@ export type FoundBeacon = {
   latency_ms: number | null,
   /** Its error message. */
   error: string | null, };
+
+export type FoundHistory = {
+  /** Name of the client. */
+  program: string,
+  /** Path of the database. */
+  path: string,
+  /** Command that exports it to a file (EIP-3076). `None`: Hearth reads the database itself. */
+  export: string | null, };
 
 export type GloasView = {
   /** Start of the upgrade, if it is scheduled. */
@@ -2256,6 +2270,14 @@ export type OfflineTogether = {
   outages: number,
   /** This in a sentence. */
   sentence: string, };
+
+export type OldHistoryView = {
+  /** The one next to the opened keystores. */
+  found: FoundHistory | null,
+  /** File with the history that the latest key ceremony has sent. `None`: it has sent none. */
+  sent: string | null,
+  /** Seats whose version of Hearth ignores it. Their operators import that file by hand. */
+  outdated: Array<number>, };
 
 export type OldKeyShare = "none" | "stopped" | "destroyed";
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::reach::Reachability;
 use crate::settings::PeerAddresses;
+use crate::split::OldHistoryView;
 
 /// Requests the cluster that is being formed.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -64,6 +65,10 @@ pub struct Forming {
     /// Whether the organizer must open the keystores again. A node that restarts forgets the keys to split.
     #[serde(default)]
     pub needs_keystores: bool,
+    /// For the organizer of a split: the signing history of the old validator client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub old_history: Option<OldHistoryView>,
     /// Current step of the ceremony, from 0 (connecting) to 7 (done).
     pub step: Option<u8>,
     /// Written and total key shares, while they are saved.
@@ -487,6 +492,14 @@ pub struct BeginCeremonyRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub keys_removed: Option<bool>,
+    /// For a split: path of that client's signing history. Default: the one next to the keystores, if it needs no export.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub history: Option<String>,
+    /// For a split: whether to leave out the history next to the keystores.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub without_history: Option<bool>,
 }
 
 /// Leaves the running ceremony, permanently leaves a cluster that is not formed yet, or closes the page of a

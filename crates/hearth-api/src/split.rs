@@ -33,6 +33,30 @@ pub struct KeystorePlace {
     pub export: Option<String>,
 }
 
+/// Signing history of the old validator client, as the organizer of a split sees it.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OldHistoryView {
+    /// The one next to the opened keystores.
+    pub found: Option<FoundHistory>,
+    /// File with the history that the latest key ceremony has sent. `None`: it has sent none.
+    pub sent: Option<String>,
+    /// Seats whose version of Hearth ignores it. Their operators import that file by hand.
+    pub outdated: Vec<u8>,
+}
+
+/// Database with the signing history of a validator client.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct FoundHistory {
+    /// Name of the client.
+    pub program: String,
+    /// Path of the database.
+    pub path: String,
+    /// Command that exports it to a file (EIP-3076). `None`: Hearth reads the database itself.
+    pub export: Option<String>,
+}
+
 /// Opens keystores for the next plan, or again for a planned cluster after a restart. The keys stay in the node.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]

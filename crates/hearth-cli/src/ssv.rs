@@ -41,7 +41,7 @@ pub(crate) enum Command {
     ///
     /// Two signers with one key get it slashed. So first stop every other program that signs for these
     /// validators, permanently. This command checks it with your beacon node and the slashing protection file of
-    /// that program. The validators must be silent for about 25 minutes.
+    /// that program. The validators must be silent for about 25 minutes, and the chain must finalize.
     Split(Box<SplitArguments>),
     /// Let operators of SSV Network create new validators.
     ///
@@ -167,6 +167,7 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
          sign.",
         file = output::argument(output_file),
     ));
+    handover.advise();
     Ok(ExitCode::SUCCESS)
 }
 

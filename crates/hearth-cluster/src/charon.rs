@@ -9,7 +9,7 @@ use hearth_home::draft::{CopyError, put};
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{KEY_LOCK_FILE, MAX_FILE_BYTES, OVERRIDES_FILE};
 
-/// Signing history for the validator client next to Charon, as written by `export charon`.
+/// Signing history for the validator client next to Charon, as written by `export charon` or a split.
 pub(super) const HISTORY: &str = "slashing-protection.json";
 
 /// Whether a file of this name holds deposits.

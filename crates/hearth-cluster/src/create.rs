@@ -11,9 +11,11 @@ use hearth_obol::cluster::{
 };
 use hearth_signer::keystore::Cost;
 use hearth_signer::{folder, identity};
-use hearth_types::{ForkVersion, LockHash, Network, Threshold};
+use hearth_types::{ForkVersion, LockHash, Network, OperatorIndex, Threshold};
 use thiserror::Error;
 
+use crate::cluster_keys::ClusterKeys;
+use crate::old_history::OldHistory;
 use crate::plan::ClusterOptions;
 use crate::settings;
 use crate::testnet::Testnet;
@@ -63,6 +65,8 @@ pub struct Creation {
     pub blueprint: Blueprint,
     /// Whether to write fast keystores with weak passwords. Test networks only.
     pub insecure_keys: bool,
+    /// Signing history of the split keys, which each folder gets.
+    pub history: Option<OldHistory>,
 }
 
 /// Result of [`create_cluster`].
@@ -136,7 +140,7 @@ impl Creation {
             dkg_algorithm: DkgAlgorithm::Default,
         };
         let blueprint = Blueprint::Options { options: Box::new(options), operators };
-        Self { folder: folder.to_owned(), blueprint, insecure_keys: true }
+        Self { folder: folder.to_owned(), blueprint, insecure_keys: true, history: None }
     }
 
     fn operators(&self) -> usize {
@@ -165,7 +169,8 @@ impl Creation {
         }
     }
 
-    pub(super) fn network(&self) -> Result<Network, CreateError> {
+    /// Network of the cluster.
+    pub fn network(&self) -> Result<Network, CreateError> {
         match &self.blueprint {
             Blueprint::Options { options, .. } => Ok(options.network.clone()),
             Blueprint::Definition { definition, verify } => fork_version(definition)
@@ -234,6 +239,11 @@ pub fn create_cluster(
     let draft = Draft::within(&creation.folder)?;
     let cost = if creation.insecure_keys { Cost::Insecure } else { Cost::Standard };
     let drafts = write_nodes(&draft, cost, &network, &node_keys, &dealt, progress)?;
+    if let Some(history) = &creation.history {
+        for (operator, node) in OperatorIndex::all(operators).zip(&drafts) {
+            history.under_shares(&ClusterKeys::of(&dealt.lock, operator)).store(node)?;
+        }
+    }
     let places: Vec<_> = drafts.into_iter().zip(created.folders.iter().cloned()).collect();
     draft.publish(&places)?;
     Ok(created)

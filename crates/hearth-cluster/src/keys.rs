@@ -19,7 +19,8 @@ use thiserror::Error;
 use encrypted::Encrypted;
 use found::{File, Found};
 use passwords::Passwords;
-pub use places::keystore_places;
+pub(crate) use places::export_needed_for;
+pub use places::{history_near, keystore_places};
 
 /// Size limit of a file. Keystores are much smaller.
 const LARGEST_FILE: u64 = 1 << 20;

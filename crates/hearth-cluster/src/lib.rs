@@ -15,6 +15,7 @@
 //! activation             estimate of a cluster's first duty
 //! import, export         folders of Charon; both use the module charon
 //! slashing_data          import and export of the signing history (EIP-3076)
+//! old_history            signing history of the validator client that had a key before its split
 //! stopped                signing history of a stopped node
 //! formed                 files of a cluster from a key ceremony
 //! change                 files of an operator for a change of its cluster
@@ -57,6 +58,7 @@ mod import;
 mod key_guard;
 mod keys;
 mod old_generation;
+mod old_history;
 mod old_shares;
 mod plan;
 mod registrations;
@@ -102,8 +104,9 @@ pub use generation::{
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};
-pub use keys::{ExistingKeys, KeyOrder, KeysError, keystore_places, read_keys, read_keys_with};
+pub use keys::{ExistingKeys, KeyOrder, KeysError, history_near, keystore_places, read_keys, read_keys_with};
 pub use old_generation::{OldGeneration, is_being_replaced};
+pub use old_history::{OldHistory, OldHistoryError};
 pub use old_shares::{
     DestroyError, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,
 };

@@ -136,7 +136,7 @@ pub fn check_chain(path: &Path, found: Root, expected: Option<Root>) -> Result<(
 }
 
 /// Rejects a history with signatures at or after `limit`.
-pub(crate) fn check_reach(interchange: &Interchange, limit: Option<Horizon>) -> Result<(), SlashingDataError> {
+pub fn check_reach(interchange: &Interchange, limit: Option<Horizon>) -> Result<(), SlashingDataError> {
     let Some(limit) = limit else { return Ok(()) };
     let Horizon { epoch: limit, begins, epoch_ms } = limit;
     let beyond = interchange.beyond(limit);

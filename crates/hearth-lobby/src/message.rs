@@ -16,7 +16,11 @@ use crate::{MOST_OPERATORS, NAME_BYTES};
 pub const PROTOCOL: &str = "/hearth/gathering/1.0.0";
 /// Version of the messages. In version 1, whose messages contain no version, the organizer alone created the
 /// definition.
-pub(crate) const VERSION: u8 = 3;
+pub(crate) const VERSION: u8 = 4;
+/// First version that raises the threshold when an operator is added.
+pub(crate) const RAISES_THRESHOLD: u8 = 3;
+/// First version that imports the signing history of a split.
+pub(crate) const IMPORTS_HISTORY: u8 = 4;
 /// Oldest version that can take part, unless an operator is added. It would keep the threshold.
 pub(crate) const OLDEST: u8 = 2;
 /// Longest message, in bytes. A definition of 1,000 validators has about 200 KiB.
@@ -29,6 +33,8 @@ pub const MOST_ADDRESSES: usize = 8;
 const TEXT_BYTES: usize = 512;
 /// Most results of checks.
 const MOST_CHECKS: usize = 16;
+/// Longest signing history of a split, in bytes. One of 16 validators has less than 5 KiB.
+const MAX_HISTORY_BYTES: usize = 16 << 10;
 
 const PROVED: &[u8] = b"hearth gathering 1";
 
@@ -266,6 +272,9 @@ pub enum OrganizerReply {
         /// The change of a cluster, for a participant that does not have it.
         #[n(7)]
         change: Option<Box<ClusterChange>>,
+        /// Signing history of the split keys (EIP-3076), for the ceremony with that number.
+        #[n(8)]
+        history: Option<String>,
     },
 }
 
@@ -317,8 +326,9 @@ impl OrganizerReply {
         let reply: Self = minicbor::decode(bytes).ok()?;
         let bounded = match &reply {
             Self::Refused(_) => true,
-            Self::Seated { seats, contributions, .. } => {
+            Self::Seated { seats, contributions, history, .. } => {
                 contributions.as_ref().is_none_or(Contributions::is_bounded)
+                    && history.as_ref().is_none_or(|json| json.len() <= MAX_HISTORY_BYTES)
                     && seats.len() <= usize::from(MOST_OPERATORS)
                     && seats.iter().all(|seat| seat.status.is_bounded())
             }

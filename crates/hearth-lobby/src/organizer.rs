@@ -14,8 +14,8 @@ use crate::change::{ClusterChange, ExpectedOperator, Numbering, PlannedChange};
 use crate::contribution::{Bytes32, Contribution, Contributions, draft_of, hash_of};
 use crate::invite::Invite;
 use crate::message::{
-    Check, Kind, OLDEST, OrganizerReply, ParticipantStatus, Refusal, Report, Revealed, SeatState, VERSION,
-    proven,
+    Check, IMPORTS_HISTORY, Kind, OLDEST, OrganizerReply, ParticipantStatus, RAISES_THRESHOLD, Refusal, Report,
+    Revealed, SeatState, VERSION, proven,
 };
 use crate::seat::{Seat, SeatAccess};
 use crate::terms::ClusterTerms;
@@ -57,6 +57,9 @@ pub struct Organizer {
     /// Operators of that change.
     #[n(8)]
     pub numbering: Option<Numbering>,
+    /// Signing history of the split keys (EIP-3076), which is sent with the number of the ceremony.
+    #[n(9)]
+    pub history: Option<String>,
 }
 
 /// A definition without its identifier, and the contributions for that.
@@ -123,6 +126,7 @@ impl Organizer {
             draft: None,
             changed: None,
             numbering: None,
+            history: None,
             change: None,
         }
     }
@@ -279,7 +283,7 @@ impl Organizer {
             return OrganizerReply::Refused(Refusal::OtherOperator);
         }
         let change = self.change.as_ref().and_then(|planned| planned.change.kind());
-        let oldest = if matches!(change, Some(Change::Grow(_))) { VERSION } else { OLDEST };
+        let oldest = if matches!(change, Some(Change::Grow(_))) { RAISES_THRESHOLD } else { OLDEST };
         let current_record = self.seat(seat).and_then(|seat| seat.record.clone());
         match current_record {
             Some(record) if record != report.record => return OrganizerReply::Refused(Refusal::Used),
@@ -298,6 +302,7 @@ impl Organizer {
         }
         let new = place.record.is_none();
         place.outdated = false;
+        place.version = report.version;
         place.record = Some(report.record);
         report.status.trim();
         place.status = report.status;
@@ -431,6 +436,15 @@ impl Organizer {
         invited.clone().all(|seat| seat.status.last_ceremony >= self.ceremony)
     }
 
+    /// Seats whose version of Hearth ignores the signing history of a split.
+    pub fn seats_without_import(&self) -> Vec<u8> {
+        let participants = (1..).zip(&self.seats).skip(1).filter(|(_, seat)| seat.record.is_some());
+        participants
+            .filter(|(_, seat)| seat.version < Some(IMPORTS_HISTORY))
+            .map(|(number, _)| number)
+            .collect()
+    }
+
     /// Public state of all seats.
     pub fn states(&self, now: UnixMillis) -> Vec<SeatState> {
         let state = |seat: &Seat| SeatState {
@@ -474,6 +488,7 @@ impl Organizer {
             version: Some(VERSION),
             contributions: contributions.cloned(),
             change: self.change.as_ref().filter(|_| has != hash).map(|planned| planned.change.clone().into()),
+            history: self.history.clone(),
         }
     }
 
@@ -490,6 +505,7 @@ impl Organizer {
             version: None,
             contributions: None,
             change: None,
+            history: None,
         }
     }
 

@@ -57,6 +57,9 @@ pub struct Participant {
     /// Hash of this node's own plan of it.
     #[cbor(skip)]
     planned: Option<Root>,
+    /// Signing history in the last reply.
+    #[cbor(skip)]
+    history: Option<String>,
 }
 
 /// Everything that was fixed before any bytes were revealed.
@@ -111,6 +114,7 @@ impl Participant {
             outdated: false,
             change: None,
             planned: None,
+            history: None,
         }
     }
 
@@ -137,6 +141,11 @@ impl Participant {
     /// Change of a cluster that the organizer sent.
     pub const fn change(&self) -> Option<&ClusterChange> {
         self.change.as_ref()
+    }
+
+    /// Signing history of the split keys that the organizer sent. It is unchecked.
+    pub fn history(&self) -> Option<&str> {
+        self.history.as_deref().filter(|_| self.invite.terms.split.is_some())
     }
 
     /// Sets the hash of this node's own plan of the change.
@@ -202,7 +211,7 @@ impl Participant {
         (asked, now): (UnixMillis, UnixMillis),
         rng: &mut impl CryptoRng,
     ) -> Result<ReplyEffect, JoinError> {
-        let (seats, hash, draft, ceremony, now_ms, version, contributions, change) = match reply {
+        let (seats, hash, draft, ceremony, now_ms, version, contributions, change, history) = match reply {
             OrganizerReply::Refused(refusal) => return Err(JoinError::Refused(refusal)),
             OrganizerReply::Seated {
                 seats,
@@ -213,9 +222,21 @@ impl Participant {
                 version,
                 contributions,
                 change,
-            } => (seats, hash.map(Root::new), definition, ceremony, now_ms, version, contributions, change),
+                history,
+            } => (
+                seats,
+                hash.map(Root::new),
+                definition,
+                ceremony,
+                now_ms,
+                version,
+                contributions,
+                change,
+                history,
+            ),
         };
         self.seats = seats;
+        self.history = history;
         // The reply was written at some time in between, so a slow connection does not count as a wrong clock.
         let (earliest, latest) = (asked.get(), now.get());
         self.clock_offset_ms = Some(earliest.saturating_sub(now_ms).max(now_ms.saturating_sub(latest)));

@@ -44,6 +44,9 @@ pub struct Seat {
     /// Record of the only node that may take the seat. `None`: any node with the invitation.
     #[n(4)]
     pub(crate) expected: Option<String>,
+    /// Message version of its last report. Missing in earlier versions.
+    #[n(5)]
+    pub(crate) version: Option<u8>,
 }
 
 /// Access to a seat.
@@ -84,6 +87,7 @@ impl Seat {
             outdated: false,
             commitment: None,
             expected: None,
+            version: None,
         }
     }
 

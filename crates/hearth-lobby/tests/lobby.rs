@@ -476,6 +476,27 @@ fn restart_keeps_the_definition_or_chooses_new_bytes() {
 }
 
 #[test]
+fn version_that_ignores_the_history_of_a_split_keeps_its_seat_and_is_named() {
+    let mut lobby = Lobby::ready();
+    // The version is the last field of a report after the definition.
+    let older = [lobby.report(3).encode().strip_suffix(&[6, 4]).expect("version 4"), &[6, 3]].concat();
+    lobby.reply(3, Report::decode(&older).expect("a report"));
+    assert_eq!(lobby.organizer.begin(NOW), Ok(1));
+    assert_eq!(lobby.organizer.seats_without_import(), [3]);
+}
+
+#[test]
+fn history_is_ignored_without_a_split_and_has_a_size_limit() {
+    let mut lobby = Lobby::ready();
+    lobby.organizer.history = Some("{}".into());
+    lobby.exchange_all();
+    assert_eq!(lobby.participants[0].1.history(), None);
+    lobby.organizer.history = Some(" ".repeat(17 << 10));
+    let reply = lobby.organizer.receive(2, lobby.report(2), &key(1).public(), NOW);
+    assert_eq!(OrganizerReply::decode(&reply.encode()), None);
+}
+
+#[test]
 fn older_version_on_either_side_must_update() {
     // A participant with message version 1 compares the name first and shows both names.
     let mut lobby = Lobby::new();

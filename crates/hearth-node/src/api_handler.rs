@@ -572,7 +572,7 @@ impl Handler for ApiHandler {
             Box::pin(self.stake.check_finality(&forming.plan.split)).await?;
             Box::pin(self.check_copies_for_ceremony(&forming.plan.split)).await?;
         }
-        self.forming.order(Order::Begin(request)).await
+        Box::pin(self.forming.begin(request)).await
     }
 
     async fn leave_forming(&self, request: LeaveFormingRequest) -> Result<FormingReply, UiError> {

@@ -1,6 +1,7 @@
 //! Opens the folder of a cluster and its key shares.
 
 mod features;
+mod old_history;
 mod start;
 
 use std::path::Path;

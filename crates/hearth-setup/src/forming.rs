@@ -12,6 +12,7 @@ mod keystores;
 mod lobby;
 mod lobby_connection;
 mod named;
+mod old_history;
 mod own_cluster;
 mod reach;
 mod requests;
@@ -34,6 +35,7 @@ use hearth_api::forming::{
 use hearth_api::lido::Lido;
 use hearth_api::reach::SetReachRequest;
 use hearth_api::split::OpenKeystoresRequest;
+use hearth_cluster::OldHistory;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
 use hearth_obol::cluster::Networks;
@@ -47,7 +49,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cluster_import::ClusterImporter;
 use crate::obol_relays::relay_learns;
 use crate::settings_handle::SettingsHandle;
-use keystores::{Keys, OpenedKeys, pick};
+use keystores::{Keystores, OpenedKeys, pick};
 use lobby::Lobby;
 
 pub use requests::{ChangeRequests, requests_change};
@@ -86,9 +88,9 @@ pub enum Order {
     /// Returns the state, optionally with the QR code of a seat's invitation.
     Show(Option<u8>),
     /// Starts a new cluster as its organizer, with the keys that it may split.
-    Plan(PlanClusterRequest, Keys),
+    Plan(PlanClusterRequest, Keystores),
     /// Gives a lobby the keys that it lacks after a restart.
-    Keys(Keys),
+    Keys(Keystores),
     /// Starts the change of a cluster as its organizer, with the names of the operators by number.
     Change(PlanChangeRequest, BTreeMap<u8, String>),
     /// Chooses how the other operators reach this node.
@@ -109,8 +111,8 @@ pub enum Order {
     Agree(ConfirmWordsRequest),
     /// Sets whether the operator is ready for the key ceremony.
     Ready(bool),
-    /// Starts the key ceremony.
-    Begin(BeginCeremonyRequest),
+    /// Starts the key ceremony, with the signing history of the keys that it splits.
+    Begin(BeginCeremonyRequest, Option<OldHistory>),
     /// Leaves the lobby, or stops its key ceremony.
     Leave(LeaveFormingRequest),
 }
@@ -148,15 +150,28 @@ impl FormingHandle {
         request: &OpenKeystoresRequest,
     ) -> Result<(Vec<ValidatorPubkey>, Vec<String>), UiError> {
         let opened = keystores::open(request).await?;
-        let (validators, keys) = (opened.validators(), Keys::from(opened.keys));
-        let forming = self.order(Order::Keys(Arc::clone(&keys))).await?.forming;
-        self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(keys));
+        let validators = opened.validators();
+        let keystores = Keystores { keys: opened.keys.into(), folder: absolute(&request.folder)? };
+        let forming = self.order(Order::Keys(keystores.clone())).await?.forming;
+        self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(keystores));
         Ok((validators, opened.left_out))
     }
 
     /// Plans a cluster. Opened keys that it does not split are wiped.
     pub async fn plan(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
         self.order(Order::Plan(request, self.opened.get())).await.inspect(|_| self.opened.set(None))
+    }
+
+    /// Starts the key ceremony. A split first reads the old signing history.
+    pub async fn begin(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
+        let forming = self.order(Order::Show(None)).await?.forming;
+        let networks = self.settings.in_effect().verify_options().networks();
+        // An export of years takes seconds. In the lobby task, that would make all participants look offline.
+        let order = run_blocking(move || {
+            let history = forming.map_or(Ok(None), |forming| old_history::read(&request, &forming, &networks));
+            history.map(|history| Order::Begin(request, history))
+        });
+        self.order(order.await?).await
     }
 
     /// Reads an invitation without contacting the organizer.
@@ -234,7 +249,7 @@ async fn run_lobby(
 async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order: Order) -> Result<(), UiError> {
     match order {
         Order::Show(_) => Ok(()),
-        Order::Plan(request, keys) => {
+        Order::Plan(request, keystores) => {
             free(current)?;
             let networks = resources.settings.in_effect().verify_options().networks();
             let terms = input::terms(&request, &networks)?;
@@ -242,9 +257,10 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
                 return Err(UiError::value_refused(sentence(&weak)));
             }
             let split = terms.split.as_ref().map(|split| split.validators()).unwrap_or_default();
-            let keys = pick(&keys, &split).ok_or_else(|| UiError::value_refused(text!("split.notOpen")))?;
+            let keys =
+                pick(&keystores.keys, &split).ok_or_else(|| UiError::value_refused(text!("split.notOpen")))?;
             let mut lobby = Lobby::plan(resources, terms, &request.seat).await?;
-            lobby.offer_keys(&keys)?;
+            lobby.offer_keys(&Keystores { keys, ..keystores })?;
             follow(current, lobby).await
         }
         Order::Keys(keys) => current.as_mut().map_or(Ok(()), |lobby| lobby.offer_keys(&keys)),
@@ -285,10 +301,10 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             there(current)?.agree(hash).await
         }
         Order::Ready(ready) => there(current)?.set_ready(ready).await,
-        Order::Begin(request) => {
+        Order::Begin(request, history) => {
             let lobby = there(current)?;
             lobby.check_split(request.keys_removed == Some(true))?;
-            lobby.begin(resources).await
+            lobby.begin(resources, history).await
         }
     }
 }

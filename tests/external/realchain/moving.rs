@@ -162,6 +162,7 @@ async fn split(life: &mut Life, owner: &mut Owner) {
     // The owner is wrong about that, and the old client continues.
     owner.does(&[&["press", "I am ready"], &["tick", "I have removed these keys"]]);
     owner.picture("ready");
+    owner.does(&[&["see", "slashing-protection-history export"], &["tick", "Continue without it"]]);
     owner.does(&[&["press", "Start the key ceremony"]]);
     all_reach(life, FormingStage::Formed).await;
     let history = owner.does(&[&["unfold", "Add the old signing history"], &["see", "validator.db"]]);

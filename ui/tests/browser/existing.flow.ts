@@ -11,6 +11,10 @@ async function createInvitations({ page }: Window): Promise<void> {
   await page.getByText("The plan", { exact: true }).click();
 }
 
+async function pass(window: Window, seconds: number): Promise<void> {
+  for (let second = 0; second < seconds; second += 1) await window.advance(1_000);
+}
+
 describe("the owner of a validator", () => {
   test("splits its key without a deposit, and reads which validators stay out", () =>
     within({ at: "/", scenario: "empty" }, async (window) => {
@@ -32,6 +36,25 @@ describe("the owner of a validator", () => {
       await createInvitations(window);
       await page.getByText("The organizer has their full keys").waitFor();
       expect(await page.innerText("main")).not.toContain("One of you deposits");
+
+      await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
+      await page.keyboard.press("Escape");
+      await pass(window, 8);
+      await page.getByRole("button", { name: "They match" }).click();
+      await pass(window, 14);
+      await page.getByRole("button", { name: "I am ready" }).click();
+      const history = page.getByLabel("Signing history of the old client", { exact: true });
+      const begin = page.getByRole("button", { name: "Start the key ceremony" });
+      expect(await history.count(), "the old client still signs").toBe(0);
+      await page.getByLabel("I have removed these keys").check();
+      expect(await history.inputValue()).toMatch(/slashing_protection\.sqlite$/);
+      await history.fill("");
+      expect(await begin.getAttribute("aria-disabled"), "no history is chosen").toBe("true");
+      await history.fill("/home/sam/history.json");
+      await begin.click();
+      await page.getByRole("heading", { name: "Creating the keys" }).waitFor();
+      await pass(window, 9);
+      await page.getByText("Every operator has the old signing history.").waitFor();
     }));
 
   test("plans a compounding validator with the same address for a consolidation", () =>

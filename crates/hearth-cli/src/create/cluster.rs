@@ -1,15 +1,17 @@
 //! `hearth create cluster`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::Args;
+use hearth_cluster::slashing_data::SlashingDataError;
 use hearth_cluster::{
-    Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, VerifyOptions, create_cluster, read_definition,
-    read_keys,
+    Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, OldHistoryError, VerifyOptions,
+    create_cluster, history_near, read_definition, read_keys,
 };
 use hearth_signer_process::give_up_network;
+use hearth_types::{Network, ValidatorPubkey};
 
 use super::cluster_options::ClusterOptionArguments;
 use super::copies::CopyCheck;
@@ -52,6 +54,11 @@ pub(crate) struct Arguments {
     /// Folder with the keystores (keystore-*.json) and passwords (keystore-*.txt) of the existing validators.
     #[arg(long, value_name = "DIR", requires = "split_existing_keys", value_parser = path())]
     split_keys_dir: Option<PathBuf>,
+    /// Signing history of the stopped validator client, which each operator gets. Default: the one next to the keystores
+    ///
+    /// A slashing protection file (EIP-3076), or the database of Lighthouse, Nimbus or Teku.
+    #[arg(long, value_name = "PATH", requires = "split_existing_keys", value_parser = path())]
+    slashing_protection: Option<PathBuf>,
     /// Write keystores with weak passwords, which is much faster. For test networks only.
     #[arg(long)]
     insecure_keys: bool,
@@ -62,7 +69,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let splits = arguments.split_existing_keys;
     let keys_dir = arguments.split_keys_dir.clone();
     let execution_client = arguments.execution.url();
-    let (creation, validators, order) = creation(arguments)?;
+    let history = arguments.slashing_protection.clone();
+    let (mut creation, validators, order) = creation(arguments)?;
     let copies =
         splits.then(|| CopyCheck::read(&creation.blueprint, execution_client.as_deref())).transpose()?;
     // An execution client checks the signatures of a definition.
@@ -77,6 +85,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
                 &opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>(),
             );
             copies.check(&opened.validators())?;
+            creation.history =
+                old_history(history.as_deref(), &folder, &opened.validators(), &creation.network()?)?;
             Keys::Split(opened.keys)
         }
         None => Keys::Fresh(validators),
@@ -95,7 +105,7 @@ fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
         let order = if options.has_addresses_each() { KeyOrder::Numbered } else { KeyOrder::Any };
         let options = Box::new(options.cluster_options(DkgAlgorithm::Default)?);
         let blueprint = Blueprint::Options { options, operators: nodes.unwrap_or(DEFAULT_OPERATORS) };
-        let creation = Creation { folder, blueprint, insecure_keys };
+        let creation = Creation { folder, blueprint, insecure_keys, history: None };
         return Ok((creation, num_validators.unwrap_or(1), order));
     };
     if let Some(option) = options.first_given() {
@@ -107,7 +117,46 @@ fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
     let distinct = definition.validators.windows(2).any(|pair| matches!(pair, [a, b] if a != b));
     let order = if distinct { KeyOrder::Numbered } else { KeyOrder::Any };
     let blueprint = Blueprint::Definition { definition: Box::new(definition), verify: verify_options };
-    Ok((Creation { folder, blueprint, insecure_keys }, validators, order))
+    Ok((Creation { folder, blueprint, insecure_keys, history: None }, validators, order))
+}
+
+/// Reads the `named` signing history, or else the one next to the keystores.
+///
+/// Only warns if it finds none that it can read, so that scripts without the option keep working.
+fn old_history(
+    named: Option<&Path>,
+    keystores: &Path,
+    validators: &[ValidatorPubkey],
+    network: &Network,
+) -> anyhow::Result<Option<OldHistory>> {
+    let found = || history_near(keystores, &network.name).map(|found| PathBuf::from(found.path));
+    let Some(path) = named.map(Path::to_owned).or_else(found) else {
+        warn_of_no_history("none is next to the keystores. Export it from the stopped validator client");
+        return Ok(None);
+    };
+    let history = match OldHistory::read(&path, validators, network) {
+        Err(
+            error @ (OldHistoryError::NeedsExport { .. }
+            | OldHistoryError::Unreadable { .. }
+            | OldHistoryError::Refused(SlashingDataError::Strange(_))),
+        ) if named.is_none() => {
+            warn_of_no_history(&error.to_string());
+            return Ok(None);
+        }
+        history => history?,
+    };
+    output::line(format!("Each operator gets the signing history from {}.", path.display()));
+    for validator in validators.iter().filter(|validator| !history.contains(validator)) {
+        output::warnings(&[format!("that history lacks the validator {validator}")]);
+    }
+    Ok(Some(history))
+}
+
+fn warn_of_no_history(reason: &str) {
+    output::warnings(&[format!(
+        "the operators get no old signing history: {reason}\nSend the exported file to each operator, who adds \
+         --slashing-protection FILE to `hearth import charon`"
+    )]);
 }
 
 fn conclude(created: &Created, splits: bool) {

@@ -319,6 +319,7 @@ mod tests {
             saving: None,
             formed: None,
             needs_keystores: false,
+            old_history: None,
             folder: String::new(),
         }
     }

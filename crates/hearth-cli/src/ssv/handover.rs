@@ -8,6 +8,7 @@ use hearth_cluster::Networks;
 use hearth_ssv_owner::commands::{
     EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters, ssv_network,
 };
+use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 
 use crate::data_folder::data_folder;
@@ -15,8 +16,9 @@ use crate::given::path;
 use crate::output;
 use crate::progress::work;
 
-const UNCHECKED: &str = "not checked whether these validators still run elsewhere. Two signers with one key get it \
-    slashed. Stop every other program first. To check it, add --beacon-node URL --network NETWORK, or --never-ran \
+const UNCHECKED: &str = "not checked whether these validators still run elsewhere, and whether the chain \
+    finalizes. Two signers with one key get it slashed, and so can a move without finality. Stop every other \
+    program first. To check both, add --beacon-node URL --network NETWORK, or --never-ran \
     if no program has ever run them";
 
 /// Options that show whether the validators have stopped.
@@ -51,6 +53,13 @@ pub(super) struct HandoverArguments {
 }
 
 impl HandoverArguments {
+    /// Says how the operators get the signing history, if there is one.
+    pub(super) fn advise(&self) {
+        if let Some(path) = &self.slashing_protection {
+            output::line(format!("\n{}", text!("ssv.sendHistory", path = path.display())));
+        }
+    }
+
     /// Fails if another program may sign for the validators. `execution_client`: that of the registration.
     ///
     /// Without an option that shows it, only warns, so that scripts without these options keep working.

@@ -5,7 +5,8 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_api::split::KeystorePlace;
+use hearth_api::split::{FoundHistory, KeystorePlace};
+use hearth_files::write::parent;
 
 /// Defaults of one program. Paths are in the home folder, for all systems. `{network}` is the name of the network, and
 /// `*` any folder.
@@ -34,7 +35,7 @@ const PROGRAMS: [Program; 7] = [
         name: "Teku",
         folders: &[".local/share/teku/validator", "Library/teku/validator", "AppData/Local/teku/validator"],
         keys: "key-manager/local",
-        histories: &["slashprotection"],
+        histories: &["slashprotection", "validator/slashprotection"],
         export: Some("teku slashing-protection export --to=history.json"),
     },
     Program {
@@ -116,6 +117,34 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
     places
 }
 
+/// Folders that are searched for a history: that of the keystores, and those above it. On Windows, Prysm's wallet is
+/// four below the home folder.
+const MAX_LEVELS: usize = 5;
+/// Databases that only their clients read: Prysm's (Bolt) and Lodestar's (`LevelDB`).
+const NEED_EXPORT: [&str; 2] = ["validator.db", "validator-db"];
+
+/// Finds the signing history that is closest to a folder with keystores. Opens no file.
+pub fn history_near(keystores: &Path, network: &str) -> Option<FoundHistory> {
+    let keystores = std::path::absolute(keystores).ok()?;
+    keystores.ancestors().take(MAX_LEVELS).find_map(|folder| {
+        PROGRAMS.iter().find_map(|program| {
+            let usual = program.histories.iter().map(Path::new);
+            let names = usual.clone().filter_map(Path::file_name).map(Path::new);
+            let path = usual.chain(names).map(|path| folder.join(path)).find(|path| path.exists())?;
+            let export = export_needed_for(&path, network);
+            Some(FoundHistory { program: program.name.to_owned(), path: path.display().to_string(), export })
+        })
+    })
+}
+
+/// Command that exports this database, if Hearth cannot read it.
+pub(crate) fn export_needed_for(database: &Path, network: &str) -> Option<String> {
+    let name = NEED_EXPORT.into_iter().find(|name| database.ends_with(name))?;
+    let program = PROGRAMS.iter().find(|program| program.histories.iter().any(|path| path.ends_with(name)))?;
+    let folder = format!("\"{}\"", parent(database).display());
+    Some(program.export?.replace("{network}", network).replace("FOLDER", &folder))
+}
+
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     std::fs::read_dir(folder).into_iter().flatten().flatten().take(MOST_ENTRIES).map(|entry| entry.path())
 }
@@ -136,6 +165,24 @@ fn matching(home: &Path, pattern: &str) -> Vec<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn history_is_found_from_the_folder_of_the_keystores() {
+        for (keystores, history, needs_export) in [
+            ("lighthouse", "lighthouse/validators/slashing_protection.sqlite", false),
+            ("own-name/0xa1", "own-name/slashing_protection.sqlite", false),
+            ("nimbus/validators", "nimbus/validators/slashing_protection.sqlite3", false),
+            ("teku/keys", "teku/validator/slashprotection", false),
+            ("lodestar/keystores", "lodestar/validator-db", true),
+            ("AppData/Local/Eth2Validators/prysm-wallet-v2", "AppData/Local/Eth2/validator.db", true),
+        ] {
+            let home = tempfile::tempdir().unwrap();
+            let history = home.path().join(history);
+            std::fs::create_dir_all(&history).unwrap();
+            let found = history_near(&home.path().join(keystores), "hoodi").unwrap();
+            assert_eq!((PathBuf::from(found.path), found.export.is_some()), (history, needs_export));
+        }
+    }
 
     #[test]
     fn each_program_is_found_with_its_history_and_only_for_this_network() {

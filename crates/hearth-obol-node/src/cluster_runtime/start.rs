@@ -198,6 +198,9 @@ impl OpenCluster {
         };
         let signed = SigningCluster { results: results.clone(), marker, spec: Arc::clone(spec) };
         let record = self.signing.open_history(request, signed).await?.map_err(ObolError::Signer)?;
+        if record.last_agreed.is_none() {
+            self.import_old_history(spec).await?;
+        }
         events.send(ClusterEvent::SignedElsewhere(record.stopped.clone()));
         events.send(ClusterEvent::SsvRead(record.knows_registered));
         let epoch_ms = spec.slot_ms().saturating_mul(spec.slots_per_epoch());

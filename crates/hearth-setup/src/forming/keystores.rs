@@ -2,6 +2,7 @@
 //!
 //! Invariant: they are never written. A lobby has its own copy until its cluster is formed or cancelled.
 
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
@@ -17,32 +18,42 @@ use tokio_util::task::AbortOnDropHandle;
 /// Whole keys of validators. They are wiped with the last copy.
 pub(super) type Keys = Arc<[SecretKey]>;
 
+/// Opened keystores.
+#[derive(Clone, Debug, Default)]
+pub struct Keystores {
+    pub(super) keys: Keys,
+    /// Their folder. The signing history of their client is usually next to it.
+    pub(super) folder: PathBuf,
+}
+
 /// Time after which keys without a plan are wiped.
 const KEPT: Duration = Duration::from_secs(1_800);
 
-/// Keys, with the task that owns them.
-type Kept = (Weak<[SecretKey]>, AbortOnDropHandle<()>);
+/// Keys, with their folder and the task that owns them.
+type Kept = (Weak<[SecretKey]>, PathBuf, AbortOnDropHandle<()>);
 
 /// The keys that were opened last.
 #[derive(Clone, Default)]
 pub(super) struct OpenedKeys(Arc<Mutex<Option<Kept>>>);
 
 impl OpenedKeys {
-    pub(super) fn set(&self, keys: Option<Keys>) {
-        let keep = |keys: Keys| {
+    pub(super) fn set(&self, keystores: Option<Keystores>) {
+        let keep = |Keystores { keys, folder }| {
             let known = Arc::downgrade(&keys);
             let owner = tokio::spawn(async move {
                 tokio::time::sleep(KEPT).await;
                 drop(keys);
             });
-            (known, AbortOnDropHandle::new(owner))
+            (known, folder, AbortOnDropHandle::new(owner))
         };
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = keys.map(keep);
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = keystores.map(keep);
     }
 
-    pub(super) fn get(&self) -> Keys {
+    pub(super) fn get(&self) -> Keystores {
         let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.as_ref().and_then(|(keys, _)| keys.upgrade()).unwrap_or_default()
+        let opened =
+            |(keys, folder, _): &Kept| Some(Keystores { keys: keys.upgrade()?, folder: folder.clone() });
+        kept.as_ref().and_then(opened).unwrap_or_default()
     }
 }
 
@@ -78,10 +89,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn keys_without_a_plan_are_wiped() {
         let opened = OpenedKeys::default();
-        opened.set(Some([SecretKey::from_bytes(&[1; 32]).unwrap()].into()));
+        let keys = [SecretKey::from_bytes(&[1; 32]).unwrap()].into();
+        opened.set(Some(Keystores { keys, ..Keystores::default() }));
         tokio::time::sleep(KEPT / 2).await;
-        assert_eq!(opened.get().len(), 1);
+        assert_eq!(opened.get().keys.len(), 1);
         tokio::time::sleep(KEPT).await;
-        assert_eq!(opened.get().len(), 0);
+        assert_eq!(opened.get().keys.len(), 0);
     }
 }

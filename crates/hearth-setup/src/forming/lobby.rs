@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{FormedCluster, OwnSeat};
+use hearth_api::split::FoundHistory;
 use hearth_cluster::{DEFINITION, check_room, joined_earlier};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::write::replace_private;
@@ -66,6 +67,8 @@ pub(super) struct Lobby {
     change: Option<ChangeTask>,
     /// Keys that the organizer splits.
     keys: Keys,
+    /// Signing history next to their keystores.
+    found_history: Option<FoundHistory>,
     route_search: RouteSearch,
     /// Network of the cluster, if the plan is known.
     network: Option<Network>,
@@ -195,6 +198,7 @@ impl Lobby {
             local,
             change,
             keys: Keys::default(),
+            found_history: None,
             route_search: RouteSearch::new(),
             network,
             connection: None,
@@ -273,7 +277,7 @@ impl Lobby {
                 let heard =
                     participant.receive(answer, &self.key.public(), (asked, clock::now()), &mut rand::rng());
                 match heard {
-                    Ok(ReplyEffect::StartCeremony(number)) => self.start_ceremony(number, resources).await,
+                    Ok(ReplyEffect::StartCeremony(number)) => self.join_ceremony(number, resources).await,
                     Ok(ReplyEffect::State | ReplyEffect::Changed) => {
                         if !self.connected {
                             self.problem = self.last_failure();

@@ -38,7 +38,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let organizer = (&keys[0].public(), "Sam".to_owned());
     let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
     let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };
-    for order in [Order::Plan(request, Keys::default()), Order::Take(invited)] {
+    for order in [Order::Plan(request, Keystores::default()), Order::Take(invited)] {
         let refused = Box::pin(execute(&resources, &mut None, order)).await.unwrap_err();
         assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
     }

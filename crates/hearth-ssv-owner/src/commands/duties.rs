@@ -5,7 +5,7 @@ use std::io;
 use std::time::Duration;
 
 use hearth_beacon::{
-    BeaconNodes, ConnectError, InvalidNodeUrl, NodeUrl, REWARDS_FINAL_AFTER, block_on, connect_within,
+    BeaconNodes, BlockId, ConnectError, InvalidNodeUrl, NodeUrl, REWARDS_FINAL_AFTER, block_on, connect_within,
 };
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
@@ -77,6 +77,8 @@ pub struct DutyReport {
     pub spec: ChainSpec,
     /// Epoch of the report. The duties of the latest epochs are not final, so they are left out.
     pub now: Epoch,
+    /// Lowest finalized epoch among the synced beacon nodes. `None`: none has reported one.
+    pub finalized: Option<Epoch>,
     /// The validators, in the requested order.
     pub validators: Vec<ValidatorDuties>,
 }
@@ -92,7 +94,8 @@ pub fn latest_duties(
         let (nodes, spec) = connect(beacon_nodes, network).await?;
         let now = spec.epoch_of(spec.slot_at(clock::now()).unwrap_or_default());
         let validators = read(&nodes, validators, now).await?;
-        Ok(DutyReport { spec, now, validators })
+        let finalized = lowest_finalized(&nodes).await;
+        Ok(DutyReport { spec, now, finalized, validators })
     };
     block_on(report).map_err(DutiesError::System)?
 }
@@ -112,6 +115,14 @@ pub(super) async fn connect(
         return Err(DutiesError::OtherChain(network.name));
     }
     Ok((nodes, spec))
+}
+
+async fn lowest_finalized(nodes: &BeaconNodes) -> Option<Epoch> {
+    let mut slots = Vec::new();
+    for (node, _) in nodes.each().iter().filter(|(_, status)| status.usable()) {
+        slots.extend(node.header(BlockId::Finalized).await.ok().flatten().map(|header| header.slot));
+    }
+    slots.into_iter().min().map(|slot| nodes.spec().epoch_of(slot))
 }
 
 async fn read(

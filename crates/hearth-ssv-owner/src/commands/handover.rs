@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_beacon::REWARDS_FINAL_AFTER;
-use hearth_cluster::slashing_data::{SlashingDataError, check_chain, read_file};
+use hearth_beacon::{REWARDS_FINAL_AFTER, is_finalizing};
+use hearth_cluster::slashing_data::{
+    SlashingDataError, check_chain, check_reach, first_in_the_future, read_file,
+};
 use hearth_cluster::{ClusterFileError, read_lock};
 use hearth_home::clock;
 use hearth_home::folder::{LOCK, cluster_folders};
@@ -74,6 +76,9 @@ pub enum HandoverError {
     /// The validator has no duties after its exit.
     #[error("{}", text!("ssv.handover.exited", validator = .0.abbreviated()))]
     Exited(ValidatorPubkey),
+    /// A vote of the operators could surround one that the old program has made on another branch.
+    #[error("{}", text!("ssv.handover.notFinal"))]
+    NotFinal,
     /// The owner gave no signing history.
     #[error("{}", text!("ssv.handover.noHistory"))]
     NoHistory,
@@ -106,7 +111,10 @@ pub enum HandoverError {
 pub fn check_handover(validators: &[ValidatorPubkey], handover: Handover<'_>) -> Result<(), HandoverError> {
     let Handover { home, history, beacon_nodes, network } = handover;
     check_own_clusters(home, validators)?;
-    let report = latest_duties(validators, beacon_nodes, network)?;
+    check_report(&latest_duties(validators, beacon_nodes, network)?, history)
+}
+
+fn check_report(report: &DutyReport, history: EarlierHistory<'_>) -> Result<(), HandoverError> {
     let exited = report.validators.iter().find(|duties| duties.state == ChainState::Exited);
     if let Some(ValidatorDuties { validator, .. }) = exited {
         return Err(HandoverError::Exited(*validator));
@@ -114,16 +122,25 @@ pub fn check_handover(validators: &[ValidatorPubkey], handover: Handover<'_>) ->
     if report.validators.iter().all(|duties| duties.state != ChainState::Active) {
         return Ok(());
     }
+    if !report.finalized.is_some_and(|finalized| is_finalizing(finalized, report.now)) {
+        return Err(HandoverError::NotFinal);
+    }
     let signed = match history {
         EarlierHistory::Missing => return Err(HandoverError::NoHistory),
-        EarlierHistory::File(path) => {
-            let (history, expected) = (read_file(path)?, report.spec.genesis_validators_root);
-            check_chain(path, history.metadata.genesis_validators_root, Some(expected))?;
-            Some(latest_targets(&history))
-        }
+        EarlierHistory::File(path) => Some(latest_targets(&read_history(path, report)?)),
         EarlierHistory::WithOperators => None,
     };
-    check_silence(&report, signed.as_ref())
+    check_silence(report, signed.as_ref())
+}
+
+/// Reads the history of the reported validators. Refuses one of another chain, or with entries in the future.
+fn read_history(path: &Path, report: &DutyReport) -> Result<Interchange, SlashingDataError> {
+    let DutyReport { spec, now, validators, .. } = report;
+    let mut history = read_file(path)?;
+    check_chain(path, history.metadata.genesis_validators_root, Some(spec.genesis_validators_root))?;
+    history.data.retain(|signed| validators.iter().any(|duties| duties.validator == signed.pubkey));
+    check_reach(&history, Some(first_in_the_future(spec, spec.slot_start(spec.first_slot(*now)))))?;
+    Ok(history)
 }
 
 /// Checks that no cluster of the node with this data directory has one of the validators.
@@ -167,7 +184,7 @@ fn check_silence(
     report: &DutyReport,
     signed: Option<&BTreeMap<ValidatorPubkey, Epoch>>,
 ) -> Result<(), HandoverError> {
-    let DutyReport { spec, now, validators } = report;
+    let DutyReport { spec, now, validators, .. } = report;
     let active = validators.iter().filter(|duties| duties.state == ChainState::Active);
     let mut latest: Option<(Epoch, ValidatorPubkey)> = None;
     for ValidatorDuties { validator, attested, .. } in active {
@@ -196,6 +213,7 @@ fn check_silence(
 
 #[cfg(test)]
 mod tests {
+    use hearth_slashing::{SignedBlock, SigningHistory};
     use hearth_testkit::chain_spec;
     use hearth_types::ForkName;
 
@@ -209,7 +227,40 @@ mod tests {
         let epochs = (0..).map(|back| Epoch::new(NOW - 2 - back));
         let attested = epochs.zip(attested.iter().copied()).collect();
         let duties = ValidatorDuties { validator: VALIDATOR, state, attested };
-        DutyReport { spec: chain_spec(ForkName::Electra, 32), now: Epoch::new(NOW), validators: vec![duties] }
+        DutyReport {
+            spec: chain_spec(ForkName::Electra, 32),
+            now: Epoch::new(NOW),
+            finalized: Some(Epoch::new(NOW - 2)),
+            validators: vec![duties],
+        }
+    }
+
+    // Shows: split-bound
+    #[test]
+    fn active_validator_is_handed_over_only_while_the_chain_finalizes() {
+        let check = |state, finalized: Option<u64>| {
+            let report = DutyReport { finalized: finalized.map(Epoch::new), ..report(state, &[false; 8]) };
+            check_report(&report, EarlierHistory::WithOperators)
+        };
+        assert!(check(ChainState::Active, Some(NOW - 4)).is_ok());
+        assert!(matches!(check(ChainState::Active, Some(NOW - 5)), Err(HandoverError::NotFinal)));
+        assert!(matches!(check(ChainState::Active, None), Err(HandoverError::NotFinal)));
+        assert!(check(ChainState::Waiting, Some(0)).is_ok(), "it has signed nothing yet");
+    }
+
+    #[test]
+    fn history_with_a_block_in_the_future_is_refused() {
+        let report = report(ChainState::Active, &[false; 8]);
+        let block = SignedBlock { slot: report.spec.first_slot(Epoch::new(NOW + 2)), signing_root: None };
+        let signed =
+            SigningHistory { pubkey: VALIDATOR, signed_blocks: vec![block], signed_attestations: vec![] };
+        let file = tempfile::NamedTempFile::new().unwrap();
+        Interchange::new(report.spec.genesis_validators_root, vec![signed]).write(&file).unwrap();
+        let refused = check_report(&report, EarlierHistory::File(file.path()));
+        assert!(
+            matches!(refused, Err(HandoverError::History(SlashingDataError::Beyond { .. }))),
+            "{refused:?}"
+        );
     }
 
     #[test]

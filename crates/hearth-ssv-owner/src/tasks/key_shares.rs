@@ -101,12 +101,13 @@ impl Worker {
         check_handover(&opened.validators, handover)?;
         let mut progress = self.progress(SsvStep::Encryption);
         let made = splitter.split(&registration, &mut progress)?;
+        let send_history = history.map(|path| text!("ssv.sendHistory", path = path.display()));
         let not_split = |file: String| text!("ssv.notSplit", reason = file);
         Ok(SsvMade {
             file: output.display().to_string(),
             ceremony: None,
             shares: describe(made.validators()),
-            warnings: opened.left_out.into_iter().map(not_split).collect(),
+            warnings: opened.left_out.into_iter().map(not_split).chain(send_history).collect(),
         })
     }
 

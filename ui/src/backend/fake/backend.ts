@@ -258,7 +258,7 @@ export class FakeBackend implements Backend {
     reopen_seat: ({ seat }) => this.#forming.reopen(seat),
     agree: () => this.#forming.agree(),
     set_ready: ({ ready }) => this.#forming.ready(ready),
-    begin_ceremony: () => this.#forming.begin(),
+    begin_ceremony: (request) => this.#forming.begin(request),
     leave_forming: ({ confirmed }) => this.#forming.leave(confirmed),
     ssv: () => this.#ssv.show(),
     ssv_start: (request) => this.#ssv.start(request),

@@ -1,4 +1,5 @@
 import type {
+  BeginCeremonyRequest,
   ClusterChangeView,
   ClusterPlan,
   FormedCluster,
@@ -43,6 +44,7 @@ export type FormingStart = {
 };
 
 const FRIENDS = ["Sam", "Maya", "Priya", "Tomás"];
+const FOUND_HISTORY = { program: "Lighthouse", path: "/home/sam/.lighthouse/hoodi/validators/slashing_protection.sqlite", export: null };
 const WORDS = ["anvil", "harbour", "lantern", "meadow", "quilt", "saffron"];
 /** Further words, for a plan to which not every node contributed. */
 const MORE_WORDS = ["bramble", "cobalt", "dolphin", "ferry", "gravel", "hammock"];
@@ -102,6 +104,7 @@ export class FakeForming {
   #me = 1;
   #record: string | null = null;
   #seats: Seat[] = [];
+  #history: string | null = null;
   #begun: number | null = null;
   #problem: string | null = null;
   /** Operators that did not respond in the key ceremony. */
@@ -228,7 +231,8 @@ export class FakeForming {
     return this.show(null);
   }
 
-  begin(): { forming: Forming | null } {
+  begin({ history }: BeginCeremonyRequest = {}): { forming: Forming | null } {
+    this.#history = history ?? null;
     this.#begun = this.now();
     this.#forgetProblem();
     return this.show(null);
@@ -383,6 +387,7 @@ export class FakeForming {
       reach: this.#reach,
       trouble: this.#problem,
       needs_keystores: false,
+      ...((this.#plan?.split.length ?? 0) > 0 && { old_history: { found: FOUND_HISTORY, sent: this.#history, outdated: [] } }),
       silent: this.#silent,
       step,
       saving: step === 6 ? [0, plan.validators] : null,

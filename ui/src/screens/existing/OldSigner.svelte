@@ -1,4 +1,5 @@
 <script lang="ts">
+  import type { Forming } from "$api";
   import { onMount } from "svelte";
 
   import Disclosure from "../../components/Disclosure.svelte";
@@ -6,9 +7,12 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { seatName } from "../forming/words";
 
   /** Steps of the owner after a split. The old validator client still has the full key. */
-  let { cluster }: { cluster: string } = $props();
+  let { forming, cluster }: { forming: Forming; cluster: string } = $props();
+  const sent = $derived(forming.old_history?.sent ?? null);
+  const outdated = $derived(forming.seats.filter((seat) => forming.old_history?.outdated.includes(seat.number) === true));
   const found = new Query(useApp().backend, "find_keystores");
   onMount(() => void found.ask({}));
   const places = $derived((found.latest?.places ?? []).filter((place) => place.export !== null));
@@ -19,14 +23,20 @@
   <li>{t("split.step.wait")}</li>
   <li>{t("split.step.backup")}</li>
 </ol>
-<Disclosure title={t("split.history")}>
-  <div class="stack gap-2">
-    <p>{t("split.historyText")} <a href={href({ name: "slashing", cluster })}>{t("nav.slashing")}</a></p>
-    {#each places as place (place.folder)}
-      <p>{place.program}: <span class="number">{place.history ?? place.folder}</span> <code class="box">{place.export}</code></p>
-    {/each}
-  </div>
-</Disclosure>
+{#if sent === null}
+  <Disclosure title={t("split.history")}>
+    <div class="stack gap-2">
+      <p>{t("split.historyText")} <a href={href({ name: "slashing", cluster })}>{t("nav.slashing")}</a></p>
+      {#each places as place (place.folder)}
+        <p>{place.program}: <span class="number">{place.history ?? place.folder}</span> <code class="box">{place.export}</code></p>
+      {/each}
+    </div>
+  </Disclosure>
+{:else if outdated.length > 0}
+  <p><strong>{t("split.historyOutdated", { names: outdated.map((seat) => seatName(seat, forming.me)).join(", ") })}</strong> <code class="box">{sent}</code></p>
+{:else}
+  <p>{t("split.historySent")}</p>
+{/if}
 
 <style>
   ol {

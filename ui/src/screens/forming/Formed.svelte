@@ -28,7 +28,7 @@
     <div class="stack gap-4">
       <div class="created"><Flame flame="lit" size={48} /><p>{isSplit ? t("split.formed") : t("formed.text")}</p></div>
       {#if isSplit && forming.me === 1}
-        <OldSigner cluster={formed.cluster} />
+        <OldSigner {forming} cluster={formed.cluster} />
       {:else}
         <p>{isSplit ? t("split.formedNext") : lidoOf(forming.plan.withdrawal_address) === undefined ? t("formed.next") : t("lido.formedNext")}</p>
       {/if}

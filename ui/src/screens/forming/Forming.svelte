@@ -67,7 +67,9 @@
     {#if forming.needs_keystores}<Keystores title={t("split.again")} onopened={() => void model.refresh()} />{/if}
     {#if change !== null}<ChangeFacts {change} {forming} {model} />{/if}
     <ErrorCard error={model.refreshError} />
-    <ErrorCard error={model.error} />
+    {#if model.error !== null}
+      <div {@attach (card) => { card.scrollIntoView({ block: "nearest" }); }}><ErrorCard error={model.error} /></div>
+    {/if}
     {#if reach !== null && (forming.stage === "inviting" || needsObol)}<Reach {forming} {model} />{/if}
     {#if forming.stage === "agreeing"}
       <!-- A confirmation belongs to one plan. -->

@@ -6,6 +6,7 @@
   import Confirmation from "../../components/Confirmation.svelte";
   import { t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
+  import OldHistory from "../existing/OldHistory.svelte";
   import FixOwnCheck from "./FixOwnCheck.svelte";
   import { splitOf } from "./plan";
   import { failedHere, seatName } from "./words";
@@ -19,14 +20,27 @@
   const missing = $derived(forming.seats.filter((seat) => !seat.named && !(seat.ready && (seat.here || seat.number === forming.me))));
   const broken = $derived(forming.seats.flatMap((seat) => seat.checks.filter((check) => !check.good).map((check) => ({ seat, check }))));
   const names = $derived(missing.map((seat) => seatName(seat, forming.me)).join(", "));
+  const splits = $derived(forming.me === 1 && splitOf(forming.plan).length > 0);
+  let removed = $state(false);
+  // An earlier export would lack the last votes. A node of an earlier version sends no history.
+  const asksForHistory = $derived(removed && forming.old_history !== undefined);
+  const found = $derived(forming.old_history?.found ?? null);
+  let typed = $state<string | null>(null);
+  let without = $state(false);
+  const history = $derived(typed ?? (found?.export === null ? found.path : ""));
+  const lacksHistory = $derived(asksForHistory && !without && history.trim() === "");
   const why = $derived(
     broken[0] !== undefined ? t("readyCheck.broken", { name: seatName(broken[0].seat, forming.me), detail: broken[0].check.detail })
     : missing.length > 0 ? t("readyCheck.awaited", { names })
+    : lacksHistory ? t("split.needsHistory")
     : forming.me === 1 ? t("readyCheck.allReady") : t("readyCheck.organizerBegins"),
   );
-  const splits = $derived(forming.me === 1 && splitOf(forming.plan).length > 0);
-  let removed = $state(false);
-  const mayBegin = $derived(missing.length === 0 && broken.length === 0 && (removed || !splits));
+  const mayBegin = $derived(missing.length === 0 && broken.length === 0 && (removed || !splits) && !lacksHistory);
+
+  function begin(): void {
+    const choice = !asksForHistory ? {} : without ? { without_history: true } : { history: history.trim() };
+    void model.act("begin_ceremony", splits ? { keys_removed: removed, ...choice } : {});
+  }
 </script>
 
 <Card title={again ? t("readyCheck.again") : t("readyCheck.title")}>
@@ -39,13 +53,14 @@
     {#if splits}
       <p>{t("split.remove")}</p>
       <Confirmation text={t("split.removed")} bind:checked={removed} />
+      {#if asksForHistory}<OldHistory {found} bind:path={() => history, (path) => (typed = path)} bind:without />{/if}
     {/if}
     <div class="buttons">
       <Button kind={ready ? "plain" : "first"} disabled={model.busy} onclick={() => { void model.act("set_ready", { ready: !ready }); }}>
         {ready ? t("readyCheck.notReady") : again ? t("readyCheck.tryAgain") : t("readyCheck.ready")}
       </Button>
       {#if forming.me === 1}
-        <Button kind={mayBegin ? "first" : "plain"} disabled={model.busy || !mayBegin} describedby={id} onclick={() => { void model.act("begin_ceremony", splits ? { keys_removed: removed } : {}); }}>
+        <Button kind={mayBegin ? "first" : "plain"} disabled={model.busy || !mayBegin} describedby={id} onclick={begin}>
           {t("readyCheck.begin")}
         </Button>
       {/if}

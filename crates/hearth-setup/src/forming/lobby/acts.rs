@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{AssignSeatRequest, SetDefinitionRequest};
-use hearth_cluster::DEFINITION;
+use hearth_cluster::{DEFINITION, OldHistory};
 use hearth_files::state::LOBBY;
 use hearth_home::clock;
 use hearth_lobby::{Organizer, OrganizerReply};
@@ -141,7 +141,11 @@ impl Lobby {
         self.keep()
     }
 
-    pub(in super::super) async fn begin(&mut self, resources: &LobbyResources) -> Result<(), UiError> {
+    pub(in super::super) async fn begin(
+        &mut self,
+        resources: &LobbyResources,
+        history: Option<OldHistory>,
+    ) -> Result<(), UiError> {
         if self.is_in_ceremony() || self.called.is_some() {
             return Ok(());
         }
@@ -152,7 +156,12 @@ impl Lobby {
             self.start_ceremony(self.last_ceremony + 1, resources).await;
             return self.keep();
         }
-        self.organizer()?.begin(clock::now()).map_err(not_yet)?;
+        if let Some(history) = &history {
+            history.store(&self.folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        }
+        let organizer = self.organizer()?;
+        organizer.begin(clock::now()).map_err(not_yet)?;
+        organizer.history = history.as_ref().map(OldHistory::to_json);
         self.called = Some(Instant::now());
         self.keep()
     }
@@ -239,6 +248,7 @@ pub(super) fn remove(folder: &Path) -> Result<(), UiError> {
     let _key = std::fs::remove_file(folder.join(identity::FILE_NAME));
     let _lock = std::fs::remove_file(folder.join(KEY_LOCK_FILE));
     let _registrations = std::fs::remove_file(folder.join(OVERRIDES_FILE));
+    let _history = std::fs::remove_file(OldHistory::path_in(folder));
     // Succeeds only if the folder is empty.
     let _empty = std::fs::remove_dir(folder);
     Ok(())

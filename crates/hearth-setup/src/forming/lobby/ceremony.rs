@@ -9,6 +9,7 @@ use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_files::state::LOBBY;
 use hearth_lobby::{Kind, Outcome};
 use hearth_obol::cluster::cluster_words;
+use hearth_text::text;
 use tokio::time::Instant;
 
 use super::super::dkg_task::{DkgTask, Ended, FailureReason, Part, Waits, settle};
@@ -20,6 +21,17 @@ use super::found::unsettled;
 use crate::ceremony::{JOURNAL, Release};
 
 impl Lobby {
+    /// Joins the ceremony that the organizer has started, unless the signing history of its split is refused.
+    pub(super) async fn join_ceremony(&mut self, number: u32, resources: &LobbyResources) {
+        match self.store_received_history() {
+            Ok(()) => self.start_ceremony(number, resources).await,
+            Err(reason) => {
+                self.last_ceremony = number;
+                self.failed(text!("split.historyRefused", reason).into());
+            }
+        }
+    }
+
     /// Starts a ceremony.
     pub(super) async fn start_ceremony(&mut self, number: u32, resources: &LobbyResources) {
         let change = self.change_ceremony(resources).await;
@@ -158,9 +170,12 @@ mod tests {
     use std::path::PathBuf;
     use std::sync::Arc;
 
+    use hearth_cluster::OldHistory;
     use hearth_cluster::settings::Settings;
+    use hearth_crypto::SecretKey;
+    use hearth_crypto::k1::NodeKey;
     use hearth_home::{Installation, clock};
-    use hearth_lobby::{CheckKind, ClusterTerms, Organizer};
+    use hearth_lobby::{CheckKind, ClusterTerms, Organizer, Participant, SplitTerms};
     use hearth_obol::enr::Enr;
 
     use super::*;
@@ -190,8 +205,53 @@ mod tests {
         (resources, local, folder, place)
     }
 
+    fn terms() -> ClusterTerms {
+        ClusterTerms {
+            name: "friends".into(),
+            fork_version: [0x10, 0, 0x09, 0x10],
+            operators: 4,
+            threshold: 3,
+            validators: 1,
+            withdrawal: [1; 20],
+            fee_recipient: [2; 20],
+            compounding: false,
+            split: None,
+        }
+    }
+
     fn failed() -> Ended {
         Ended::Failed("the port is in use".to_owned().into())
+    }
+
+    // Shows: split-history
+    #[tokio::test]
+    async fn participant_does_not_join_a_split_with_a_history_from_the_future() {
+        let (resources, local, folder, _place) = node();
+        let now = clock::now();
+        let validator = SecretKey::from_bytes(&[7; 32]).unwrap().public_key().to_bytes();
+        let terms = ClusterTerms { split: Some(SplitTerms::new([validator], 1)), ..terms() };
+        let sam = NodeKey::from_bytes(&[1; 32]).unwrap();
+        let record = |key: &NodeKey| Enr::create(key).text().to_owned();
+        let mut organizer = Organizer::new(terms, (record(&sam), "Sam".into()), now, &mut rand::rng());
+        let hoodi =
+            hearth_cluster::Networks::known().by_name("hoodi").unwrap().genesis_validators_root().unwrap();
+        organizer.history = Some(format!(
+            r#"{{"metadata":{{"interchange_format_version":"5","genesis_validators_root":"{hoodi}"}},
+            "data":[{{"pubkey":"{}","signed_blocks":[{{"slot":"9000000000"}}],"signed_attestations":[]}}]}}"#,
+            show::hex(&validator)
+        ));
+
+        let key = make_key(&folder).unwrap();
+        let invite = organizer.invite(2, &sam.public(), Vec::new()).unwrap();
+        let mut participant = Participant::new(invite, record(&key), "Ana".into());
+        let reply = organizer.receive(2, participant.report(&key, false, now).unwrap(), &sam.public(), now);
+        participant.receive(reply, &key.public(), (now, now), &mut rand::rng()).unwrap();
+        let parts = (key, Side::Participant(Box::new(participant)), local);
+        let mut lobby = Lobby::new(&resources, folder.clone(), parts).unwrap();
+
+        lobby.join_ceremony(1, &resources).await;
+        assert!(lobby.last_failure().is_some_and(|why| why.contains("in the future")), "{:?}", lobby.problem);
+        assert!(!lobby.is_in_ceremony() && !OldHistory::path_in(&folder).exists());
     }
 
     #[tokio::test]
@@ -211,20 +271,9 @@ mod tests {
     #[tokio::test]
     async fn failure_is_not_shown_after_another_operator_is_invited() {
         let (resources, local, folder, _place) = node();
-        let terms = ClusterTerms {
-            name: "friends".into(),
-            fork_version: [0x10, 0, 0x09, 0x10],
-            operators: 4,
-            threshold: 3,
-            validators: 1,
-            withdrawal: [1; 20],
-            fee_recipient: [2; 20],
-            compounding: false,
-            split: None,
-        };
         let key = make_key(&folder).unwrap();
         let me = (Enr::create(&key).text().to_owned(), "Ana".to_owned());
-        let organizer = Organizer::new(terms, me, clock::now(), &mut rand::rng());
+        let organizer = Organizer::new(terms(), me, clock::now(), &mut rand::rng());
         let parts = (key, Side::Organizer(Box::new(organizer)), local);
         let mut lobby = Lobby::new(&resources, folder.clone(), parts).unwrap();
         lobby.last_ceremony = 1;

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use hearth_api::error::UiError;
-use hearth_crypto::SecretKey;
+use hearth_api::split::OldHistoryView;
+use hearth_cluster::slashing_data::SlashingDataError;
+use hearth_cluster::{OldHistory, history_near};
 use hearth_obol::ceremony::Split;
 use hearth_text::text;
 
 use super::super::kept::Side;
-use super::super::keystores::pick;
+use super::super::keystores::{Keystores, pick};
 use super::Lobby;
 
 impl Lobby {
@@ -43,11 +45,33 @@ impl Lobby {
     }
 
     /// Takes the keys that this lobby lacks, if any.
-    pub(in super::super) fn offer_keys(&mut self, keys: &[SecretKey]) -> Result<(), UiError> {
+    pub(in super::super) fn offer_keys(&mut self, keystores: &Keystores) -> Result<(), UiError> {
         if let Some(split) = self.split().filter(|_| self.needs_keys()) {
-            let picked = pick(keys, &split.validators);
+            let picked = pick(&keystores.keys, &split.validators);
             self.keys = picked.ok_or_else(|| UiError::value_refused(text!("split.otherKeys")))?;
+            self.found_history = history_near(&keystores.folder, &self.announced().network);
         }
         Ok(())
+    }
+
+    /// State of the old signing history. `None`: this node does not organize a split.
+    pub(in super::super) fn old_history(&self) -> Option<OldHistoryView> {
+        let Side::Organizer(organizer) = &self.side else { return None };
+        organizer.terms().split.is_some().then(|| OldHistoryView {
+            found: self.found_history.clone(),
+            sent: organizer.history.is_some().then(|| OldHistory::path_in(&self.folder).display().to_string()),
+            outdated: organizer.seats_without_import(),
+        })
+    }
+
+    /// Checks and stores the organizer's signing history. It is on disk before the ceremony, so that no crash leaves key
+    /// shares without it.
+    pub(super) fn store_received_history(&self) -> Result<(), SlashingDataError> {
+        // A participant always knows its network.
+        let (Side::Participant(participant), Some(network)) = (&self.side, &self.network) else {
+            return Ok(());
+        };
+        let Some(json) = participant.history() else { return Ok(()) };
+        Ok(OldHistory::from_json(json, &self.announced().split, network)?.store(&self.folder)?)
     }
 }

@@ -46,6 +46,7 @@ async fn tell(
         version,
         contributions,
         change,
+        history: None,
     };
     participant.receive(reply, &lobby.key.public(), (now, now), &mut rand::rng()).unwrap();
     lobby.follow_change(resources).await;

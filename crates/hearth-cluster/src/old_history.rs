@@ -1,0 +1,194 @@
+//! Signing history of the validator client that had a key before its split.
+//!
+//! The owner's computer reads it, and each operator's folder gets it as a file before that folder has key shares.
+//! The node imports the file when the cluster starts.
+//!
+//! Invariant: it only raises watermarks. It may be stale or invented, so it ends no wait and no bound.
+
+mod sqlite;
+mod teku;
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use hearth_files::write::{parent, replace_private};
+use hearth_home::draft::Unwritable;
+use hearth_slashing::{ImportError, Interchange, SignedAttestation, SignedBlock, SigningHistory};
+use hearth_text::text;
+use hearth_types::{ChainSpec, Epoch, Network, Root, Slot, UnixMillis, ValidatorPubkey};
+use thiserror::Error;
+
+use crate::charon::HISTORY;
+use crate::cluster_keys::ClusterKeys;
+use crate::keys::export_needed_for;
+use crate::slashing_data::{
+    self, SlashingDataError, check_chain, check_reach, first_in_the_future, first_in_the_future_of, read_file,
+};
+
+/// Highest source, target and slot of each validator of a split.
+///
+/// On a public network it is from that chain and has nothing in the future. On a private one, only a beacon node
+/// knows both, so [`OldHistory::stored`] checks them.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct OldHistory(Interchange);
+
+/// Reason why a split cannot take a signing history.
+#[derive(Debug, Error)]
+pub enum OldHistoryError {
+    /// Only the client itself reads this database.
+    #[error("{}", text!("oldHistory.needsExport", path = path.display(), command))]
+    NeedsExport {
+        /// The database.
+        path: PathBuf,
+        /// Command that exports it.
+        command: String,
+    },
+    /// The client still runs.
+    #[error("{}", text!("oldHistory.inUse", path = .0.display()))]
+    InUse(PathBuf),
+    /// The database is damaged, or has an unknown form.
+    #[error("{}", text!("oldHistory.unreadable", path = path.display(), reason))]
+    Unreadable {
+        /// The database.
+        path: PathBuf,
+        /// The cause.
+        reason: String,
+    },
+    /// The file is invalid, has none of the validators, is from another chain, or reaches into the future.
+    #[error(transparent)]
+    Refused(#[from] SlashingDataError),
+}
+
+/// Entry of one validator in a client's database.
+struct Watermarks {
+    validator: ValidatorPubkey,
+    /// Genesis validators root, if the client stores it.
+    chain: Option<Root>,
+    /// Source and target.
+    vote: Option<(Epoch, Epoch)>,
+    block: Option<Slot>,
+}
+
+impl OldHistory {
+    /// Reads an interchange file (EIP-3076), or the database of Lighthouse, Nimbus or Teku. Call it after the client
+    /// has stopped.
+    pub fn read(
+        path: &Path,
+        validators: &[ValidatorPubkey],
+        network: &Network,
+    ) -> Result<Self, OldHistoryError> {
+        if let Some(command) = export_needed_for(path, &network.name) {
+            return Err(OldHistoryError::NeedsExport { path: path.to_owned(), command });
+        }
+        let file = match path.extension().and_then(OsStr::to_str) {
+            _ if path.is_dir() => to_interchange(path, teku::read(path, validators)?, network)?,
+            Some("yml") => to_interchange(path, teku::read(parent(path), validators)?, network)?,
+            Some("sqlite" | "sqlite3") if path.is_file() => {
+                to_interchange(path, sqlite::read(path, validators)?, network)?
+            }
+            _ => read_file(path)?,
+        };
+        Ok(Self::checked(path, file, validators, network)?)
+    }
+
+    /// Checks a history that the organizer has sent.
+    pub fn from_json(
+        json: &str,
+        validators: &[ValidatorPubkey],
+        network: &Network,
+    ) -> Result<Self, SlashingDataError> {
+        let path = Path::new(HISTORY);
+        let malformed = |source| SlashingDataError::Malformed { path: path.to_owned(), source };
+        Self::checked(path, Interchange::read(json.as_bytes()).map_err(malformed)?, validators, network)
+    }
+
+    fn checked(
+        path: &Path,
+        mut file: Interchange,
+        validators: &[ValidatorPubkey],
+        network: &Network,
+    ) -> Result<Self, SlashingDataError> {
+        if file.metadata.interchange_format_version != Interchange::VERSION {
+            return Err(ImportError::UnknownVersion { found: file.metadata.interchange_format_version }.into());
+        }
+        file.data.retain(|history| validators.contains(&history.pubkey));
+        if file.data.is_empty() {
+            return Err(SlashingDataError::Strange(path.to_owned()));
+        }
+        let chain = file.metadata.genesis_validators_root;
+        check_chain(path, chain, network.genesis_validators_root())?;
+        check_reach(&file, first_in_the_future_of(network, chain))?;
+        Ok(Self(file.to_minimal()))
+    }
+
+    /// Whether the client knew this validator.
+    pub fn contains(&self, validator: &ValidatorPubkey) -> bool {
+        self.0.data.iter().any(|history| history.pubkey == *validator)
+    }
+
+    /// Its interchange file, with at most 300 bytes for each validator.
+    pub fn to_json(&self) -> String {
+        // Lists and texts can always be encoded.
+        serde_json::to_string(&self.0).unwrap_or_default()
+    }
+
+    /// The same history under one operator's key shares, as the validator client next to Charon needs it.
+    pub(crate) fn under_shares(&self, keys: &ClusterKeys) -> Self {
+        Self(Interchange::new(self.0.metadata.genesis_validators_root, keys.under_shares(self.0.data.clone())))
+    }
+
+    /// Path of the file in a cluster's folder.
+    pub fn path_in(folder: &Path) -> PathBuf {
+        folder.join(HISTORY)
+    }
+
+    /// Writes it to the folder of a future cluster, in place of that of an earlier attempt. It survives a power cut.
+    pub fn store(&self, folder: &Path) -> Result<(), Unwritable> {
+        let path = Self::path_in(folder);
+        replace_private(&path, self.to_json().as_bytes()).map_err(Unwritable::at(&path))
+    }
+
+    /// Returns the signatures that a cluster imports from its folder, after a check against its chain.
+    pub fn stored(
+        folder: &Path,
+        keys: &ClusterKeys,
+        spec: &ChainSpec,
+        now: UnixMillis,
+    ) -> Result<Option<Interchange>, SlashingDataError> {
+        let path = Self::path_in(folder);
+        if path.try_exists().is_ok_and(|exists| !exists) {
+            return Ok(None);
+        }
+        let file = match slashing_data::read(&path, keys) {
+            // The export of a node that has signed nothing is empty.
+            Err(SlashingDataError::Strange(_)) => return Ok(None),
+            file => file?,
+        };
+        check_chain(&path, file.chain(), Some(spec.genesis_validators_root))?;
+        Ok(Some(file.within(Some(first_in_the_future(spec, now)))?.to_minimal()))
+    }
+}
+
+/// Joins the entries of a database. One that names no chain counts as a database of `network`.
+fn to_interchange(
+    path: &Path,
+    entries: Vec<Watermarks>,
+    network: &Network,
+) -> Result<Interchange, OldHistoryError> {
+    let named = || entries.iter().filter_map(|entry| entry.chain);
+    let Some(chain) = network.genesis_validators_root().or_else(|| named().next()) else {
+        return Err(OldHistoryError::Unreadable { path: path.to_owned(), reason: text!("oldHistory.noChain") });
+    };
+    named().try_for_each(|found| check_chain(path, found, Some(chain)))?;
+
+    let attestation =
+        |(source_epoch, target_epoch)| SignedAttestation { source_epoch, target_epoch, signing_root: None };
+    let history = |entry: Watermarks| SigningHistory {
+        pubkey: entry.validator,
+        signed_blocks: Vec::from_iter(entry.block.map(|slot| SignedBlock { slot, signing_root: None })),
+        signed_attestations: Vec::from_iter(entry.vote.map(attestation)),
+    };
+    Ok(Interchange::new(chain, entries.into_iter().map(history).collect()))
+}

@@ -1,0 +1,46 @@
+//! Slashing protection of Teku: a folder with one flat YAML file for each validator.
+//!
+//! Source: Teku's manual, "Validator slashing protection file".
+
+use std::path::Path;
+use std::str::FromStr;
+
+use hearth_text::text;
+use hearth_types::{Epoch, Slot, ValidatorPubkey};
+
+use super::{OldHistoryError, Watermarks};
+
+/// Size limit of a file. It has five lines.
+const MAX_FILE_BYTES: u64 = 4 << 10;
+
+/// Reads the entries of those validators that have a file.
+pub(super) fn read(folder: &Path, validators: &[ValidatorPubkey]) -> Result<Vec<Watermarks>, OldHistoryError> {
+    let mut entries = Vec::new();
+    for &validator in validators {
+        let path = folder.join(format!("{}.yml", hex::encode(validator.as_bytes())));
+        if path.try_exists().is_ok_and(|exists| !exists) {
+            continue;
+        }
+        let yaml = hearth_files::read_text(&path, MAX_FILE_BYTES).map_err(|error| error.to_string());
+        let entry = yaml.and_then(|yaml| parse(validator, &yaml));
+        entries.push(entry.map_err(|reason| OldHistoryError::Unreadable { path, reason })?);
+    }
+    Ok(entries)
+}
+
+fn parse(validator: ValidatorPubkey, yaml: &str) -> Result<Watermarks, String> {
+    let source = field(yaml, "lastSignedAttestationSourceEpoch")?.map(Epoch::new);
+    let target = field(yaml, "lastSignedAttestationTargetEpoch")?.map(Epoch::new);
+    let block = field(yaml, "lastSignedBlockSlot")?.map(Slot::new);
+    // Teku writes slot 0 for a validator without a block.
+    if block.is_none() || source.is_some() != target.is_some() {
+        return Err(text!("oldHistory.incomplete"));
+    }
+    Ok(Watermarks { validator, chain: field(yaml, "genesisValidatorsRoot")?, vote: source.zip(target), block })
+}
+
+fn field<T: FromStr>(yaml: &str, name: &str) -> Result<Option<T>, String> {
+    let value = yaml.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
+    let value = value.map(|value| value.trim().trim_matches('"')).filter(|value| *value != "null");
+    value.map(|value| value.parse().map_err(|_| text!("oldHistory.invalid", name))).transpose()
+}

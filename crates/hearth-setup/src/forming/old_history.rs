@@ -1,0 +1,36 @@
+//! Reads the signing history of the old validator client, when the organizer starts a split.
+
+use hearth_api::error::UiError;
+use hearth_api::forming::{BeginCeremonyRequest, Forming};
+use hearth_cluster::{Networks, OldHistory};
+use hearth_runtime::{absolute, sentence};
+use hearth_text::text;
+
+use super::lobby::unknown_network;
+
+/// Reads the history that the request names, or else the one next to the keystores. Blocks.
+///
+/// Nothing is read before the owner has confirmed that the client has lost the keys.
+pub(super) fn read(
+    request: &BeginCeremonyRequest,
+    forming: &Forming,
+    networks: &Networks,
+) -> Result<Option<OldHistory>, UiError> {
+    let Some(view) = forming.old_history.as_ref().filter(|_| request.keys_removed == Some(true)) else {
+        return Ok(None);
+    };
+    // An earlier app cannot name an export. Its last page asks for an import by hand.
+    let found =
+        view.found.as_ref().filter(|found| found.export.is_none() && request.without_history != Some(true));
+    let Some(path) = request.history.as_ref().or(found.map(|found| &found.path)) else { return Ok(None) };
+
+    let network = networks.by_name(&forming.plan.network).ok_or_else(unknown_network)?;
+    let history = OldHistory::read(&absolute(path)?, &forming.plan.split, network)
+        .map_err(|error| UiError::value_refused(sentence(&text!("split.historyUnusable", error))))?;
+    match forming.plan.split.iter().find(|validator| !history.contains(validator)) {
+        Some(validator) => {
+            Err(UiError::value_refused(text!("split.unlisted", validator = validator.abbreviated())))
+        }
+        None => Ok(Some(history)),
+    }
+}
