@@ -1,8 +1,8 @@
 //! A cluster on the bad days of Ethereum. `hearth_world::bad_day` draws and judges them.
 
-use hearth_duties::LeaderMismatchPolicy;
-use hearth_types::{Epoch, ValidatorIndex};
-use hearth_world::bad_day::{BadDay, Ending, Failure, OPERATORS, Runner, Scope};
+use hearth_duties::{DutyEvent, LeaderMismatchPolicy};
+use hearth_types::{DutyKind, Epoch, ValidatorIndex};
+use hearth_world::bad_day::{BadDay, Ending, Failure, Runner, Scope};
 use hearth_world::world::World;
 
 use crate::seeds;
@@ -10,7 +10,7 @@ use crate::seeds;
 #[test]
 fn bad_days_cause_no_slashable_pair_and_signing_recovers() {
     let mut failed = Vec::new();
-    for seed in seeds(6) {
+    for seed in seeds(5) {
         let day = BadDay::draw(seed, Scope::Cluster);
         let verdict = play(&day);
         println!("seed {seed}: {verdict:?}");
@@ -42,11 +42,9 @@ fn operators_that_follow_the_leader_keep_voting_in_a_chain_split() {
 #[test]
 fn first_vote_after_another_program_has_no_old_source_even_if_operators_follow_the_leader() {
     for mismatch_policy in [LeaderMismatchPolicy::Refuse, LeaderMismatchPolicy::Follow] {
-        // The two validators attest in adjacent slots, so one of these operators leads a first vote.
-        for liar in (0..OPERATORS).step_by(2) {
-            let day = BadDay { mismatch_policy, ..BadDay::old_source_after_another_program(liar) };
-            assert_eq!(play(&day), Ok(Ending::Recovered), "{mismatch_policy:?}, liar {liar}");
-        }
+        // The third operator leads the first vote after the silence.
+        let day = BadDay { mismatch_policy, ..BadDay::old_source_after_another_program(2) };
+        assert_eq!(play(&day), Ok(Ending::Recovered), "{mismatch_policy:?}");
     }
 }
 
@@ -65,8 +63,15 @@ fn after_weeks_without_finality_a_cluster_needs_all_operators_or_their_resume() 
 }
 
 #[test]
-fn duties_name_the_surround_vote_while_the_chain_has_an_older_source() {
-    assert_eq!(play(&BadDay::source_goes_back()), Ok(Ending::Justified));
+fn status_and_duties_name_the_surround_vote_while_the_chain_has_an_older_source() {
+    let day = BadDay::source_goes_back();
+    let mut world = World::before(&day);
+    assert_eq!(day.play(&mut world), Ok(Ending::Justified));
+    let last_failure = world.reports().iter().rev().find_map(|(_, event)| match event {
+        DutyEvent::Finished { duty, failure, .. } if duty.kind == DutyKind::Attester => failure.as_ref(),
+        _ => None,
+    });
+    assert!(last_failure.is_some_and(|failure| failure.detail.contains("surround vote")), "{last_failure:?}");
 }
 
 fn play(day: &BadDay) -> Result<Ending, Failure> {

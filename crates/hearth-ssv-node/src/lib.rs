@@ -36,6 +36,7 @@ mod start;
 mod transactions;
 
 pub use error::OperatorError;
+pub use registry::select_roster;
 pub use requests::{Answer, answer};
 pub use shown::{Observer, Progress};
 pub use signing_history::{OperatorHistory, stopped_operator};

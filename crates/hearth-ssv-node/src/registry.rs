@@ -31,6 +31,7 @@ pub(crate) use self::store::running_shares;
 use crate::event::{Event, Events};
 use crate::operator::Reading;
 use roster::LeftOut;
+pub use roster::select_roster;
 use store::Store;
 use upgrade::Upgrade;
 

@@ -14,7 +14,7 @@ mod other_program;
 mod play;
 mod verdict;
 
-use hearth_duties::{DutyEvent, LeaderMismatchPolicy};
+use hearth_duties::LeaderMismatchPolicy;
 use hearth_sim::chain::{BranchId, Chain};
 use hearth_slashing::SigningReadiness;
 use hearth_types::{UnixMillis, ValidatorIndex};
@@ -110,8 +110,19 @@ pub enum Incident {
 pub struct Theft {
     /// Whether the thief adds three operators, whose public key shares make the others give its key.
     pub is_fitted: bool,
-    /// Whether the key shares are from a pending registration, which the thief overtakes.
-    pub is_ahead: bool,
+    /// Validator whose key shares it copies.
+    pub victim: Victim,
+}
+
+/// Validator whose key shares a thief copies.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Victim {
+    /// One that the operators have from the start.
+    Running,
+    /// A new one, whose owner registers it just before the thief.
+    Newcomer,
+    /// The same one, but the thief sees the pending transaction and is first.
+    Overtaken,
 }
 
 /// Cluster or committee on the simulated chain.
@@ -139,9 +150,6 @@ pub trait Runner {
 
     /// Status of a validator at a running operator.
     fn readiness(&self, operator: usize, validator: ValidatorIndex) -> Option<SigningReadiness>;
-
-    /// Events that the operators have reported.
-    fn events(&self) -> impl Iterator<Item = &DutyEvent>;
 }
 
 impl BadDay {

@@ -42,6 +42,8 @@ pub struct Judge {
     signers: BTreeMap<SlashableMessage, BTreeSet<Share>>,
     /// Attestations that at least one key share of each validator has signed.
     votes: BTreeMap<ValidatorIndex, BTreeSet<AttestationData>>,
+    /// Validators, with the position of each operator whose key share has signed an attestation.
+    voters: BTreeSet<(ValidatorIndex, usize)>,
     /// Attestation data that each operator has received from its beacon node.
     views: BTreeSet<(usize, AttestationData)>,
 }
@@ -50,7 +52,8 @@ pub struct Judge {
 #[derive(Debug)]
 struct Split {
     validator: ValidatorIndex,
-    shares: BTreeMap<Share, PublicKey>,
+    /// In the order of the operators.
+    shares: Vec<(Share, PublicKey)>,
     needed: usize,
 }
 
@@ -72,7 +75,7 @@ impl Judge {
     ) {
         let root = SigningRoot::new(signed.message(chain).root);
         let signature = Signature::from_bytes(signature.as_bytes()).expect("an honest node sends signatures");
-        let known = self.splits.iter().flat_map(|split| split.shares.values());
+        let known = self.splits.iter().flat_map(|split| &split.shares).map(|(_, key)| key);
         let share = std::iter::once(claimed).chain(known).find(|share| signature.verify(share, &root));
         let share = *share.expect("an honest node signs with a known key share");
         self.count(chain, signed, &share);
@@ -84,14 +87,18 @@ impl Judge {
         let message = signed.message(chain);
         let signers = self.signers.entry(message).or_default();
         signers.insert(share);
-        for split in self.splits.iter().filter(|split| split.shares.contains_key(&share)) {
+        for split in &self.splits {
+            let Some(operator) = split.shares.iter().position(|(known, _)| *known == share) else { continue };
             match signed {
-                Signed::Vote(data) => _ = self.votes.entry(split.validator).or_default().insert(data),
+                Signed::Vote(data) => {
+                    self.votes.entry(split.validator).or_default().insert(data);
+                    self.voters.insert((split.validator, operator));
+                }
                 // Unlike an attestation, a block names its validator.
                 Signed::Block(header) if header.proposer_index != split.validator => continue,
                 Signed::Block(_) => {}
             }
-            if split.shares.keys().filter(|share| signers.contains(*share)).count() >= split.needed {
+            if split.shares.iter().filter(|(share, _)| signers.contains(share)).count() >= split.needed {
                 chain.add_unpublished(split.validator, message);
             }
         }
@@ -107,6 +114,11 @@ impl Judge {
     /// Attestations that at least one key share of a validator has signed, in the order of their slots.
     pub fn votes(&self, validator: ValidatorIndex) -> impl Iterator<Item = &AttestationData> {
         self.votes.get(&validator).into_iter().flatten()
+    }
+
+    /// Whether the operator at this position has signed an attestation with a key share of the validator.
+    pub(crate) fn has_voted(&self, validator: ValidatorIndex, operator: usize) -> bool {
+        self.voters.contains(&(validator, operator))
     }
 
     /// Operators whose beacon nodes have reported the source of a vote for its slot.

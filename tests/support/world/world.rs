@@ -432,7 +432,7 @@ impl World {
                 }
                 Output::Check(request) => {
                     let at = self.later(CHECKING_MS);
-                    let Some(member) = self.members.get(program) else { continue };
+                    let Some(member) = self.members.get_mut(program) else { continue };
                     let Some(reply) = member.check(&request) else { continue };
                     let input = Input::Checked(reply);
                     self.schedule(at, program, ProgramEvent::Input { instance, input });

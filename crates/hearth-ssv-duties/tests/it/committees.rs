@@ -10,7 +10,8 @@ use hearth_ssv_node::operator::Reading;
 use hearth_testkit::chain_spec;
 use hearth_types::{DutyKind, Epoch, ForkName, ForkSchedule, Slot, ValidatorIndex};
 
-use crate::world::{FIRST, IN_SYNC, Program, RECIPIENT, World};
+use crate::keys::RECIPIENT;
+use crate::world::{FIRST, IN_SYNC, Program, World};
 
 fn world(fork: ForkName, operators: usize, validators: usize, duties: fn(Chain) -> Chain) -> World {
     // Registrations and exits are signed for earlier forks.

@@ -9,7 +9,8 @@ use rand::RngExt;
 use rand::seq::{IndexedMutRandom, IndexedRandom};
 use sha2::{Digest, Sha256};
 
-use crate::world::{FIRST, IN_SYNC, World, key};
+use crate::keys::key;
+use crate::world::{FIRST, IN_SYNC, World};
 
 const CALM: u64 = FIRST + 16;
 
@@ -80,7 +81,8 @@ fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
             World::new(seed, chain_spec(ForkName::Fulu, 4), 4, 2, |chain| chain.with_blocks_every(3));
         let liar = world.rng.random_range(0..4);
         world.add_program(liar);
-        (world.programs[liar].is_honest, world.programs[4].is_honest) = (false, false);
+        world.programs[liar].is_honest = false;
+        world.programs[4].is_honest = false;
         world.programs[4].view.other_head = true;
         for slot in FIRST..CALM + 12 {
             if slot == CALM {

@@ -2,7 +2,11 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing)]
 
+mod bad_days;
+mod colluder;
 mod committees;
+mod contract;
+mod keys;
 mod liar;
 mod operator;
 mod published;

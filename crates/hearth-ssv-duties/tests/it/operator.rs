@@ -12,7 +12,9 @@ use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_duties::wire::{Decode, Envelope, PARTIALS, Partials};
 use hearth_ssv_duties::{Committee, CommitteeId, Gate, Input, Output, Terms};
 use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Reading, Roster, Surroundings};
-use hearth_types::{ChainSpec, Epoch, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    ChainSpec, Epoch, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+};
 
 pub(crate) const TERMS: Terms =
     Terms { domain: [0, 0, 0, 0x77], gas_limit: Terms::USUAL_GAS_LIMIT, builders: false };
@@ -44,11 +46,13 @@ pub(crate) enum News {
 /// All that follows from an event.
 #[derive(Default)]
 pub(crate) struct Effects {
-    pub(crate) sent: Vec<Envelope>,
-    pub(crate) signed: Vec<(ValidatorIndex, Signable)>,
+    pub(crate) sent: Vec<(CommitteeId, Envelope)>,
+    pub(crate) signed: Vec<(ValidatorIndex, Signable, SignatureBytes)>,
     pub(crate) reports: Vec<DutyEvent>,
     pub(crate) has_seen_copy: bool,
     pub(crate) wanted_block: Option<BlockQuery>,
+    /// Answers of the beacon node, each with its delay in milliseconds.
+    pub(crate) late_answers: Vec<(u64, Input)>,
 }
 
 /// Copy of a key, as its file gives one.
@@ -95,12 +99,12 @@ impl Operator {
         self.real.next_tick()
     }
 
-    /// Applies an event. `beacon` answers at once.
+    /// Applies an event. `beacon` returns an answer and its delay in milliseconds.
     pub(crate) fn step(
         &mut self,
         now: UnixMillis,
         news: News,
-        beacon: impl FnMut(BeaconRequest) -> BeaconResponse,
+        beacon: impl FnMut(BeaconRequest) -> (BeaconResponse, u64),
     ) -> Effects {
         let Self { spec, marker, contested, is_alone, frozen_head, committees, real, .. } = self;
         let (asked, effects) = Default::default();
@@ -141,7 +145,7 @@ struct Around<'a, B> {
     effects: Effects,
 }
 
-impl<B: FnMut(BeaconRequest) -> BeaconResponse> Surroundings for Around<'_, B> {
+impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Surroundings for Around<'_, B> {
     fn now(&self) -> UnixMillis {
         self.now
     }
@@ -170,18 +174,25 @@ impl<B: FnMut(BeaconRequest) -> BeaconResponse> Surroundings for Around<'_, B> {
         self.effects.wanted_block = Some(query);
     }
 
-    fn publish(&mut self, _: CommitteeId, message: &Envelope) {
+    fn publish(&mut self, committee: CommitteeId, message: &Envelope) {
         if message.content.kind == PARTIALS {
             let items = Partials::from_ssz_bytes(&message.content.data).unwrap().items;
-            self.effects.signed.extend(items.iter().map(|item| (item.validator, self.asked[&item.root])));
+            self.effects
+                .signed
+                .extend(items.iter().map(|item| (item.validator, self.asked[&item.root], item.signature)));
         }
-        self.effects.sent.push(message.clone());
+        self.effects.sent.push((committee, message.clone()));
     }
 
     fn perform(&mut self, committee: CommitteeId, output: &Output) -> Option<Input> {
         match output {
             Output::Ask(run, request) => {
-                return Some(Input::Answer(committee, *run, (self.beacon)(request.query.clone())));
+                let (response, delay_ms) = (self.beacon)(request.query.clone());
+                let answer = Input::Answer(committee, *run, response);
+                if delay_ms == 0 {
+                    return Some(answer);
+                }
+                self.effects.late_answers.push((delay_ms, answer));
             }
             Output::Sign(job) => {
                 self.asked.extend(job.messages().map(|(_, one)| (one.root(self.spec).unwrap(), one)))

@@ -149,8 +149,8 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
 
     let (mut submitted, mut sent) = (BTreeSet::new(), BTreeSet::new());
     let mut step = |operator: &mut Operator, now, input| {
-        let effects = operator.step(now, input, |query| answer(&record, query, &mut submitted));
-        sent.extend(effects.sent.iter().map(Encode::as_ssz_bytes));
+        let effects = operator.step(now, input, |query| (answer(&record, query, &mut submitted), 0));
+        sent.extend(effects.sent.iter().map(|(_, message)| message.as_ssz_bytes()));
     };
     for (now, input) in inputs {
         while let due = operator.next_tick()

@@ -11,8 +11,9 @@ use hearth_testkit::chain_spec;
 use hearth_types::{AttestationData, Epoch, ForkName, Root, Slot, ValidatorIndex};
 use sha2::{Digest, Sha256};
 
+use crate::keys::{key, owner};
 use crate::operator::{News, TERMS};
-use crate::world::{World, key, owner};
+use crate::world::World;
 
 /// Committee at the end of epoch 3, on a chain whose last justified epoch stays 2.
 fn stalled(validators: usize) -> World {

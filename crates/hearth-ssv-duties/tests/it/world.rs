@@ -2,44 +2,36 @@
 //! message of an honest operator that another one rejects.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
-use hearth_crypto::SecretKey;
-use hearth_crypto::threshold::split_at;
+use hearth_crypto::{PublicKey, SecretKey};
 use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, DutyEvent, Signable, SignedDuty};
-use hearth_signer_process::{HeldShare, HexBytes};
-use hearth_sim::chain::{Chain, ChainView, SlashableMessage};
-use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
+use hearth_home::folder::SIGNING_HISTORY;
+use hearth_sim::chain::{Chain, ChainView};
 use hearth_ssv_duties::wire::{Encode, Envelope};
-use hearth_ssv_duties::{ChainFacts, Committee, Directory, Input, Member, OwnerEvent, Seats, Verdict};
-use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading, Roster};
+use hearth_ssv_duties::{ChainFacts, Directory, Input, OwnerEvent, Seats, Verdict};
+use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading};
+use hearth_ssv_node::select_roster;
 use hearth_types::{
-    ChainSpec, Epoch, ExecutionAddress, PayloadStatus, PtcDuty, Slot, UnixMillis, ValidatorIndex,
-    ValidatorPubkey,
+    ChainSpec, Epoch, PayloadStatus, PtcDuty, SignatureBytes, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
+use hearth_world::clients::{Clients, Route, syncing_response};
+use hearth_world::judge::{Judge, Signed};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tempfile::TempDir;
 
+use crate::colluder::Colluder;
+use crate::contract::{Contract, Split, network};
+use crate::keys::{RECIPIENT, id, key, operator_set};
 use crate::operator::{Effects, News, Operator};
 
-pub(crate) const RECIPIENT: ExecutionAddress = ExecutionAddress::new([0xfe; 20]);
+/// Longest way of a message in a good network.
+pub(crate) const GOOD_NETWORK_MS: u64 = 100;
 /// First slot with signatures. Each signing history is new, so the signers wait for two epochs.
 pub(crate) const FIRST: u64 = 8;
 /// Answer of an execution client that always has the block of the current slot.
 pub(crate) const IN_SYNC: Reading = Reading::Current(Slot::new(u64::MAX));
-
-/// Key of the operator at a position.
-pub(crate) fn key(position: usize) -> &'static OperatorPrivateKey {
-    static KEYS: [OnceLock<OperatorPrivateKey>; 13] = [const { OnceLock::new() }; 13];
-    KEYS[position]
-        .get_or_init(|| OperatorPrivateKey::generate(&mut ChaCha8Rng::seed_from_u64(position as u64)).unwrap())
-}
-
-/// Each validator has an owner of its own.
-pub(crate) fn owner(validator: u64) -> ExecutionAddress {
-    ExecutionAddress::new([1 + u8::try_from(validator).unwrap(); 20])
-}
 
 /// Program with the key of an operator.
 pub(crate) struct Program {
@@ -49,8 +41,11 @@ pub(crate) struct Program {
     folder: TempDir,
     marker: Option<hearth_slashing::RollbackMarker>,
     pub(crate) view: ChainView,
-    /// Key shares that it has read, each with its first epoch.
-    read: BTreeMap<ValidatorPubkey, (Arc<Vec<SecretKey>>, Epoch)>,
+    pub(crate) clients: Clients,
+    /// Transactions that it has read since its start.
+    read: Option<Vec<usize>>,
+    /// Public key shares in its latest roster. The judge tries them first.
+    shares: BTreeMap<ValidatorPubkey, ValidatorPubkey>,
     /// Answer of its execution client in each slot. `None`: it is silent.
     pub(crate) reading: Option<Reading>,
     /// Whether its beacon node fails each request for a block.
@@ -77,14 +72,27 @@ pub(crate) struct World {
     pub(crate) copies: BTreeSet<usize>,
     /// All messages that were sent.
     pub(crate) log: Vec<Envelope>,
+    pub(crate) contract: Contract,
+    pub(crate) judge: Judge,
+    /// Operators that sign everything in secret.
+    pub(crate) secret_signers: usize,
+    /// Whether a slashable pair fails the test here. That of a single program does too.
+    pub(crate) fails_at_once: bool,
+    pub(crate) colluder: Option<Colluder>,
     seed: u64,
-    secrets: Vec<SecretKey>,
-    registered: BTreeMap<ValidatorPubkey, Arc<Vec<SecretKey>>>,
     now: UnixMillis,
-    /// Messages by their arrival: author, receiver, and bytes.
-    travelling: BTreeMap<(UnixMillis, u64), (usize, usize, Vec<u8>)>,
-    /// Honest signers of each root, by the public key of the first share of its split.
-    signers: BTreeMap<([u8; 48], [u8; 32]), BTreeSet<usize>>,
+    /// Receiver and content of all that is on its way, by the time of arrival.
+    travelling: BTreeMap<(UnixMillis, u64), (usize, Arrival)>,
+}
+
+enum Arrival {
+    Gossip {
+        from: usize,
+        subnet: u8,
+        bytes: Vec<u8>,
+    },
+    /// Answer of a slow beacon node.
+    Answer(Box<News>),
 }
 
 impl World {
@@ -96,73 +104,98 @@ impl World {
         validators: usize,
         duties: fn(Chain) -> Chain,
     ) -> Self {
-        let mut rng = ChaCha8Rng::seed_from_u64(seed);
-        let secrets: Vec<_> = (0..validators).map(|_| SecretKey::generate(&mut rng)).collect();
-        let chain = duties(Chain::new(spec, secrets.iter().map(SecretKey::public_key).collect()));
-        let ids: Vec<_> =
-            (1..=operators as u64).map(|number| OperatorId::new(number * number * 7).unwrap()).collect();
-        let key_of = |id| Some(key(ids.iter().position(|known| *known == id)?).public_key().clone());
-        let mut world = Self {
-            spec: Arc::new(chain.spec().clone()),
-            seats: Seats::new(OperatorSet::new(ids.clone()).unwrap(), key_of),
-            now: chain.spec().genesis_time,
-            chain,
-            rng,
-            seed,
-            secrets,
-            delay_ms: 100,
-            programs: Vec::new(),
-            reports: Vec::new(),
-            of_gloas: Vec::new(),
-            copies: BTreeSet::new(),
-            log: Vec::new(),
-            registered: BTreeMap::new(),
-            travelling: BTreeMap::new(),
-            signers: BTreeMap::new(),
-        };
+        let mut world = Self::empty(seed, spec, operators, validators, duties);
         (0..validators).for_each(|validator| world.register(validator));
         (0..operators).for_each(|position| world.add_program(position));
         world
     }
 
+    /// The same without registrations and programs.
+    pub(crate) fn empty(
+        seed: u64,
+        spec: ChainSpec,
+        operators: usize,
+        validators: usize,
+        duties: fn(Chain) -> Chain,
+    ) -> Self {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let secrets: Vec<_> = (0..validators).map(|_| SecretKey::generate(&mut rng)).collect();
+        let chain = duties(Chain::new(spec, secrets.iter().map(SecretKey::public_key).collect()));
+        let key_of =
+            |wanted| Some(key((0..operators).find(|position| id(*position) == wanted)?).public_key().clone());
+        Self {
+            spec: Arc::new(chain.spec().clone()),
+            seats: Seats::new(operator_set(operators), key_of),
+            now: chain.spec().genesis_time,
+            chain,
+            rng,
+            seed,
+            contract: Contract::new(secrets, operators),
+            judge: Judge::default(),
+            secret_signers: operators / 3,
+            fails_at_once: true,
+            colluder: None,
+            delay_ms: GOOD_NETWORK_MS,
+            programs: Vec::new(),
+            reports: Vec::new(),
+            of_gloas: Vec::new(),
+            copies: BTreeSet::new(),
+            log: Vec::new(),
+            travelling: BTreeMap::new(),
+        }
+    }
+
     pub(crate) fn pubkey(&self, validator: usize) -> ValidatorPubkey {
-        ValidatorPubkey::new(self.secrets[validator].public_key().to_bytes())
+        ValidatorPubkey::new(self.contract.secrets[validator].public_key().to_bytes())
     }
 
     /// Registers a validator with new key shares. Each program learns of it in [`Self::read_registry`].
     pub(crate) fn register(&mut self, validator: usize) {
-        let operators = self.seats.operators();
-        let shares = split_at(&self.secrets[validator], operators.threshold(), operators.ids(), &mut self.rng);
-        self.registered.insert(self.pubkey(validator), Arc::new(shares));
+        let split = self.split(validator);
+        self.contract.send(&self.chain, validator, Some(split.published));
+    }
+
+    /// Makes new key shares, and shows their public keys to the judge.
+    pub(crate) fn split(&mut self, validator: usize) -> Split {
+        let split = Split::new(&self.contract.secrets[validator], self.seats.operators(), &mut self.rng);
+        let shares: Vec<_> = split.secrets.iter().map(SecretKey::public_key).collect();
+        let needed = self.seats.quorum() - self.secret_signers;
+        self.judge.add_split(ValidatorIndex::new(validator as u64), &shares, needed);
+        split
     }
 
     pub(crate) fn remove(&mut self, validator: usize) {
-        self.registered.remove(&self.pubkey(validator));
+        self.contract.send(&self.chain, validator, None);
     }
 
     pub(crate) fn add_program(&mut self, position: usize) {
-        let view = ChainView { number: u8::try_from(self.programs.len()).unwrap(), ..ChainView::default() };
-        let (folder, signed) = (tempfile::tempdir().unwrap(), Chain::new((*self.spec).clone(), Vec::new()));
-        let (operator, marker, read) = (None, None, BTreeMap::new());
-        let (reading, is_asleep) = (Some(IN_SYNC), false);
-        self.programs.push(Program {
-            position,
-            operator,
-            folder,
-            marker,
-            view,
-            read,
-            reading,
-            is_asleep,
-            lacks_blocks: false,
-            is_honest: true,
-            signed,
-        });
+        self.install(position);
         self.start(self.programs.len() - 1);
     }
 
+    /// Adds a program that has never run.
+    pub(crate) fn install(&mut self, position: usize) {
+        self.programs.push(Program {
+            position,
+            operator: None,
+            folder: tempfile::tempdir().unwrap(),
+            marker: None,
+            view: ChainView { number: u8::try_from(self.programs.len()).unwrap(), ..ChainView::default() },
+            clients: Clients::default(),
+            read: None,
+            shares: BTreeMap::new(),
+            reading: Some(IN_SYNC),
+            is_asleep: false,
+            lacks_blocks: false,
+            is_honest: true,
+            signed: Chain::new((*self.spec).clone(), Vec::new()),
+        });
+    }
+
     pub(crate) fn stop(&mut self, program: usize) {
+        self.travelling.retain(|_, (to, arrival)| *to != program || matches!(arrival, Arrival::Gossip { .. }));
         let program = &mut self.programs[program];
+        program.read = None;
         program.marker = program.operator.take().map(|operator| operator.marker).or(program.marker.take());
     }
 
@@ -179,7 +212,14 @@ impl World {
     pub(crate) fn lose_data(&mut self, program: usize) {
         self.stop(program);
         let program = &mut self.programs[program];
-        (program.folder, program.marker, program.read) = (tempfile::tempdir().unwrap(), None, BTreeMap::new());
+        program.folder = tempfile::tempdir().unwrap();
+        program.marker = None;
+    }
+
+    /// Stops a program, and deletes its signing history.
+    pub(crate) fn lose_history(&mut self, program: usize) {
+        self.stop(program);
+        std::fs::remove_file(self.programs[program].folder.path().join(SIGNING_HISTORY)).unwrap();
     }
 
     pub(crate) fn start(&mut self, number: usize) {
@@ -191,52 +231,49 @@ impl World {
             (program.folder.path(), program.marker.take()),
             self.now,
         );
-        (program.operator, program.is_asleep) = (Some(operator), false);
+        program.operator = Some(operator);
+        program.is_asleep = false;
         self.read_registry(number);
     }
 
+    /// Slot up to which the execution client of a program returns events. `None`: it fails.
+    pub(crate) fn newest_event_slot(&self, number: usize) -> Option<Slot> {
+        self.spec.slot_at(self.now.saturating_sub(self.programs[number].clients.delay_ms(Route::Logs)?))
+    }
+
     pub(crate) fn read_registry(&mut self, number: usize) {
-        let (next, program) = (self.epoch().next(), &mut self.programs[number]);
-        let Some(operator) = program.operator.as_mut().filter(|_| !program.is_asleep) else { return };
-        program.read.retain(|validator, (known, _)| {
-            self.registered.get(validator).is_some_and(|shares| Arc::ptr_eq(shares, known))
-        });
-        for (validator, shares) in &self.registered {
-            program.read.entry(*validator).or_insert_with(|| (Arc::clone(shares), next));
+        if let Some(newest) = self.newest_event_slot(number) {
+            let branch = self.programs[number].clients.execution_branch;
+            let included = self.chain.on(branch, |chain| self.contract.included(chain, newest));
+            if self.programs[number].read.as_ref() != Some(&included) {
+                self.apply_transactions(number, included);
+            }
         }
-        let member = |(validator, (shares, first)): (&ValidatorPubkey, &(Arc<Vec<SecretKey>>, Epoch))| {
-            let shares = shares.iter().map(|share| share.public_key().to_bytes()).collect();
-            (*validator, Member { shares, fee_recipient: RECIPIENT, first: *first })
-        };
-        let me = self.seats.operators().ids()[program.position];
-        let committee =
-            Committee { seats: self.seats.clone(), me, validators: program.read.iter().map(member).collect() };
+        self.ask_execution_client(number);
+    }
+
+    fn apply_transactions(&mut self, number: usize, included: Vec<usize>) {
+        let next = self.epoch().next();
+        let program = &mut self.programs[number];
+        let Some(operator) = program.operator.as_mut().filter(|_| !program.is_asleep) else { return };
+        let state = self.contract.state(program.position, &included);
+        let own_key = key(program.position).public_key();
+        let mut roster = select_roster(program.folder.path(), &network(), own_key, &state, next).unwrap();
+        let members = roster.committees.iter_mut().flat_map(|committee| committee.validators.values_mut());
+        members.for_each(|member| member.fee_recipient = RECIPIENT);
+        program.read = Some(included);
+        program.shares.extend(roster.shares.iter().map(|(validator, share)| (*validator, share.public)));
+
         // The rules about the number of signatures count each validator that a peer may still have.
         let all: BTreeMap<_, _> =
             self.chain.validators().map(|index| (self.chain.pubkey_of(index).unwrap(), index)).collect();
-        operator.gate.directory =
-            Arc::new(Directory::with(Some(me), [(self.seats.clone(), all.keys().copied().collect())]));
+        let mut committees = vec![(self.seats.clone(), all.keys().copied().collect())];
+        let others = roster.committees.iter().filter(|committee| committee.seats.id() != self.seats.id());
+        committees
+            .extend(others.map(|other| (other.seats.clone(), other.validators.keys().copied().collect())));
+        operator.gate.directory = Arc::new(Directory::with(Some(id(program.position)), committees));
         operator.gate.facts = Arc::new(ChainFacts { active: all, ..ChainFacts::default() });
-        let held = program.read.iter().map(|(validator, (shares, first))| {
-            // The same bytes each time, as in the contract.
-            let (share, rng) = (&shares[program.position], &mut ChaCha8Rng::seed_from_u64(0));
-            let encrypted = key(program.position).public_key().encrypt_share(share, rng).unwrap();
-            let public = ValidatorPubkey::new(share.public_key().to_bytes());
-            (
-                *validator,
-                HeldShare { public, encrypted: HexBytes(encrypted.as_bytes().to_vec()), first: *first },
-            )
-        });
-        let owners =
-            self.chain.validators().map(|index| (self.chain.pubkey_of(index).unwrap(), owner(index.get())));
-        let roster = Roster {
-            owners: owners.collect(),
-            me: Some((me, RECIPIENT)),
-            committees: vec![committee],
-            shares: held.collect(),
-        };
         self.tell(number, News::Roster(roster));
-        self.ask_execution_client(number);
     }
 
     fn ask_execution_client(&mut self, number: usize) {
@@ -296,12 +333,18 @@ impl World {
     }
 
     fn deliver(&mut self) {
-        let (_, (from, to, bytes)) = self.travelling.pop_first().unwrap();
-        let (is_honest, subnet) = (self.programs[from].is_honest, self.seats.id().subnet());
+        match self.travelling.pop_first().unwrap().1 {
+            (to, Arrival::Gossip { from, subnet, bytes }) => self.receive(from, to, subnet, &bytes),
+            (to, Arrival::Answer(news)) => self.tell(to, *news),
+        }
+    }
+
+    fn receive(&mut self, from: usize, to: usize, subnet: u8, bytes: &[u8]) {
+        let is_honest = self.programs[from].is_honest;
         let Some(operator) = self.programs[to].operator.as_mut().filter(|it| !it.is_alone) else { return };
         // A liar uses another peer for each message.
         let peer = if is_honest { from as u64 } else { self.rng.random() };
-        let (verdict, message) = operator.gate.judge(self.now, peer, subnet, &bytes);
+        let (verdict, message) = operator.gate.judge(self.now, peer, subnet, bytes);
         assert!(
             !is_honest || !matches!(verdict, Verdict::Reject(_)),
             "{verdict:?} in slot {} of seed {}",
@@ -313,11 +356,22 @@ impl World {
 
     /// Sends a message. One of a liar reaches only some, and never another program of the liar.
     pub(crate) fn send(&mut self, from: usize, message: Envelope) {
+        self.publish(from, self.seats.id().subnet(), message);
+    }
+
+    fn publish(&mut self, from: usize, subnet: u8, message: Envelope) {
         for to in (0..self.programs.len()).filter(|to| *to != from) {
             if self.programs[from].is_honest || (self.programs[to].is_honest && self.rng.random_bool(0.7)) {
                 let at = self.now.saturating_add(self.rng.random_range(1..=self.delay_ms));
-                self.travelling.insert((at, self.rng.random()), (from, to, message.as_ssz_bytes()));
+                let gossip = Arrival::Gossip { from, subnet, bytes: message.as_ssz_bytes() };
+                self.travelling.insert((at, self.rng.random()), (to, gossip));
             }
+        }
+        if let Some(colluder) = &mut self.colluder
+            && let Some(copy) = colluder.repeat(&message, &mut self.rng)
+        {
+            let from = colluder.position;
+            self.publish(from, subnet, copy);
         }
         self.log.push(message);
     }
@@ -327,54 +381,80 @@ impl World {
     }
 
     pub(crate) fn tell(&mut self, number: usize, news: News) {
-        let Program { operator: Some(operator), view, is_asleep: false, .. } = &mut self.programs[number]
+        let Program { operator: Some(operator), view, clients, is_asleep: false, .. } =
+            &mut self.programs[number]
         else {
             return;
         };
-        let Effects { sent, signed, reports, has_seen_copy, wanted_block } =
-            operator.step(self.now, news, |query| answer(&mut self.chain, *view, query, &mut self.of_gloas));
+        let view = ChainView { branch: clients.beacon_branch, ..*view };
+        let Effects { sent, signed, reports, has_seen_copy, wanted_block, late_answers } =
+            operator.step(self.now, news, |query| {
+                let Some(delay_ms) = clients.delay_ms(Route::of(&query)) else {
+                    return (syncing_response(query), 0);
+                };
+                let response = answer(&mut self.chain, view, query, &mut self.of_gloas);
+                self.judge.see_response(number, &response);
+                (response, delay_ms)
+            });
         self.copies.extend(has_seen_copy.then_some(number));
-        if self.programs[number].is_honest {
+        let program = &self.programs[number];
+        if program.is_honest && program.position < self.seats.operators().ids().len() {
             self.reports.extend(reports);
-            signed.into_iter().for_each(|(validator, signable)| self.judge(number, validator, signable));
+            for (validator, signable, signature) in signed {
+                self.count(number, validator, signable, &signature);
+            }
         }
-        sent.into_iter().for_each(|message| self.send(number, message));
+        sent.into_iter().for_each(|(committee, message)| self.publish(number, committee.subnet(), message));
+        late_answers
+            .into_iter()
+            .for_each(|(delay_ms, input)| self.respond(number, delay_ms, News::Input(input)));
         if let Some(query) = wanted_block {
-            let votes = (!self.programs[number].lacks_blocks).then(|| self.votes_in_block(&query));
-            self.tell(number, News::Block(votes));
+            let Program { clients, lacks_blocks, .. } = &self.programs[number];
+            let delay_ms = clients.delay_ms(Route::Blocks).filter(|_| !lacks_blocks);
+            let votes = delay_ms.map(|_| self.chain.on(view.branch, |chain| votes_in_block(chain, &query)));
+            self.respond(number, delay_ms.unwrap_or(0), News::Block(votes));
         }
     }
 
-    fn votes_in_block(&self, query: &BlockQuery) -> BlockVotes {
-        let mut votes = Vec::new();
-        for (data, indexes) in self.chain.votes_in(query.slot) {
-            let validators = indexes.into_iter().filter_map(|index| self.chain.pubkey_of(index));
-            votes.extend(validators.filter(|key| query.validators.contains(key)).map(|key| (key, data)));
+    /// Gives a program an answer of its beacon node.
+    fn respond(&mut self, number: usize, delay_ms: u64, news: News) {
+        if delay_ms == 0 {
+            return self.tell(number, news);
         }
-        votes
+        let at = self.now.saturating_add(delay_ms);
+        self.travelling.insert((at, self.rng.random()), (number, Arrival::Answer(Box::new(news))));
     }
 
-    /// Counts a signature. The liars sign everything in secret.
-    fn judge(&mut self, number: usize, index: ValidatorIndex, signable: Signable) {
-        let message = match signable {
-            Signable::Vote(_, data) => SlashableMessage::vote(&self.spec, &data),
-            Signable::Block(header) => SlashableMessage::block(&self.spec, &header),
-            Signable::Free(_) => None,
+    /// Shows the judge a signature that a program has sent.
+    fn count(&mut self, number: usize, index: ValidatorIndex, signable: Signable, signature: &SignatureBytes) {
+        let signed = match signable {
+            Signable::Vote(_, data) => Signed::Vote(data),
+            Signable::Block(header) => Signed::Block(header),
+            Signable::Free(_) => return,
         };
-        let (Some(message), Some(validator)) = (message, self.chain.pubkey_of(index)) else { return };
         let program = &mut self.programs[number];
-        program.signed.add_unpublished(index, message);
-        assert_eq!(program.signed.slashable_pairs(), [], "program {number} of seed {}", self.seed);
-        let signers = self
-            .signers
-            .entry((program.read[&validator].0[0].public_key().to_bytes(), message.root))
-            .or_default();
-        signers.insert(program.position);
-        if signers.len() + self.seats.operators().ids().len() / 3 >= self.seats.quorum() {
-            self.chain.add_unpublished(index, message);
+        let claimed = program.shares[&self.chain.pubkey_of(index).unwrap()];
+        self.judge.see_signature(
+            &mut self.chain,
+            signed,
+            signature,
+            &PublicKey::from_bytes(claimed.as_bytes()).unwrap(),
+        );
+        if self.fails_at_once {
+            program.signed.add_unpublished(index, signed.message(&self.chain));
+            assert_eq!(program.signed.slashable_pairs(), [], "program {number} of seed {}", self.seed);
+            assert_eq!(self.chain.slashable_pairs(), [], "seed {}", self.seed);
         }
-        assert_eq!(self.chain.slashable_pairs(), [], "seed {}", self.seed);
     }
+}
+
+fn votes_in_block(chain: &Chain, query: &BlockQuery) -> BlockVotes {
+    let mut votes = Vec::new();
+    for (data, indexes) in chain.votes_in(query.slot) {
+        let validators = indexes.into_iter().filter_map(|index| chain.pubkey_of(index));
+        votes.extend(validators.filter(|key| query.validators.contains(key)).map(|key| (key, data)));
+    }
+    votes
 }
 
 /// Answer of the chain. From Gloas on, the first validator votes on each payload.

@@ -1,13 +1,16 @@
 //! Selects the validators that the operator signs for.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use hearth_signer_process::{HeldShare, HexBytes};
-use hearth_ssv::contract::{LeftOutBecause, NetworkState};
+use hearth_ssv::OperatorPublicKey;
+use hearth_ssv::contract::{LeftOutBecause, NetworkState, SsvNetwork};
 use hearth_ssv_duties::Committee;
 use hearth_types::{Epoch, ValidatorPubkey};
 
 use super::store::Store;
+use crate::folder::REGISTRY;
 use crate::operator::Roster;
 
 /// Validators that name the operator, but are not in its roster.
@@ -37,4 +40,16 @@ pub(super) fn select(
         .own_registrations()
         .map(|(validator, registration, _)| (*validator, *registration.cluster.owner.account()));
     Ok((Roster { me, committees, shares: shares.collect(), owners: owners.collect() }, left_out))
+}
+
+/// Returns the roster of a state, as the operator with this folder and key selects it. For simulations.
+pub fn select_roster(
+    folder: &Path,
+    network: &SsvNetwork,
+    key: &OperatorPublicKey,
+    state: &NetworkState,
+    next: Epoch,
+) -> rusqlite::Result<Roster> {
+    let (mut store, _) = Store::open(&folder.join(REGISTRY), network, key)?;
+    select(state, &mut store, next).map(|(roster, _)| roster)
 }

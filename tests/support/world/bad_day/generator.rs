@@ -8,7 +8,7 @@ use rand::seq::SliceRandom as _;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use super::{BadDay, EPOCH_MS, Incident, OPERATORS, SLOT_MS, SLOTS_PER_EPOCH, Scope, Step, Theft};
+use super::{BadDay, EPOCH_MS, Incident, OPERATORS, SLOT_MS, SLOTS_PER_EPOCH, Scope, Step, Theft, Victim};
 use crate::clients::{Clients, Route, RouteFault};
 
 /// Epochs of a week on mainnet.
@@ -90,8 +90,12 @@ impl Generator {
             7 => self.lose_history(),
             8..11 => self.pause_all(),
             _ => {
-                let theft = Theft { is_fitted: self.rng.random(), is_ahead: self.rng.random_ratio(1, 3) };
-                self.day.add(Step::Theft(theft));
+                let victim = match self.rng.random_range(0..4) {
+                    0 => Victim::Newcomer,
+                    1 => Victim::Overtaken,
+                    _ => Victim::Running,
+                };
+                self.day.add(Step::Theft(Theft { is_fitted: self.rng.random(), victim }));
                 self.day.run_epochs(2);
             }
         }

@@ -4,7 +4,7 @@ use hearth_sim::chain::BranchId;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use super::{BadDay, Incident, OPERATORS, SLOT_MS, SLOTS_PER_EPOCH, Step};
+use super::{BadDay, Incident, OPERATORS, SLOT_MS, SLOTS_PER_EPOCH, Step, Theft};
 use crate::clients::{Clients, Route, RouteFault};
 
 const FIRST_BRANCH: BranchId = BranchId(0);
@@ -82,6 +82,13 @@ impl BadDay {
         let mut day = Self::good_morning(0);
         day.add(Step::Split { depth: 2 * SLOTS_PER_EPOCH, justifies: false });
         day.add(Step::Reorg(SECOND_BRANCH));
+        day
+    }
+
+    /// A thief acts at the start of epoch 5.
+    pub fn theft(theft: Theft) -> Self {
+        let mut day = Self::good_morning(0);
+        day.add(Step::Theft(theft));
         day
     }
 

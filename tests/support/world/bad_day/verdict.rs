@@ -1,13 +1,13 @@
 //! Judges a day: no slashable pair, no vote for the source of a minority, and votes soon after its end.
 
-use hearth_duties::{DutyEvent, LeaderMismatchPolicy};
+use hearth_duties::LeaderMismatchPolicy;
 use hearth_sim::chain::SlashablePair;
 use hearth_slashing::SigningReadiness;
-use hearth_types::{AttestationData, DutyKind, ValidatorIndex};
+use hearth_types::{AttestationData, ValidatorIndex};
 
 use super::other_program::current_vote;
 use super::play::Play;
-use super::{BadDay, Incident, OPERATORS, QUORUM, Runner, SLOTS_PER_EPOCH, Scope, Step};
+use super::{BadDay, Incident, OPERATORS, QUORUM, Runner, SLOT_MS, Scope, Step};
 use crate::clients::Clients;
 
 /// Epochs in which each validator has to attest, once the operators have good clients.
@@ -80,20 +80,24 @@ fn recover(day: &BadDay, play: &mut Play<'_, impl Runner>) -> Result<Ending, Fai
     }
 
     // At the start of an epoch, the status is that of a pending request.
-    play.perform(&Step::Run(super::SLOT_MS / 4));
+    play.perform(&Step::Run(SLOT_MS / 4));
     let vote = current_vote(play.runner);
+    let is_stalled = vote.source.epoch.next() < vote.target.epoch;
     let mut ending = Ending::Resumed;
     for validator in silent {
-        let statuses = statuses(day, play.runner, validator);
-        let shows_bound = statuses.contains(&SigningReadiness::SourceUnconfirmed);
-        let is_explained = if play.other_program.is_slashable(play.runner, validator, vote) {
-            ending = Ending::Justified;
-            shows_bound || has_refused(play.runner, &vote)
-        } else {
-            shows_bound && is_past_unknown(day, play.runner, validator, &vote)
+        let is_slashable = play.other_program.is_slashable(play.runner, validator, vote);
+        let shows_true_reason = |operator| match play.runner.readiness(operator, validator) {
+            Some(SigningReadiness::SourceBehind) => is_slashable,
+            Some(SigningReadiness::SourceUnconfirmed) => {
+                is_slashable || (is_stalled && is_past_unknown(day, play.runner, validator, operator))
+            }
+            _ => false,
         };
-        if !is_explained {
-            return Err(Failure::Silent(validator, statuses));
+        if present(day).filter(|operator| !shows_true_reason(*operator)).count() >= QUORUM {
+            return Err(Failure::Silent(validator, statuses(day, play.runner, validator)));
+        }
+        if is_slashable {
+            ending = Ending::Justified;
         }
     }
 
@@ -120,30 +124,15 @@ fn await_votes(play: &mut Play<'_, impl Runner>) -> Vec<ValidatorIndex> {
     silent
 }
 
-/// Whether the operators have a reason to fear an unknown vote that this one would surround.
-fn is_past_unknown<R: Runner>(
-    day: &BadDay,
-    runner: &R,
-    validator: ValidatorIndex,
-    vote: &AttestationData,
-) -> bool {
-    let is_stalled = vote.source.epoch.next() < vote.target.epoch;
-    let is_key_new = runner.judge().votes(validator).next().is_none();
-    let is_loss =
-        |step: &Step| matches!(step, Step::Operator(_, Incident::LoseHistory | Incident::LoseComputer));
-    // After a pause, a cluster of four needs the answers of all operators.
-    let lacks_answer = R::SCOPE == Scope::Cluster && day.absent.is_some();
-    is_stalled && (is_key_new || day.steps.iter().any(is_loss) || lacks_answer)
-}
-
-/// Whether the result of a recent attestation says that the signing history forbids its source.
-fn has_refused(runner: &impl Runner, now: &AttestationData) -> bool {
-    runner.events().any(|event| {
-        let DutyEvent::Finished { duty, failure: Some(failure), .. } = event else { return false };
-        let is_recent = duty.slot.saturating_add(MAX_RECOVERY_EPOCHS * SLOTS_PER_EPOCH) >= now.slot;
-        let names_source = ["it surrounds", "is below"].iter().any(|words| failure.detail.contains(words));
-        duty.kind == DutyKind::Attester && is_recent && names_source
-    })
+/// Whether a validator may have a vote that an operator cannot know of.
+fn is_past_unknown<R: Runner>(day: &BadDay, runner: &R, validator: ValidatorIndex, operator: usize) -> bool {
+    let is_loss = |step: &Step| matches!(step, Step::Operator(of, Incident::LoseHistory | Incident::LoseComputer) if *of == operator);
+    let lacks_evidence = match R::SCOPE {
+        // The others prove the votes of a cluster, but after a pause it takes all of them.
+        Scope::Cluster => runner.judge().votes(validator).next().is_none() || day.absent.is_some(),
+        Scope::Committee => !runner.judge().has_voted(validator, operator),
+    };
+    lacks_evidence || day.steps.iter().any(is_loss)
 }
 
 fn statuses(day: &BadDay, runner: &impl Runner, validator: ValidatorIndex) -> Vec<SigningReadiness> {

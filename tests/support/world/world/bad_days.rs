@@ -1,6 +1,5 @@
 //! The cluster as the runner of a bad day.
 
-use hearth_duties::DutyEvent;
 use hearth_sim::chain::Chain;
 use hearth_slashing::SigningReadiness;
 use hearth_types::{UnixMillis, ValidatorIndex};
@@ -67,9 +66,5 @@ impl Runner for World {
 
     fn readiness(&self, operator: usize, _: ValidatorIndex) -> Option<SigningReadiness> {
         self.members.get(operator)?.readiness()
-    }
-
-    fn events(&self) -> impl Iterator<Item = &DutyEvent> {
-        self.reports.iter().map(|(_, event)| event)
     }
 }

@@ -440,12 +440,20 @@ impl Member {
     }
 
     /// Objections of the signing history to a proposal. `None` if this operator may not sign.
-    pub(super) fn check(&self, request: &CheckRequest) -> Option<CheckReply> {
+    pub(super) fn check(&mut self, request: &CheckRequest) -> Option<CheckReply> {
         if self.behaviour.supports_everything() {
             let (duty, round) = (request.duty, request.round);
             return Some(CheckReply { duty, round, asked: request.messages.len(), objections: Vec::new() });
         }
-        self.memory.may_sign(self.spec.epoch_of(request.duty.slot)).then(|| self.record.check(request))
+        let reply =
+            self.memory.may_sign(self.spec.epoch_of(request.duty.slot)).then(|| self.record.check(request))?;
+        if !reply.objections.is_empty()
+            && let Some(source) = self.record.refused_source(request)
+            && let Some(task) = &mut self.memory.task
+        {
+            task.check.see_refused_source(source);
+        }
+        Some(reply)
     }
 
     /// Conflicting votes of this operator.

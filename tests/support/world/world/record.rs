@@ -1,7 +1,7 @@
 //! Disk of one operator, with the signing history of its key shares. It can return to an earlier state.
 
 use hearth_crypto::SecretKey;
-use hearth_duties::{CheckReply, CheckRequest, SignReply, SignRequest};
+use hearth_duties::{CheckReply, CheckRequest, SignReply, SignRequest, Signable};
 use hearth_obol_node::{check_request, sign_request};
 use hearth_signer::{Keyring, Signer};
 use hearth_slashing::{
@@ -100,6 +100,15 @@ impl Record {
 
     pub(super) fn check(&self, request: &CheckRequest) -> CheckReply {
         check_request(&self.signer, &self.spec, request)
+    }
+
+    /// Source of a proposal that the history refuses as too old.
+    pub(super) fn refused_source(&self, request: &CheckRequest) -> Option<Epoch> {
+        request.messages.iter().find_map(|(validator, message)| {
+            let Signable::Vote(vote, _) = message else { return None };
+            let refusals = self.signer.refusals(&[(*validator, *vote)]).expect("memory is always readable");
+            refusals.iter().any(|(_, refusal)| refusal.is_source_behind()).then_some(vote.source)
+        })
     }
 
     pub(super) fn store_peer_signatures(
