@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use hearth_api::alerts::AlertKind;
 use hearth_api::view::NodeView;
 use hearth_crypto::SecretKey;
 use hearth_crypto::threshold::recombine_secret;
@@ -19,9 +20,9 @@ use hearth_ssv_gossip::{Config, Gossip, Judge, Subnets, Verdict};
 use hearth_testkit::LATE;
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, free_ports, new_chain,
-    node_commands, open_window, wait_for_view,
+    node_commands, open_window, output_text, run, wait_for_view,
 };
-use hearth_types::{Epoch, ValidatorIndex};
+use hearth_types::{Epoch, Slot, ValidatorIndex};
 
 pub(crate) const DOMAIN: [u8; 4] = [0, 0, 0xde, 0x30];
 const NODES: usize = 3;
@@ -84,6 +85,17 @@ fn whole_key(cluster: &Path, validator: usize) -> SecretKey {
     recombine_secret(&[(points[0], &shares[0]), (points[1], &shares[1])]).expect("a quorum")
 }
 
+fn start_nodes(folder: &Path, servers: &[Server]) -> Vec<Running> {
+    committee::connect(folder, servers, &free_ports(NODES)).expect("the folder is ours");
+    let url = servers[0].url();
+    let start = |(number, mut command): (usize, std::process::Command)| {
+        command.env("HEARTH_STATE_DIR", committee::state_folder(folder));
+        Running::start(command, &folder.join(format!("node{number}.log")))
+    };
+
+    node_commands(folder, NODES, |_| &url).into_iter().enumerate().map(start).collect()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_events_are_missing() {
@@ -105,14 +117,7 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
     for _ in 0..NODES {
         servers.push(Server::start(chain.clone()).await.expect("a port is free"));
     }
-    committee::connect(folder.path(), &servers, &free_ports(NODES)).expect("the folder is ours");
-    let url = servers[0].url();
-    let start = |(number, mut command): (usize, std::process::Command)| {
-        command.env("HEARTH_STATE_DIR", committee::state_folder(folder.path()));
-        Running::start(command, &folder.path().join(format!("node{number}.log")))
-    };
-    let mut nodes: Vec<_> =
-        node_commands(folder.path(), NODES, |_| &url).into_iter().enumerate().map(start).collect();
+    let mut nodes = start_nodes(folder.path(), &servers);
     let mut window = open_window(&folder.path().join("node0"), &mut nodes[0]).await;
 
     let epoch = || {
@@ -153,4 +158,51 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
     let view = wait_for_view(&mut window, "the gap", |view| operator(view).problem.is_some()).await;
     let refusing = view.clusters.iter().filter(|cluster| cluster.is_committee && cluster.refuses.is_some());
     assert_eq!(refusing.count(), 2, "{view:#?}");
+}
+
+// Shows: committee-second-signer
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
+async fn second_signer_stops_one_validator_and_the_commands_reach_the_history_of_an_operator() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (keys, logs) = committee::register(folder.path(), 4, 2).expect("a committee");
+    let mut chain = Chain::new(new_chain(2_000, 2), keys).with_stolen_key(ValidatorIndex::new(0), Slot::new(0));
+    chain.logs = logs;
+    let chain = SharedChain::new(chain);
+    let mut servers = Vec::new();
+    for _ in 0..NODES {
+        servers.push(Server::start(chain.clone()).await.expect("a port is free"));
+    }
+    let mut nodes = start_nodes(folder.path(), &servers);
+    let home = folder.path().join("node0");
+    let mut window = open_window(&home, &mut nodes[0]).await;
+    let succeeds = |words: &[&str]| {
+        let home = home.display().to_string();
+        let output = tokio::task::block_in_place(|| run(&[words, &["--data-dir", &home]].concat()));
+        assert!(output.status.success(), "{words:?}: {}", output_text(&output));
+        output_text(&output)
+    };
+
+    let alert = AlertKind::SignedElsewhere { validators: 1 };
+    wait_for_view(&mut window, "the alert", |view| view.alerts.iter().any(|raised| raised.kind == alert)).await;
+    chain.lock().stop_other_program();
+    let stopped_in = chain.lock().head();
+    let has_attested = |_: &NodeView| {
+        let chain = chain.lock();
+        (stopped_in.next().get()..chain.head().get())
+            .any(|slot| chain.has_vote(Slot::new(slot), ValidatorIndex::new(1)))
+    };
+    wait_for_view(&mut window, "a vote of the other validator", has_attested).await;
+
+    let [running, stopped] =
+        ["running.json", "stopped.json"].map(|name| folder.path().join(name).display().to_string());
+    assert_eq!(succeeds(&["slashing", "show"]).matches("to slot").count(), 2);
+    succeeds(&["slashing", "export", "--share-keys", &running]);
+    assert!(succeeds(&["slashing", "import", "--yes", &running]).contains("history of 2 validators"));
+    succeeds(&["resume", "--yes", "--owner", &committee::OWNER.to_string()]);
+    wait_for_view(&mut window, "no stopped validator", |view| view.clusters[0].signed_elsewhere == 0).await;
+
+    nodes[0].terminate();
+    assert!(nodes[0].wait(), "{}", nodes[0].log());
+    assert!(succeeds(&["slashing", "export", "--share-keys", &stopped]).contains("history of 2 validators"));
 }

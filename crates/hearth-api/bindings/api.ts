@@ -2779,7 +2779,9 @@ export type ResumeReply = Record<symbol, never>;
 
 export type ResumeRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
-  cluster: string | null, };
+  cluster: string | null,
+  /** In committees of SSV Network: the account whose validators are resumed. Default: the only one that waits. */
+  owner?: string, };
 
 export type Role = "node" | "cli" | "window" | "tray" | "other";
 
