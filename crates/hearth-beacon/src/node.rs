@@ -77,7 +77,7 @@ const HEADER: Route = Route { name: "/eth/v1/beacon/headers/{block_id}", limit_b
 const EVENTS: Route = Route { name: "/eth/v1/events", limit_bytes: 16 * KIB };
 const POOL: Route = Route { name: "/eth/v2/beacon/pool/attestations", limit_bytes: 64 * KIB };
 // A block of 10 MiB of transactions doubles in hex.
-const BLOCK: Route = Route { name: "/eth/v2/beacon/blocks/{block_id}", limit_bytes: 32 * KIB * KIB };
+pub(crate) const BLOCK: Route = Route { name: "/eth/v2/beacon/blocks/{block_id}", limit_bytes: 32 * KIB * KIB };
 // Two million validators are 62,500 per slot, a dozen bytes each.
 pub(crate) const COMMITTEES: Route =
     Route { name: "/eth/v1/beacon/states/{slot}/committees", limit_bytes: 4 * KIB * KIB };
@@ -316,9 +316,21 @@ impl BeaconNode {
 
     /// `GET beacon/states/{slot}/committees` for this slot.
     pub async fn committees(&self, slot: Slot) -> Result<Vec<Committee>, BeaconError> {
-        let path = format!("/eth/v1/beacon/states/{slot}/committees");
-        let query = format!("slot={slot}");
-        let committees = self.get(COMMITTEES, &path, Some(&query), wire::verified_data).await?;
+        self.committees_in(&slot.to_string(), slot, &format!("slot={slot}")).await
+    }
+
+    /// The same for a slot of the head's epoch or of the one before, for which the node needs no old state.
+    pub(crate) async fn recent_committees(
+        &self,
+        spec: &ChainSpec,
+        slot: Slot,
+    ) -> Result<Vec<Committee>, BeaconError> {
+        self.committees_in("head", slot, &format!("epoch={}&slot={slot}", spec.epoch_of(slot))).await
+    }
+
+    async fn committees_in(&self, state: &str, slot: Slot, query: &str) -> Result<Vec<Committee>, BeaconError> {
+        let path = format!("/eth/v1/beacon/states/{state}/committees");
+        let committees = self.get(COMMITTEES, &path, Some(query), wire::verified_data).await?;
         check::committees(slot, committees).map_err(|wrong| self.wrong(COMMITTEES.name, wrong))
     }
 

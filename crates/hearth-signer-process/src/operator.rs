@@ -65,7 +65,8 @@ pub struct Held {
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct StoreGap(pub Gap);
 
-/// Reads the part of each validator's history that the signing gate needs at a start.
+/// Reads the part of each validator's history that the signing gate needs at a start. Until
+/// [`SetSourceBounds`], each validator then has the highest bound that its history may stand for.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct ReadValidatorPasts {}
 
@@ -205,7 +206,7 @@ impl Perform for ReadValidatorPasts {
     type Reply = Result<BTreeMap<ValidatorPubkey, ValidatorPast>, StorageError>;
 
     fn perform(self, signer: &mut SignerState) -> Result<Self::Reply, SignerError> {
-        Ok(signer.history()?.validator_pasts())
+        Ok(signer.history()?.restore_source_bounds(&BTreeMap::new()))
     }
 }
 

@@ -462,11 +462,11 @@ async fn liveness(
 }
 
 #[derive(Deserialize)]
-struct AttestationQuery {
+struct SlotQuery {
     slot: Slot,
 }
 
-async fn attestation_data(State(chain): State<SharedChain>, Query(asked): Query<AttestationQuery>) -> Response {
+async fn attestation_data(State(chain): State<SharedChain>, Query(asked): Query<SlotQuery>) -> Response {
     let head = chain.own_head().min(asked.slot);
     let chain = chain.lock();
     match chain.attestation_data(asked.slot) {
@@ -526,7 +526,7 @@ fn aggregate(data: AttestationData, committee_bits: &str, attested: impl Iterato
     })
 }
 
-async fn committees(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
+async fn committees(State(chain): State<SharedChain>, Query(SlotQuery { slot }): Query<SlotQuery>) -> Response {
     let chain = chain.lock();
     let (ours, others) = (chain.committee(slot), chain.others_in(slot));
     let mut committees = vec![json!({ "index": "0", "slot": slot, "validators": ours })];

@@ -62,10 +62,7 @@ impl ValidatorBound {
 }
 
 impl SlashingDb {
-    /// Returns the past of each validator.
-    ///
-    /// Errors: [`StorageError`] if the history cannot be read.
-    pub fn validator_pasts(&self) -> Result<BTreeMap<ValidatorPubkey, ValidatorPast>, StorageError> {
+    fn validator_pasts(&self) -> Result<BTreeMap<ValidatorPubkey, ValidatorPast>, StorageError> {
         let with_votes = self.progress_cache.values().filter(|progress| progress.newest.is_some()).count();
         let signed = Records(&self.conn).latest_signed_targets(with_votes)?;
         let pasts = self.progress_cache.iter().map(|(validator, progress)| {
@@ -80,20 +77,22 @@ impl SlashingDb {
         self.source_bounds.extend(bounds);
     }
 
-    /// Sets the bounds of a stopped operator, for an export. `firsts`: the first epoch of each validator's key share.
+    /// Sets the bounds of an operator's history that was just opened. `firsts`: the first epoch of each key share, as
+    /// far as it is known. Returns the past of each validator.
     ///
     /// Errors: [`StorageError`] if the history cannot be read.
     pub fn restore_source_bounds(
         &mut self,
         firsts: &BTreeMap<ValidatorPubkey, Epoch>,
-    ) -> Result<(), StorageError> {
-        for (validator, past) in self.validator_pasts()? {
+    ) -> Result<BTreeMap<ValidatorPubkey, ValidatorPast>, StorageError> {
+        let pasts = self.validator_pasts()?;
+        for (&validator, &past) in &pasts {
             // Without the registry, the key share may be as new as the fence.
             let first = firsts.get(&validator).copied().unwrap_or(past.fence);
             let bound = ValidatorBound::new(first, past).lowest_source(self.gap.map(StoredGap::gap));
             self.source_bounds.insert(validator, bound);
         }
-        Ok(())
+        Ok(pasts)
     }
 
     /// Lowest source that a validator may attest for the time being.

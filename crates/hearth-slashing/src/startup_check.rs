@@ -145,8 +145,8 @@ impl SigningReadiness {
     /// Readiness after all waits, for the source that the own beacon node proposes.
     fn of_source(source: Option<Epoch>, bound: Epoch, refused: Option<Epoch>) -> Self {
         match source {
-            Some(source) if Some(source) <= refused => Self::SourceBehind,
             Some(source) if source < bound => Self::SourceUnconfirmed,
+            Some(source) if Some(source) <= refused => Self::SourceBehind,
             _ => Self::Ready,
         }
     }

@@ -1,12 +1,12 @@
-//! Finds the attestations of an operator's validators in blocks. It asks only for blocks that may have a new one.
+//! Finds the attestations of an operator's validators in blocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hearth_beacon::{BeaconNodes, BlockId, Places};
+use hearth_beacon::{Attesters, BeaconNodes};
 use hearth_duties::BeaconFailure;
 use hearth_runtime::quiet_time::until_quiet;
-use hearth_types::{ChainSpec, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{AttesterDuty, ChainSpec, Epoch, ValidatorPubkey};
 use tokio::sync::mpsc;
 
 use crate::chain_facts::validator_records;
@@ -40,25 +40,7 @@ pub(crate) async fn serve(
 #[derive(Default)]
 struct VoteSearch {
     validators: Arc<BTreeSet<ValidatorPubkey>>,
-    /// Epochs whose duties are known.
-    epochs: BTreeSet<Epoch>,
-    duties: BTreeMap<Slot, SlotDuties>,
-}
-
-#[derive(Default)]
-struct SlotDuties {
-    attesters: BTreeMap<ValidatorIndex, ValidatorPubkey>,
-    /// First block with the attestation of each.
-    included: BTreeMap<ValidatorIndex, Slot>,
-    /// `None`: no block has needed them.
-    places: Option<Places>,
-}
-
-impl SlotDuties {
-    /// Whether the blocks before this one lack an attestation.
-    fn is_open_in(&self, block: Slot) -> bool {
-        self.attesters.keys().any(|index| self.included.get(index).is_none_or(|first| *first >= block))
-    }
+    duties: BTreeMap<Epoch, Vec<AttesterDuty>>,
 }
 
 impl VoteSearch {
@@ -69,30 +51,17 @@ impl VoteSearch {
         query: &BlockQuery,
     ) -> Result<BlockVotes, BeaconFailure> {
         self.read_duties(spec, beacon, query).await?;
-        let mut votes = Vec::new();
-        if !self.duties.range(..query.slot).any(|(_, duties)| duties.is_open_in(query.slot)) {
-            return Ok(votes);
+        let due = || self.duties.values().flatten().filter(|duty| duty.slot < query.slot);
+        let keys: BTreeMap<_, _> = due().map(|duty| (duty.validator_index, duty.pubkey)).collect();
+        if keys.is_empty() {
+            return Ok(Vec::new());
         }
-        let block = beacon.block(BlockId::Slot(query.slot)).await?;
-        for attestation in block.iter().flat_map(|block| &block.attestations) {
-            let slot = attestation.data.slot;
-            let Some(duties) = self.duties.get_mut(&slot) else { continue };
-            let places = match duties.places.take() {
-                Some(places) => places,
-                None => {
-                    Places::of(&beacon.committees(slot).await?, |index| duties.attesters.contains_key(&index))
-                }
-            };
-            // After this error, the next attempt asks for the committees again.
-            let attesters =
-                attestation.attesters(&places).map_err(|error| BeaconFailure::Unusable(error.to_string()))?;
-            duties.places = Some(places);
-            for index in attesters {
-                duties.included.entry(index).or_insert(query.slot);
-                votes.extend(duties.attesters.get(&index).map(|validator| (*validator, attestation.data)));
-            }
-        }
-        Ok(votes)
+        let attesters = Attesters {
+            validators: keys.keys().copied().collect(),
+            slots: due().map(|duty| duty.slot).collect(),
+        };
+        let votes = beacon.votes_in_block(query.slot, &attesters).await?;
+        Ok(votes.into_iter().filter_map(|(index, data)| Some((*keys.get(&index)?, data))).collect())
     }
 
     async fn read_duties(
@@ -103,15 +72,14 @@ impl VoteSearch {
     ) -> Result<(), BeaconFailure> {
         if self.validators != query.validators {
             self.validators = Arc::clone(&query.validators);
-            self.epochs.clear();
+            self.duties.clear();
         }
         let previous = query.epoch.saturating_sub(1);
-        self.epochs = self.epochs.split_off(&previous);
-        self.duties = self.duties.split_off(&spec.first_slot(previous));
+        self.duties = self.duties.split_off(&previous);
 
         // The current epoch first. A beacon node that refuses past ones then serves from the next epoch on.
         for epoch in [query.epoch, previous] {
-            if self.epochs.contains(&epoch) {
+            if self.duties.contains_key(&epoch) {
                 continue;
             }
             let records =
@@ -119,13 +87,8 @@ impl VoteSearch {
             let indexes: Vec<_> = records.iter().map(|record| record.index).collect();
             let duties =
                 if indexes.is_empty() { Vec::new() } else { beacon.attester_duties(epoch, &indexes).await? };
-            for duty in duties.into_iter().filter(|duty| self.validators.contains(&duty.pubkey)) {
-                let of_slot = self.duties.entry(duty.slot).or_default();
-                if of_slot.attesters.insert(duty.validator_index, duty.pubkey).is_none() {
-                    of_slot.places = None;
-                }
-            }
-            self.epochs.insert(epoch);
+            let ours = duties.into_iter().filter(|duty| self.validators.contains(&duty.pubkey));
+            self.duties.insert(epoch, ours.collect());
         }
         Ok(())
     }

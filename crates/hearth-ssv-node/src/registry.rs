@@ -221,9 +221,10 @@ impl Registry {
 
     /// Sends the roster to the event loop, and the directory to the gate.
     fn publish(&self, followed: &mut Followed) -> rusqlite::Result<()> {
-        let Followed { store, state, .. } = followed;
-        // The follower has checked that the clock is at most minutes ahead of the chain.
-        let next = self.spec.epoch_of(self.spec.slot_at(clock::now()).unwrap_or_default()).next();
+        let Followed { store, state, newest_time, .. } = followed;
+        // The follower has checked that the clock is at most minutes ahead of the chain. It may be behind.
+        let now = clock::now().max(newest_time.unwrap_or_default());
+        let next = self.spec.epoch_of(self.spec.slot_at(now).unwrap_or_default()).next();
         let (roster, left_out) = roster::select(state, store, next)?;
         let subnets: BTreeSet<u8> =
             roster.committees.iter().map(|committee| committee.seats.id().subnet()).collect();

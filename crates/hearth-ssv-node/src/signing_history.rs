@@ -87,13 +87,16 @@ impl OperatorHistory {
         }
     }
 
+    /// Errors: the registry is not read, so a file would lack validators.
     async fn keys(&self) -> Result<ClusterKeys, UiError> {
-        self.ask(|operator| {
-            keys_of(
-                operator.standing().roster.shares.iter().map(|(validator, share)| (*validator, share.public)),
-            )
-        })
-        .await
+        let read = |operator: &mut Operator| {
+            let roster = &operator.standing().roster;
+            let shares = roster.shares.iter().map(|(validator, share)| (*validator, share.public));
+            roster.me.map(|_| keys_of(shares))
+        };
+        self.ask(read)
+            .await?
+            .ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("ssvOperator.noRoster")))
     }
 
     /// Sends a request to the signer when no duty is due.

@@ -21,7 +21,7 @@ async fn has_attested(node: &FakeNode, keys: &[ValidatorPubkey], past: u64, now:
         .ok()
 }
 
-fn syncing(head: u64, is_syncing: bool) -> Act {
+pub(crate) fn syncing(head: u64, is_syncing: bool) -> Act {
     let distance = if is_syncing { "100" } else { "0" };
     let data = json!({ "head_slot": head.to_string(), "sync_distance": distance, "is_syncing": is_syncing, "is_optimistic": false });
     respond(200, &json!({ "data": data }))

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, clippy::print_stdout)]
 
 mod activity;
+mod block_votes;
 mod conduct;
 mod execution;
 mod gloas;

@@ -95,6 +95,16 @@ fn bound_of_a_pause_lasts_until_the_blocks_are_read_also_across_a_restart() {
 }
 
 #[test]
+fn clock_that_is_behind_the_chain_ends_no_gap() {
+    let mut world = stalled(1);
+    world.lose_data(1);
+    world.start(1);
+    world.programs[1].operator.as_mut().unwrap().frozen_head = Some(Slot::new(4_000));
+    world.run_to(24);
+    assert!(matches!(readiness(&mut world, 1), SigningReadiness::Waiting { .. }));
+}
+
+#[test]
 fn restart_does_not_shorten_a_wait_in_which_the_history_has_grown() {
     let mut world = stalled(1);
     world.stop(0);
@@ -152,6 +162,18 @@ fn bound_of_a_new_validator_outlasts_a_pause_stops_no_other_and_is_exported() {
         history.signed_attestations[0].source_epoch.get()
     };
     assert_eq!([0, 1].map(source), [2, 4]);
+}
+
+#[test]
+fn export_has_the_bound_of_a_validator_that_was_removed_before_a_restart() {
+    let mut world = stalled(1);
+    world.run_to(21);
+    world.register(0);
+    world.read_registry(0);
+    world.remove(0);
+    world.start(0);
+    let exported = operator(&mut world, 0).call(Export { complete: false }).unwrap().unwrap().data;
+    assert_eq!(exported[0].signed_attestations[0].source_epoch, Epoch::new(4));
 }
 
 /// Earlier versions stored their bound in the watermark, as an import does.

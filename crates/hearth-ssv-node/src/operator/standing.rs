@@ -190,11 +190,14 @@ impl Operator {
         }
 
         // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
-        let reached = epoch.min(self.spec.epoch_of(around.head()).next());
+        let head = self.spec.epoch_of(around.head());
+        let reached = epoch.min(head.next());
+        // Nor may a clock that is behind end a gap with too low a fence.
+        let is_clock_behind = head > epoch;
         let holds = self.standing.held_in != Some(reached) && (is_read || !is_waiting);
         let committees = if holds { Some(self.hold(reached, around)?) } else { None };
         // The fence must cover all validators, so a gap stays open until they are known.
-        if is_read && self.standing.is_held() {
+        if is_read && self.standing.is_held() && !is_clock_behind {
             self.store_fence(reached)?;
         }
         self.send_source_bounds()?;

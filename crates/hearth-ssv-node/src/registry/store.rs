@@ -100,7 +100,14 @@ impl Store {
             self.has_bindings = true;
             return Ok(());
         };
-        for Row { key, value, is_binding } in rows {
+        for Row { key, value, is_binding, interrupted } in rows {
+            // Its owner may run it elsewhere, also if it is back before the next roster.
+            for validator in interrupted {
+                let any_share = [[0; 48], [u8::MAX; 48]].map(|share| [*validator.as_bytes(), share].concat());
+                transaction
+                    .prepare_cached("DELETE FROM running WHERE share BETWEEN ?1 AND ?2")?
+                    .execute(any_share)?;
+            }
             write(&transaction, if *is_binding { BINDINGS } else { ENTRIES }, key, value.as_deref())?;
         }
         transaction.execute(

@@ -100,6 +100,8 @@ enum Layout {
 
 pub(super) const OPERATOR_ADDED: &str = "OperatorAdded(uint64,address,bytes,uint256)";
 pub(super) const VALIDATOR_ADDED: &str = "ValidatorAdded(address,uint64[],bytes,bytes,cluster)";
+pub(super) const CLUSTER_LIQUIDATED: &str = "ClusterLiquidated(address,uint64[],cluster)";
+pub(super) const CLUSTER_REACTIVATED: &str = "ClusterReactivated(address,uint64[],cluster)";
 pub(super) const VALIDATOR_REMOVED: &str = "ValidatorRemoved(address,uint64[],bytes,cluster)";
 const EVENTS: [(&str, Layout); 12] = [
     (OPERATOR_ADDED, Layout::OperatorAdded),
@@ -108,8 +110,8 @@ const EVENTS: [(&str, Layout); 12] = [
     (VALIDATOR_REMOVED, Layout::ValidatorRemoved),
     ("ValidatorExited(address,uint64[],bytes)", Layout::ValidatorExited),
     ("FeeRecipientAddressUpdated(address,address)", Layout::FeeRecipientChanged),
-    ("ClusterLiquidated(address,uint64[],cluster)", Layout::ClusterChanged(1)),
-    ("ClusterReactivated(address,uint64[],cluster)", Layout::ClusterChanged(1)),
+    (CLUSTER_LIQUIDATED, Layout::ClusterChanged(1)),
+    (CLUSTER_REACTIVATED, Layout::ClusterChanged(1)),
     ("ClusterDeposited(address,uint64[],uint256,cluster)", Layout::ClusterChanged(2)),
     ("ClusterWithdrawn(address,uint64[],uint256,cluster)", Layout::ClusterChanged(2)),
     ("ClusterBalanceUpdated(address,uint64[],uint64,uint32,cluster)", Layout::ClusterChanged(2)),

@@ -18,6 +18,8 @@ pub struct Row {
     pub value: Option<String>,
     /// Whether it binds a key share. Earlier versions cannot read such a row.
     pub is_binding: bool,
+    /// Validators that it removes, and those of this operator that it liquidates. A later row may bring them back.
+    pub interrupted: Vec<ValidatorPubkey>,
 }
 
 impl NetworkState {
@@ -52,13 +54,31 @@ impl NetworkState {
 
     /// Takes the rows that have changed since the last call, in order. Only the state of an operator has rows.
     pub fn take_rows(&mut self) -> Vec<Row> {
+        let changes = std::mem::take(&mut self.unsaved);
         let row = |change: Change| {
             let removal = removal(&change);
             let value = if removal == change { None } else { Some(serde_json::to_string(&change).ok()?) };
             let is_binding = matches!(change, Change::Binding(..));
-            Some(Row { key: serde_json::to_string(&removal).ok()?, value, is_binding })
+            Some(Row {
+                key: serde_json::to_string(&removal).ok()?,
+                value,
+                is_binding,
+                interrupted: self.interrupted_by(&change),
+            })
         };
-        std::mem::take(&mut self.unsaved).into_iter().filter_map(row).collect()
+        changes.into_iter().filter_map(row).collect()
+    }
+
+    fn interrupted_by(&self, change: &Change) -> Vec<ValidatorPubkey> {
+        match change {
+            Change::Payload(validator, None) => vec![*validator],
+            Change::Cluster(id, Some(snapshot)) if !snapshot.is_active => {
+                let own = self.tables.payloads.keys().copied();
+                own.filter(|validator| self.registration(validator).is_some_and(|known| known.cluster == *id))
+                    .collect()
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Number of the operator whose state this is. `None`: it is not registered.

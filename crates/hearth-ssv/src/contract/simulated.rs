@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use hearth_types::{BlockRef, ContractLog, ExecutionAddress, LogTopic, ValidatorPubkey};
 
 use super::cluster::ClusterSnapshot;
-use super::event::{OPERATOR_ADDED, VALIDATOR_ADDED, VALIDATOR_REMOVED};
+use super::event::{
+    CLUSTER_LIQUIDATED, CLUSTER_REACTIVATED, OPERATOR_ADDED, VALIDATOR_ADDED, VALIDATOR_REMOVED,
+};
 use crate::abi::{Value, Word, encode, hash, word};
 use crate::operators::{OperatorId, OperatorSet};
 
@@ -60,6 +62,15 @@ impl SimulatedEvents {
         values.push(Value::bytes(validator.as_bytes()));
         values.extend(snapshot.values());
         self.emit(&[hash(VALIDATOR_REMOVED), self.owner], &values);
+    }
+
+    /// Liquidates the validators of the account with these operators, or reactivates them.
+    pub fn set_active(&mut self, operators: &OperatorSet, is_active: bool) {
+        let validators = self.validators.get(&(self.owner, operators.clone())).copied().unwrap_or_default();
+        let mut values = vec![Value::numbers(operators.ids().iter().map(|id| id.get()))];
+        values.extend(ClusterSnapshot { validators, is_active, ..ClusterSnapshot::NEW }.values());
+        let event = if is_active { CLUSTER_REACTIVATED } else { CLUSTER_LIQUIDATED };
+        self.emit(&[hash(event), self.owner], &values);
     }
 
     fn emit(&mut self, topics: &[Word], values: &[Value]) {

@@ -85,3 +85,26 @@ fn binding_of_a_replaced_block_is_reverted() {
     assert_eq!(Vec::from_iter(bindings.map(|row| row.value.is_some())), [true, false]);
     assert_eq!(state, before);
 }
+
+// Shows: committee-new-validator
+#[test]
+fn validator_that_has_left_and_returned_between_two_reads_begins_again_alone() {
+    for is_liquidated in [false, true] {
+        let mut network = Network::new(9);
+        let [returning, other] = [(); 2].map(|()| network.split());
+        network.register(OWNER, &returning);
+        network.register(THIEF, &other);
+        let folder = Folder::new(1);
+        folder.read(network.logs(), 0);
+        if is_liquidated {
+            network.set_active(OWNER, &returning, false);
+            network.set_active(OWNER, &returning, true);
+        } else {
+            network.remove(OWNER, &returning);
+            network.register(OWNER, &returning);
+        }
+        let (roster, _) = folder.read(network.logs(), 20);
+        let firsts = [returning, other].map(|split| roster.shares[&split.validator()].first.get());
+        assert_eq!(firsts, [21, 1], "liquidated: {is_liquidated}");
+    }
+}

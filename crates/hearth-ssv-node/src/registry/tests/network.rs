@@ -133,6 +133,11 @@ impl Network {
         self.events.remove_validator(&split.operators(), &split.validator());
     }
 
+    pub(super) fn set_active(&mut self, account: ExecutionAddress, split: &Split, is_active: bool) {
+        self.begin_block(account);
+        self.events.set_active(&split.operators(), is_active);
+    }
+
     fn add(&mut self, account: ExecutionAddress, split: &Split, nonce_error: u64) {
         let count = self.nonces.entry(account).or_default();
         let message = OwnerAddress::new(account).unwrap().message(OwnerNonce::after(*count + nonce_error));
