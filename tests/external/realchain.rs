@@ -4,6 +4,7 @@
 mod browser;
 mod chain;
 mod clients;
+mod committee;
 mod compare;
 mod deposit;
 mod duties;
@@ -22,4 +23,5 @@ mod renewal;
 mod safe;
 mod stake;
 mod stalled;
+mod unjustified;
 mod wallet;

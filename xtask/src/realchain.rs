@@ -30,6 +30,8 @@ enum Part {
     Duties,
     /// The clients of one operator fail, with slots of 12 s.
     Stalled,
+    /// A cluster and a committee of SSV Network return from a pause while the chain does not justify.
+    Unjustified,
     /// Hearth installs, runs and updates the clients of all operators.
     Clients,
     /// Those clients meet bad downloads, a lying provider, a bad version and a full disk.
@@ -46,6 +48,7 @@ impl Part {
             Self::Deposit => "deposit::",
             Self::Duties => "duties::",
             Self::Stalled => "stalled::",
+            Self::Unjustified => "unjustified::",
             Self::Clients => "clients::",
             Self::Guards => "guards::",
             Self::Stake => "stake::",

@@ -110,13 +110,18 @@ impl Chain {
             chain.start_beacon(pair);
             chain.running.get_mut("beacon0").expect("it was started").wait_for("multiAddr=");
         }
+        chain.start_fillers(FILLERS);
+        chain
+    }
+
+    /// Starts Prysm's validator client with this many of the fillers.
+    pub(crate) fn start_fillers(&mut self, count: usize) {
         let validator = format!(
-            "validator {PRYSM} --datadir validator --beacon-rpc-provider 127.0.0.1:{GRPC} --interop-num-validators {FILLERS} \
+            "validator {PRYSM} --datadir validator --beacon-rpc-provider 127.0.0.1:{GRPC} --interop-num-validators {count} \
              --suggested-fee-recipient 0x{:040x} --disable-rewards-penalties-logging",
             0xf111
         );
-        chain.run("validator".into(), &validator, || true);
-        chain
+        self.run("validator".into(), &validator, || true);
     }
 
     fn command(&self, line: &str) -> Command {

@@ -33,21 +33,30 @@ fn has_bit(bits: &Value, position: u64) -> bool {
 
 impl Blocks {
     pub(crate) fn read(life: &Life) -> Self {
+        Self::read_from(life, 1)
+    }
+
+    pub(crate) fn read_from(life: &Life, first: u64) -> Self {
         let block =
             |slot| Some((slot, get(&format!("/eth/v1/beacon/blinded_blocks/{slot}"))?["message"].take()));
-        Self((1..life.chain.slot()).filter_map(block).collect())
+        Self((first..life.chain.slot()).filter_map(block).collect())
     }
 
     /// Head that an attester voted for, if a block has the vote.
     pub(crate) fn vote(&self, slot: u64, position: u64) -> Option<&Value> {
+        Some(&self.votes(slot, position).next()?["beacon_block_root"])
+    }
+
+    /// Data of each attestation that has the vote of an attester.
+    pub(crate) fn votes(&self, slot: u64, position: u64) -> impl Iterator<Item = &Value> {
         let later = self
             .0
             .range(slot + 1..slot + 2 * SLOTS)
             .flat_map(|(_, block)| items(&block["body"]["attestations"]));
-        let mut own = later.filter(|vote| {
+        let own = later.filter(move |vote| {
             number(&vote["data"]["slot"]) == slot && has_bit(&vote["aggregation_bits"], position)
         });
-        Some(&own.next()?["data"]["beacon_block_root"])
+        own.map(|vote| &vote["data"])
     }
 
     fn results(&self, life: &Life, slots: &Range<u64>) -> Results {

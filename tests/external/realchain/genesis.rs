@@ -28,6 +28,8 @@ pub(crate) enum Fillers {
     /// For a measurement: they have half of the stake, and the sync committee has only this many of our validators.
     #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux runs the measurement"))]
     Half(usize),
+    /// No active validator is in the sync committee, which saves processor time.
+    NoSyncCommittee,
     /// The last one has this withdrawal address.
     LastPaysTo(ExecutionAddress),
 }
@@ -91,7 +93,11 @@ pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fi
         put(fixed_end - 8 * (PLANNED_PROPOSERS - slot), &proposer.to_le_bytes());
     }
     // One seat for each active validator, because 512 would keep a core busy. The inactive one gets the others.
-    let (first, seated) = if let Fillers::Half(ours) = fillers { (FILLERS, ours) } else { (0, active) };
+    let (first, seated) = match fillers {
+        Fillers::Half(ours) => (FILLERS, ours),
+        Fillers::NoSyncCommittee => (0, 0),
+        _ => (0, active),
+    };
     for seat in 0..512 {
         let holder = record((0..seated).find(|at| at * 512 / seated == seat).map_or(active, |at| first + at));
         for committee in [SYNC_COMMITTEES, SYNC_COMMITTEES + COMMITTEE_BYTES] {
