@@ -1112,6 +1112,8 @@ export type DepositReply = {
   top_up: string | null,
   /** Web page of Lido, if it brings the stake. No operator may deposit then, and the files are those for that page. */
   lido: string | null,
+  /** Reason why the files for Lido are left out, in whole sentences. */
+  withheld?: string,
   /** The files. There are none if they were not kept, for example on a restored node. */
   files: Array<DepositFile>, };
 
@@ -2276,6 +2278,8 @@ export type OldHistoryView = {
   found: FoundHistory | null,
   /** File with the history that the latest key ceremony has sent. `None`: it has sent none. */
   sent: string | null,
+  /** Warning if the sent history lacks recent attestations. */
+  warning?: string,
   /** Seats whose version of Hearth ignores it. Their operators import that file by hand. */
   outdated: Array<number>, };
 

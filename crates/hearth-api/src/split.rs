@@ -41,6 +41,10 @@ pub struct OldHistoryView {
     pub found: Option<FoundHistory>,
     /// File with the history that the latest key ceremony has sent. `None`: it has sent none.
     pub sent: Option<String>,
+    /// Warning if the sent history lacks recent attestations.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub warning: Option<String>,
     /// Seats whose version of Hearth ignores it. Their operators import that file by hand.
     pub outdated: Vec<u8>,
 }

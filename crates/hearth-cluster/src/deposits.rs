@@ -111,6 +111,7 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
         launchpad: launchpad.map(|launchpad| launchpad.deposit.to_owned()),
         top_up: launchpad.and_then(|launchpad| launchpad.top_up).map(str::to_owned),
         lido: lido.map(|lido| lido.page.to_owned()),
+        withheld: None,
         files,
     })
 }

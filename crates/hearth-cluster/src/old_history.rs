@@ -14,6 +14,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::{parent, replace_private};
+use hearth_home::clock;
 use hearth_home::draft::Unwritable;
 use hearth_slashing::{ImportError, Interchange, SignedAttestation, SignedBlock, SigningHistory};
 use hearth_text::text;
@@ -26,6 +27,9 @@ use crate::keys::export_needed_for;
 use crate::slashing_data::{
     self, SlashingDataError, check_chain, check_reach, first_in_the_future, first_in_the_future_of, read_file,
 };
+
+/// Age of the last attestation above which a history may be an old copy.
+const MAX_AGE_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Highest source, target and slot of each validator of a split.
 ///
@@ -126,6 +130,23 @@ impl OldHistory {
     /// Whether the client knew this validator.
     pub fn contains(&self, validator: &ValidatorPubkey) -> bool {
         self.0.data.iter().any(|history| history.pubkey == *validator)
+    }
+
+    /// Warning about the validator with the oldest last attestation, if it has none or none of the last day.
+    pub fn staleness(&self, network: &Network, now: UnixMillis) -> Option<String> {
+        let last =
+            |history: &SigningHistory| history.signed_attestations.iter().map(|vote| vote.target_epoch).max();
+        let oldest = self.0.data.iter().min_by_key(|history| last(history))?;
+        let validator = oldest.pubkey.abbreviated();
+        let Some(epoch) = last(oldest) else { return Some(text!("oldHistory.noVote", validator)) };
+
+        // The slot time of a private network is unknown.
+        network.genesis_validators_root()?;
+        let (slot_ms, slots_per_epoch) = network.pace();
+        let genesis = UnixMillis::new(network.genesis_time_s.saturating_mul(1_000));
+        let at = genesis.saturating_add(epoch.get().saturating_mul(slots_per_epoch).saturating_mul(slot_ms));
+        (at.saturating_add(MAX_AGE_MS) < now)
+            .then(|| text!("oldHistory.stale", validator, epoch, day = clock::day(at)))
     }
 
     /// Its interchange file, with at most 300 bytes for each validator.

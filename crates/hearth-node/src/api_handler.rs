@@ -426,10 +426,13 @@ impl Handler for ApiHandler {
 
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
         // Without a running cluster there is no chain to query, but the files can still be checked.
-        let reply = self.clusters.keys(request.cluster)?.deposit().await?;
+        let mut reply = self.clusters.keys(request.cluster)?.deposit().await?;
         // Lido's page takes the files without an announcement.
-        if reply.lido.is_some() {
-            Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await?;
+        if reply.lido.is_some()
+            && let Err(refusal) = Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await
+        {
+            reply.files.clear();
+            reply.withheld = Some(refusal.remedy);
         }
         let Ok(handles) = self.clusters.running(request.cluster) else { return Ok(reply) };
         handles.deposits.refresh();
@@ -504,7 +507,7 @@ impl Handler for ApiHandler {
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
         let split = request.split.as_deref().unwrap_or_default();
         Box::pin(self.stake.check_split(split, &request.network, &request.withdrawal_address)).await?;
-        Box::pin(self.check_copies_for_plan(split)).await?;
+        Box::pin(self.check_copies_for_split(split)).await?;
         self.forming.plan(request).await
     }
 
@@ -570,7 +573,7 @@ impl Handler for ApiHandler {
         // A lobby can be open for days.
         if let Some(forming) = self.forming.order(Order::Show(None)).await?.forming {
             Box::pin(self.stake.check_finality(&forming.plan.split)).await?;
-            Box::pin(self.check_copies_for_ceremony(&forming.plan.split)).await?;
+            Box::pin(self.check_copies_for_split(&forming.plan.split)).await?;
         }
         Box::pin(self.forming.begin(request)).await
     }

@@ -1,7 +1,7 @@
 //! Looks for copies of own key shares in SSV Network, for an alert and before a deposit or a split.
 //!
 //! Only the state of the whole network shows copies, and it is large. So a node reads it regularly only if it follows
-//! an account, or if a registration has named a validator of its clusters. It keeps only the copies in memory.
+//! an account, or if a validator of its clusters may have been registered. It keeps only the copies in memory.
 
 mod verdict;
 
@@ -106,7 +106,7 @@ impl CopyWatch {
         self.known(validators).map_or(without_copy, CopyVerdict::Copied)
     }
 
-    /// Checks validators of the node's clusters. They need no read unless a registration has named one.
+    /// Checks validators of the node's clusters. They need no read unless one may have been registered.
     pub async fn check_own(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
         let named = self.interests().await.validators;
         if self.known(validators).is_some() || validators.iter().any(|validator| named.contains(validator)) {
@@ -135,7 +135,7 @@ impl CopyWatch {
         let found = state.copies.chain_id;
         let expected = self.network().map_or(found, |network| network.chain_id);
         match state.latest.as_ref().and_then(|attempt| attempt.error.as_ref()) {
-            Some(error) if error.is_of_history() => CopyVerdict::Unavailable(error.to_string()),
+            Some(error) if error.is_permanent() => CopyVerdict::Unavailable(error.to_string()),
             Some(error) => CopyVerdict::Pending(error.to_string()),
             None if found == expected => CopyVerdict::Clear,
             None => CopyVerdict::Pending(ChainError::ClusterChain { expected, found }.to_string()),
@@ -215,7 +215,8 @@ impl State {
         let latest = self.latest.as_ref().filter(|attempt| attempt.execution_client == client);
         latest.is_some_and(|Attempt { ended, error, .. }| match error {
             None => ended.elapsed() < MAX_AGE,
-            Some(error) => error.is_of_history() && ended.elapsed() < MAX_AGE_WITHOUT_HISTORY,
+            Some(error) if error.is_of_history() => ended.elapsed() < MAX_AGE_WITHOUT_HISTORY,
+            Some(error) => error.is_permanent() && ended.elapsed() < MAX_AGE,
         })
     }
 }

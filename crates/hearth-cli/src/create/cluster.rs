@@ -10,6 +10,7 @@ use hearth_cluster::{
     Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, OldHistoryError, VerifyOptions,
     create_cluster, history_near, read_definition, read_keys,
 };
+use hearth_home::clock;
 use hearth_signer_process::give_up_network;
 use hearth_types::{Network, ValidatorPubkey};
 
@@ -122,7 +123,8 @@ fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
 
 /// Reads the `named` signing history, or else the one next to the keystores.
 ///
-/// Only warns if it finds none that it can read, so that scripts without the option keep working.
+/// Only warns if it finds none that it can use, so that scripts without the option keep working. Entries in
+/// the future always fail: these keys have signed them.
 fn old_history(
     named: Option<&Path>,
     keystores: &Path,
@@ -135,11 +137,10 @@ fn old_history(
         return Ok(None);
     };
     let history = match OldHistory::read(&path, validators, network) {
-        Err(
-            error @ (OldHistoryError::NeedsExport { .. }
-            | OldHistoryError::Unreadable { .. }
-            | OldHistoryError::Refused(SlashingDataError::Strange(_))),
-        ) if named.is_none() => {
+        Err(error)
+            if named.is_none()
+                && !matches!(error, OldHistoryError::Refused(SlashingDataError::Beyond { .. })) =>
+        {
             warn_of_no_history(&error.to_string());
             return Ok(None);
         }
@@ -149,13 +150,14 @@ fn old_history(
     for validator in validators.iter().filter(|validator| !history.contains(validator)) {
         output::warnings(&[format!("that history lacks the validator {validator}")]);
     }
+    output::warnings(history.staleness(network, clock::now()).as_slice());
     Ok(Some(history))
 }
 
 fn warn_of_no_history(reason: &str) {
     output::warnings(&[format!(
-        "the operators get no old signing history: {reason}\nSend the exported file to each operator, who adds \
-         --slashing-protection FILE to `hearth import charon`"
+        "the operators get no old signing history: {reason}\nName one with --slashing-protection PATH, or send \
+         an exported file to each operator, who adds --slashing-protection FILE to `hearth import charon`"
     )]);
 }
 
@@ -188,4 +190,30 @@ fn conclude(created: &Created, splits: bool) {
          hearth import charon FOLDER --data-dir hearth\n  \
          hearth run --data-dir hearth --beacon-node URL --p2p-tcp-address IP:PORT --peer NUMBER=IP:PORT …",
     );
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::Root;
+
+    use super::*;
+
+    #[test]
+    fn history_of_another_chain_fails_only_if_it_is_named() {
+        let keystores = tempfile::tempdir().unwrap();
+        let validator = ValidatorPubkey::new([1; 48]);
+        let folder = keystores.path().join("slashprotection");
+        let yaml = format!(
+            "---\ngenesisValidatorsRoot: \"{}\"\nlastSignedBlockSlot: 0\n\
+             lastSignedAttestationSourceEpoch: 0\nlastSignedAttestationTargetEpoch: 1\n",
+            Root::new([8; 32])
+        );
+        std::fs::create_dir(&folder).unwrap();
+        std::fs::write(folder.join(format!("{}.yml", "01".repeat(48))), yaml).unwrap();
+
+        let network = Network::public().next().unwrap();
+        let read = |named| old_history(named, keystores.path(), &[validator], &network);
+        assert_eq!(read(None).unwrap(), None);
+        assert!(read(Some(folder.as_path())).unwrap_err().to_string().contains("another chain"));
+    }
 }

@@ -10,6 +10,9 @@ use crate::installation::installation;
 use crate::output;
 use crate::progress::work;
 
+const FAILED: &str = "cannot look for copied key shares in SSV Network. Try again, or leave out \
+                      --execution-client-rpc-endpoint to split without this check";
+
 /// Copies on the chain of a new cluster, or the reason why they are unknown. The command reads all of them, because
 /// it gives up the network before it opens a key.
 pub(super) struct CopyCheck(Result<Copies, String>);
@@ -33,8 +36,8 @@ impl CopyCheck {
             Copies::read(source, progress)
         })?;
         match read {
-            Err(error) if error.is_of_history() => Ok(Self(Err(error.to_string()))),
-            read => Ok(Self(Ok(read.context("cannot look for copied key shares in SSV Network")?))),
+            Err(error) if error.is_permanent() => Ok(Self(Err(error.to_string()))),
+            read => Ok(Self(Ok(read.context(FAILED)?))),
         }
     }
 

@@ -263,6 +263,7 @@ fn state_json(Known { cluster, reply, backup_tested, .. }: &Known) -> Value {
         "backup_tested": backup_tested,
         "backups": cluster.seats.iter().filter(|seat| !seat.me).map(|seat| (seat.number, seat.backup)).collect::<Vec<_>>(),
         "files": reply.files,
+        "withheld": reply.withheld,
     })
 }
 

@@ -30,6 +30,19 @@ fn each_client_gives_the_highest_numbers_of_the_split_validators_only() {
 }
 
 #[test]
+fn history_without_a_recent_attestation_gives_a_warning() {
+    let sent = json(root(), &[(SPLIT, 299, 300, 1), (STAYS, 8, 9, 1)]);
+    let mut history = OldHistory::from_json(&sent, &[SPLIT, STAYS], &hoodi()).unwrap();
+    let at_epoch = |epoch: u64| UnixMillis::new((hoodi().genesis_time_s + epoch * 384) * 1_000);
+    assert_eq!(history.staleness(&hoodi(), at_epoch(9 + 225)), None);
+    let warning = history.staleness(&hoodi(), at_epoch(9 + 226)).unwrap();
+    assert!(warning.contains("March 2025 (epoch 9)"), "{warning}");
+
+    history.0.data[0].signed_attestations.clear();
+    assert!(history.staleness(&hoodi(), at_epoch(9)).unwrap().contains("no attestation"));
+}
+
+#[test]
 fn database_is_read_only_after_its_client_has_released_it() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("slashing_protection.sqlite");

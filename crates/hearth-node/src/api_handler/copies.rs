@@ -24,17 +24,9 @@ impl ApiHandler {
         self.copies.check_own(&keys).await.for_deposit_file().map_err(refused)
     }
 
-    /// Checks the keys of a new plan. It waits for a read of the network.
-    pub(super) async fn check_copies_for_plan(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
+    /// Checks the keys for a new plan, and again before its key ceremony. It waits for a read of the network.
+    pub(super) async fn check_copies_for_split(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
         self.copies.check(keys).await.for_split().map(drop).map_err(refused)
-    }
-
-    /// Checks them again. The old validator client has stopped, so only a copy delays the key ceremony.
-    pub(super) async fn check_copies_for_ceremony(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
-        match self.copies.check(keys).await {
-            CopyVerdict::Pending(_) => Ok(()),
-            verdict => verdict.for_split().map(drop).map_err(refused),
-        }
     }
 
     /// Leaves out validators with copied key shares, and warns if copies are unknown.

@@ -69,6 +69,8 @@ pub(super) struct Lobby {
     keys: Keys,
     /// Signing history next to their keystores.
     found_history: Option<FoundHistory>,
+    /// Warning about the history that the latest key ceremony has sent.
+    history_warning: Option<String>,
     route_search: RouteSearch,
     /// Network of the cluster, if the plan is known.
     network: Option<Network>,
@@ -199,6 +201,7 @@ impl Lobby {
             change,
             keys: Keys::default(),
             found_history: None,
+            history_warning: None,
             route_search: RouteSearch::new(),
             network,
             connection: None,

@@ -31,6 +31,8 @@ const UNSAVED_BLOCKS: u64 = 1_000;
 const COMPARED_OPERATORS: usize = 32;
 /// Error code of JSON-RPC for history that a client has deleted (EIP-4444).
 const PRUNED: i64 = 4444;
+/// Error codes of JSON-RPC for too many requests: that of EIP-1474, and that of HTTP.
+const RATE_LIMITED: [i64; 2] = [-32_005, 429];
 
 /// Pace of a reader.
 #[derive(Clone, Copy)]
@@ -136,6 +138,20 @@ pub enum ChainError {
 }
 
 impl ChainError {
+    /// Whether waiting does not help: the client lacks or refuses the events, or this version cannot use them.
+    pub fn is_permanent(&self) -> bool {
+        match self {
+            Self::Client(BeaconError { problem, .. }) => match problem {
+                Problem::Call { code, .. } => !RATE_LIMITED.contains(code),
+                Problem::Status { status, .. } => matches!(status, 400..=499) && !matches!(status, 408 | 429),
+                _ => false,
+            },
+            Self::OtherVersion(_)
+            | Self::Events { source: FollowError::WrongLogs | FollowError::TooMany(_), .. } => true,
+            _ => self.is_of_history(),
+        }
+    }
+
     /// Whether events are missing.
     pub fn is_of_history(&self) -> bool {
         match self {

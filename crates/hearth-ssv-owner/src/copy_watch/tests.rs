@@ -18,7 +18,7 @@ async fn owner_is_told_of_each_copy_and_a_later_one_prevents_only_a_split() {
         let home = Home::new();
         std::fs::write(home.folder.path().join("settings.toml"), format!("ssv-owners = ['{}']", owner()))
             .unwrap();
-        let mut events = [Contract::add, Contract::add_copy];
+        let mut events = [Contract::add_active, Contract::add_copy];
         events.rotate_left(is_first.into());
         events.into_iter().for_each(|event| home.emit(event));
 
@@ -70,6 +70,22 @@ async fn split_waits_for_a_failing_client_and_only_warns_without_a_usable_one() 
     home.contract.lock().unwrap().pruned_before = 100_000;
     let warning = home.verdict_after_read(&node).await.for_split().unwrap().unwrap();
     assert!(warning.contains("no old events"), "{warning}");
+}
+
+#[tokio::test]
+async fn refusal_of_the_events_only_warns_but_a_rate_limit_delays_a_split() {
+    let home = Home::new();
+    home.contract.lock().unwrap().pruned_before = u64::MAX;
+    for (code, is_permanent) in [(-32_601, true), (-32_000, true), (-32_005, false)] {
+        home.contract.lock().unwrap().pruned_code = code;
+        let node = home.start(Some(&home.url));
+        tokio::spawn(Arc::clone(&node).run(StatusSender::new().0));
+        match home.verdict_after_read(&node).await.for_split() {
+            Ok(warning) => assert!(is_permanent && warning.is_some(), "{code}"),
+            Err(refusal) => assert!(!is_permanent && refusal.contains("another execution client"), "{refusal}"),
+        }
+    }
+    assert!(ChainError::OtherVersion("v3.0.0".into()).is_permanent());
 }
 
 /// Data folder of an owner with key shares of one validator.

@@ -13,7 +13,7 @@ pub enum CopyVerdict {
     Copied(FoundCopy),
     /// Unknown for this reason. A later search can succeed.
     Pending(String),
-    /// Unknown for this reason, because there is no execution client with all events.
+    /// Unknown for this reason, which waiting does not end.
     Unavailable(String),
 }
 

@@ -52,6 +52,8 @@ pub(crate) struct Contract {
     pub(crate) lost: BTreeSet<u64>,
     /// First block whose receipts the client has.
     pub(crate) pruned_before: u64,
+    /// Error code for the logs of earlier blocks.
+    pub(crate) pruned_code: i64,
     /// Whether the client returns events in the wrong order.
     pub(crate) is_unordered: bool,
     /// First and last block of each request for logs.
@@ -106,6 +108,7 @@ impl Contract {
             omits_removals: false,
             lost: BTreeSet::new(),
             pruned_before: 0,
+            pruned_code: 4444,
             is_unordered: false,
             requested: Vec::new(),
             logs,
@@ -157,6 +160,14 @@ impl Contract {
     /// Registers key shares for the owner, without a balance.
     pub(crate) fn add(&mut self, shares: &KeyShares) {
         self.add_for(owner(), shares.validator(), &shares.data().to_bytes());
+    }
+
+    /// The same in a cluster that is not liquidated.
+    pub(crate) fn add_active(&mut self, shares: &KeyShares) {
+        let cluster = ClusterSnapshot { validators: 1, is_active: true, ..ClusterSnapshot::NEW };
+        let key = shares.validator();
+        let payload = shares.data().to_bytes();
+        self.emit(vec![validator_added(owner().account(), (&IDS, key.as_bytes(), &payload), &cluster)]);
     }
 
     /// Registers them for another validator of a new account, with a valid signature.
@@ -348,7 +359,7 @@ impl Contract {
                     (number(&params[0]["fromBlock"]).unwrap(), number(&params[0]["toBlock"]).unwrap());
                 self.requested.push((from, to));
                 if from < self.pruned_before {
-                    Err(json!({ "code": 4444, "message": "pruned history unavailable" }))
+                    Err(json!({ "code": self.pruned_code, "message": "pruned history unavailable" }))
                 } else if to - from < self.most_blocks {
                     let logs = self.logs.iter().filter(|log| (from..=to).contains(&log.block.number));
                     let is_lost = |log: &&ContractLog| {

@@ -40,10 +40,10 @@ pub struct CopiedShares {
 /// Danger of a copy for a validator that gets no new key shares, in ascending order.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum CopyRisk {
-    /// The copy came later. It is not registered, or the validator still runs with its only key shares. Each of those
-    /// has one signing history in every program.
+    /// The copy came later, and the validator still runs with its only key shares. Each of those has one signing
+    /// history in every program.
     Harmless,
-    /// The copy came first, and neither validator is registered. Operators would sign for it again.
+    /// The copy is not registered, and displaces no registration. The thief may hold votes, and can return.
     Dormant,
     /// Operators leave the validator out, or may sign for the copy next to another signer of the key.
     Acute,
@@ -183,17 +183,17 @@ impl NetworkState {
 
         let worst = |(validator, shares): (&ValidatorPubkey, &BTreeSet<u64>)| {
             let registration = self.registration(validator);
-            let has_one_signer = registration
-                .is_some_and(|it| it.cluster.operators.ids().len() == shares.len())
-                && self.shares(validator).is_some_and(|shares| shares.gives_key);
+            let has_one_signer = registration.is_some_and(|it| {
+                it.cluster.operators.ids().len() == shares.len() && self.cluster(&it.cluster).is_active
+            }) && self.shares(validator).is_some_and(|shares| shares.gives_key);
             let copy_of = |share: &u64| {
                 let earliest = uses(&all, *share).find(|it| it.validator != validator)?;
                 let running = uses(&registered, *share).find(|it| it.validator != validator);
                 // Within one block, the order is not known.
                 let is_later = uses(&all, *share).next().is_some_and(|first| first.block < earliest.block);
                 let risk = match (is_later, running) {
-                    (true, None) => CopyRisk::Harmless,
-                    (true, Some(_)) if has_one_signer => CopyRisk::Harmless,
+                    (true, _) if has_one_signer => CopyRisk::Harmless,
+                    (true, None) => CopyRisk::Dormant,
                     (false, None) if registration.is_none() => CopyRisk::Dormant,
                     _ => CopyRisk::Acute,
                 };

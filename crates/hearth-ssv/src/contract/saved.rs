@@ -159,7 +159,8 @@ impl NetworkState {
         serde_json::to_string(&saved).ok()
     }
 
-    /// Validators of a saved state that watches some, if a registration has ever named one of them.
+    /// Validators of a saved state that watches some, if one of them ever had a registration with its signature, or
+    /// with key shares that give its key.
     pub fn possibly_registered(json: &[u8]) -> BTreeSet<ValidatorPubkey> {
         // Such a state has only the clusters of these registrations, and keeps them after a removal.
         let saved = serde_json::from_slice::<Saved>(json).ok().filter(|saved| !saved.clusters.is_empty());

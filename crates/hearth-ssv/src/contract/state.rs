@@ -333,7 +333,14 @@ impl NetworkState {
             return changes;
         };
         let id = ClusterId::of_event(cluster.owner, &cluster.operators);
-        changes.extend(id.clone().map(|id| Change::Cluster(id, Some(cluster.snapshot))));
+        // Any account can name a watched validator. A stored cluster means that it may have had key shares here.
+        let is_relevant = |id: &ClusterId| {
+            !matches!(self.scope, Scope::Validators(_))
+                || content.is_ok()
+                || RegisteredShares::of(&validator, &id.operators, shares).gives_key
+        };
+        let relevant = id.clone().filter(is_relevant).map(|id| Change::Cluster(id, Some(cluster.snapshot)));
+        changes.extend(relevant.or_else(|| self.update(cluster)));
         changes.extend(id.as_ref().and_then(|id| self.publish((id, validator), shares, content.is_ok())));
 
         let own_cluster =

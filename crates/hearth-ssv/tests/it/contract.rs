@@ -679,7 +679,7 @@ fn key_whose_shares_appear_under_another_key_gets_no_deposit_and_no_new_split() 
 
 // Shows: copied-key-shares
 #[test]
-fn later_copy_is_harmless_unless_it_runs_next_to_another_signer() {
+fn later_copy_is_harmless_only_while_the_validator_runs_with_its_only_key_shares() {
     use CopyRisk::{Acute, Dormant, Harmless};
 
     let own = shares(1, 0);
@@ -691,6 +691,7 @@ fn later_copy_is_harmless_unless_it_runs_next_to_another_signer() {
     let remove_copy = &validator_removed(thief.account(), (&IDS[..4], other.as_bytes()), &SNAPSHOT);
     let register = &added(&own, &SNAPSHOT);
     let remove = &removed(&own, &SNAPSHOT);
+    let liquidated = &added(&own, &ClusterSnapshot { is_active: false, ..SNAPSHOT });
     let newer = split_keys(&secrets(1, 1), &registration(4, 1), &mut rng(7), &mut |_, _| true).unwrap();
     let register_newer = &added(&newer.validators()[0], &SNAPSHOT);
     let risk = |json: &Value| {
@@ -701,7 +702,15 @@ fn later_copy_is_harmless_unless_it_runs_next_to_another_signer() {
         ("later", vec![register, copy], Harmless, Acute),
         ("later, and the validator has left", vec![register, copy, remove], Acute, Acute),
         ("later, with newer key shares", vec![register, remove, register_newer, copy], Acute, Acute),
-        ("later and removed", vec![register, remove, copy, remove_copy], Harmless, Dormant),
+        ("later, and the validator is liquidated", vec![liquidated, copy], Acute, Acute),
+        ("later and removed", vec![register, copy, remove_copy], Harmless, Acute),
+        ("later, and both are removed", vec![register, remove, copy, remove_copy], Dormant, Dormant),
+        (
+            "removed, with newer key shares",
+            vec![register, remove, register_newer, copy, remove_copy],
+            Dormant,
+            Acute,
+        ),
         ("first", vec![copy, register], Acute, Acute),
         ("first and removed", vec![copy, remove_copy, register], Acute, Acute),
         ("first, and both are removed", vec![copy, register, remove_copy, remove], Dormant, Dormant),
@@ -712,6 +721,24 @@ fn later_copy_is_harmless_unless_it_runs_next_to_another_signer() {
         assert_eq!(risk(&json), expected, "{name}");
         json.as_object_mut().unwrap().remove("published_blocks").unwrap();
         assert_eq!(risk(&json), without_blocks, "{name}, saved by an earlier version");
+    }
+}
+
+#[test]
+fn registration_with_junk_does_not_count_for_a_watched_validator() {
+    let own = shares(1, 0);
+    let key = own.validator();
+    let zeros = vec![0; own.data().to_bytes().len()];
+    let junk = validator_added(&ExecutionAddress::new([9; 20]), (&IDS[..4], key.as_bytes(), &zeros), &SNAPSHOT);
+    for (name, event, counts) in [
+        ("junk", junk, false),
+        ("signed", added(&own, &SNAPSHOT), true),
+        ("wrong nonce", added(&shares(1, 5), &SNAPSHOT), true),
+    ] {
+        let mut state = continued(NetworkState::watching([key]), four_operators().into_iter().chain([event]));
+        state.apply(block(5_000, 0), &[]).unwrap();
+        let json = state.to_json(&network()).unwrap();
+        assert_eq!(NetworkState::possibly_registered(json.as_bytes()).contains(&key), counts, "{name}");
     }
 }
 

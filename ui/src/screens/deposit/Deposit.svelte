@@ -3,6 +3,7 @@
   import Circle from "@lucide/svelte/icons/circle";
   import type { ClusterView, DepositStep } from "$api";
 
+  import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Copy from "../../components/Copy.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -105,6 +106,13 @@
     <Card title={t("deposit.settling")}><p role="status">{t("deposit.settlingText")}</p></Card>
   {:else if step.kind === "unknown"}
     <Card title={t("deposit.unknown")}><p role="status">{t("deposit.unknownText")}</p></Card>
+  {:else if reply.withheld !== undefined}
+    <Card>
+      <div class="stack">
+        <p role="alert">{reply.withheld}</p>
+        <div><Button onclick={ask}>{t("error.retry")}</Button></div>
+      </div>
+    </Card>
   {:else if file === null}
     <Card><p>{t("deposit.noFile")}</p></Card>
   {:else}

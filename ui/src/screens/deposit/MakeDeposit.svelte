@@ -42,8 +42,9 @@
   const at = (ms: number): string => when(ms, app.node.nowMs);
 
   function send(progress: DepositProgress): void {
-    choseFile = progress === "making";
-    void announce.ask({ cluster: cluster.id, progress });
+    void announce.ask({ cluster: cluster.id, progress }).then(() => {
+      if (announce.answer.kind === "done") choseFile = progress === "making";
+    });
   }
 </script>
 

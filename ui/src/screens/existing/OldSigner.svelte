@@ -23,6 +23,9 @@
   <li>{t("split.step.wait")}</li>
   <li>{t("split.step.backup")}</li>
 </ol>
+{#if forming.old_history?.warning !== undefined}
+  <p role="alert"><strong>{forming.old_history.warning}</strong> <a href={href({ name: "slashing", cluster })}>{t("nav.slashing")}</a></p>
+{/if}
 {#if sent === null}
   <Disclosure title={t("split.history")}>
     <div class="stack gap-2">

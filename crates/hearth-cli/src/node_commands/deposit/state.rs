@@ -140,6 +140,9 @@ fn step(Known { cluster, reply, .. }: &Known) -> String {
     let money = |amount: &Gwei| Coin::of(&reply.network).exact(amount.get());
     match &cluster.deposit.step {
         DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
+            if let Some(reason) = &reply.withheld {
+                return format!("Upload no deposit file to Lido. {}", reason.trim_end_matches('.'));
+            }
             let (page, file) = (reply.lido.as_deref().unwrap_or_default(), reply.files.first());
             format!(
                 "Lido brings the stake. Do not deposit, because Lido would keep it. When all backups are tested, pay the \
@@ -382,6 +385,11 @@ mod tests {
         known.reply.files.remove(0);
         assert!(obstacles(&known).concat().contains("bond at https://csm and upload /data/32"));
         assert!(!text(&known, 0).contains("hearth deposit start"));
+
+        known.reply.files.clear();
+        known.reply.withheld = Some("A key share was copied.".into());
+        let shown = text(&known, 0);
+        assert!(shown.contains("was copied") && !shown.contains("https://csm"), "{shown}");
     }
 
     #[test]

@@ -162,6 +162,8 @@ impl Lobby {
         let organizer = self.organizer()?;
         organizer.begin(clock::now()).map_err(not_yet)?;
         organizer.history = history.as_ref().map(OldHistory::to_json);
+        self.history_warning =
+            history.and_then(|history| history.staleness(self.network.as_ref()?, clock::now()));
         self.called = Some(Instant::now());
         self.keep()
     }

@@ -60,6 +60,7 @@ impl Lobby {
         organizer.terms().split.is_some().then(|| OldHistoryView {
             found: self.found_history.clone(),
             sent: organizer.history.is_some().then(|| OldHistory::path_in(&self.folder).display().to_string()),
+            warning: self.history_warning.clone(),
             outdated: organizer.seats_without_import(),
         })
     }
