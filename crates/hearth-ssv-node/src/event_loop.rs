@@ -12,7 +12,7 @@ use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{Encode, Envelope};
 use hearth_ssv_duties::{Committee, CommitteeId, Input, Output};
 use hearth_ssv_gossip::{Gossip, Subnets};
-use hearth_types::{Epoch, Slot, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 
@@ -25,6 +25,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(1);
 
 /// Surroundings of a running operator.
 pub(crate) struct EventLoop {
+    pub(crate) spec: Arc<ChainSpec>,
     pub(crate) marker: RollbackMarkerFile,
     pub(crate) gossip: Gossip,
     pub(crate) beacon: Arc<BeaconNodes>,
@@ -84,7 +85,10 @@ impl Surroundings for EventLoop {
     }
 
     fn head(&self) -> Slot {
-        self.beacon.status().borrow().iter().filter_map(|status| status.head_slot).max().unwrap_or_default()
+        let statuses = self.beacon.status();
+        let statuses = statuses.borrow();
+        let heads = statuses.iter().filter(|status| status.network_ok).filter_map(|status| status.head_slot);
+        newest_head(heads, self.spec.slot_at(clock::now()).unwrap_or_default())
     }
 
     fn hears(&self) -> bool {
@@ -136,5 +140,21 @@ impl Surroundings for EventLoop {
             Output::Sign(_) | Output::Send(_) | Output::Publish(_) | Output::Decided(_) | Output::Copy => {}
         }
         None
+    }
+}
+
+/// A head in the future counts only if all are, so that one faulty beacon node does not put the clock in doubt.
+fn newest_head(heads: impl Iterator<Item = Slot>, now: Slot) -> Slot {
+    heads.max_by_key(|head| (*head <= now, *head)).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn head_in_the_future_counts_only_if_all_beacon_nodes_have_one() {
+        let newest = |heads: [u64; 3]| newest_head(heads.into_iter().map(Slot::new), Slot::new(100)).get();
+        assert_eq!([[98, 9_000, 99], [8_999, 9_000, 9_000]].map(newest), [99, 9_000]);
     }
 }

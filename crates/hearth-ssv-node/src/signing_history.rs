@@ -92,7 +92,7 @@ impl OperatorHistory {
         let read = |operator: &mut Operator| {
             let roster = &operator.standing().roster;
             let shares = roster.shares.iter().map(|(validator, share)| (*validator, share.public));
-            roster.me.map(|_| keys_of(shares))
+            (roster.me.is_some() || operator.standing().is_read).then(|| keys_of(shares))
         };
         self.ask(read)
             .await?

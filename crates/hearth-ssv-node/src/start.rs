@@ -179,8 +179,9 @@ impl OpenOperator {
         };
         let (blocks, queries) = mpsc::channel(1);
         tasks.spawn(block_votes::serve(Arc::clone(&spec), Arc::clone(&beacon), queries, events.clone()));
-        let history = OperatorHistory::new(events.clone(), spec, &folder);
+        let history = OperatorHistory::new(events.clone(), Arc::clone(&spec), &folder);
         let event_loop = EventLoop {
+            spec,
             marker,
             gossip,
             beacon,
