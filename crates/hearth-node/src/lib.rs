@@ -27,6 +27,7 @@ mod status_service;
 mod updates;
 
 pub use hearth_duties::LeaderMismatchPolicy;
+pub use hearth_ssv_node::folder::operator_folder;
 pub use hearth_ssv_node::stopped_operator;
 
 pub use control::{Control, Updates};

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::client::Client;
+use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::slashing::{
     ImportedValidator, RecordKeys, RecordReach, SlashingExportReply, SlashingExportRequest,
@@ -14,7 +15,7 @@ use hearth_api::slashing::{
 };
 use hearth_api::slashings::{KnownSlashing, known_slashings};
 use hearth_cluster::{StoppedNode, StoppedNodeError};
-use hearth_node::stopped_operator;
+use hearth_node::{operator_folder, stopped_operator};
 use hearth_types::LockHash;
 
 use super::which::ClusterArguments;
@@ -191,19 +192,30 @@ impl Source {
         match arguments.node.connect().await {
             Ok(mut client) => {
                 let cluster = arguments.which.of(&mut client).await?;
+                let view = client.status(StatusRequest {}).await?;
+                let committee = view.clusters.iter().find(|cluster| cluster.is_committee);
+                if let Some(committee) =
+                    committee.filter(|_| cluster.is_none() && view.own_clusters().count() > 0)
+                {
+                    name_operator_history(&format!("--cluster \"{}\"", committee.name));
+                }
                 Ok((Self::Running(client), cluster))
             }
             Err(UiError { code: ErrorCode::NotRunning, .. }) => {
                 let folder = &arguments.node.folder();
+                let operator = stopped_operator(folder).filter(|_| arguments.which.cluster.is_none());
+                if let Some(operator) = operator {
+                    return Ok((Self::Stopped(operator), None));
+                }
+                if let Some(operator) = operator_folder(folder) {
+                    name_operator_history(&format!("--data-dir {}", output::argument(&operator)));
+                }
                 if arguments.which.cluster.is_some() {
                     bail!(
                         "no node runs on {}. Use the folder of the cluster, --data-dir {}, instead of its name",
                         folder.display(),
                         output::argument(&folder.join("clusters").join("FOLDER"))
                     );
-                }
-                if let Some(operator) = stopped_operator(folder) {
-                    return Ok((Self::Stopped(operator), None));
                 }
                 let cluster = cluster_folder(folder.clone())?;
                 let verify = arguments.verify.for_own(&cluster)?;
@@ -233,6 +245,12 @@ impl Source {
             Self::Stopped(node) => node.slashing_import(&request).map_err(api_error)?,
         })
     }
+}
+
+fn name_operator_history(option: &str) {
+    output::stderr_line(format!(
+        "Your operator of SSV Network has its own signing history. For that one, use {option}"
+    ));
 }
 
 /// Returns the same error as a running node, if it has one.
