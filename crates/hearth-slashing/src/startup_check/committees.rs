@@ -15,7 +15,7 @@ use hearth_types::{Epoch, ValidatorPubkey};
 
 use super::{Scope, SigningReadiness, StartupCheck};
 use crate::source_bound::ValidatorBound;
-use crate::{Gap, HistoryGap, OpenedHistory, RecordedVote, StoredGap, ValidatorPast};
+use crate::{Gap, HistoryGap, OpenedHistory, RETENTION_EPOCHS, RecordedVote, StoredGap, ValidatorPast};
 
 /// All that an operator knows besides its stored gap.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
@@ -98,6 +98,9 @@ impl StartupCheck {
         let mut before = std::mem::take(&mut self.committees.validators);
         for (validator, first) in firsts {
             let past = self.committees.past.get(&validator).copied().unwrap_or_default();
+            // After so long, a history without a signature does not show that the key share has never signed.
+            let may_be_pruned = first.saturating_add(RETENTION_EPOCHS) < self.committees.listened;
+            let past = if may_be_pruned { ValidatorPast { fence: first, ..past } } else { past };
             let bound = ValidatorBound::new(first, past);
             let new = ValidatorEvidence { bound, proposed: None, refused_source: None };
             let mut evidence = before.remove(&validator).unwrap_or(new);

@@ -5,7 +5,9 @@ mod runner;
 use hearth_duties::DutyEvent;
 use hearth_testkit::seeds;
 use hearth_types::{Epoch, ValidatorIndex};
-use hearth_world::bad_day::{BadDay, Ending, Failure, Runner, Scope, Theft, Victim};
+use hearth_world::bad_day::{
+    BadDay, Ending, Failure, Incident, Runner, SLOTS_PER_EPOCH, Scope, Step, Theft, Victim,
+};
 
 use runner::{Committee, NEWCOMER, THIEF};
 
@@ -53,6 +55,16 @@ fn three_operators_attest_after_weeks_without_finality() {
         play(&BadDay { absent: Some(0), ..BadDay::pause_without_finality(5_000) }),
         Ok(Ending::Recovered)
     );
+}
+
+/// Two operators return first, and prune their old votes before there is a quorum for new ones.
+#[test]
+fn restart_after_weeks_without_a_vote_brings_no_bound_back() {
+    let mut day = BadDay::pause_without_finality(5_000);
+    day.steps.extend([0, 1].map(|operator| Step::Operator(operator, Incident::Start)));
+    day.steps.push(Step::Run(3 * SLOTS_PER_EPOCH * 12_000));
+    day.steps.extend([0, 1].map(|operator| Step::Operator(operator, Incident::Stop)));
+    assert_eq!(play(&day), Ok(Ending::Recovered));
 }
 
 #[test]
