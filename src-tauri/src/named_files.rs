@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde_json::Value;
 
 /// Most paths that are kept, the latest ones.
-const MOST: usize = 50;
+const MAX_PATHS: usize = 50;
 
 /// Paths from the node's replies.
 #[derive(Debug, Default)]
@@ -32,7 +32,7 @@ impl NamedFiles {
         let mut kept = self.kept();
         for path in named.into_iter().filter_map(Value::as_str) {
             if !kept.iter().any(|known| known == path) {
-                kept.truncate(MOST - 1);
+                kept.truncate(MAX_PATHS - 1);
                 kept.push_front(path.to_owned());
             }
         }
@@ -89,7 +89,7 @@ mod tests {
             // A repeated path needs no further place.
             files.note("back_up", &json!({ "path": "/0" }));
         }
-        assert_eq!(files.kept().len(), MOST);
+        assert_eq!(files.kept().len(), MAX_PATHS);
         assert!(files.contains("/199") && !files.contains("/100"));
     }
 }

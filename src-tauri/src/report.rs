@@ -8,7 +8,7 @@ use std::process::Stdio;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::logs::{LogsReply, LogsRequest, MOST_LINES};
+use hearth_api::logs::{LogsReply, LogsRequest, MAX_LINES};
 use hearth_text::text;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -27,7 +27,7 @@ pub(crate) struct CollectedReport(Mutex<Option<TempDir>>);
 pub(crate) async fn stopped_log(program: &Path, folder: &Path, request: Value) -> Result<Value, UiError> {
     let request: LogsRequest =
         serde_json::from_value(request).map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
-    let most = MOST_LINES.to_string();
+    let most = MAX_LINES.to_string();
     let all = ask(program, folder, &["logs", "--lines", &most].map(OsStr::new)).await?;
     let all: LogsReply = serde_json::from_value(all).map_err(unreadable)?;
     serde_json::to_value(request.answer(&all.lines)).map_err(unreadable)

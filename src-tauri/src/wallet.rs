@@ -20,7 +20,7 @@ use tokio::sync::oneshot;
 use crate::file_dialog::choose;
 
 /// Most transactions that are kept, the latest ones.
-const MOST: usize = 50;
+const MAX_TRANSACTIONS: usize = 50;
 /// Longest proposed name of a file, without its ending.
 const LONGEST_NAME: usize = 80;
 
@@ -54,7 +54,7 @@ impl WalletHandle {
                 Ok(transaction) => {
                     let mut prepared = lock(&self.prepared);
                     prepared.retain(|known| *known != transaction);
-                    prepared.truncate(MOST - 1);
+                    prepared.truncate(MAX_TRANSACTIONS - 1);
                     prepared.push_front(transaction);
                 }
                 Err(_) => fields.values().for_each(|field| self.note(field)),

@@ -160,7 +160,7 @@ fn connections_from_outside_leave_open_files_for_signing() {
         + in_code("crates/hearth-obol-node/src/validator_api.rs#connections");
     let held = of_each_cluster
         + in_code("crates/hearth-monitor/src/metrics/page.rs#connections")
-        + in_code("crates/hearth-api/src/server.rs#MOST_CONNECTIONS");
+        + in_code("crates/hearth-api/src/server.rs#MAX_CONNECTIONS");
     assert!(held < FEWEST_FILES, "{held}");
     for text in [format!("at most {held} connections"), format!("Each further cluster adds {of_each_cluster}.")]
     {
@@ -175,7 +175,7 @@ fn memory_of_a_peer_is_enough_for_two_of_the_longest_messages() {
         Linked { text: "", constant }.in_code()
     };
     let (block, entry) =
-        (in_code("mod.rs#CONSENSUS_FRAME_BYTES") >> 20, in_code("partial.rs#MOST_ENTRY_BYTES") >> 10);
+        (in_code("mod.rs#CONSENSUS_FRAME_BYTES") >> 20, in_code("partial.rs#MAX_ENTRY_BYTES") >> 10);
     for text in [
         format!("two of the longest messages: {} MiB plus {} KiB for each validator", 2 * block, 2 * entry),
         format!("Partial signatures: {entry} KiB more for each validator"),

@@ -15,7 +15,7 @@ use hearth_sim::demo::committee::{self, Registry};
 use hearth_sim::http::{Server, SharedChain};
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::CommitteeId;
-use hearth_ssv_duties::wire::{Content, Encode, Envelope, MOST_BYTES, few};
+use hearth_ssv_duties::wire::{Content, Encode, Envelope, MAX_BYTES, few};
 use hearth_ssv_gossip::{Config, Gossip, Judge, Subnets, Verdict};
 use hearth_testkit::LATE;
 use hearth_tests::{
@@ -44,7 +44,7 @@ pub(crate) async fn unknown_peer(address: &str, subnets: Subnets, judge: Judge) 
         discovery: None,
         peers: vec![address.to_owned()],
         epoch: Duration::from_secs(384),
-        most_bytes: MOST_BYTES,
+        most_bytes: MAX_BYTES,
     };
     let gossip = Gossip::start(config, judge).expect("a port is free");
     gossip.subscribe(subnets);

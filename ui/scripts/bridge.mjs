@@ -16,7 +16,7 @@ if (folder === undefined) {
   console.error("node scripts/bridge.mjs DATA_DIR [PORT]");
   process.exit(2);
 }
-const MOST_BYTES = 1 << 20;
+const MAX_BYTES = 1 << 20;
 // As in socket_path.rs of hearth-api. A folder with a longer name has its socket elsewhere: use one with a short name.
 const socketPath = join(realpathSync(folder), "run", "hearth.sock");
 
@@ -50,7 +50,7 @@ server.on("upgrade", (request, browser) => {
     for (;;) {
       const read = unframe(fromBrowser);
       if (read === null) return;
-      if (read.code !== 1 || read.text.length > MOST_BYTES) return end();
+      if (read.code !== 1 || read.text.length > MAX_BYTES) return end();
       const head = Buffer.alloc(4);
       head.writeUInt32BE(read.text.length);
       node.write(Buffer.concat([head, read.text]));

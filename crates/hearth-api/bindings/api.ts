@@ -182,7 +182,7 @@ export type Alert = {
   why: string,
   /** Why the alert is suppressed, if the owner requested that. The engine does not set it. */
   rests: Suppression | null,
-  /** Steps against the problem, at most [`MOST_STEPS`]. Set for current alerts. */
+  /** Steps against the problem, at most [`MAX_STEPS`]. Set for current alerts. */
   steps: Array<RunbookStep>,
   /** Cost of waiting, as a sentence. Set for current alerts. */
   waiting: string,
@@ -1371,7 +1371,7 @@ export type DutiesRequest = {
   only_misses: boolean,
   /** Only duties of earlier slots, to continue a list. */
   before: string | null,
-  /** Maximum number. Default: [`DEFAULT_DUTIES`], never more than [`MOST_DUTIES`]. */
+  /** Maximum number. Default: [`DEFAULT_DUTIES`], never more than [`MAX_DUTIES`]. */
   limit: number | null, };
 
 export type DutyCause = {
@@ -1579,7 +1579,7 @@ export type FindBeaconsReply = {
   looked_at: Array<string>, };
 
 export type FindBeaconsRequest = {
-  /** Addresses to check, at most [`Self::MOST`]. If there are none, the usual ports of this computer are
+  /** Addresses to check, at most [`Self::MAX_ADDRESSES`]. If there are none, the usual ports of this computer are
  * checked. */
   urls: Array<string>, };
 
@@ -1985,7 +1985,7 @@ export type LogsRequest = {
   before: number | null,
   /** Only lines after this number, to follow the log. */
   after: number | null,
-  /** Maximum number. Default: [`DEFAULT_LINES`], never more than [`MOST_LINES`]. */
+  /** Maximum number. Default: [`DEFAULT_LINES`], never more than [`MAX_LINES`]. */
   limit: number | null, };
 
 export type MailSecurity = "tls" | "start_tls" | "none";

@@ -43,7 +43,7 @@ pub struct Alert {
     pub why: String,
     /// Why the alert is suppressed, if the owner requested that. The engine does not set it.
     pub rests: Option<Suppression>,
-    /// Steps against the problem, at most [`MOST_STEPS`]. Set for current alerts.
+    /// Steps against the problem, at most [`MAX_STEPS`]. Set for current alerts.
     #[serde(default)]
     pub steps: Vec<RunbookStep>,
     /// Cost of waiting, as a sentence. Set for current alerts.
@@ -55,9 +55,9 @@ pub struct Alert {
 }
 
 /// Maximum steps of a runbook.
-pub const MOST_STEPS: usize = 6;
+pub const MAX_STEPS: usize = 6;
 /// Maximum length of [`Alert::cause`], in bytes.
-pub const MOST_CAUSE_BYTES: usize = 200;
+pub const MAX_CAUSE_BYTES: usize = 200;
 
 /// Fields of [`AlertKind`] that name the subject of an alert, and do not change while it lasts.
 pub(crate) const ALERT_SUBJECT: [&str; 10] =

@@ -69,14 +69,14 @@ impl BeaconState {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct FindBeaconsRequest {
-    /// Addresses to check, at most [`Self::MOST`]. If there are none, the usual ports of this computer are
+    /// Addresses to check, at most [`Self::MAX_ADDRESSES`]. If there are none, the usual ports of this computer are
     /// checked.
     pub urls: Vec<String>,
 }
 
 impl FindBeaconsRequest {
     /// Maximum addresses in a request.
-    pub const MOST: usize = 16;
+    pub const MAX_ADDRESSES: usize = 16;
 }
 
 /// Result of the search.

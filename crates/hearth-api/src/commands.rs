@@ -393,14 +393,14 @@ pub struct DutiesRequest {
     /// Only duties of earlier slots, to continue a list.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub before: Option<Slot>,
-    /// Maximum number. Default: [`DEFAULT_DUTIES`], never more than [`MOST_DUTIES`].
+    /// Maximum number. Default: [`DEFAULT_DUTIES`], never more than [`MAX_DUTIES`].
     pub limit: Option<u32>,
 }
 
 /// Default number of duties in a reply.
 pub const DEFAULT_DUTIES: usize = 100;
 /// Maximum duties in a reply, which keep it below the longest message.
-pub const MOST_DUTIES: usize = 500;
+pub const MAX_DUTIES: usize = 500;
 
 /// The matching duties.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -415,9 +415,9 @@ pub struct DutiesReply {
 impl DutiesRequest {
     /// Selects the reply from all duties, which are given newest first.
     pub fn answer(&self, newest_first: impl IntoIterator<Item = DutyRecord>) -> DutiesReply {
-        let limit = self.limit.map_or(DEFAULT_DUTIES, |limit| usize::try_from(limit).unwrap_or(MOST_DUTIES));
+        let limit = self.limit.map_or(DEFAULT_DUTIES, |limit| usize::try_from(limit).unwrap_or(MAX_DUTIES));
         let mut wanted = newest_first.into_iter().filter(|duty| self.wants(duty));
-        let duties = wanted.by_ref().take(limit.min(MOST_DUTIES)).collect();
+        let duties = wanted.by_ref().take(limit.min(MAX_DUTIES)).collect();
         DutiesReply { duties, more: wanted.next().is_some() }
     }
 

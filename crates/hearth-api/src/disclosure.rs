@@ -6,7 +6,7 @@ use hearth_types::LockHash;
 use serde::{Deserialize, Serialize};
 
 /// Maximum length of a text that the owner types in, in bytes.
-pub const MOST_FACT_BYTES: usize = 64;
+pub const MAX_FACT_BYTES: usize = 64;
 
 /// Fact about a node.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]

@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 /// Default number of lines in a reply.
 pub const DEFAULT_LINES: usize = 200;
 /// Maximum lines in a reply.
-pub const MOST_LINES: usize = 1_000;
+pub const MAX_LINES: usize = 1_000;
 /// Maximum bytes of the lines in a reply. JSON can double them, and the reply still fits into a message, with
 /// an explanation of every event.
-const MOST_BYTES: usize = 384 << 10;
+const MAX_BYTES: usize = 384 << 10;
 
 /// Severity of a line, most severe first.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -72,7 +72,7 @@ pub struct LogsRequest {
     pub before: Option<u64>,
     /// Only lines after this number, to follow the log.
     pub after: Option<u64>,
-    /// Maximum number. Default: [`DEFAULT_LINES`], never more than [`MOST_LINES`].
+    /// Maximum number. Default: [`DEFAULT_LINES`], never more than [`MAX_LINES`].
     pub limit: Option<u32>,
 }
 
@@ -142,13 +142,13 @@ impl LogLine {
 impl LogsRequest {
     /// Selects the reply from all lines, which are given oldest first.
     pub fn answer<L: Borrow<LogLine>>(&self, lines: &[L]) -> LogsReply {
-        let limit = self.limit.map_or(DEFAULT_LINES, |limit| usize::try_from(limit).unwrap_or(MOST_LINES));
+        let limit = self.limit.map_or(DEFAULT_LINES, |limit| usize::try_from(limit).unwrap_or(MAX_LINES));
         let filter = Filter::of(self);
         let each = || lines.iter().map(<L as Borrow<LogLine>>::borrow);
         let (mut found, mut bytes, mut more) = (Vec::new(), 0_usize, false);
         for line in each().rev().filter(|line| filter.wants(line)) {
             bytes = bytes.saturating_add(line.bytes());
-            if found.len() >= limit.min(MOST_LINES) || bytes > MOST_BYTES {
+            if found.len() >= limit.min(MAX_LINES) || bytes > MAX_BYTES {
                 more = true;
                 break;
             }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::duty::OnChain;
 
 /// Most validators that a node watches.
-pub const MOST_WATCHED: usize = 100;
+pub const MAX_WATCHED: usize = 100;
 
 /// Sums over attestations. An attestation is on time if it is in the first block that can include it.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

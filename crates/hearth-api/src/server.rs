@@ -27,9 +27,9 @@ use crate::publish::Watcher;
 use crate::view::NodeView;
 
 /// Maximum connections.
-pub const MOST_CONNECTIONS: usize = 32;
+pub const MAX_CONNECTIONS: usize = 32;
 /// Maximum calls in progress on one connection.
-const MOST_CALLS: usize = 16;
+const MAX_CALLS: usize = 16;
 /// Time limit for a program's hello.
 const HELLO_BUDGET: Duration = Duration::from_secs(5);
 /// Time limit for sending one message.
@@ -69,7 +69,7 @@ impl Server {
     /// Stop it last, so that the owner can watch the node stop.
     pub async fn serve<H: Responder>(mut self, watcher: Watcher, handler: H, stop: CancellationToken) {
         let connection_server = ConnectionServer::new(watcher, handler, stop.clone());
-        let places = Arc::new(Semaphore::new(MOST_CONNECTIONS));
+        let places = Arc::new(Semaphore::new(MAX_CONNECTIONS));
         let mut connections = JoinSet::new();
         loop {
             let accepted = tokio::select! {
@@ -100,7 +100,7 @@ impl Server {
 
 /// Sends the reason and closes. Does not wait for a program that does not read it.
 async fn refuse(mut stream: impl AsyncWrite + Unpin) {
-    let error = UiError::because(ErrorCode::Busy, format!("{MOST_CONNECTIONS} connections already"));
+    let error = UiError::because(ErrorCode::Busy, format!("{MAX_CONNECTIONS} connections already"));
     if let Ok(frame) = encode(&ServerMessage::Failed { id: None, error }) {
         let _ignored = timeout(PACE, stream.write_all(&frame)).await;
     }
@@ -184,8 +184,8 @@ impl<H: Responder> ConnectionServer<H> {
                 message = line.receive() => match message? {
                     ClientMessage::Hello(_) => {}
                     ClientMessage::Subscribe { id } => following = Some(Following::new(id, self.watcher.clone())),
-                    ClientMessage::Call { id, .. } if calls.len() >= MOST_CALLS => {
-                        let error = UiError::because(ErrorCode::Busy, format!("{MOST_CALLS} calls already"));
+                    ClientMessage::Call { id, .. } if calls.len() >= MAX_CALLS => {
+                        let error = UiError::because(ErrorCode::Busy, format!("{MAX_CALLS} calls already"));
                         line.send(&ServerMessage::Failed { id: Some(id), error }).await?;
                     }
                     ClientMessage::Call { id, command, request } => {

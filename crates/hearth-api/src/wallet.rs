@@ -4,9 +4,9 @@ use hearth_types::Root;
 use serde::{Deserialize, Serialize};
 
 /// Smallest value of a request to the beacon chain, in wei. It pays the fee behind 350 other requests.
-pub const LEAST_REQUEST_WEI: u128 = 1_000_000_000;
+pub const MIN_REQUEST_WEI: u128 = 1_000_000_000;
 /// Largest such value: 0.01 ETH. The contracts refund nothing.
-pub const MOST_REQUEST_WEI: u128 = 10_000_000_000_000_000;
+pub const MAX_REQUEST_WEI: u128 = 10_000_000_000_000_000;
 
 /// Transaction that has passed Hearth's checks.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

@@ -32,7 +32,7 @@ use tokio_util::sync::CancellationToken;
 
 #[cfg(unix)]
 mod over_a_real_socket {
-    use hearth_api::server::{MOST_CONNECTIONS, Server};
+    use hearth_api::server::{MAX_CONNECTIONS, Server};
     use hearth_api::socket_path::socket_path_of;
     use tokio::net::UnixStream;
 
@@ -82,7 +82,7 @@ mod over_a_real_socket {
     async fn connection_above_the_limit_is_refused_with_a_reason() {
         let node = Node::start();
         let mut open = Vec::new();
-        for _ in 0..MOST_CONNECTIONS {
+        for _ in 0..MAX_CONNECTIONS {
             open.push(Client::connect(node.folder.path(), Role::Tray).await.unwrap());
         }
         let refused = Client::connect(node.folder.path(), Role::Cli).await.unwrap_err();

@@ -6,7 +6,7 @@ use hearth_types::{ChainSpec, Root, Slot, UnixMillis};
 use serde::Deserialize;
 
 /// Number of events that are kept, and number needed for a result.
-const MOST: usize = 20;
+const MAX_EVENTS: usize = 20;
 const FEWEST: usize = 3;
 
 /// Event about the head of a node.
@@ -73,7 +73,7 @@ impl HeadDelays {
     /// Heads of another slot than the current one are ignored: the node is syncing, or a clock is wrong.
     pub(crate) fn take(&mut self, spec: &ChainSpec, slot: Slot, now: UnixMillis) -> Option<u64> {
         if spec.slot_at(now) == Some(slot) {
-            self.0.truncate(MOST - 1);
+            self.0.truncate(MAX_EVENTS - 1);
             self.0.push_front(now.millis_since(spec.slot_start(slot)));
         }
         let mut sorted: Vec<u64> = self.0.iter().copied().collect();

@@ -14,7 +14,7 @@ const AT_MINUTE: u16 = 9 * 60;
 /// Maximum lines about alerts.
 const LINES: usize = 20;
 /// Maximum stored alerts. The oldest are dropped.
-const MOST: usize = 500;
+const MAX_ALERTS: usize = 500;
 
 /// Local time of the owner.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
@@ -66,7 +66,7 @@ impl Digest {
             let entry = AlertEntry { title: view.title_of(alert), since_ms: alert.since_ms, over_ms: None };
             self.alerts.insert(key, entry);
         }
-        while self.alerts.len() > MOST {
+        while self.alerts.len() > MAX_ALERTS {
             let oldest = self.alerts.iter().min_by_key(|(_, entry)| entry.since_ms).map(|(key, _)| key.clone());
             self.alerts.remove(&oldest.unwrap_or_default());
         }

@@ -12,7 +12,7 @@ const PAUSES_MS: [u64; 4] = [5_000, 30_000, 120_000, 600_000];
 /// Messages that cannot be delivered within this time are dropped.
 const STALE_MS: u64 = 24 * 3_600_000;
 /// Maximum undelivered messages. The oldest are dropped.
-const MOST: usize = 64;
+const MAX_MESSAGES: usize = 64;
 
 /// Longest pause that a server can request.
 const LONGEST_WAIT_MS: u64 = 3_600_000;
@@ -110,7 +110,7 @@ impl Outbox {
                 (waiting.message, waiting.is_urgent, waiting.refused) = (message, is_urgent, None);
             }
             None => {
-                if self.waiting.len() == MOST {
+                if self.waiting.len() == MAX_MESSAGES {
                     let _oldest = self.waiting.remove(untouched);
                 }
                 self.waiting.push_back(Waiting {
@@ -278,10 +278,10 @@ mod tests {
     #[test]
     fn old_and_excess_messages_are_dropped() {
         let mut outbox = Outbox::default();
-        for n in 0..=MOST {
+        for n in 0..=MAX_MESSAGES {
             outbox.put(0, &began(&n.to_string()));
         }
-        assert_eq!(outbox.waiting.len(), MOST);
+        assert_eq!(outbox.waiting.len(), MAX_MESSAGES);
         assert_eq!(outbox.waiting.front().map(|first| first.key.as_str()), Some("1"));
         assert!(outbox.take(STALE_MS + 1).is_none());
         outbox.put(STALE_MS + 2, &began("new"));

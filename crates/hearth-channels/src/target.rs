@@ -7,11 +7,11 @@ use lettre::message::Mailbox;
 use reqwest::Url;
 
 /// Maximum length of each part of a target.
-const MOST_BYTES: usize = 2_048;
+const MAX_BYTES: usize = 2_048;
 
 /// Checks a target. The error shows how to correct it, without the entered text.
 pub fn check(target: &ChannelTarget) -> Result<(), String> {
-    let short = |texts: &[&str]| texts.iter().all(|text| text.len() <= MOST_BYTES);
+    let short = |texts: &[&str]| texts.iter().all(|text| text.len() <= MAX_BYTES);
     let is_url = |text: &str| {
         Url::parse(text).is_ok_and(|url| matches!(url.scheme(), "http" | "https") && url.has_host())
     };

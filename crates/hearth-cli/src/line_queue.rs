@@ -7,7 +7,7 @@ use std::sync::mpsc::{self, SyncSender};
 use std::time::Duration;
 
 /// Most lines that wait for a reader. Further ones are dropped.
-const MOST_LINES: usize = 8_192;
+const MAX_LINES: usize = 8_192;
 /// Longest wait for a reader before the program ends.
 const LAST_WAIT: Duration = Duration::from_secs(2);
 
@@ -25,7 +25,7 @@ pub(crate) struct LineQueue {
 
 impl LineQueue {
     pub(crate) fn to(mut output: impl Write + Send + 'static) -> Self {
-        let (orders, waiting) = mpsc::sync_channel(MOST_LINES);
+        let (orders, waiting) = mpsc::sync_channel(MAX_LINES);
         let dropped = Arc::new(AtomicU64::new(0));
         let counted = Arc::clone(&dropped);
         std::thread::spawn(move || {
@@ -83,11 +83,11 @@ mod tests {
     fn unread_lines_do_not_block_and_the_first_ones_are_kept() {
         let (reader, writer) = io::pipe().unwrap();
         let queue = LineQueue::to(writer);
-        (0..10 * MOST_LINES).for_each(|number| queue.push(format!("{number:0100}\n").into_bytes()));
+        (0..10 * MAX_LINES).for_each(|number| queue.push(format!("{number:0100}\n").into_bytes()));
         drop(queue);
         let read: Vec<usize> =
             BufReader::new(reader).lines().map(|line| line.unwrap().parse().unwrap()).collect();
-        assert!(read.iter().copied().take(MOST_LINES).eq(0..MOST_LINES));
-        assert!(read.is_sorted() && read.len() < 2 * MOST_LINES, "{} lines", read.len());
+        assert!(read.iter().copied().take(MAX_LINES).eq(0..MAX_LINES));
+        assert!(read.is_sorted() && read.len() < 2 * MAX_LINES, "{} lines", read.len());
     }
 }

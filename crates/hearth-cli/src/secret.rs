@@ -9,7 +9,7 @@ use hearth_files::{decode, read::read_stream};
 use zeroize::Zeroizing;
 
 /// Largest secret file, far above the size of any secret.
-const MOST_BYTES: u64 = 1 << 20;
+const MAX_BYTES: u64 = 1 << 20;
 
 /// First line of `file`, or hidden input after `question`. `instead` is the option that names a file.
 pub(crate) fn secret(file: Option<&Path>, question: &str, instead: &str) -> anyhow::Result<Secret> {
@@ -26,7 +26,7 @@ pub(crate) fn passphrase(file: Option<&Path>, question: &str, instead: &str) -> 
 fn text(file: Option<&Path>, question: &str, instead: &str) -> anyhow::Result<Zeroizing<String>> {
     if let Some(file) = file {
         let cannot_read = || format!("cannot read {}", file.display());
-        let content = read_stream(file, MOST_BYTES).with_context(cannot_read)?;
+        let content = read_stream(file, MAX_BYTES).with_context(cannot_read)?;
         return Ok(Zeroizing::new(decode(&content).with_context(cannot_read)?.into_owned()));
     }
     if !std::io::stdin().is_terminal() {

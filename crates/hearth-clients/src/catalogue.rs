@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::recipe::Recipe;
 
 /// Most bytes of a signed catalogue.
-pub(crate) const MOST_BYTES: usize = 1 << 20;
+pub(crate) const MAX_BYTES: usize = 1 << 20;
 
 /// Programs that Hearth can run.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]

@@ -14,7 +14,7 @@ use crate::orders::Orders;
 use crate::setup::LOGS;
 
 /// Size from which on the lines move to the older file.
-const MOST_BYTES: u64 = 10 << 20;
+const MAX_BYTES: u64 = 10 << 20;
 /// Most bytes that are shown, and most characters of a line.
 const SHOWN_BYTES: u64 = 256 << 10;
 const LINE_CHARS: usize = 400;
@@ -48,11 +48,11 @@ impl Log {
 
     /// Empties a large file, and keeps its end. Lines that arrive at this moment are lost.
     pub(crate) fn bound(&self) -> io::Result<()> {
-        if self.0.metadata()?.len() < MOST_BYTES {
+        if self.0.metadata()?.len() < MAX_BYTES {
             return Ok(());
         }
-        let kept = end_of(&self.0, MOST_BYTES)
-            .and_then(|mut end| io::copy(&mut end, &mut File::create(self.older())?));
+        let kept =
+            end_of(&self.0, MAX_BYTES).and_then(|mut end| io::copy(&mut end, &mut File::create(self.older())?));
         fs::OpenOptions::new().write(true).open(&self.0)?.set_len(0)?;
         kept.map(drop)
     }
@@ -92,7 +92,7 @@ mod tests {
         write!(client, "{}\nbefore\n", "x".repeat(12 << 20)).unwrap();
         log.bound().unwrap();
         writeln!(client, "after \x1b[2J").unwrap();
-        assert_eq!([log.0.metadata().unwrap().len(), log.older().metadata().unwrap().len()], [11, MOST_BYTES]);
+        assert_eq!([log.0.metadata().unwrap().len(), log.older().metadata().unwrap().len()], [11, MAX_BYTES]);
         let last = log.last(2);
         assert!(last[0] == "before" && last[1].starts_with("after") && !last[1].contains('\x1b'), "{last:?}");
     }

@@ -17,10 +17,10 @@ use crate::setup::Setup;
 const LOCAL: Duration = Duration::from_secs(3);
 const REMOTE: Duration = Duration::from_secs(15);
 /// Longest answer of a client or a provider.
-const MOST_BYTES: usize = 64 << 10;
+const MAX_BYTES: usize = 64 << 10;
 /// Slots without a block after which a beacon node no longer counts as following. Prysm reports nothing else when its
 /// execution client is gone.
-const MOST_DISTANCE: u64 = 8;
+const MAX_DISTANCE: u64 = 8;
 
 /// HTTP clients. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -63,7 +63,7 @@ async fn body(request: RequestBuilder, most: usize) -> Result<Vec<u8>, String> {
 }
 
 async fn field(request: RequestBuilder, name: &str) -> Option<Value> {
-    let mut answer: Value = serde_json::from_slice(&body(request, MOST_BYTES).await.ok()?).ok()?;
+    let mut answer: Value = serde_json::from_slice(&body(request, MAX_BYTES).await.ok()?).ok()?;
     answer.get_mut(name).map(Value::take)
 }
 
@@ -115,7 +115,7 @@ impl Web {
             consensus_peers: connected.and_then(|data| number(&data, "/connected")?.try_into().ok()),
             slot: head.zip(distance).map(|(head, distance)| head.saturating_add(distance)),
             follow: importing.is_some()
-                && distance.is_some_and(|distance| distance <= MOST_DISTANCE)
+                && distance.is_some_and(|distance| distance <= MAX_DISTANCE)
                 && !["is_syncing", "is_optimistic", "el_offline"].iter().any(is_set),
         }
     }

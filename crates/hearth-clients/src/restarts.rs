@@ -10,7 +10,7 @@ const TOO_MANY: usize = 5;
 /// Pause after the first exit. It doubles with each one, up to this number of times. A longer one would
 /// end the alert.
 const FIRST_PAUSE_MS: u64 = 1_000;
-const MOST_DOUBLINGS: usize = 6;
+const MAX_DOUBLINGS: usize = 6;
 
 impl Process {
     pub(crate) fn exited(&mut self, now_ms: u64) {
@@ -19,7 +19,7 @@ impl Process {
     }
 
     pub(crate) fn may_start(&self, now_ms: u64) -> bool {
-        let pause_ms = FIRST_PAUSE_MS << self.exits_ms.len().saturating_sub(1).min(MOST_DOUBLINGS);
+        let pause_ms = FIRST_PAUSE_MS << self.exits_ms.len().saturating_sub(1).min(MAX_DOUBLINGS);
         // The clock may have been set back.
         self.exits_ms.last().is_none_or(|last| now_ms.abs_diff(*last) >= pause_ms)
     }

@@ -13,12 +13,12 @@ use crate::package::file_of;
 use crate::recipe::Recipe;
 
 /// Most bytes of all files of an archive.
-const MOST_BYTES: u64 = 4 * GIB;
+const MAX_BYTES: u64 = 4 * GIB;
 
 /// Unpacks a file with this `name` into a new folder, and makes all files durable. Returns the folder that has the
 /// program of the recipe. Links are left out, because one could lead out of the folder.
 pub fn unpack(file: &Path, name: &str, recipe: &Recipe, into: &Path) -> io::Result<PathBuf> {
-    let mut unpacked = Unpacked { folder: into, files: Vec::new(), left: MOST_BYTES };
+    let mut unpacked = Unpacked { folder: into, files: Vec::new(), left: MAX_BYTES };
     let (mut content, program) = (BufReader::new(File::open(file)?), file_of(recipe));
     if name.ends_with(".tar.gz") {
         for entry in tar::Archive::new(GzDecoder::new(content)).entries()? {

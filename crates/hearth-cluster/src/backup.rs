@@ -32,11 +32,11 @@ use crate::{old_shares, settings};
 use document::{CheckedDocument, Document, gather};
 
 /// Size limit of a backup. 3,000 validators need 6 MiB.
-const MOST_BYTES: u64 = 256 << 20;
+const MAX_BYTES: u64 = 256 << 20;
 /// Cost of a passphrase attempt: 2^17 rounds of scrypt, about half a second and 128 MiB. Files with up to 2^18
 /// rounds are accepted, because the program `age` uses that many.
 const WORK: u8 = if cfg!(test) { 4 } else { 17 };
-const MOST_WORK: u8 = 18;
+const MAX_WORK: u8 = 18;
 /// Longest reason in an error, in characters.
 const LONGEST_REASON: usize = 300;
 /// Shortest passphrase, in characters.
@@ -236,11 +236,11 @@ fn unseal(
 ) -> Result<CheckedDocument, BackupError> {
     let unreadable = |source| BackupError::Unreadable { path: file.to_owned(), source };
     let bytes = std::fs::metadata(file).map_err(unreadable)?.len();
-    if bytes > MOST_BYTES {
+    if bytes > MAX_BYTES {
         return Err(malformed(file, "it is larger than any backup"));
     }
     let sealed = std::fs::read(file).map_err(unreadable)?;
-    let (text, read_as_before) = open(file, &sealed, passphrase, MOST_WORK)?;
+    let (text, read_as_before) = open(file, &sealed, passphrase, MAX_WORK)?;
     let mut whole = read_document(file, &text)?.check(file, options, bytes, opened)?;
     whole.facts.read_as_before = read_as_before;
     Ok(whole)
@@ -514,7 +514,7 @@ mod tests {
         }
         // The second line ends with the number of rounds.
         let rounds = whole.windows(3).position(|end| end == b" 4\n").unwrap();
-        let most = format!(" {}\n", MOST_WORK + 1);
+        let most = format!(" {}\n", MAX_WORK + 1);
         fs::write(&file, [&whole[..rounds], most.as_bytes(), &whole[rounds + 3..]].concat()).unwrap();
         let refusal = world.test(PASSPHRASE).unwrap_err().to_string();
         assert!(refusal.contains("more memory"), "{refusal}");

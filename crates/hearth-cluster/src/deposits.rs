@@ -25,7 +25,7 @@ use crate::verify::VerifyOptions;
 /// Folder for files with only the validators that need the next deposit.
 const NEEDED: &str = "still-needed";
 /// Size limit of a file. 65,536 validators need about 40 MiB.
-const MOST_BYTES: u64 = 64 << 20;
+const MAX_BYTES: u64 = 64 << 20;
 
 /// Reason why a deposit file must not be used. Each variant names the file.
 #[derive(Debug, Error)]
@@ -131,7 +131,7 @@ pub fn leave_out_funded(
         }
         let whole = Path::new(&file.path);
         let json =
-            read_json(whole, MOST_BYTES).map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
+            read_json(whole, MAX_BYTES).map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
         let entries: Vec<serde_json::Value> = serde_json::from_slice(&json).unwrap_or_default();
         if hex::encode(Sha256::digest(&json)) != file.hash || entries.len() != file.deposits.len() {
             return Err(UiError::because(ErrorCode::FileRefused, DepositsError::Strange(whole.to_owned())));
@@ -206,7 +206,7 @@ pub(super) fn copies(folder: &Path) -> Vec<String> {
 /// Reads a deposit file. Checks each root, signature, validator key and withdrawal address.
 pub(super) fn read(path: &Path, network: &Network, credentials: &Credentials) -> Result<Sheet, DepositsError> {
     let unreadable = |source| DepositsError::Unreadable { path: path.to_owned(), source };
-    let content = read_json(path, MOST_BYTES).map_err(|error| unreadable(error.into()))?;
+    let content = read_json(path, MAX_BYTES).map_err(|error| unreadable(error.into()))?;
     let refused = |source| DepositsError::Refused { path: path.to_owned(), source };
     let deposits = read_deposit_file(&content, network).map_err(refused)?;
     for deposit in &deposits {

@@ -33,7 +33,7 @@ use crate::verify::VerifyOptions;
 /// Epoch in all exits. It has passed on every chain.
 const EPOCH: Epoch = Epoch::new(0);
 /// Largest file: several generations of some thousand validators.
-const MOST_BYTES: u64 = 16 << 20;
+const MAX_BYTES: u64 = 16 << 20;
 /// Time limit for each request to the beacon nodes.
 const PATIENCE: Duration = Duration::from_secs(20);
 
@@ -221,7 +221,7 @@ impl ExitSigner {
     pub fn submit(&self, files: &[PathBuf]) -> Result<Vec<(ActiveValidator, ExitOutcome)>, ExitFileError> {
         let mut partials = BTreeMap::<ValidatorPubkey, Vec<PartialExit>>::new();
         for path in files {
-            let json = read_json(path, MOST_BYTES).map_err(|error| unusable(path, error))?;
+            let json = read_json(path, MAX_BYTES).map_err(|error| unusable(path, error))?;
             let file: ExitFile = serde_json::from_slice(&json).map_err(|error| {
                 unusable(path, format!("it is not a file of `hearth exit-by-file sign` ({error})"))
             })?;

@@ -17,7 +17,7 @@ use hearth_types::{LockHash, UnixMillis};
 use thiserror::Error;
 
 /// Most bytes read of the file. A valid one has about 200.
-const MOST_BYTES: u64 = 64 << 10;
+const MAX_BYTES: u64 = 64 << 10;
 
 /// Reason for not using the node key.
 #[derive(Debug, Error)]
@@ -153,7 +153,7 @@ fn watch(
 /// Content of the file. `None`: there is no file.
 fn read(path: &Path) -> Result<Option<Vec<u8>>, KeyGuardError> {
     let mut json = Vec::new();
-    match fs::File::open(path).and_then(|file| file.take(MOST_BYTES).read_to_end(&mut json)) {
+    match fs::File::open(path).and_then(|file| file.take(MAX_BYTES).read_to_end(&mut json)) {
         Ok(_) => Ok(Some(json)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(source) => Err(KeyGuardError::Io { action: "read", path: path.to_owned(), source }),

@@ -25,7 +25,7 @@ pub use places::{history_near, keystore_places};
 /// Size limit of a file. Keystores are much smaller.
 const LARGEST_FILE: u64 = 1 << 20;
 /// Most files that are read.
-const MOST_FILES: usize = 20_000;
+const MAX_FILES: usize = 20_000;
 
 /// Reason why keys were not read. Nothing was changed.
 #[derive(Debug, Error)]
@@ -42,7 +42,7 @@ pub enum KeysError {
     #[error("{} contains no keystore (a .json file, with its password in a .txt file next to it)", .0.display())]
     None(PathBuf),
     /// There are too many files.
-    #[error("{} contains more than {MOST_FILES} files. Choose the folder with the keystores", .0.display())]
+    #[error("{} contains more than {MAX_FILES} files. Choose the folder with the keystores", .0.display())]
     TooMany(PathBuf),
     /// A keystore is damaged.
     #[error("{}: {source}", path.display())]

@@ -12,7 +12,7 @@ use hearth_types::LockHash;
 use crate::generation::{PreviousCluster, Replacement, replaced_clusters, stored_switch, waiting_change_of};
 
 /// Most generations that are counted.
-const MOST_GENERATIONS: usize = 16;
+const MAX_GENERATIONS: usize = 16;
 
 /// A generation of key shares that was replaced.
 #[derive(Clone, Debug)]
@@ -34,7 +34,7 @@ impl OldGeneration {
             let own = replaced.iter().find(|(_, replacement)| replacement.by == cluster.next).cloned();
             Some(Self { cluster, successor: folder.to_owned(), own })
         };
-        std::iter::successors(read(folder), |old| read(&old.own.as_ref()?.0)).take(MOST_GENERATIONS).collect()
+        std::iter::successors(read(folder), |old| read(&old.own.as_ref()?.0)).take(MAX_GENERATIONS).collect()
     }
 
     /// The stored steps of its replacement. `None`: the description is damaged.

@@ -27,7 +27,7 @@ const BACKUP_FORMAT: &str = "age-encryption.org/";
 /// Length of the start by which a backup is recognized. It contains the random salt of the passphrase.
 const START: u64 = 64;
 /// Most backups that are remembered. The oldest are forgotten.
-const MOST_PLACES: usize = 32;
+const MAX_PLACES: usize = 32;
 /// Prefix of folders with the files of a failed ceremony.
 const FAILED_CEREMONY: &str = "failed-ceremony-";
 
@@ -74,7 +74,7 @@ pub(crate) fn remember_backup(folder: &Path, path: &Path, bytes: u64) {
     let mut places = file.load().unwrap_or_default();
     places.retain(|known| known.path != path);
     places.push(KnownBackup { start: start_of(&path).unwrap_or_default(), path, bytes });
-    if let Err(error) = file.write(&places.split_off(places.len().saturating_sub(MOST_PLACES))) {
+    if let Err(error) = file.write(&places.split_off(places.len().saturating_sub(MAX_PLACES))) {
         tracing::warn!(%error, "cannot store the place of the backup");
     }
 }

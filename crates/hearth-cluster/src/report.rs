@@ -21,7 +21,7 @@ use thiserror::Error;
 use crate::verify::{ClusterFileError, VerifyOptions};
 
 /// Length limit of a file. A month of 32 operators has about 5 MiB.
-const MOST_BYTES: u64 = 32 << 20;
+const MAX_BYTES: u64 = 32 << 20;
 /// Length limit of the kind of a note in an error.
 const KIND_BYTES: usize = 16;
 
@@ -95,7 +95,7 @@ pub fn verify_report(path: &Path, lock: &Path, options: &VerifyOptions) -> Resul
     let cluster = cluster_size(&lock, networks.by_fork_version(lock.fork_version()));
     let keys = lock.operators().iter().map(|operator| operator.key).collect();
     let unreadable = |error: ReadError| ReportError::Unreadable { path: path.to_owned(), source: error.into() };
-    let json = read_json(path, MOST_BYTES).map_err(unreadable)?;
+    let json = read_json(path, MAX_BYTES).map_err(unreadable)?;
     let malformed = |source| ReportError::Malformed { path: path.to_owned(), source };
     let file: ReportFile = serde_json::from_slice(&json).map_err(malformed)?;
     check_report(&cluster, keys, &file)?;

@@ -338,7 +338,7 @@ pub fn read_text(folder: &Path) -> std::io::Result<String> {
 
 fn read_unchecked(folder: &Path) -> std::io::Result<String> {
     let path = folder.join(FILE_NAME);
-    let content = read_stream(&path, size::MOST_BYTES)?;
+    let content = read_stream(&path, size::MAX_BYTES)?;
     if content.iter().any(|byte| *byte != 0) {
         return match (decode(&content), std::str::from_utf8(&content)) {
             (Ok(text), _) => Ok(text.into_owned()),

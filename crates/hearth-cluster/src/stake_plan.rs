@@ -20,7 +20,7 @@ use hearth_types::{DepositMessage, ExecutionAddress, ForkVersion, Gwei, Root, Sl
 use crate::activation::{ACTIVATES, Deposited, ExpectedStart, QueueState, expected_start};
 
 const ETH: u64 = 1_000_000_000;
-const MOST_COMPOUNDING: u64 = 2_048 * ETH;
+const MAX_COMPOUNDING: u64 = 2_048 * ETH;
 /// Loss by missed duties below which the stake still counts as complete.
 const WEAR: u64 = ETH;
 
@@ -98,7 +98,7 @@ impl StakePlan {
         if amounts.is_empty() {
             amounts = amounts_to_sign(wanted, plan.compounding);
         }
-        let most = if plan.compounding { MOST_COMPOUNDING } else { ACTIVATES };
+        let most = if plan.compounding { MAX_COMPOUNDING } else { ACTIVATES };
         let sum = wanted.iter().fold(0_u64, |sum, amount| sum.saturating_add(amount.get()));
         Self {
             credentials: credentials

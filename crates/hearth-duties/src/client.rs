@@ -19,7 +19,7 @@ pub type OwnShares = Arc<BTreeMap<ValidatorIndex, PublicKey>>;
 
 /// Most signatures that wait for a request: two epochs of a thousand validators that are also in the sync
 /// committee.
-const MOST_EARLY: usize = 16_384;
+const MAX_EARLY: usize = 16_384;
 
 /// One validator and its duty, as a validator client identifies them.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -196,7 +196,7 @@ impl ClientWork {
         if let Some(wanted) = self.wanted.get(&part) {
             return OfferOutcome::Requested(Box::new((wanted.clone(), offered)));
         }
-        if !may_wait || self.early.len() >= MOST_EARLY {
+        if !may_wait || self.early.len() >= MAX_EARLY {
             return OfferOutcome::NotRequested;
         }
         self.early.insert(part, offered);

@@ -15,7 +15,7 @@ use crate::{Cluster, DutyEvent, DutyMessage, Partial, PeerSignature, sign};
 
 /// Most times that one share may replace its proposer preferences. It does so after a reorg or a change of
 /// settings.
-const MOST_REPLACEMENTS: u8 = 16;
+const MAX_REPLACEMENTS: u8 = 16;
 
 /// Why a partial signature was not stored.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
@@ -201,7 +201,7 @@ impl Collection {
         let member = message.member(validator);
         if self.has_variants() && self.stored(&member, share).is_some_and(|earlier| earlier.root != root) {
             let replaced = self.replaced.entry(share).or_default();
-            if *replaced >= MOST_REPLACEMENTS {
+            if *replaced >= MAX_REPLACEMENTS {
                 return Err(PartialNotStored::Repeated);
             }
             *replaced += 1;

@@ -9,7 +9,7 @@ pub const DRILL_MS: u64 = 3_600_000;
 /// Attestation duties of a drill.
 const DRILL_DUTIES: u32 = 8;
 /// Missed duties in a row that end it.
-const MOST_MISSED: u32 = 2;
+const MAX_MISSED: u32 = 2;
 
 /// Reason for the end of a drill.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -79,7 +79,7 @@ impl Drill {
     pub fn end(&self, now: UnixMillis, has_block: bool, offline: Option<OperatorIndex>) -> Option<DrillEnd> {
         if has_block {
             Some(DrillEnd::BlockAhead)
-        } else if self.missed_in_a_row >= MOST_MISSED {
+        } else if self.missed_in_a_row >= MAX_MISSED {
             Some(DrillEnd::DutiesMissed)
         } else if let Some(operator) = offline.or(self.stopped.map(ShareIndex::operator)) {
             Some(DrillEnd::OperatorOffline(operator))

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{ChainSpec, Duty, DutyKind, MOST_BUILDERS, OperatorIndex, Slot};
+use hearth_types::{ChainSpec, Duty, DutyKind, MAX_BUILDERS, OperatorIndex, Slot};
 
 use crate::agree::{Early, is_agreed};
 use crate::message::DutyMember;
@@ -90,7 +90,7 @@ impl Inbox {
         for partial in set.partials {
             let member = partial.message.member(partial.validator);
             let room = (!far || *count < most_far)
-                && (duty.kind != DutyKind::BuilderAuth || of_peer.len() < MOST_BUILDERS);
+                && (duty.kind != DutyKind::BuilderAuth || of_peer.len() < MAX_BUILDERS);
             if let Some(earlier) =
                 of_peer.get_mut(&member).filter(|_| duty.kind == DutyKind::ProposerPreferences)
             {

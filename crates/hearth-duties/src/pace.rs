@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 /// Number of recent decisions that count.
-const MOST: usize = 20;
+const MAX_DECISIONS: usize = 20;
 /// Assumed duration until `FEWEST` decisions are known: operators on several continents.
 const ASSUMED_MS: u64 = 150;
 const FEWEST: usize = 3;
@@ -16,7 +16,7 @@ pub(crate) struct Pace(VecDeque<u64>);
 
 impl Pace {
     pub(crate) fn take(&mut self, took_ms: u64) {
-        self.0.truncate(MOST - 1);
+        self.0.truncate(MAX_DECISIONS - 1);
         self.0.push_front(took_ms);
     }
 

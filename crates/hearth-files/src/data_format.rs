@@ -19,7 +19,7 @@ pub const READS: u32 = 1;
 
 /// Name of the file with the format and the version that wrote it. Missing in folders of format 1.
 const FILE_NAME: &str = "data-format";
-const MOST_BYTES: u64 = 1 << 10;
+const MAX_BYTES: u64 = 1 << 10;
 
 /// The folder was written by a newer program.
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
@@ -55,7 +55,7 @@ fn mark_as(folder: &Path, format: u32, version: &str) -> io::Result<()> {
 /// Format and version in the file. A damaged file counts as missing, because the databases have their own
 /// versions.
 fn found(folder: &Path) -> Option<(u32, String)> {
-    let content = read(&folder.join(FILE_NAME), MOST_BYTES).ok()?;
+    let content = read(&folder.join(FILE_NAME), MAX_BYTES).ok()?;
     let (format, version) = std::str::from_utf8(&content).ok()?.trim().split_once(' ')?;
     Some((format.parse().ok()?, version.to_owned()))
 }

@@ -10,7 +10,7 @@ use std::path::Path;
 use crate::write::parent;
 
 /// Most names that are compared with the name of a missing file.
-const MOST_FILES: usize = 10_000;
+const MAX_FILES: usize = 10_000;
 
 /// Names in a folder, sorted by origin.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -66,7 +66,7 @@ pub fn plain(name: &str) -> String {
 pub fn spelled_otherwise(path: &Path) -> Option<String> {
     let wanted = path.file_name()?.to_string_lossy().to_lowercase();
     let with_text = format!("{wanted}.txt");
-    let names = sort_folder(parent(path), MOST_FILES).ok()?.files;
+    let names = sort_folder(parent(path), MAX_FILES).ok()?.files;
     names.into_iter().find(|name| [&wanted, &with_text].contains(&&name.to_lowercase()))
 }
 

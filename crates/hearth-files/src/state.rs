@@ -19,7 +19,7 @@ use crate::write::replace_private;
 pub use table::*;
 
 /// Size limit of each file. The largest have about 100 bytes for a validator.
-const MOST_BYTES: u64 = 64 << 20;
+const MAX_BYTES: u64 = 64 << 20;
 
 /// Reason why a file that exists has no content.
 #[derive(Debug, Error)]
@@ -72,7 +72,7 @@ impl<T> StateFile<T> {
 
     /// Bytes of the file. `None`: there is no such file.
     pub fn read_bytes(&self) -> io::Result<Option<Vec<u8>>> {
-        let bytes = match read(&self.path, MOST_BYTES).map_err(io::Error::from) {
+        let bytes = match read(&self.path, MAX_BYTES).map_err(io::Error::from) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             read => read.map(|bytes| Some(bytes.to_vec())),
         };

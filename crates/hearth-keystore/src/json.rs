@@ -4,13 +4,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::ser::PrettyFormatter;
 
 use super::kdf::Kdf;
-use super::{Keystore, KeystoreError, MOST_BYTES, Randomness};
+use super::{Keystore, KeystoreError, MAX_BYTES, Randomness};
 
 /// Parses a keystore and checks the bounds of everything that [`Keystore::decrypt`] uses. Ignores unknown
 /// members.
 pub(super) fn parse(json: &[u8]) -> Result<Keystore, KeystoreError> {
-    if json.len() > MOST_BYTES {
-        return Err(KeystoreError::TooLarge { limit_bytes: MOST_BYTES });
+    if json.len() > MAX_BYTES {
+        return Err(KeystoreError::TooLarge { limit_bytes: MAX_BYTES });
     }
     // The parser's error may quote the file, so it is not returned.
     let file: FileRead = serde_json::from_slice(json).map_err(|_| KeystoreError::Malformed { part: "JSON" })?;
@@ -30,8 +30,8 @@ pub(super) fn parse(json: &[u8]) -> Result<Keystore, KeystoreError> {
 
 /// Parses the `crypto` object of a keystore alone.
 pub(super) fn parse_envelope(json: &[u8]) -> Result<Envelope, KeystoreError> {
-    if json.len() > MOST_BYTES {
-        return Err(KeystoreError::TooLarge { limit_bytes: MOST_BYTES });
+    if json.len() > MAX_BYTES {
+        return Err(KeystoreError::TooLarge { limit_bytes: MAX_BYTES });
     }
     envelope(serde_json::from_slice(json).map_err(|_| KeystoreError::Malformed { part: "JSON" })?)
 }

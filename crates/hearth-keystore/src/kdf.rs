@@ -6,16 +6,16 @@ use zeroize::Zeroizing;
 use super::KeystoreError;
 
 /// Maximum rounds of PBKDF2: 38 times what wallets write, some seconds of one core.
-pub(super) const MOST_ROUNDS: u64 = 10_000_000;
+pub(super) const MAX_ROUNDS: u64 = 10_000_000;
 
 /// Maximum memory of scrypt. The usual parameters (n = 2^18, r = 8) need exactly this much.
-pub(super) const MOST_SCRYPT_BYTES: u64 = 256 << 20;
+pub(super) const MAX_SCRYPT_BYTES: u64 = 256 << 20;
 
 /// Maximum block size of scrypt. Wallets write 8.
-pub(super) const MOST_SCRYPT_R: u64 = 32;
+pub(super) const MAX_SCRYPT_R: u64 = 32;
 
 /// Maximum passes over scrypt's memory. Wallets write 1. Within the memory limit they take some ten seconds.
-pub(super) const MOST_SCRYPT_P: u64 = 16;
+pub(super) const MAX_SCRYPT_P: u64 = 16;
 
 /// Key derivation whose parameters are within the bounds.
 pub(super) enum Kdf {
@@ -26,15 +26,15 @@ pub(super) enum Kdf {
 impl Kdf {
     /// PBKDF2 with HMAC-SHA-256.
     pub(super) fn pbkdf2(rounds: u64, salt: Vec<u8>) -> Result<Self, KeystoreError> {
-        let rounds = within("crypto.kdf.params.c", rounds, 1, MOST_ROUNDS)?;
+        let rounds = within("crypto.kdf.params.c", rounds, 1, MAX_ROUNDS)?;
         Ok(Self::Pbkdf2 { rounds, salt })
     }
 
     /// Scrypt with any usual parameters.
     pub(super) fn scrypt(n: u64, r: u64, p: u64, salt: Vec<u8>) -> Result<Self, KeystoreError> {
-        let r = within("crypto.kdf.params.r", r, 1, MOST_SCRYPT_R)?;
-        let p = within("crypto.kdf.params.p", p, 1, MOST_SCRYPT_P)?;
-        let most_n = MOST_SCRYPT_BYTES / (128 * u64::from(r));
+        let r = within("crypto.kdf.params.r", r, 1, MAX_SCRYPT_R)?;
+        let p = within("crypto.kdf.params.p", p, 1, MAX_SCRYPT_P)?;
+        let most_n = MAX_SCRYPT_BYTES / (128 * u64::from(r));
         let n = within("crypto.kdf.params.n", n, 2, most_n)?;
         if !n.is_power_of_two() {
             return Err(KeystoreError::Malformed { part: "crypto.kdf.params.n" });

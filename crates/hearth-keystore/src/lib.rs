@@ -26,7 +26,7 @@ pub use self::password::Password;
 pub use self::text::{SealedText, seal_text};
 
 /// Maximum file size. A keystore has about 800 bytes, the rest is room for long descriptions.
-pub const MOST_BYTES: usize = 64 << 10;
+pub const MAX_BYTES: usize = 64 << 10;
 
 /// Cost of trying one password, for the owner and for an attacker.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

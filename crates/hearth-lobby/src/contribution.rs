@@ -16,7 +16,7 @@ use minicbor::{Decode, Encode};
 use rand::{CryptoRng, RngExt};
 use sha2::{Digest, Sha256};
 
-use crate::MOST_OPERATORS;
+use crate::MAX_OPERATORS;
 
 const COMMITTED: &[u8] = b"hearth contribution 1";
 const BASIS: &[u8] = b"hearth definition draft 1";
@@ -81,7 +81,7 @@ impl Contributions {
     }
 
     pub(crate) fn is_bounded(&self) -> bool {
-        self.commitments.len().max(self.revealed.len()) <= usize::from(MOST_OPERATORS)
+        self.commitments.len().max(self.revealed.len()) <= usize::from(MAX_OPERATORS)
     }
 
     /// Whether the nodes of all operators contributed.

@@ -17,9 +17,9 @@ use sha2::{Digest, Sha256};
 use thiserror::Error;
 
 use crate::change::Numbering;
-use crate::message::{ADDRESS_BYTES, MOST_ADDRESSES};
+use crate::message::{ADDRESS_BYTES, MAX_ADDRESSES};
 use crate::terms::ClusterTerms;
-use crate::{MOST_OPERATORS, NAME_BYTES};
+use crate::{MAX_OPERATORS, NAME_BYTES};
 
 /// Prefix of invitations to a new cluster.
 pub const LINK: &str = "hearth://join/1/";
@@ -246,13 +246,13 @@ impl Invite {
     fn is_well_formed(&self) -> bool {
         self.terms.is_sensible()
             && self.nickname.len() <= NAME_BYTES
-            && (2..=MOST_OPERATORS.min(self.terms.operators)).contains(&self.seat)
+            && (2..=MAX_OPERATORS.min(self.terms.operators)).contains(&self.seat)
             && self
                 .numbering
                 .as_ref()
-                .is_none_or(|it| it.seats.len().max(it.leaving.len()) <= MOST_OPERATORS.into())
+                .is_none_or(|it| it.seats.len().max(it.leaving.len()) <= MAX_OPERATORS.into())
             && !self.rendezvous.is_empty()
-            && self.rendezvous.len() <= MOST_ADDRESSES
+            && self.rendezvous.len() <= MAX_ADDRESSES
             && self.rendezvous.iter().all(|address| address.len() <= ADDRESS_BYTES)
     }
 }

@@ -33,7 +33,7 @@ pub use change::{ClusterChange, ConnectionKey, ExpectedOperator, Numbering};
 pub use contribution::Contributions;
 pub use invite::{CHANGE_LINK, INVITATION_BYTES, Invite, InviteError, LINK, SeatSecret};
 pub use message::{
-    Check, CheckKind, FRAME_BYTES, Kind, MOST_ADDRESSES, OrganizerReply, Outcome, PROTOCOL, ParticipantStatus,
+    Check, CheckKind, FRAME_BYTES, Kind, MAX_ADDRESSES, OrganizerReply, Outcome, PROTOCOL, ParticipantStatus,
     Refusal, Report, SeatState,
 };
 pub use organizer::{CannotStart, Organizer};
@@ -44,6 +44,6 @@ pub use terms::{ClusterTerms, Difference, Field, SplitTerms};
 /// Longest name of a cluster or operator, in bytes.
 pub const NAME_BYTES: usize = 40;
 /// Most operators of a cluster that is formed in a lobby.
-pub const MOST_OPERATORS: u8 = 16;
+pub const MAX_OPERATORS: u8 = 16;
 /// Most existing validators of such a cluster. An invitation has their keys.
-pub const MOST_SPLIT: usize = 16;
+pub const MAX_SPLIT: usize = 16;

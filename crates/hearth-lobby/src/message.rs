@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 
 use crate::change::{ClusterChange, ConnectionKey};
 use crate::contribution::{Bytes32, Contributions};
-use crate::{MOST_OPERATORS, NAME_BYTES};
+use crate::{MAX_OPERATORS, NAME_BYTES};
 
 /// Protocol id.
 pub const PROTOCOL: &str = "/hearth/gathering/1.0.0";
@@ -28,11 +28,11 @@ pub const FRAME_BYTES: usize = 1 << 20;
 /// Longest address, in bytes. A multiaddr through a relay has about 150.
 pub(crate) const ADDRESS_BYTES: usize = 300;
 /// Most addresses of one operator.
-pub const MOST_ADDRESSES: usize = 8;
+pub const MAX_ADDRESSES: usize = 8;
 /// Longest node record, version or reason, in bytes.
 const TEXT_BYTES: usize = 512;
 /// Most results of checks.
-const MOST_CHECKS: usize = 16;
+const MAX_CHECKS: usize = 16;
 /// Longest signing history of a split, in bytes. One of 16 validators has less than 5 KiB.
 const MAX_HISTORY_BYTES: usize = 16 << 10;
 
@@ -329,7 +329,7 @@ impl OrganizerReply {
             Self::Seated { seats, contributions, history, .. } => {
                 contributions.as_ref().is_none_or(Contributions::is_bounded)
                     && history.as_ref().is_none_or(|json| json.len() <= MAX_HISTORY_BYTES)
-                    && seats.len() <= usize::from(MOST_OPERATORS)
+                    && seats.len() <= usize::from(MAX_OPERATORS)
                     && seats.iter().all(|seat| seat.status.is_bounded())
             }
         };
@@ -347,9 +347,9 @@ impl ParticipantStatus {
         nickname.len() <= NAME_BYTES
             && version.len() <= TEXT_BYTES
             && reason_bytes <= TEXT_BYTES
-            && addresses.len() <= MOST_ADDRESSES
+            && addresses.len() <= MAX_ADDRESSES
             && addresses.iter().all(|address| address.len() <= ADDRESS_BYTES)
-            && checks.len() <= MOST_CHECKS
+            && checks.len() <= MAX_CHECKS
             && checks.iter().all(|check| check.detail.len() <= TEXT_BYTES)
     }
 
@@ -363,8 +363,8 @@ impl ParticipantStatus {
         cut(&mut self.nickname, NAME_BYTES);
         cut(&mut self.version, TEXT_BYTES);
         self.addresses.retain(|address| address.len() <= ADDRESS_BYTES);
-        self.addresses.truncate(MOST_ADDRESSES);
-        self.checks.truncate(MOST_CHECKS);
+        self.addresses.truncate(MAX_ADDRESSES);
+        self.checks.truncate(MAX_CHECKS);
         self.checks.iter_mut().for_each(|check| cut(&mut check.detail, TEXT_BYTES));
         if let Some(Outcome::Failed(why)) = &mut self.outcome {
             cut(why, TEXT_BYTES);

@@ -12,7 +12,7 @@ use minicbor::bytes::ByteArray;
 use minicbor::{Decode, Encode};
 use thiserror::Error;
 
-use crate::{MOST_OPERATORS, MOST_SPLIT, NAME_BYTES};
+use crate::{MAX_OPERATORS, MAX_SPLIT, NAME_BYTES};
 
 /// Gas limit that validators register with.
 const GAS_LIMIT: u64 = 60_000_000;
@@ -76,7 +76,7 @@ impl SplitTerms {
     /// Whether it has this many different keys, and nothing else.
     fn has(&self, validators: u32) -> bool {
         let count = self.validators.len();
-        count <= MOST_SPLIT
+        count <= MAX_SPLIT
             && u32::try_from(count) == Ok(validators)
             && BTreeSet::from_iter(self.validators()).len() == count
     }
@@ -161,7 +161,7 @@ impl ClusterTerms {
         let Self { name, operators, threshold, validators, .. } = self;
         !name.is_empty()
             && name.len() <= NAME_BYTES
-            && (3..=MOST_OPERATORS).contains(operators)
+            && (3..=MAX_OPERATORS).contains(operators)
             && (2..=*operators).contains(threshold)
             && *validators > 0
             && *validators <= 1_000

@@ -42,9 +42,9 @@ use handle::{Question, Reply};
 use store::{Choices, Kept, Store};
 
 /// Most channels.
-const MOST: usize = 16;
+const MAX_CHANNELS: usize = 16;
 /// Most muted kinds, above the number of existing kinds.
-const MOST_MUTED: usize = 40;
+const MAX_MUTED: usize = 40;
 const QUESTIONS_WAITING: usize = 16;
 /// Time between two attempts to read an unreadable file.
 const READ_AGAIN: Duration = Duration::from_secs(180);
@@ -398,7 +398,7 @@ impl AlertDispatcher {
                     one.target = target.unwrap_or_else(|| one.target.clone());
                 }
             }
-            (None, Some(_)) if kept.len() >= MOST => {
+            (None, Some(_)) if kept.len() >= MAX_CHANNELS => {
                 return Err(UiError::value_refused(text!("channels.tooMany")));
             }
             (None, Some(target)) => {
@@ -439,7 +439,7 @@ impl AlertDispatcher {
             && kind.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
         // A mistyped code would mute nothing. An earlier version may have stored one, so any can be unmuted.
         let mutes_nothing = muted && !is_alert_code(&kind);
-        if !is_one || mutes_nothing || self.telling.muted.len() >= MOST_MUTED {
+        if !is_one || mutes_nothing || self.telling.muted.len() >= MAX_MUTED {
             return Err(UiError::value_refused(text!("channels.kind")));
         }
         let mut kinds: BTreeSet<String> = self.telling.muted.iter().cloned().collect();

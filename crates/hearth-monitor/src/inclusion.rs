@@ -28,7 +28,7 @@ use crate::status::{Finding, StatusSender};
 /// Most blocks requested in one slot. After an outage, the search catches up gradually.
 const BLOCKS: usize = 8;
 /// Failed requests after which the search of a slot ends.
-const MOST_ERRORS: usize = 3;
+const MAX_ERRORS: usize = 3;
 /// Start of the search within a slot, in sixths. Aggregates are sent after four.
 const SIXTHS: u64 = 5;
 
@@ -229,7 +229,7 @@ async fn search_chain(
     while let Some(question) =
         search.question(newest).or_else(|| balances.missing_block(newest).map(Question::Block))
     {
-        if blocks == BLOCKS || errors == MOST_ERRORS {
+        if blocks == BLOCKS || errors == MAX_ERRORS {
             return;
         }
         let answered = match question {

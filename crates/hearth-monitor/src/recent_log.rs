@@ -27,11 +27,11 @@ pub const PARTS_OF_COMPONENTS: [(&str, &str); 5] = [
     ("hearth_home", "hearth_cluster"),
 ];
 /// Memory for the lines. The oldest ones make room.
-const MOST_BYTES: usize = 1 << 20;
+const MAX_BYTES: usize = 1 << 20;
 /// Memory that a line takes in addition to its texts.
 const LINE_BYTES: usize = 160;
 /// Maximum bytes of a message, and of all fields of a line.
-const MOST_TEXT_BYTES: usize = 2 << 10;
+const MAX_TEXT_BYTES: usize = 2 << 10;
 
 /// Span around the duties of one of several clusters, with its name.
 pub const CLUSTER_SPAN: &str = "cluster";
@@ -78,7 +78,7 @@ impl RecentLog {
         lines.bytes = lines.bytes.saturating_add(bytes(&line));
         let number = lines.last;
         lines.kept.push_back(Arc::new(LogLine { number, ..line }));
-        while lines.bytes > MOST_BYTES {
+        while lines.bytes > MAX_BYTES {
             let Some(oldest) = lines.kept.pop_front() else { break };
             lines.bytes = lines.bytes.saturating_sub(bytes(&oldest));
         }
@@ -116,9 +116,9 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for RecentLog {
             number: 0,
             at_ms: clock::now().get(),
             level: level(*event.metadata().level()),
-            component: plain(part.strip_prefix("hearth_").unwrap_or(part), MOST_TEXT_BYTES),
-            message: plain(&text.message.0, MOST_TEXT_BYTES),
-            fields: plain(&text.fields.0, MOST_TEXT_BYTES),
+            component: plain(part.strip_prefix("hearth_").unwrap_or(part), MAX_TEXT_BYTES),
+            message: plain(&text.message.0, MAX_TEXT_BYTES),
+            fields: plain(&text.fields.0, MAX_TEXT_BYTES),
         });
     }
 }
@@ -181,13 +181,13 @@ impl Visit for EventText {
     }
 }
 
-/// Text that takes at most [`MOST_TEXT_BYTES`], however long the written values are.
+/// Text that takes at most [`MAX_TEXT_BYTES`], however long the written values are.
 #[derive(Default)]
 struct Bounded(String);
 
 impl Write for Bounded {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        let room = MOST_TEXT_BYTES.saturating_sub(self.0.len());
+        let room = MAX_TEXT_BYTES.saturating_sub(self.0.len());
         let end = text.floor_char_boundary(room);
         self.0.push_str(text.get(..end).unwrap_or_default());
         if end < text.len() { Err(fmt::Error) } else { Ok(()) }
@@ -226,14 +226,14 @@ mod tests {
     #[test]
     fn hundred_thousand_lines_take_bounded_memory_and_keep_the_newest() {
         logged(|| {
-            let long = "é".repeat(MOST_TEXT_BYTES);
+            let long = "é".repeat(MAX_TEXT_BYTES);
             tracing::info!(long, "first");
             for number in 2..=100_000 {
                 tracing::info!(number, "a line");
             }
             let lines = kept().unwrap();
             let bytes: usize = lines.iter().map(|line| line.bytes() + LINE_BYTES).sum();
-            assert!(bytes <= MOST_BYTES && lines.len() > 5_000, "{bytes} bytes in {} lines", lines.len());
+            assert!(bytes <= MAX_BYTES && lines.len() > 5_000, "{bytes} bytes in {} lines", lines.len());
             let newest = lines.last().unwrap();
             assert_eq!((newest.number, newest.fields.as_str()), (100_000, "number=100000"));
         });
@@ -253,10 +253,10 @@ mod tests {
     #[test]
     fn long_value_is_cut() {
         logged(|| {
-            tracing::info!(long = "é".repeat(MOST_TEXT_BYTES), "event");
+            tracing::info!(long = "é".repeat(MAX_TEXT_BYTES), "event");
             let reply = answer(&LogsRequest::default()).unwrap();
             let [line] = reply.lines.as_slice() else { panic!("{reply:?}") };
-            assert!(line.fields.starts_with("long=\"é") && line.fields.len() <= MOST_TEXT_BYTES);
+            assert!(line.fields.starts_with("long=\"é") && line.fields.len() <= MAX_TEXT_BYTES);
         });
     }
 

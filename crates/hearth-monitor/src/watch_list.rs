@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::performance::{MOST_WATCHED, WatchReply, WatchRequest};
+use hearth_api::performance::{MAX_WATCHED, WatchReply, WatchRequest};
 use hearth_history::DutyHistory;
 use hearth_home::clock;
 use hearth_text::text;
@@ -59,7 +59,7 @@ impl WatchList {
         }
         let _turn = self.0.turn.lock().await;
         let Some(validators) = history.watch(request, clock::now().get()).await? else {
-            return Err(UiError::value_refused(text!("watch.tooMany", most = MOST_WATCHED)));
+            return Err(UiError::value_refused(text!("watch.tooMany", most = MAX_WATCHED)));
         };
         self.0.validators.send_replace(validators.iter().map(|validator| validator.index).collect());
         Ok(WatchReply { validators })

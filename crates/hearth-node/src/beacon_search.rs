@@ -14,7 +14,7 @@ use hearth_types::typed::items;
 /// Errors: an invalid address, or too many.
 pub(crate) async fn find_beacons(request: FindBeaconsRequest) -> Result<FindBeaconsReply, UiError> {
     let given = items(&request.urls);
-    if given.len() > FindBeaconsRequest::MOST {
+    if given.len() > FindBeaconsRequest::MAX_ADDRESSES {
         return Err(UiError::value_refused(text!("beaconSearch.tooMany")));
     }
     let named = !given.is_empty();

@@ -11,9 +11,9 @@ use hearth_p2p::{PrivateNetwork, private_networks};
 use crate::beacon_search::found;
 
 /// Searched networks. A computer rarely has more, except for those of containers.
-const MOST_NETWORKS: usize = 4;
+const MAX_NETWORKS: usize = 4;
 /// Leading bits of the searched part of a network: the 256 addresses around our own.
-const LEAST_PREFIX: u8 = 24;
+const MIN_PREFIX: u8 = 24;
 /// Computers in one part. It takes about a second, so that the caller can show the progress and stop.
 const PART: usize = 16;
 
@@ -21,7 +21,7 @@ const PART: usize = 16;
 pub(crate) async fn search_home(request: SearchHomeRequest) -> Result<SearchHomeReply, UiError> {
     let networks = tokio::task::spawn_blocking(private_networks).await;
     let mut networks = networks.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
-    networks.truncate(MOST_NETWORKS);
+    networks.truncate(MAX_NETWORKS);
     let reply = search_part(&hosts(&networks), &USUAL_PORTS, request.checked).await;
     Ok(SearchHomeReply { networks: networks.iter().map(range).collect(), ..reply })
 }
@@ -42,13 +42,13 @@ async fn search_part(hosts: &[Ipv4Addr], ports: &[u16], checked: u32) -> SearchH
 
 /// First and last address of the searched part of a network.
 fn bounds(network: &PrivateNetwork) -> (u32, u32) {
-    let others = u32::MAX.checked_shr(network.prefix.max(LEAST_PREFIX).into()).unwrap_or_default();
+    let others = u32::MAX.checked_shr(network.prefix.max(MIN_PREFIX).into()).unwrap_or_default();
     let own = network.own.to_bits();
     (own & !others, own | others)
 }
 
 fn range(network: &PrivateNetwork) -> String {
-    format!("{}/{}", Ipv4Addr::from_bits(bounds(network).0), network.prefix.max(LEAST_PREFIX))
+    format!("{}/{}", Ipv4Addr::from_bits(bounds(network).0), network.prefix.max(MIN_PREFIX))
 }
 
 /// Addresses of other computers in these networks, each once.

@@ -38,7 +38,7 @@ use turn::TriedByOthers;
 /// Most decisions of the owner that wait for this task, and most pieces of work that wait for the disk or the
 /// network.
 const ORDERS: usize = 4;
-const MOST_WORK: usize = 32;
+const MAX_WORK: usize = 32;
 
 /// Decision of the owner, with the channel for the reply.
 type Order = (UpdateChoice, oneshot::Sender<Result<UpdatesView, UiError>>);
@@ -159,7 +159,7 @@ impl UpdateTask {
     }
 
     async fn decide(&mut self, choice: UpdateChoice) -> Result<UpdatesView, UiError> {
-        if self.waiting.len() >= MOST_WORK {
+        if self.waiting.len() >= MAX_WORK {
             return Err(UiError::new(ErrorCode::Busy, None));
         }
         let installs = matches!(choice, UpdateChoice::AtGoodTime | UpdateChoice::Now);

@@ -27,7 +27,7 @@ use hearth_obol::month::Month;
 use hearth_obol::wire::CLIENT;
 use hearth_obol::wire::absence_note::{ABSENCE_NOTE, PERMISSION_NOTE};
 use hearth_obol::wire::charter_note::{
-    CHARTER_NOTE, Charter, CharterNote, CharterSignature, MOST_CHARTER_LINE_BYTES,
+    CHARTER_NOTE, Charter, CharterNote, CharterSignature, MAX_CHARTER_LINE_BYTES,
 };
 use hearth_obol::wire::drill_note::DRILL_NOTE;
 use hearth_obol::wire::notes::{ExportedNote, Note};
@@ -236,7 +236,7 @@ fn by_author(notes: &[ExportedNote]) -> impl Iterator<Item = (OperatorIndex, &No
 /// Charter that the owner typed in. Its lines are cleaned like other texts, so that all operators read the
 /// same.
 fn charter_of(form: CharterForm, before: Option<Root>) -> Charter {
-    let line = |text: String| plain(text.trim(), 2 * MOST_CHARTER_LINE_BYTES).trim().to_owned();
+    let line = |text: String| plain(text.trim(), 2 * MAX_CHARTER_LINE_BYTES).trim().to_owned();
     let lines = |texts: Vec<String>| texts.into_iter().map(line).filter(|line| !line.is_empty()).collect();
     Charter {
         before,

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use hearth_api::disclosure::{DiscloseRequest, DisclosureChange, DisclosureReply, MOST_FACT_BYTES, NodeFact};
+use hearth_api::disclosure::{DiscloseRequest, DisclosureChange, DisclosureReply, MAX_FACT_BYTES, NodeFact};
 use hearth_api::diversity::{Dependency, DescribeOperatorRequest};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::publish::Watcher;
@@ -20,7 +20,7 @@ use hearth_channels::Contact;
 use hearth_cluster::BackupNotes;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
-use hearth_obol::wire::about_note::MOST_WAKE_BYTES;
+use hearth_obol::wire::about_note::MAX_WAKE_BYTES;
 use hearth_obol::wire::notes::Note;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
@@ -221,8 +221,8 @@ fn cleaned(change: DisclosureChange) -> Result<DisclosureChange, UiError> {
     let value = plain(value.trim(), usize::MAX);
     let refused = match change.fact {
         NodeFact::Wake => !value.is_empty() && !is_contact(&value),
-        NodeFact::Connection => value.len() > MOST_FACT_BYTES,
-        fact if dependency(fact).is_some() => value.len() > MOST_FACT_BYTES,
+        NodeFact::Connection => value.len() > MAX_FACT_BYTES,
+        fact if dependency(fact).is_some() => value.len() > MAX_FACT_BYTES,
         _ => return Err(UiError::value_refused(text!("disclosure.measured"))),
     };
     if refused {
@@ -235,7 +235,7 @@ fn cleaned(change: DisclosureChange) -> Result<DisclosureChange, UiError> {
 
 /// Whether a text is an email address, or the topic of an ntfy server that other operators can reach.
 fn is_contact(text: &str) -> bool {
-    text.len() <= MOST_WAKE_BYTES && Contact::parse(text).is_some()
+    text.len() <= MAX_WAKE_BYTES && Contact::parse(text).is_some()
 }
 
 #[cfg(test)]

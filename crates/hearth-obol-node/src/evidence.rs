@@ -16,7 +16,7 @@ use serde::Serialize;
 /// Subfolder for the proofs.
 const FOLDER: &str = "evidence";
 /// Most stored files. More proofs tell the owner nothing new.
-const MOST_FILES: usize = 200;
+const MAX_FILES: usize = 200;
 
 /// Folder for proofs.
 #[derive(Clone, Debug)]
@@ -43,7 +43,7 @@ pub(crate) enum NotKept {
     /// A signature does not match the operator's key share, so any peer could have sent it.
     #[error("one of the two signatures is not by the operator's key share")]
     NoProof,
-    #[error("there are already {MOST_FILES} proofs")]
+    #[error("there are already {MAX_FILES} proofs")]
     Enough,
     #[error("another proof is being checked")]
     Busy,
@@ -127,7 +127,7 @@ impl EvidenceFolder {
         statements: Statements<'_>,
     ) -> Result<PathBuf, NotKept> {
         std::fs::create_dir_all(&self.folder)?;
-        if std::fs::read_dir(&self.folder)?.count() >= MOST_FILES {
+        if std::fs::read_dir(&self.folder)?.count() >= MAX_FILES {
             return Err(NotKept::Enough);
         }
         let number = operator.share().get();
@@ -246,7 +246,7 @@ mod tests {
         assert!(path.ends_with("operator-2-slot-0-messages.json"));
         let text = std::fs::read_to_string(path).unwrap();
         assert!(text.contains("\"0x010101\"") && text.contains("\"0x020202\""), "{text}");
-        for slot in 1..MOST_FILES as u64 {
+        for slot in 1..MAX_FILES as u64 {
             folder.keep(&evidence(slot, votes())).unwrap();
         }
         assert!(matches!(folder.keep(&evidence(999, votes())), Err(NotKept::Enough)));

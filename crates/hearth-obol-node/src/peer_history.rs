@@ -19,7 +19,7 @@ use hearth_slashing::{
 use hearth_types::{ChainSpec, Duty, Epoch, ShareIndex, Slot};
 
 /// Most proofs of one kind that are read in a reply: as many attestations and blocks as a peer stores.
-const MOST_PROOFS: usize = 2 * SLOTS_KEPT as usize;
+const MAX_PROOFS: usize = 2 * SLOTS_KEPT as usize;
 
 /// Data to verify a reply.
 #[derive(Clone, Copy, Debug)]
@@ -134,7 +134,7 @@ pub fn read_answer(bytes: &[u8], witnesses: HistoryVerifier<'_>) -> Option<Verif
     Some(VerifiedReply { watching, certain, signed: signed.into_values().collect(), agreed, worthless })
 }
 
-/// At most [`MOST_PROOFS`] proofs, without duplicates.
+/// At most [`MAX_PROOFS`] proofs, without duplicates.
 fn distinct(proofs: &[Vec<u8>]) -> impl Iterator<Item = &Vec<u8>> {
-    proofs.iter().take(MOST_PROOFS).collect::<BTreeSet<_>>().into_iter()
+    proofs.iter().take(MAX_PROOFS).collect::<BTreeSet<_>>().into_iter()
 }

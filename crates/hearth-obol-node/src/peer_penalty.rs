@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use hearth_types::{OperatorIndex, UnixMillis};
 
 /// Faults after which a peer is ignored for a while.
-const MOST_FAULTS: u64 = 20;
+const MAX_FAULTS: u64 = 20;
 /// Time after which one fault is forgotten.
 const FORGETS_MS: u64 = 1_000;
 /// First penalty. It doubles when the next one follows soon.
@@ -79,7 +79,7 @@ impl PeerPenalties {
             peer_faults.counted = now;
         }
         peer_faults.faults += 1;
-        if peer_faults.faults < MOST_FAULTS {
+        if peer_faults.faults < MAX_FAULTS {
             return Penalty::Logged;
         }
         let again = peer_faults.ignored.filter(|ignored| now.millis_since(ignored.until()) < RESET_MS);

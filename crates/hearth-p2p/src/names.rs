@@ -15,7 +15,7 @@ use libp2p::multiaddr::Protocol as Part;
 use libp2p::{Multiaddr, Transport};
 
 /// Limit for the addresses of one name that are dialed.
-const MOST_ADDRESSES: usize = 16;
+const MAX_ADDRESSES: usize = 16;
 
 /// Resolver of host names to IP addresses.
 pub(crate) type Resolver = Arc<dyn Fn(String) -> BoxFuture<'static, io::Result<Vec<IpAddr>>> + Send + Sync>;
@@ -62,7 +62,7 @@ async fn dial_host<O>(
     let found =
         found.await.map_err(|error| io::Error::new(error.kind(), format!("cannot resolve {host}: {error}")))?;
     let mut failure = io::Error::new(io::ErrorKind::NotFound, format!("{host} has no such IP address"));
-    for ip in found.into_iter().filter(wanted).take(MOST_ADDRESSES) {
+    for ip in found.into_iter().filter(wanted).take(MAX_ADDRESSES) {
         let Some(address) = address.replace(0, |_| Some(ip.into())) else { break };
         let connected = match dial(&inner, address, options) {
             Ok(connecting) => connecting.await,

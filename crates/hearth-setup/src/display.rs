@@ -16,7 +16,7 @@ use crate::settings_file::{put, read, rewrite};
 /// Longest name of a validator, in bytes.
 const LABEL_BYTES: usize = 64;
 /// Most names, so that all of them fit into a reply.
-const MOST_LABELS: usize = 2_000;
+const MAX_LABELS: usize = 2_000;
 
 /// Shows and changes the settings for display. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -89,7 +89,7 @@ fn changed_text(text: &str, request: &ChangeDisplayRequest) -> Result<String, Ui
             labels.insert(&key, value(label));
         }
     }
-    if labels.len() > MOST_LABELS {
+    if labels.len() > MAX_LABELS {
         return Err(UiError::value_refused(text!("display.labels")));
     }
     Ok(file.to_string())
@@ -157,7 +157,7 @@ mod tests {
     async fn invalid_change_is_rejected_and_changes_nothing() {
         let folder = tempfile::tempdir().unwrap();
         let handle = DisplayHandle::new(folder.path());
-        let many: Vec<_> = (0..=MOST_LABELS)
+        let many: Vec<_> = (0..=MAX_LABELS)
             .map(|number| {
                 let mut key = [0; 48];
                 key[..8].copy_from_slice(&number.to_be_bytes());

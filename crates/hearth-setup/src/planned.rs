@@ -12,7 +12,7 @@ use hearth_types::typed::{PayeeAddress, lacks_checksum};
 use hearth_types::{Approvable, Network, Root, Threshold};
 
 /// Most distinct withdrawal addresses that fit into a message to the app.
-pub(crate) const MOST_ADDRESSES: usize = 1_000;
+pub(crate) const MAX_ADDRESSES: usize = 1_000;
 
 /// Definition or change that a key ceremony runs, with its view.
 #[derive(Clone, Debug)]
@@ -106,7 +106,7 @@ fn summary(definition: &Definition, network: Option<&Network>) -> ClusterPlan {
     };
     let list = |addresses: &[(&str, usize)]| {
         let shown: Vec<String> =
-            addresses.iter().map(|(address, _)| text(address)).take(MOST_ADDRESSES).collect();
+            addresses.iter().map(|(address, _)| text(address)).take(MAX_ADDRESSES).collect();
         shown.join(", ")
     };
     let share = |(address, validators): &(&str, usize)| AddressShare {

@@ -8,7 +8,7 @@ use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address};
 use hearth_types::typed::items;
 use toml::de::{DeTable, DeValue};
 
-use crate::settings_file::MOST_BATTERY_LIMIT;
+use crate::settings_file::MAX_BATTERY_LIMIT;
 
 /// Size of the graffiti in a block.
 const GRAFFITI_BYTES: usize = 32;
@@ -74,8 +74,8 @@ fn faults(settings: &Settings) -> Vec<Fault> {
         let address = settings.validator_api.map(|address| address.to_string()).unwrap_or_default();
         add("validator-api", &address, error.to_string());
     }
-    if settings.battery_limit > MOST_BATTERY_LIMIT {
-        let reason = format!("it is a charge of at most {MOST_BATTERY_LIMIT} percent, or 0 to turn it off");
+    if settings.battery_limit > MAX_BATTERY_LIMIT {
+        let reason = format!("it is a charge of at most {MAX_BATTERY_LIMIT} percent, or 0 to turn it off");
         add("battery-limit", &settings.battery_limit.to_string(), reason);
     }
     if settings.graffiti.len() > GRAFFITI_BYTES {

@@ -19,9 +19,9 @@ const NICKNAME_BYTES: usize = 32;
 /// Longest name or address of a time server, in bytes.
 const TIME_SERVER_BYTES: usize = 260;
 /// Most values in a list.
-const MOST: usize = 16;
+const MAX_VALUES: usize = 16;
 /// With a higher one, a full battery could stop the clusters.
-pub(crate) const MOST_BATTERY_LIMIT: u8 = 90;
+pub(crate) const MAX_BATTERY_LIMIT: u8 = 90;
 
 /// Held while a file changes. Several handles change the file of the node.
 static CHANGING: Mutex<()> = Mutex::new(());
@@ -178,7 +178,7 @@ fn change_node(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Resul
     }
     match request.battery_limit {
         None => {}
-        Some(percent @ ..=MOST_BATTERY_LIMIT) => put(file, "battery-limit", value(i64::from(percent))),
+        Some(percent @ ..=MAX_BATTERY_LIMIT) => put(file, "battery-limit", value(i64::from(percent))),
         Some(_) => return Err(UiError::value_refused(text!("settings.batteryLimit"))),
     }
     Ok(())
@@ -213,7 +213,7 @@ fn beacon_nodes(urls: &[String], stored: &[String]) -> Result<Vec<String>, UiErr
         known.cloned().unwrap_or(url)
     };
     let urls: Vec<String> = items(urls).into_iter().map(whole).collect();
-    if urls.len() > MOST {
+    if urls.len() > MAX_VALUES {
         return Err(UiError::value_refused(text!("settings.beaconNodes")));
     }
     if urls.iter().any(|url| url.contains('…')) {
@@ -231,7 +231,7 @@ fn peer_table(peers: &[PeerAddresses]) -> Result<Table, UiError> {
     for PeerAddresses { number, addresses } in peers {
         let addresses = items(addresses);
         let fine = *number > 0 && addresses.iter().all(|address| check_peer_address(address).is_ok());
-        if !fine || addresses.len() > MOST {
+        if !fine || addresses.len() > MAX_VALUES {
             return Err(UiError::value_refused(text!("settings.peers")));
         }
         if !addresses.is_empty() {
@@ -248,7 +248,7 @@ fn is_time_server(server: &str) -> bool {
 
 /// List for the file. `remedy`: advice if it is too long or has an invalid value.
 fn list(values: Vec<String>, is_valid: impl Fn(&str) -> bool, remedy: String) -> Result<Item, UiError> {
-    if values.len() > MOST || !values.iter().all(|text| is_valid(text)) {
+    if values.len() > MAX_VALUES || !values.iter().all(|text| is_valid(text)) {
         return Err(UiError::value_refused(remedy));
     }
     Ok(value(Array::from_iter(values)))

@@ -11,7 +11,7 @@ use thiserror::Error;
 
 /// Longest message: the complete history of 15,000 validators over two weeks. Memory grows with the received
 /// bytes, not with the length in front of them.
-const MOST_BYTES: u64 = 8 << 30;
+const MAX_BYTES: u64 = 8 << 30;
 
 /// Error of a signer. It must not be used afterwards.
 #[derive(Debug, Error)]
@@ -59,7 +59,7 @@ pub fn send(pipe: &mut impl Write, message: &impl Serialize) -> Result<(), Signe
 /// Sends a message that is JSON already.
 pub fn send_json(pipe: &mut impl Write, json: &[u8]) -> Result<(), SignerError> {
     let bytes = u64::try_from(json.len()).unwrap_or(u64::MAX);
-    if bytes > MOST_BYTES {
+    if bytes > MAX_BYTES {
         return Err(SignerError::TooLong { bytes });
     }
     pipe.write_all(&bytes.to_be_bytes())?;
@@ -72,7 +72,7 @@ pub fn receive(pipe: &mut impl Read) -> Result<Vec<u8>, SignerError> {
     let mut length = [0; 8];
     pipe.read_exact(&mut length)?;
     let bytes = u64::from_be_bytes(length);
-    if bytes > MOST_BYTES {
+    if bytes > MAX_BYTES {
         return Err(SignerError::TooLong { bytes });
     }
     let mut json = Vec::new();

@@ -20,7 +20,7 @@ use crate::files::{PRIVATE, TempPath};
 pub const FILE_NAME: &str = "charon-enr-private-key";
 
 /// Maximum size. The key has 64 bytes, the rest is room for white space.
-const MOST_BYTES: u64 = 1 << 10;
+const MAX_BYTES: u64 = 1 << 10;
 
 /// Error while creating or loading a node key.
 #[derive(Debug, Error)]
@@ -75,7 +75,7 @@ pub fn store(path: &Path, key: &NodeKey, rng: &mut impl CryptoRng) -> Result<(),
 /// Errors: [`IdentityError::Malformed`], [`IdentityError::Io`].
 pub fn load(path: &Path) -> Result<NodeKey, IdentityError> {
     let malformed = || IdentityError::Malformed { path: path.to_owned() };
-    let content = read_text(path, MOST_BYTES).map_err(|error| match error {
+    let content = read_text(path, MAX_BYTES).map_err(|error| match error {
         ReadError::TooLarge { .. } | ReadError::NotText(_) => malformed(),
         ReadError::Io(source) => IdentityError::Io { action: "read", path: path.to_owned(), source },
     })?;

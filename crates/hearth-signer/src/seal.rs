@@ -27,7 +27,7 @@ use crate::keystore::Password;
 /// Name of the file.
 pub(crate) const FILE_NAME: &str = "passwords.sealed";
 /// Maximum size: passwords for all validators that a lock can have, with room to spare.
-pub(crate) const MOST_BYTES: u64 = 16 << 20;
+pub(crate) const MAX_BYTES: u64 = 16 << 20;
 const HEADER: &[u8] = b"hearth-sealed-passwords-1\n";
 const NONCE_BYTES: usize = 24;
 

@@ -13,7 +13,7 @@ const CHAIN: Root = Root::new([7; 32]);
 const BATCHES: [usize; 4] = [1, 100, 1_000, 3_000];
 const EPOCHS_PER_YEAR: u64 = 82_125;
 /// Limit for the history, so that it is built within seconds: a year of one validator, two weeks of a thousand.
-const MOST_ROWS: u64 = 3_200_000;
+const MAX_ROWS: u64 = 3_200_000;
 
 fn main() {
     divan::main();
@@ -26,12 +26,12 @@ fn check_and_record_on_an_empty_database(bencher: Bencher<'_, '_>, validators: u
 
 #[divan::bench(args = BATCHES, sample_count = 300, sample_size = 1)]
 fn check_and_record_after_a_year(bencher: Bencher<'_, '_>, validators: usize) {
-    record(bencher, validators, EPOCHS_PER_YEAR.min(MOST_ROWS / validators as u64));
+    record(bencher, validators, EPOCHS_PER_YEAR.min(MAX_ROWS / validators as u64));
 }
 
 #[divan::bench(args = [1_000], sample_count = 50, sample_size = 1)]
 fn refuse_what_surrounds_a_year(bencher: Bencher<'_, '_>, validators: usize) {
-    let mut fixture = Fixture::new(validators, EPOCHS_PER_YEAR.min(MOST_ROWS / validators as u64));
+    let mut fixture = Fixture::new(validators, EPOCHS_PER_YEAR.min(MAX_ROWS / validators as u64));
     let votes = fixture.votes(1, fixture.next + 1);
     bencher.counter(ItemsCount::new(validators)).bench_local(|| {
         let refused = fixture.db.permit_attestations(&votes).unwrap();

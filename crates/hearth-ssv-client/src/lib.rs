@@ -17,7 +17,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use hearth_ssv::ceremony::{
-    CeremonyError, Change, CreatedValidator, Initiator, InitiatorIdentity, MOST_BODY_BYTES, Output, Request,
+    CeremonyError, Change, CreatedValidator, Initiator, InitiatorIdentity, MAX_BODY_BYTES, Output, Request,
     Route, Terms, Version, read_health, read_refusal,
 };
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
@@ -246,7 +246,7 @@ fn new_key() -> Result<OperatorPrivateKey, ClientError> {
 async fn read(mut response: Response) -> Result<Vec<u8>, ConnectionError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
-        if body.len() + chunk.len() > MOST_BODY_BYTES {
+        if body.len() + chunk.len() > MAX_BODY_BYTES {
             return Err(ConnectionError::TooLong);
         }
         body.extend_from_slice(&chunk);

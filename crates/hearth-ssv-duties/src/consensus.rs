@@ -13,7 +13,7 @@ use hearth_ssv::OperatorId;
 use hearth_types::{OperatorIndex, Root, Slot};
 
 use crate::address::Address;
-use crate::message::{Authentic, Body, Draft, MOST_PREPARE_BYTES, MOST_ROUND_CHANGE_BYTES, hash};
+use crate::message::{Authentic, Body, Draft, MAX_PREPARE_BYTES, MAX_ROUND_CHANGE_BYTES, hash};
 use crate::seats::Seats;
 use crate::wire::{Ballot, Encode, Envelope, few};
 
@@ -206,8 +206,8 @@ impl Consensus {
         let is_change = kind == MessageKind::RoundChange;
         let prepared_round = Round::new(ballot.prepared_round);
         let most_bytes = match kind {
-            MessageKind::Prepare => MOST_PREPARE_BYTES,
-            MessageKind::RoundChange => MOST_ROUND_CHANGE_BYTES,
+            MessageKind::Prepare => MAX_PREPARE_BYTES,
+            MessageKind::RoundChange => MAX_ROUND_CHANGE_BYTES,
             _ => usize::MAX,
         };
         // All COMMITs of a decision must have the same bytes.

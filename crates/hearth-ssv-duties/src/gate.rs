@@ -19,7 +19,7 @@ use crate::wire::{Envelope, Partials};
 use sent::Sent;
 
 /// Largest message that a committee of this operator uses although it is not relayed.
-const MOST_IGNORED_BYTES: usize = 256 << 10;
+const MAX_IGNORED_BYTES: usize = 256 << 10;
 
 /// Judge of all messages on the topics of a node.
 #[derive(Debug)]
@@ -89,7 +89,7 @@ impl Gate {
         let body = Body::read(&envelope, &address, seats.quorum())?;
         // Anyone can register a committee. Without stake on the chain, it gets no memory of this node.
         ignore_if(
-            address.role != Role::Proposer && envelope.value.len() > value::MOST_BYTES,
+            address.role != Role::Proposer && envelope.value.len() > value::MAX_BYTES,
             "value too large",
         )?;
         let is_active = |validator| self.facts.active.contains_key(validator);
@@ -102,7 +102,7 @@ impl Gate {
         let is_own = directory.me.is_some_and(|me| seats.position(me).is_some());
         let verdict = match self.check(now, peer, &subject) {
             Ok(()) => Verdict::Accept,
-            Err(ignored @ Verdict::Ignore(_)) if is_own && bytes.len() <= MOST_IGNORED_BYTES => ignored,
+            Err(ignored @ Verdict::Ignore(_)) if is_own && bytes.len() <= MAX_IGNORED_BYTES => ignored,
             Err(verdict) => return Err(verdict),
         };
         // Other programs may read a key that this one cannot.

@@ -9,9 +9,9 @@ use crate::message::Authentic;
 use crate::output::RunId;
 
 /// Most messages of one operator: the selection proofs of a slot for the largest committee, several times.
-const MOST_MESSAGES: usize = 1_024;
+const MAX_MESSAGES: usize = 1_024;
 /// Most bytes of one operator, unless a single block has more.
-const MOST_BYTES: usize = 1 << 20;
+const MAX_BYTES: usize = 1 << 20;
 
 /// Waiting messages by author, so that none can displace those of another. Decisions have no author.
 #[derive(Debug, Default)]
@@ -26,8 +26,8 @@ impl Inbox {
             return;
         }
         waiting.push_back((run, message));
-        while waiting.len() > MOST_MESSAGES
-            || (waiting.len() > 1 && waiting.iter().map(|(_, known)| known.size()).sum::<usize>() > MOST_BYTES)
+        while waiting.len() > MAX_MESSAGES
+            || (waiting.len() > 1 && waiting.iter().map(|(_, known)| known.size()).sum::<usize>() > MAX_BYTES)
         {
             waiting.pop_front();
         }
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn operator_that_sends_many_large_or_repeated_messages_displaces_only_its_own() {
-        for (kinds, bytes, kept) in [(2_000, 0, MOST_MESSAGES), (2_000, MOST_BYTES / 4, 3), (1, 0, 1)] {
+        for (kinds, bytes, kept) in [(2_000, 0, MAX_MESSAGES), (2_000, MAX_BYTES / 4, 3), (1, 0, 1)] {
             let mut inbox = Inbox::default();
             inbox.keep(RUN, message(1, 0, 0));
             (0..1_100).for_each(|number| inbox.keep(RUN, message(2, number % kinds, bytes)));

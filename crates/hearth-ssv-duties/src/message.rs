@@ -11,10 +11,10 @@ use crate::address::Address;
 use crate::wire::{self, Ballot, Content, Decode, Encode, Envelope, Partials, few};
 
 const SIGNATURE_BYTES: usize = 256;
-const MOST_DATA_BYTES: usize = 722_412;
-pub(crate) const MOST_ROUND_CHANGE_BYTES: usize = 51_852;
-pub(crate) const MOST_PREPARE_BYTES: usize = 3_700;
-const MOST_PARTIALS: usize = 1_512;
+const MAX_DATA_BYTES: usize = 722_412;
+pub(crate) const MAX_ROUND_CHANGE_BYTES: usize = 51_852;
+pub(crate) const MAX_PREPARE_BYTES: usize = 3_700;
+const MAX_PARTIALS: usize = 1_512;
 
 /// Result of the validation of gossip.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -45,7 +45,7 @@ pub(crate) fn hash(bytes: &[u8]) -> Root {
 impl Envelope {
     /// Decodes a message, and checks its list of signers.
     pub fn read(bytes: &[u8]) -> Result<Self, Verdict> {
-        ignore_if(bytes.len() > wire::MOST_BYTES, "too large")?;
+        ignore_if(bytes.len() > wire::MAX_BYTES, "too large")?;
         let envelope = Self::from_ssz_bytes(bytes).map_err(|_| Verdict::Reject("no envelope"))?;
         let Self { signatures, signers, .. } = &envelope;
         reject_if(
@@ -80,7 +80,7 @@ impl Envelope {
     /// Checks the content's size and kind, and decodes its address.
     pub(crate) fn address(&self, domain: [u8; 4]) -> Judged<Address> {
         let Content { kind, address, data } = &self.content;
-        reject_if(data.is_empty() || data.len() > MOST_DATA_BYTES, "length of the data")?;
+        reject_if(data.is_empty() || data.len() > MAX_DATA_BYTES, "length of the data")?;
         reject_if(*kind > wire::PARTIALS, "unknown kind of message")?;
         ignore_if(!address.starts_with(&domain), "another network")?;
         Address::read(address).ok_or(Verdict::Reject("unknown role"))
@@ -151,9 +151,9 @@ fn read_ballot(envelope: &Envelope, address: &Address, quorum: usize) -> Judged<
         (
             &ballot.round_change_justification,
             is_proposal || kind == MessageKind::RoundChange,
-            MOST_ROUND_CHANGE_BYTES,
+            MAX_ROUND_CHANGE_BYTES,
         ),
-        (&ballot.prepare_justification, is_proposal, MOST_PREPARE_BYTES),
+        (&ballot.prepare_justification, is_proposal, MAX_PREPARE_BYTES),
     ] {
         let fits = |item: &Vec<u8>| is_allowed && item.len() <= most && Envelope::from_ssz_bytes(item).is_ok();
         reject_if(!list.iter().all(fits), "wrong justification")?;
@@ -170,7 +170,7 @@ fn read_partials(envelope: &Envelope, address: &Address) -> Judged<Body> {
     reject_if(signers.len() != 1, "partial signatures of several signers")?;
     reject_if(!value.is_empty(), "partial signatures with a value")?;
     reject_if(!address.role.has_type(partials.kind), "partial signatures of another role")?;
-    reject_if(!(1..=MOST_PARTIALS).contains(&partials.items.len()), "number of partial signatures")?;
+    reject_if(!(1..=MAX_PARTIALS).contains(&partials.items.len()), "number of partial signatures")?;
     reject_if(
         partials.items.iter().any(|item| !signers.contains(&item.signer)),
         "partial signature of another",

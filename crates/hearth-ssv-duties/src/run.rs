@@ -27,7 +27,7 @@ use crate::value::Agreed;
 use crate::wire::{Partial, Partials};
 
 /// Most preferences of an operator for one proposal that peers relay.
-const MOST_PREFERENCES: usize = 4;
+const MAX_PREFERENCES: usize = 4;
 
 /// Settings of an operator.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -164,7 +164,7 @@ impl Run {
         match (&message.body, message.author()) {
             (Body::Ballot(..), _) => self.agree(|consensus| consensus.receive(seats, message), scene),
             (Body::Partials(Partials { kind, items, .. }), Some(from)) if *kind != BUILDER_REQUEST => {
-                let most = if self.id.role == Role::Preferences { MOST_PREFERENCES } else { 1 };
+                let most = if self.id.role == Role::Preferences { MAX_PREFERENCES } else { 1 };
                 self.collection(*kind).add(from, items, most);
                 self.combine(*kind, scene);
             }

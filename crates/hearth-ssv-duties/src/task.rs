@@ -16,7 +16,7 @@ use crate::address::Role;
 /// Slots from the block with an owner's request to the slot of its duty.
 pub(crate) const EVENT_DELAY: u64 = 4;
 /// Most positions in the sync committee that fit into a message.
-const MOST_PLACES: usize = 13;
+const MAX_PLACES: usize = 13;
 
 /// Validator with its index.
 pub(crate) type Who = (ValidatorPubkey, ValidatorIndex);
@@ -142,7 +142,7 @@ impl Task {
                     subcommittee_index: place / size,
                     validator_index,
                 };
-                duty.places.iter().take(MOST_PLACES).map(selection).collect()
+                duty.places.iter().take(MAX_PLACES).map(selection).collect()
             }
             Self::Registration(_, registration) => vec![DutyMessage::Registration(*registration)],
             Self::Exit(_, exit) => vec![DutyMessage::Exit(*exit)],

@@ -15,7 +15,7 @@ use crate::wire::{BlockValue, Decode, DutyValue, Encode, Few, ValidatorDuty, few
 
 const NO_PAYLOAD: Root = Root::new([0; 32]);
 /// Largest value except for a block. An aggregate has one bit for each of up to 131,072 voters.
-pub(crate) const MOST_BYTES: usize = 32 << 10;
+pub(crate) const MAX_BYTES: usize = 32 << 10;
 
 /// Decoded value.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -66,7 +66,7 @@ impl Agreed {
     /// Decodes the value of a task. Errors: the reason why no honest leader proposes it.
     pub fn read(spec: &ChainSpec, slot: Slot, task: &Task, bytes: &[u8]) -> Result<Self, String> {
         let Some(own) = duty_of(slot, task) else { return read_vote(spec, slot, bytes).map(Self::Vote) };
-        let value = (matches!(task, Task::Block(_)) || bytes.len() <= MOST_BYTES)
+        let value = (matches!(task, Task::Block(_)) || bytes.len() <= MAX_BYTES)
             .then(|| DutyValue::from_ssz_bytes(bytes).ok());
         let DutyValue { duty, version, data } = value.flatten().ok_or("the value cannot be decoded")?;
         if (duty.kind, duty.pubkey, duty.index, duty.slot) != (own.kind, own.pubkey, own.index, slot) {

@@ -9,7 +9,7 @@ use ssz_types::VariableList;
 use ssz_types::typenum::{U13, Unsigned};
 
 /// Largest message, in bytes. Anchor accepts no larger one.
-pub const MOST_BYTES: usize = 5_000_000;
+pub const MAX_BYTES: usize = 5_000_000;
 /// Value of [`Content::kind`] for a [`Ballot`].
 pub const CONSENSUS: u64 = 0;
 /// Value of [`Content::kind`] for [`Partials`].

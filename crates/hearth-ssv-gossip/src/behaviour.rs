@@ -17,8 +17,8 @@ use crate::filter::{Filtered, Gossipsub};
 use crate::handshake::{self, AGENT};
 
 /// Most peers, and most of them that have opened the connection.
-pub(crate) const MOST_PEERS: usize = 150;
-const MOST_INBOUND: u32 = 30;
+pub(crate) const MAX_PEERS: usize = 150;
+const MAX_INBOUND: u32 = 30;
 const HEARTBEAT: Duration = Duration::from_millis(700);
 const HANDSHAKE: Duration = Duration::from_secs(10);
 const GRAYLIST: f64 = -16_000.0;
@@ -61,7 +61,7 @@ pub(crate) fn swarm(keys: &Keypair, config: &Config) -> Result<Swarm<Behaviour>,
     let peer = keys.public().to_peer_id();
     let limits = ConnectionLimits::default()
         .with_max_pending_incoming(Some(16))
-        .with_max_established_incoming(Some(MOST_INBOUND))
+        .with_max_established_incoming(Some(MAX_INBOUND))
         .with_max_established_per_peer(Some(2));
     let exchange =
         request_response::Config::default().with_request_timeout(HANDSHAKE).with_max_concurrent_streams(2);

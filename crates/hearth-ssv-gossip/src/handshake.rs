@@ -15,7 +15,7 @@ use crate::config::Subnets;
 pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/ssv/info/0.0.1");
 const DOMAIN: &str = "ssv";
 const KIND: &[u8] = b"ssv/nodeinfo";
-const MOST_BYTES: u64 = 4_096;
+const MAX_BYTES: u64 = 4_096;
 /// Name of this program for peers.
 pub(crate) const AGENT: &str = concat!("Hearth/v", env!("CARGO_PKG_VERSION"));
 
@@ -78,7 +78,7 @@ pub(crate) struct Codec;
 
 async fn read(stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
     let mut record = Vec::new();
-    stream.take(MOST_BYTES).read_to_end(&mut record).await.map(|_| record)
+    stream.take(MAX_BYTES).read_to_end(&mut record).await.map(|_| record)
 }
 
 impl libp2p_request_response::Codec for Codec {

@@ -20,7 +20,7 @@ use libp2p_gossipsub::{self as gossipsub, MessageAcceptance};
 use libp2p_request_response as request_response;
 use tokio::sync::{mpsc, watch};
 
-use crate::behaviour::{self, Behaviour, BehaviourEvent, MOST_PEERS, is_graylisted, subnet_of, topic};
+use crate::behaviour::{self, Behaviour, BehaviourEvent, MAX_PEERS, is_graylisted, subnet_of, topic};
 use crate::config::{Config, Judge, StartError, Subnets, Verdict, read_peer, system};
 use crate::discovery::{Found, Search, multiaddr};
 use crate::filter;
@@ -357,7 +357,7 @@ impl Network {
     }
 
     fn meet(&mut self, found: Vec<Found>) {
-        let room = MOST_PEERS.saturating_sub(self.peers.counts().0).min(2 * PEERS_EACH);
+        let room = MAX_PEERS.saturating_sub(self.peers.counts().0).min(2 * PEERS_EACH);
         let now = Instant::now();
         let _dialed =
             found.into_iter().filter(|node| self.dial(node.peer, node.address.clone(), now)).take(room).count();

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::hash::Hash;
 
 /// Waste of all peers in one period, in messages. Honest peers relay some that this node cannot check yet.
-const MOST: u64 = 3_000;
+const MAX_WASTE: u64 = 3_000;
 /// Bytes that count as one more message.
 const UNIT_BYTES: usize = 16 << 10;
 
@@ -23,7 +23,7 @@ impl<P: Copy + Eq + Hash> Waste<P> {
     pub(crate) fn add(&mut self, peer: P, bytes: usize) -> Option<P> {
         *self.0.entry(peer).or_default() += 1 + (bytes / UNIT_BYTES) as u64;
         let worst = self.0.iter().max_by_key(|(_, waste)| **waste).map(|(peer, _)| *peer);
-        worst.filter(|_| self.0.values().sum::<u64>() > MOST).inspect(|worst| _ = self.0.remove(worst))
+        worst.filter(|_| self.0.values().sum::<u64>() > MAX_WASTE).inspect(|worst| _ = self.0.remove(worst))
     }
 }
 
@@ -34,7 +34,7 @@ mod tests {
     #[test]
     fn peer_with_the_most_waste_is_removed_any_peer_that_passes_the_limit() {
         let mut waste = Waste::new();
-        assert!((0..MOST).all(|_| waste.add("flood", 500).is_none()));
+        assert!((0..MAX_WASTE).all(|_| waste.add("flood", 500).is_none()));
         assert_eq!([waste.add("honest", 500), waste.add("honest", 500)], [Some("flood"), None]);
     }
 

@@ -11,7 +11,7 @@ use hearth_ssv_duties::{Authentic, Input};
 use crate::operator::{BlockVotes, Operator, Reading, Roster};
 
 /// Most bytes of gossip that wait for the event loop.
-const MOST_WAITING_BYTES: usize = 32 << 20;
+const MAX_WAITING_BYTES: usize = 32 << 20;
 
 #[expect(clippy::large_enum_variant, reason = "nearly all events are inputs")]
 pub(crate) enum Event {
@@ -55,7 +55,7 @@ impl Events {
 
     /// Sends a message of a peer, unless too many wait.
     pub(crate) fn offer(&self, message: Authentic) {
-        if self.waiting_bytes.load(Ordering::Relaxed) < MOST_WAITING_BYTES {
+        if self.waiting_bytes.load(Ordering::Relaxed) < MAX_WAITING_BYTES {
             self.waiting_bytes.fetch_add(message.size(), Ordering::Relaxed);
             self.send(Event::Input(Input::Received(message)));
         }

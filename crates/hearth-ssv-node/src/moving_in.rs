@@ -21,9 +21,9 @@ use yaml_rust2::parser::{Event, Parser};
 
 use crate::error::{OperatorError, of_file, refused};
 
-const MOST_BYTES: u64 = 256 << 10;
+const MAX_BYTES: u64 = 256 << 10;
 /// Most levels of a file. Real ones have three.
-const MOST_LEVELS: usize = 16;
+const MAX_LEVELS: usize = 16;
 const GRAFFITI_BYTES: usize = 32;
 
 /// Values of the file, by names such as `p2p.TcpPort`.
@@ -39,7 +39,7 @@ impl NodeConfig {
         {
             return Ok(None);
         }
-        let text = read_text(path, MOST_BYTES).map_err(|error| of_file(path)(error.into()))?;
+        let text = read_text(path, MAX_BYTES).map_err(|error| of_file(path)(error.into()))?;
         let values = flatten(&text)
             .map_err(|line| refused(text!("ssvOperator.config.noYaml", path = path.display(), line)))?;
         Ok(Some(Self { path: path.to_owned(), values }))
@@ -55,7 +55,7 @@ impl NodeConfig {
         // The name of that file is not shown, because it may be the password.
         let no_password = || refused(text!("ssvOperator.config.noPassword", path = self.path.display()));
         let password = match self.file("KeyStore.PasswordFile").filter(|_| password.reveal().is_empty()) {
-            Some(path) => read_text(&path, MOST_BYTES).map_err(|_| no_password())?.trim().into(),
+            Some(path) => read_text(&path, MAX_BYTES).map_err(|_| no_password())?.trim().into(),
             None if password.reveal().is_empty() => return Err(no_password()),
             None => password.clone(),
         };
@@ -160,7 +160,7 @@ fn flatten(text: &str) -> Result<BTreeMap<String, Vec<String>>, usize> {
             (Event::SequenceEnd | Event::MappingEnd, _) => drop(levels.pop()),
             _ => {}
         }
-        if levels.len() > MOST_LEVELS {
+        if levels.len() > MAX_LEVELS {
             return Err(at.line());
         }
         if let Some(Level::Map(name)) = levels.last_mut() {

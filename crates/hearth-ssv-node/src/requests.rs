@@ -20,7 +20,7 @@ use crate::moving_in::NodeConfig;
 use crate::transactions::prepare;
 
 /// Fewest characters in the password of a backup.
-const LEAST_CHARACTERS: usize = 12;
+const MIN_CHARACTERS: usize = 12;
 
 /// Result of a request.
 pub struct Answer {
@@ -63,8 +63,8 @@ fn use_key(
     let back_up = |key: &OperatorPrivateKey, file: &str, password: &Secret| {
         // Other programs differ in whether white space around it counts.
         let password = password.reveal().trim();
-        if password.chars().count() < LEAST_CHARACTERS {
-            return Err(refused(text!("ssvOperator.shortPassword", n = LEAST_CHARACTERS)));
+        if password.chars().count() < MIN_CHARACTERS {
+            return Err(refused(text!("ssvOperator.shortPassword", n = MIN_CHARACTERS)));
         }
         write_backup(key, password, &path(file)?)
     };

@@ -274,7 +274,7 @@ fn gossip_config(
         }),
         peers: own.peers.clone(),
         epoch: Duration::from_millis(spec.slot_ms().saturating_mul(spec.slots_per_epoch())),
-        most_bytes: wire::MOST_BYTES,
+        most_bytes: wire::MAX_BYTES,
     })
 }
 

@@ -19,7 +19,7 @@ use hearth_home::{Installation, clock};
 use hearth_p2p::home_network;
 use hearth_runtime::http_server::{self, Bounds};
 use hearth_signer_process::{AnswerCeremony, HexBytes, RefusedCeremony, SignerHandle, SignerState};
-use hearth_ssv::ceremony::{MOST_BODY_BYTES, Route};
+use hearth_ssv::ceremony::{MAX_BODY_BYTES, Route};
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use rustls::ServerConfig;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
@@ -66,7 +66,7 @@ fn router(signer: SignerHandle) -> Router {
         let method = if route == Route::Health { get(handler) } else { post(handler) };
         router.route(route.path(), method)
     };
-    Route::ALL.into_iter().fold(Router::new(), route).layer(DefaultBodyLimit::max(MOST_BODY_BYTES))
+    Route::ALL.into_iter().fold(Router::new(), route).layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
 }
 
 /// Waits for the signer without a thread. Dropping the future ends the request, unless its step has begun.

@@ -29,7 +29,7 @@ pub use hearth_ssv::contract::{
     USUAL_DAYS, ether, short_ether, yearly,
 };
 pub use hearth_ssv::keyshares::Registration;
-use hearth_ssv::keyshares::{KeysharesError, MOST_BYTES, OwnShareError, SplitError, split_keys};
+use hearth_ssv::keyshares::{KeysharesError, MAX_BYTES, OwnShareError, SplitError, split_keys};
 use hearth_ssv::{InvalidOperatorKey, OperatorPublicKey, SealedKeyError};
 pub use hearth_ssv::{
     InvalidOperators, KeyShares, KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators,
@@ -62,7 +62,7 @@ pub use report::{
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 
 /// Size limit of a file with an operator key. A sealed one has 4 KiB.
-const MOST_KEY_BYTES: u64 = 64 << 10;
+const MAX_KEY_BYTES: u64 = 64 << 10;
 
 /// Start of each operator key in base64.
 const KEY_START: &str = "LS0t";
@@ -172,7 +172,7 @@ pub fn parse_operator(text: &str) -> Result<Operator, SsvError> {
     let parsed = match key.parse::<OperatorPublicKey>() {
         Err(InvalidOperatorKey::Text) if !bare(key).starts_with(KEY_START) => {
             let path = resolve_path(key);
-            read_text(&path, MOST_KEY_BYTES).map_err(unreadable(&path))?.parse()
+            read_text(&path, MAX_KEY_BYTES).map_err(unreadable(&path))?.parse()
         }
         parsed => parsed,
     };
@@ -182,7 +182,7 @@ pub fn parse_operator(text: &str) -> Result<Operator, SsvError> {
 
 /// Reads a file of key shares and makes all checks that need no chain.
 pub fn read_keyshares(path: &Path) -> Result<KeysharesFile, SsvError> {
-    let content = read(path, MOST_BYTES).map_err(unreadable(path))?;
+    let content = read(path, MAX_BYTES).map_err(unreadable(path))?;
     KeysharesFile::parse(&content).map_err(|source| SsvError::Keyshares { path: path.to_owned(), source })
 }
 
@@ -223,7 +223,7 @@ pub struct OperatorKeyFile {
 impl OperatorKeyFile {
     /// Reads a file such as `encrypted_private_key.json`, or one with the key in PEM or base64.
     pub fn read(path: &Path) -> Result<Self, SsvError> {
-        let content = read_text(path, MOST_KEY_BYTES).map_err(unreadable(path))?;
+        let content = read_text(path, MAX_KEY_BYTES).map_err(unreadable(path))?;
         Ok(Self { path: path.to_owned(), content })
     }
 

@@ -12,11 +12,11 @@ const DASHES: &str = "-----";
 /// Digits in a line.
 const COLUMNS: usize = 64;
 /// Maximum length. A private key has 1,679 characters, and a third more in base64.
-const MOST_BYTES: usize = 8 << 10;
+const MAX_BYTES: usize = 8 << 10;
 
 /// Label and content of a text that is PEM, or base64 of PEM. Ignores line breaks and blanks.
 pub(crate) fn read(text: &str) -> Option<(String, Zeroizing<Vec<u8>>)> {
-    if text.len() > MOST_BYTES {
+    if text.len() > MAX_BYTES {
         return None;
     }
     if text.contains(BEGIN) {

@@ -17,7 +17,7 @@ use crate::shares_data::ENCRYPTED_BYTES;
 /// Bits of the modulus of a new key.
 const BITS: usize = 2048;
 /// Maximum length of a private key. One of this size has at most 1,194 bytes.
-const MOST_PRIVATE_BYTES: usize = 1_300;
+const MAX_PRIVATE_BYTES: usize = 1_300;
 /// Length of a signature.
 pub(crate) const SIGNATURE_BYTES: usize = 256;
 /// Random bytes in a signature: as many as fit.
@@ -34,7 +34,7 @@ pub(crate) fn read_public(der: &[u8]) -> Option<PublicKey> {
 /// Decodes a private key in PKCS#1, and returns it with its public key as `SubjectPublicKeyInfo`.
 pub(crate) fn read_private(der: &[u8]) -> Option<(PrivateKey, Vec<u8>)> {
     // The library checks the numbers, which takes long if they are larger than those of an operator key.
-    if der.len() > MOST_PRIVATE_BYTES {
+    if der.len() > MAX_PRIVATE_BYTES {
         return None;
     }
     let key = PrivateKey::from_pkcs1_der(der).ok()?;

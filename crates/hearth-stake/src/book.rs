@@ -16,7 +16,7 @@ const KEPT_MS: u64 = 30 * 86_400_000;
 /// Longest time between a deposit by wallet and its announcement.
 const ANNOUNCED_WITHIN_MS: u64 = 60_000;
 /// Most requests. Each view has all of them.
-const MOST_REQUESTS: usize = 200;
+const MAX_REQUESTS: usize = 200;
 
 /// Content of `stake.json`.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
@@ -46,8 +46,8 @@ impl Book {
             Some(earlier) => {
                 Err(text!("stake.refusal.duplicate", title = earlier.title, state = earlier.shown().text))
             }
-            None if kind != StakeKind::ForceExit && self.open().count() >= MOST_REQUESTS => {
-                Err(text!("stake.refusal.tooMany", most = MOST_REQUESTS))
+            None if kind != StakeKind::ForceExit && self.open().count() >= MAX_REQUESTS => {
+                Err(text!("stake.refusal.tooMany", most = MAX_REQUESTS))
             }
             None => Ok(()),
         }
@@ -91,7 +91,7 @@ impl Book {
 
     /// Removes ended requests that are old, or too many.
     pub(crate) fn forget(&mut self, now_ms: u64) {
-        let mut surplus = self.requests.len().saturating_sub(MOST_REQUESTS);
+        let mut surplus = self.requests.len().saturating_sub(MAX_REQUESTS);
         self.requests.retain(|it| {
             let stays = it.stage.is_open() || (surplus == 0 && now_ms.saturating_sub(it.changed_ms) < KEPT_MS);
             surplus = surplus.saturating_sub(usize::from(!stays));

@@ -17,9 +17,9 @@ pub(crate) use reader::Reader;
 use reader::{Code, address_in, number_word, view};
 
 /// Owners of a Safe that are listed. One with more is an unknown contract.
-const MOST_OWNERS: usize = 100;
+const MAX_OWNERS: usize = 100;
 /// Modules of a Safe that are listed.
-const MOST_MODULES: u128 = 20;
+const MAX_MODULES: u128 = 20;
 
 /// Withdrawal address, by the accounts that can take its stake.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -103,9 +103,9 @@ async fn safe(proxy: ExecutionAddress, reader: &impl Reader) -> Option<Controlle
     let owners = view(reader, proxy, "getOwners()", &[]).await?.addresses()?;
     let threshold = view(reader, proxy, "getThreshold()", &[]).await?.number(0)?;
     // The list of modules starts at the address 1.
-    let page = [number_word(1), number_word(MOST_MODULES)];
+    let page = [number_word(1), number_word(MAX_MODULES)];
     let modules = view(reader, proxy, "getModulesPaginated(address,uint256)", &page).await?.addresses()?;
-    let is_set_up = (1..=owners.len()).contains(&threshold) && owners.len() <= MOST_OWNERS;
+    let is_set_up = (1..=owners.len()).contains(&threshold) && owners.len() <= MAX_OWNERS;
     is_set_up.then_some(Controller::Safe { owners, threshold, modules })
 }
 

@@ -186,8 +186,8 @@ pub(crate) fn pending(key: ValidatorPubkey, state: &ChainState) -> Vec<PendingCh
         all.extend(sources.map(|it| change(text!("stake.pending.moveIn", source = it.source_index), None)));
     }
     // Anyone can add deposits and consolidations.
-    all.truncate(MOST_PENDING);
+    all.truncate(MAX_PENDING);
     all
 }
 
-const MOST_PENDING: usize = 100;
+const MAX_PENDING: usize = 100;

@@ -23,7 +23,7 @@ const EVENT: &str = "ValidatorExitRequest(uint256,uint256,uint256,bytes,uint256)
 const PAST: u64 = 14 * 7_200;
 /// Failed searches in a row that raise the alert. There is one in each epoch.
 const FAILURES: u32 = 3;
-const MOST_NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 /// Validators whose plan has Lido's vault, unless all beacon nodes show that they do not run.
 pub(crate) fn running<'a>(
@@ -88,7 +88,7 @@ impl ExitWatch {
             let blind = || UnannouncedRequest { severity: Severity::Warning, reason: text!("lido.unseen") };
             return (self.failures >= FAILURES).then(blind);
         }
-        let named = Vec::from_iter(asked.iter().take(MOST_NAMED).map(|it| it.index.to_string()));
+        let named = Vec::from_iter(asked.iter().take(MAX_NAMED).map(|it| it.index.to_string()));
         let reason = text!("lido.asked", n = asked.len(), validators = named.join(", "));
         Some(UnannouncedRequest { severity: Severity::Critical, reason })
     }

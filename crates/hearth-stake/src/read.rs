@@ -16,7 +16,7 @@ use crate::limits::Limits;
 use crate::state::ChainState;
 
 /// Slots that the head of a beacon node may be old.
-const MOST_BEHIND: u64 = 8;
+const MAX_BEHIND: u64 = 8;
 /// Time for all answers of a node. A command must reply within 30 s.
 const TIME: Duration = Duration::from_secs(20);
 
@@ -76,7 +76,7 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
     let now = || spec.slot_at(clock::now()).unwrap_or_default();
     let (syncing, config, finalized) =
         tokio::try_join!(node.syncing(), node.config(), node.header(BlockId::Finalized))?;
-    if syncing.is_syncing || syncing.is_optimistic || syncing.head_slot.saturating_add(MOST_BEHIND) < now() {
+    if syncing.is_syncing || syncing.is_optimistic || syncing.head_slot.saturating_add(MAX_BEHIND) < now() {
         return Err(Unread(text!("stake.unread.behind")));
     }
     let genesis = spec.forks.forks().first().map(|fork| fork.version);

@@ -5,7 +5,7 @@
 use std::num::NonZeroU64;
 
 use hearth_api::stake::{CONSOLIDATION_CONTRACT, StakeKind, WITHDRAWAL_CONTRACT};
-use hearth_api::wallet::{DataPart, LEAST_REQUEST_WEI, MOST_REQUEST_WEI, Transaction};
+use hearth_api::wallet::{DataPart, MAX_REQUEST_WEI, MIN_REQUEST_WEI, Transaction};
 use hearth_cluster::Deposit;
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
@@ -126,7 +126,7 @@ pub(crate) struct Checked {
 ///
 /// `None`: the fee is too high.
 pub(crate) fn request_value(fee_wei: u128) -> Option<u128> {
-    Some(fee_wei.saturating_mul(2).max(LEAST_REQUEST_WEI)).filter(|value| *value <= MOST_REQUEST_WEI)
+    Some(fee_wei.saturating_mul(2).max(MIN_REQUEST_WEI)).filter(|value| *value <= MAX_REQUEST_WEI)
 }
 
 impl Checked {
@@ -149,7 +149,7 @@ impl Checked {
             from: self.sender.as_ref().map(checksum_address),
             from_safe: false,
             to: checksum_address(&self.call.to),
-            value_wei: value.unwrap_or(LEAST_REQUEST_WEI).to_string(),
+            value_wei: value.unwrap_or(MIN_REQUEST_WEI).to_string(),
             fee_unread: value.is_none(),
             parts: self.call.parts.iter().map(part).collect(),
         }
@@ -183,7 +183,7 @@ mod tests {
     #[test]
     fn request_pays_twice_the_fee_between_one_gwei_and_a_hundredth_of_an_ether() {
         let values =
-            [1, 600_000_000, MOST_REQUEST_WEI / 2, MOST_REQUEST_WEI / 2 + 1, u128::MAX].map(request_value);
+            [1, 600_000_000, MAX_REQUEST_WEI / 2, MAX_REQUEST_WEI / 2 + 1, u128::MAX].map(request_value);
         assert_eq!(values, [Some(1_000_000_000), Some(1_200_000_000), Some(10_u128.pow(16)), None, None]);
     }
 }

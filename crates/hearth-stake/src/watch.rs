@@ -13,7 +13,7 @@ use crate::state::ChainState;
 
 /// Time for which a switch to compounding is reported.
 const SWITCH_MS: u64 = 86_400_000;
-const MOST_SHOWN: usize = 20;
+const MAX_SHOWN: usize = 20;
 
 fn of_clusters<'a>(state: &'a ChainState, own: &[OwnValidator]) -> Vec<&'a ChainValidator> {
     let keys = std::collections::BTreeSet::from_iter(own.iter().map(|own| own.pubkey));
@@ -47,7 +47,7 @@ pub(crate) fn unannounced(
         found.extend(new);
     }
     found.sort_by_key(|request| request.severity != Severity::Critical);
-    found.truncate(MOST_SHOWN);
+    found.truncate(MAX_SHOWN);
     found
 }
 

@@ -15,7 +15,7 @@ use hearth_api::diversity::{
 };
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_types::typed::bare;
-use hearth_types::{MOST_REPORTED_BEACON_NODES, client_name};
+use hearth_types::{MAX_REPORTED_BEACON_NODES, client_name};
 
 pub(crate) use text::names;
 
@@ -95,7 +95,7 @@ pub fn with_other_part(cluster: &ClusterView, part: &OtherPart) -> ClusterView {
 /// Names of parts as the owner types them: several clients have commas between them.
 pub fn typed_parts(on: Dependency, text: &str) -> Vec<String> {
     if on.is_client() {
-        return text.split(',').filter_map(client_name).take(MOST_REPORTED_BEACON_NODES).collect();
+        return text.split(',').filter_map(client_name).take(MAX_REPORTED_BEACON_NODES).collect();
     }
     let name = bare(text);
     if name.is_empty() { Vec::new() } else { vec![name.to_owned()] }

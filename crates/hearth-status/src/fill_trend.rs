@@ -7,7 +7,7 @@ const DAY: u64 = 24 * 60 * MINUTE;
 /// Time between two stored samples.
 const STEP_MS: u64 = 10 * MINUTE;
 /// Most samples: two days.
-const MOST: usize = 288;
+const MAX_SAMPLES: usize = 288;
 /// Shortest time for a forecast. Less shows only daily fluctuations.
 const SHORTEST_MS: u64 = 6 * 60 * MINUTE;
 /// Longest forecast.
@@ -22,7 +22,7 @@ impl FillTrend {
     pub fn take(&mut self, now_ms: u64, free_mib: u64) -> Option<u32> {
         if self.0.back().is_none_or(|(at, _)| now_ms.saturating_sub(*at) >= STEP_MS) {
             self.0.push_back((now_ms, free_mib));
-            if self.0.len() > MOST {
+            if self.0.len() > MAX_SAMPLES {
                 self.0.pop_front();
             }
         }
@@ -69,6 +69,6 @@ mod tests {
             // Fast at first, then not at all.
             forecast = trend.take(step * STEP_MS, 1_000_000 - step.min(100));
         }
-        assert_eq!((forecast, trend.0.len()), (None, MOST));
+        assert_eq!((forecast, trend.0.len()), (None, MAX_SAMPLES));
     }
 }

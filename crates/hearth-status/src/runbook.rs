@@ -42,7 +42,7 @@ pub struct Situation<'a> {
     pub system: System,
 }
 
-/// Steps against an alert of this kind, at most [`hearth_api::alerts::MOST_STEPS`].
+/// Steps against an alert of this kind, at most [`hearth_api::alerts::MAX_STEPS`].
 ///
 /// A new kind needs an arm here. Kinds without steps of their own have their action as the only one.
 pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {

@@ -49,7 +49,7 @@ const SIGNATURE_BYTES: usize = 96;
 /// Bytes before the committee bits of an aggregate: an offset, the data and the signature.
 const BEFORE_COMMITTEES: usize = 4 + DATA_BYTES + SIGNATURE_BYTES;
 /// Maximum bytes of committee bits. A slot has at most 64 committees on mainnet and 4 on minimal chains.
-const MOST_COMMITTEE_BYTES: usize = 8;
+const MAX_COMMITTEE_BYTES: usize = 8;
 
 /// Attestations with the same data, combined into one signature. Electra format.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -96,7 +96,7 @@ impl AggregatedAttestation {
         let committees = offset.checked_sub(BEFORE_COMMITTEES).ok_or(refused)?;
         let (committee_bits, aggregation_bits) = rest.split_at_checked(committees).ok_or(refused)?;
         let has_end_mark = aggregation_bits.last().is_some_and(|last| *last != 0);
-        if committees == 0 || committees > MOST_COMMITTEE_BYTES || !has_end_mark {
+        if committees == 0 || committees > MAX_COMMITTEE_BYTES || !has_end_mark {
             return Err(refused);
         }
         Ok(Self {

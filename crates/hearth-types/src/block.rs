@@ -122,9 +122,9 @@ const BLOB_BYTES: usize = 131_072;
 const COMMITMENT_BYTES: usize = 48;
 /// Maximum transactions of a block, several times what a chain has room for. Without the limit, a peer could
 /// send a million empty ones, which take seconds to hash.
-const MOST_TRANSACTIONS: u32 = 1 << 14;
+const MAX_TRANSACTIONS: u32 = 1 << 14;
 /// The same from Gloas on, where a transaction may cost as little as 12,000 gas.
-const MOST_GLOAS_TRANSACTIONS: u32 = 1 << 16;
+const MAX_GLOAS_TRANSACTIONS: u32 = 1 << 16;
 /// Bytes that a signature adds before a block: an offset and the signature.
 const SIGNED_OFFSET: usize = 4 + 96;
 
@@ -328,7 +328,7 @@ fn join(objects: &[&[u8]]) -> Vec<u8> {
 
 /// Checks the number of transactions. Their offsets come first, so the first offset shows it.
 fn check_count(fork: ForkName, transactions: &[u8]) -> Result<(), ShapeError> {
-    let most = if fork >= ForkName::Gloas { MOST_GLOAS_TRANSACTIONS } else { MOST_TRANSACTIONS };
+    let most = if fork >= ForkName::Gloas { MAX_GLOAS_TRANSACTIONS } else { MAX_TRANSACTIONS };
     let offsets = transactions.first_chunk().map_or(0, |offset| u32::from_le_bytes(*offset));
     if offsets / 4 > most { Err(ShapeError { what: "transactions" }) } else { Ok(()) }
 }

@@ -10,7 +10,7 @@ use tree_hash_derive::TreeHash;
 use crate::{Gwei, Root, SignatureBytes, Slot, ValidatorPubkey};
 
 /// Most builders in one request for a block.
-pub const MOST_BUILDERS: usize = 64;
+pub const MAX_BUILDERS: usize = 64;
 /// Longest `data` of an authentication, in chunks of 32 bytes.
 const DATA_CHUNKS: usize = 128;
 

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::typed::bare;
 
 /// Maximum number of beacon nodes that an operator reports.
-pub const MOST_REPORTED_BEACON_NODES: usize = 8;
+pub const MAX_REPORTED_BEACON_NODES: usize = 8;
 /// An execution client and a consensus client.
-pub const MOST_MANAGED_CLIENTS: usize = 2;
+pub const MAX_MANAGED_CLIENTS: usize = 2;
 /// Maximum length of a name, in characters.
-const MOST_NAME_CHARS: usize = 32;
+const MAX_NAME_CHARS: usize = 32;
 
 /// Known consensus clients.
 pub const CONSENSUS_CLIENTS: [&str; 7] =
@@ -27,7 +27,7 @@ const ALIASES: [(&str, &str); 1] = [("go-ethereum", "Geth")];
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OperatorClients {
-    /// Clients of each beacon node, at most [`MOST_REPORTED_BEACON_NODES`].
+    /// Clients of each beacon node, at most [`MAX_REPORTED_BEACON_NODES`].
     pub beacon_nodes: Vec<BeaconClients>,
     /// Program that signs with the key share: Hearth, or a validator client.
     pub signer: Option<String>,
@@ -37,7 +37,7 @@ pub struct OperatorClients {
     pub provider: Option<String>,
     /// Country of the node.
     pub country: Option<String>,
-    /// Clients that Hearth updates for the operator, at most [`MOST_MANAGED_CLIENTS`].
+    /// Clients that Hearth updates for the operator, at most [`MAX_MANAGED_CLIENTS`].
     pub managed: Vec<ManagedClient>,
 }
 
@@ -71,7 +71,7 @@ pub fn client_name(reported: &str) -> Option<String> {
     let first = name.split_whitespace().next()?;
     let clients = CONSENSUS_CLIENTS.into_iter().chain(EXECUTION_CLIENTS).map(|name| (name, name));
     let known = clients.chain(ALIASES).find(|(spelling, _)| spelling.eq_ignore_ascii_case(first));
-    Some(known.map_or_else(|| name.chars().take(MOST_NAME_CHARS).collect(), |(_, known)| known.to_owned()))
+    Some(known.map_or_else(|| name.chars().take(MAX_NAME_CHARS).collect(), |(_, known)| known.to_owned()))
 }
 
 #[cfg(test)]
@@ -100,6 +100,6 @@ mod tests {
 
     #[test]
     fn long_names_are_cut() {
-        assert_eq!(client_name(&"é".repeat(5_000)), Some("é".repeat(MOST_NAME_CHARS)));
+        assert_eq!(client_name(&"é".repeat(5_000)), Some("é".repeat(MAX_NAME_CHARS)));
     }
 }

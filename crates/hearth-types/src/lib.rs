@@ -41,14 +41,14 @@ pub use approval::{Approvable, Approved};
 pub use backoff::{Backoff, Jitter};
 pub use block::{BlockHeader, ExecutionPayloadEnvelope, Proposal, SignedExecutionPayloadEnvelope};
 pub use builder::{
-    Builder, BuilderAuth, BuilderPreferences, BuilderRequestAuth, MOST_BUILDERS, SignedBuilderRequestAuth,
+    Builder, BuilderAuth, BuilderPreferences, BuilderRequestAuth, MAX_BUILDERS, SignedBuilderRequestAuth,
 };
 pub use bytes::{
     BlockHash, Domain, ExecutionAddress, ForkVersion, HexError, LockHash, LogTopic, Root, SignatureBytes,
     SigningRoot, ValidatorPubkey,
 };
 pub use clients::{
-    BeaconClients, CONSENSUS_CLIENTS, EXECUTION_CLIENTS, MOST_MANAGED_CLIENTS, MOST_REPORTED_BEACON_NODES,
+    BeaconClients, CONSENSUS_CLIENTS, EXECUTION_CLIENTS, MAX_MANAGED_CLIENTS, MAX_REPORTED_BEACON_NODES,
     ManagedClient, OperatorClients, client_name,
 };
 pub use clock::ClockAccuracy;

@@ -19,12 +19,12 @@ use tokio::time::{sleep, timeout};
 
 use self::download::download;
 use crate::files::{NODE, ProgramFiles, Release};
-use crate::manifest::{Download, MOST_BYTES};
+use crate::manifest::{Download, MAX_BYTES};
 
 /// Longest wait for the first or the next part of a response.
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Redirects that are followed. Stores of releases redirect to their files.
-const MOST_REDIRECTS: usize = 5;
+const MAX_REDIRECTS: usize = 5;
 /// Longest time in which a program prints its version.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(20);
 /// Attempts to start a program that was just written. Another thread may be starting a process that has it
@@ -84,7 +84,7 @@ pub fn http_client() -> Result<ClientBuilder, String> {
     Ok(Client::builder()
         .tls_backend_preconfigured(tls)
         .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
-        .redirect(redirect::Policy::limited(MOST_REDIRECTS))
+        .redirect(redirect::Policy::limited(MAX_REDIRECTS))
         .referer(false)
         .connect_timeout(TIMEOUT)
         .read_timeout(TIMEOUT))
@@ -106,7 +106,7 @@ impl Fetcher {
         let mut manifest = Vec::new();
         while let Some(part) = response.chunk().await.map_err(|_| FetchError::CutOff)? {
             manifest.extend_from_slice(&part);
-            if manifest.len() > MOST_BYTES {
+            if manifest.len() > MAX_BYTES {
                 return Err(FetchError::Damaged);
             }
         }

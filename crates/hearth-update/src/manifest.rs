@@ -15,13 +15,13 @@ use crate::publisher::Publisher;
 use crate::signed::{SignedText, TextKind};
 
 /// Most bytes of a signed manifest.
-pub(crate) const MOST_BYTES: usize = 256 << 10;
+pub(crate) const MAX_BYTES: usize = 256 << 10;
 /// Most bytes of a program.
-const MOST_PROGRAM_BYTES: u64 = 1 << 30;
+const MAX_PROGRAM_BYTES: u64 = 1 << 30;
 /// Most notes and programs that are read.
-const MOST_ITEMS: usize = 32;
+const MAX_ITEMS: usize = 32;
 /// Longest address.
-const MOST_URL_BYTES: usize = 2_000;
+const MAX_URL_BYTES: usize = 2_000;
 
 /// Newest release. Later versions may add fields, which this one ignores.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -87,9 +87,9 @@ impl Download {
             && !self.name.is_empty()
             && self.name.chars().all(is_name)
             && (self.url.starts_with("https://") || self.url.starts_with("http://"))
-            && self.url.len() <= MOST_URL_BYTES
+            && self.url.len() <= MAX_URL_BYTES
             && self.url.chars().all(is_url)
-            && (1..=MOST_PROGRAM_BYTES).contains(&self.bytes)
+            && (1..=MAX_PROGRAM_BYTES).contains(&self.bytes)
             && self.sha256.len() == 64
             && self.sha256.chars().all(|c| c.is_ascii_hexdigit())
     }
@@ -162,13 +162,13 @@ impl Manifest {
         }
         let release = manifest.systems.get(expected.system).ok_or(Rejection::OtherSystem)?;
         let mut files = release.programs.iter().chain(&release.packages);
-        if !files.all(Download::is_valid) || release.programs.len() > MOST_ITEMS {
+        if !files.all(Download::is_valid) || release.programs.len() > MAX_ITEMS {
             return Err(Rejection::Unreadable);
         }
         if manifest.writes > expected.reads {
             return Err(Rejection::NoWayBack);
         }
-        manifest.notes.truncate(MOST_ITEMS);
+        manifest.notes.truncate(MAX_ITEMS);
         Ok((manifest, signers))
     }
 

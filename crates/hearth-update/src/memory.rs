@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::turns::KnownVersions;
 
 /// Starts without an orderly end after which a new version counts as failed.
-const MOST_UNFINISHED: u32 = 3;
+const MAX_UNFINISHED: u32 = 3;
 /// Longest trial. A cluster without enough operators gives no verdict.
 const LONGEST_MS: u64 = 86_400_000;
 
@@ -119,7 +119,7 @@ impl Replacement {
     /// Adds a start of the new version. Returns whether too many have failed.
     pub fn start(&mut self) -> bool {
         self.unfinished = self.unfinished.saturating_add(1);
-        self.unfinished > MOST_UNFINISHED
+        self.unfinished > MAX_UNFINISHED
     }
 
     /// Records an orderly end.

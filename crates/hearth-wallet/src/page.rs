@@ -31,7 +31,7 @@ const LIFETIME: Duration = Duration::from_secs(600);
 /// Time limit of a connection, which has one request.
 const CONNECTION_TIME: Duration = Duration::from_secs(10);
 /// Most connections. Further ones wait.
-const MOST_CONNECTIONS: usize = 32;
+const MAX_CONNECTIONS: usize = 32;
 /// Longest head of a request. A browser adds the cookies of all other pages of this computer.
 const LONGEST_HEAD: usize = 64 << 10;
 /// Pause after a connection was not accepted, for example because there are too many open files.
@@ -91,7 +91,7 @@ impl WalletPage {
                         break;
                     }
                 }
-                accepted = self.listener.accept(), if connections.len() < MOST_CONNECTIONS => match accepted {
+                accepted = self.listener.accept(), if connections.len() < MAX_CONNECTIONS => match accepted {
                     Ok((_, from)) if !self.serves_others && peer::is_other_user(self.port, from) => {}
                     Ok((stream, _)) => drop(connections.spawn(serve(stream, Arc::clone(&self.site)))),
                     Err(_) => sleep(REST).await,

@@ -18,7 +18,7 @@ use super::tally::Tally;
 /// Epochs whose duties are counted.
 const EPOCHS: u64 = 3;
 /// Most epochs that are counted until every kind was done. Not every epoch has a block of the cluster.
-const MOST_EPOCHS: u64 = 10;
+const MAX_EPOCHS: u64 = 10;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_hearth_and_three_charon_nodes_perform_every_duty() {
@@ -121,7 +121,7 @@ async fn count(cluster: &mut Cluster) -> (Tally, Vec<String>) {
                 missing.push(format!("no {kind} block was proposed"));
             }
         }
-        if missing.is_empty() || passed >= slots(MOST_EPOCHS) {
+        if missing.is_empty() || passed >= slots(MAX_EPOCHS) {
             print!("{tally}");
             let paid = [(BURN_ADDRESS, "pays the agreed address"), (BUILDER, "of a builder")];
             let InclusionResult { missing: late, wrong, .. } = chain.check(counted, None, &paid);

@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, copy, duple
 use tokio::runtime::{Builder, Runtime};
 
 /// Size limit of a response.
-const MOST_BYTES: usize = 1 << 16;
+const MAX_BYTES: usize = 1 << 16;
 /// Bytes with which a client begins a connection. Source: RFC 9113, 3.4.
 const PREFACE_BYTES: usize = 24;
 /// Type of the frame with which a request begins. Source: RFC 9113, 6.2.
@@ -34,7 +34,7 @@ pub fn https(input: &[u8]) {
     tls(input);
     let Some(runtime) = RUNTIME.as_ref() else { return };
     let body = runtime.block_on(http2(input));
-    assert!(body.is_none_or(|body| body.len() <= MOST_BYTES), "the body is too long");
+    assert!(body.is_none_or(|body| body.len() <= MAX_BYTES), "the body is too long");
 }
 
 /// No server without a trusted certificate can complete a handshake.
@@ -51,7 +51,7 @@ fn tls(mut input: &[u8]) {
 
 /// Sends a request to a server with these frames. Returns the body of the response.
 async fn http2(frames: &[u8]) -> Option<Bytes> {
-    let (near, mut far) = duplex(MOST_BYTES);
+    let (near, mut far) = duplex(MAX_BYTES);
     let respond = async {
         let _ended = request(&mut far).await;
         let ((mut reading, mut writing), mut nowhere) = (split(far), sink());
@@ -68,7 +68,7 @@ async fn http2(frames: &[u8]) -> Option<Bytes> {
         let response = sender.send_request(request).await;
         drop(sender);
         let body = match response {
-            Ok(response) => Limited::new(response.into_body(), MOST_BYTES).collect().await.ok(),
+            Ok(response) => Limited::new(response.into_body(), MAX_BYTES).collect().await.ok(),
             Err(_) => None,
         };
         let _ended = connection.await;

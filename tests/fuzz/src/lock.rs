@@ -7,14 +7,14 @@ use crate::assert_is_a_line;
 use crate::definition::first_failure;
 
 /// Largest number of public keys in a lock whose signatures are checked, because each check is slow.
-const MOST_KEYS: usize = 16;
+const MAX_KEYS: usize = 16;
 
 /// Reads the bytes as a `cluster-lock.json` and checks all operations on it.
 pub fn lock(input: &[u8]) {
     match Lock::from_json(input) {
         Ok(lock) => {
             check_writing(&lock);
-            if keys(&lock) <= MOST_KEYS {
+            if keys(&lock) <= MAX_KEYS {
                 check_verdicts(&lock);
             }
         }

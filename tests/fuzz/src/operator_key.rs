@@ -9,7 +9,7 @@ use crate::assert_is_a_line;
 /// Password of sealed keys in the corpus.
 const PASSWORD: &str = "correct horse";
 /// Most rounds of key derivation that a test repeats thousands of times.
-const MOST_ROUNDS: u64 = 64;
+const MAX_ROUNDS: u64 = 64;
 
 /// Reads the bytes as a key in each form. Valid keys must be the same after they were written again.
 pub fn operator_key(input: &[u8]) {
@@ -48,5 +48,5 @@ fn is_cheap(json: &[u8]) -> bool {
     let file: Value = serde_json::from_slice(json).unwrap_or_default();
     let is_known = file.pointer("/kdf/function").and_then(Value::as_str) == Some("pbkdf2");
     let rounds = file.pointer("/kdf/params/c").and_then(Value::as_u64);
-    is_known && rounds.is_some_and(|rounds| rounds <= MOST_ROUNDS)
+    is_known && rounds.is_some_and(|rounds| rounds <= MAX_ROUNDS)
 }

@@ -8,14 +8,14 @@ use hearth_setup::fuzz;
 use crate::assert_is_a_line;
 
 /// Largest number of addresses that a node dials for one relay.
-const MOST_OF_A_RELAY: usize = 16;
+const MAX_OF_A_RELAY: usize = 16;
 
 /// Reads the bytes as `settings.toml`, as an address of each kind, and as a relay page. Valid settings must
 /// stay valid after a change.
 pub fn settings(input: &[u8]) {
     match fuzz::relay_page(input) {
         Ok(addresses) => {
-            assert!(addresses.len() <= MOST_OF_A_RELAY, "{} addresses", addresses.len());
+            assert!(addresses.len() <= MAX_OF_A_RELAY, "{} addresses", addresses.len());
             addresses.iter().for_each(|address| check_address(address));
         }
         Err(reason) => assert_is_a_line(&reason),

@@ -12,7 +12,7 @@ use crate::sample::{Sample, processor_seconds};
 use crate::world::GENESIS_MS;
 
 /// Largest number of printed faults.
-const MOST_FAULTS: usize = 40;
+const MAX_FAULTS: usize = 40;
 
 /// Formats a time, such as `day 3, 07:15`.
 fn moment(ms: u64) -> String {
@@ -110,10 +110,10 @@ pub(crate) fn end(out: &mut impl Write, options: &Options, outcome: &Outcome, to
         return Ok(true);
     }
     writeln!(out, "\nFaults:")?;
-    for found in faults.iter().take(MOST_FAULTS) {
+    for found in faults.iter().take(MAX_FAULTS) {
         fault(out, found, "  ")?;
     }
-    if let Some(more @ 1..) = faults.len().checked_sub(MOST_FAULTS) {
+    if let Some(more @ 1..) = faults.len().checked_sub(MAX_FAULTS) {
         writeln!(out, "  and {more} more")?;
     }
     for growth in &grown {

@@ -11,7 +11,7 @@ const STOPPED_TURN = 10;
 /** Lines in one reply. */
 const PAGE = 1_000;
 /** Most lines in the window. */
-export const MOST_LINES = 20_000;
+export const MAX_LINES = 20_000;
 
 export type LogFilter = Pick<LogsRequest, "level" | "component" | "slot" | "text">;
 
@@ -69,7 +69,7 @@ export class LogModel {
       // After a second click, the reply to the first one has added these lines.
       if (this.lines[0] !== first) return;
       this.lines = [...reply.lines, ...this.lines];
-      this.more = reply.more && this.lines.length < MOST_LINES;
+      this.more = reply.more && this.lines.length < MAX_LINES;
     });
   }
 
@@ -87,8 +87,8 @@ export class LogModel {
         this.more = true;
       } else if (reply.lines.length > 0) {
         const all = [...this.lines, ...reply.lines];
-        this.more ||= all.length > MOST_LINES;
-        this.lines = all.slice(-MOST_LINES);
+        this.more ||= all.length > MAX_LINES;
+        this.lines = all.slice(-MAX_LINES);
       }
     });
     this.#asking = false;

@@ -94,11 +94,11 @@ export function commands(app: App): PaletteCommand[] {
 }
 
 /** Most results. A cluster can have hundreds of validators. */
-const MOST_FOUND = 50;
+const MAX_FOUND = 50;
 
 /** Commands whose label or other text contains every typed word. Validators are listed only in a search. */
 export function matching(list: readonly PaletteCommand[], typed: string): PaletteCommand[] {
   const words = typed.toLowerCase().split(/\s+/).filter((word) => word !== "");
   if (words.length === 0) return list.filter(({ also }) => also === undefined);
-  return list.filter(({ label, also = "" }) => words.every((word) => `${label} ${also}`.toLowerCase().includes(word))).slice(0, MOST_FOUND);
+  return list.filter(({ label, also = "" }) => words.every((word) => `${label} ${also}`.toLowerCase().includes(word))).slice(0, MAX_FOUND);
 }

@@ -4,8 +4,8 @@ import { Person } from "./person";
 import { within } from "./window";
 
 const INVITATION = `hearth://join/1/${"aB3_".repeat(100)}`;
-const MOST_SCREENS = 9;
-const MOST_MINUTES = 10;
+const MAX_SCREENS = 9;
+const MAX_MINUTES = 10;
 
 /** Prepares the computer, which has a beacon node, and follows the link to the next page. */
 async function prepareComputer(person: Person): Promise<void> {
@@ -47,12 +47,12 @@ async function takeSeat(person: Person, typesName: boolean): Promise<void> {
 function expectShortWay({ screens, minutes, texts }: Person): void {
   const found = `${screens.size} screens in ${minutes.toFixed(1)} minutes: ${[...screens].join(", ")}`;
   console.info(found);
-  expect(screens.size, found).toBeLessThanOrEqual(MOST_SCREENS);
-  expect(minutes, found).toBeLessThanOrEqual(MOST_MINUTES);
+  expect(screens.size, found).toBeLessThanOrEqual(MAX_SCREENS);
+  expect(minutes, found).toBeLessThanOrEqual(MAX_MINUTES);
   expect([...texts].filter((text) => /\bterminal\b|\bhearth [a-z]/.test(text)), "no step needs a terminal").toEqual([]);
 }
 
-describe(`a newcomer takes a seat within ${MOST_SCREENS} screens and ${MOST_MINUTES} minutes`, () => {
+describe(`a newcomer takes a seat within ${MAX_SCREENS} screens and ${MAX_MINUTES} minutes`, () => {
   const firstStart = (work: (person: Person) => Promise<void>): Promise<void> =>
     within({ scenario: "new" }, async (window) => {
       const person = new Person(window);

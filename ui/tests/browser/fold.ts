@@ -1,7 +1,7 @@
 import type { Window } from "./window";
 
 /** Most words on the home page of a cluster, without figures and the names of operators. */
-const MOST_WORDS = 50;
+const MAX_WORDS = 50;
 
 /**
  * Faults of a screen in a window of the default size: its heading, its answer or its main button needs scrolling, or a table is cut off. The
@@ -24,7 +24,7 @@ export async function foldFaults({ page }: Window, answer: string | undefined): 
     ...(await Promise.all(hidden)).flat(),
     ...cut.map((table) => `cut off: ${table}`),
     ...(isHome && overflow > 0 ? [`Home scrolls by ${overflow} pixels`] : []),
-    ...(isHome && words.length > MOST_WORDS ? [`Home has ${words.length} words: ${words.join(" ")}`] : []),
+    ...(isHome && words.length > MAX_WORDS ? [`Home has ${words.length} words: ${words.join(" ")}`] : []),
   ];
 }
 

@@ -11,7 +11,7 @@ const CLICK_MS = 1_000;
 /** Time to press Tab again. Another key takes twice as long. */
 const TAB_MS = KEY_MS / 2;
 /** More presses of Tab than any page needs from its title to a control. */
-const MOST_TABS = 80;
+const MAX_TABS = 80;
 
 /**
  * Person who sees the window for the first time. They read everything before they act, and type with their own hands.
@@ -71,7 +71,7 @@ export class Person {
     }
     const hasFocus = (): Promise<boolean> => target.evaluate((element) => element === document.activeElement);
     for (let tabs = 0; !(await hasFocus()); tabs += 1) {
-      if (tabs === MOST_TABS) throw new Error(`Tab never reached ${target}`);
+      if (tabs === MAX_TABS) throw new Error(`Tab never reached ${target}`);
       await this.window.page.keyboard.press("Tab");
       await this.#spend(TAB_MS);
     }

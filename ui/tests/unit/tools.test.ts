@@ -9,7 +9,7 @@ import { HeldClock } from "../../src/backend/fake/clocks";
 import { pubkeyOf, World } from "../../src/backend/fake/world";
 import VirtualList from "../../src/components/VirtualList.svelte";
 import { explanation, logText } from "../../src/model/log-text";
-import { LogModel, MOST_LINES } from "../../src/model/logs.svelte";
+import { LogModel, MAX_LINES } from "../../src/model/logs.svelte";
 import { matchingValidators, Validators } from "../../src/model/validators.svelte";
 import { matching, type PaletteCommand } from "../../src/shell/commands";
 
@@ -69,7 +69,7 @@ describe("the log", () => {
     }
     expect(last).toBeGreaterThan(100_000);
     expect(asked()).toBeLessThanOrEqual(10 * seconds + 1);
-    expect([log.lines.length, log.lines.at(-1)?.number, log.more]).toEqual([MOST_LINES, last, true]);
+    expect([log.lines.length, log.lines.at(-1)?.number, log.more]).toEqual([MAX_LINES, last, true]);
   });
 
   test("gets older lines once if their button is clicked twice", async () => {

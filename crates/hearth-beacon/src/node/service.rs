@@ -48,7 +48,7 @@ const REVEAL: Duration = Duration::from_secs(4);
 const OPEN: Duration = Duration::from_secs(6);
 
 /// Most requests that find the refused entries of one list.
-const MOST_PARTS: usize = 64;
+const MAX_PARTS: usize = 64;
 const SYNC_DUTIES: &str = "/eth/v1/validator/duties/sync/{epoch}";
 
 /// Parameters of a requested block.
@@ -409,7 +409,7 @@ impl BeaconNode {
                 Ok(named) => named,
                 Err(Problem::Status { status: 400, message, .. }) if !error.problem.is_temporary() => {
                     refusal.get_or_insert(error);
-                    if part.len() > 1 && requests + 2 <= MOST_PARTS {
+                    if part.len() > 1 && requests + 2 <= MAX_PARTS {
                         let (one, other) = part.split_at(part.len() / 2);
                         parts.extend([(first, one), (first + one.len(), other)]);
                         requests += 2;

@@ -9,7 +9,7 @@ use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::logs::{LogLevel, LogLine, LogsReply, LogsRequest, MOST_LINES};
+use hearth_api::logs::{LogLevel, LogLine, LogsReply, LogsRequest, MAX_LINES};
 use hearth_types::Slot;
 
 use super::log_file;
@@ -117,7 +117,7 @@ async fn show(mut node: Client, mut request: LogsRequest, arguments: &Arguments)
         }
     };
     let mut is_open = reply.lines.iter().all(&mut print_one);
-    request.limit = u32::try_from(MOST_LINES).ok();
+    request.limit = u32::try_from(MAX_LINES).ok();
     let mut last = reply.last;
     while is_open {
         tokio::time::sleep(POLL).await;

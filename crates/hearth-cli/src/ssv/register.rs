@@ -18,7 +18,7 @@ use crate::output;
 use crate::wallet::WalletArguments;
 
 /// Longest calldata that is printed. Several validators need a file.
-const MOST_SHOWN_BYTES: usize = 8 << 10;
+const MAX_SHOWN_BYTES: usize = 8 << 10;
 
 /// Options of `hearth ssv register`.
 #[derive(Args)]
@@ -57,7 +57,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             plan.write(path)?;
             format!("in {}", path.display())
         }
-        None if plan.transaction.data.len() <= MOST_SHOWN_BYTES => plan.data(),
+        None if plan.transaction.data.len() <= MAX_SHOWN_BYTES => plan.data(),
         None if is_for_wallet => format!("{} bytes", plan.transaction.data.len()),
         None => bail!(
             "the data of {} validators is too long to copy. Add --output-file transaction.json, --browser or \

@@ -16,10 +16,10 @@ use crate::setup::{DATA, JWT, Piece, Setup, Wanted};
 use crate::volume::{free_gib, remove};
 
 /// Free space for a download. It is less than the reserve, so that a smaller client can replace one that fills the disk.
-const LEAST_GIB: u64 = 3;
+const MIN_GIB: u64 = 3;
 /// Pause after the first failed download. It doubles with each one, up to this number of times.
 const FIRST_PAUSE_MS: u64 = 2_000;
-const MOST_DOUBLINGS: u32 = 11;
+const MAX_DOUBLINGS: u32 = 11;
 
 /// State of the folder.
 #[derive(Default)]
@@ -93,7 +93,7 @@ impl Files {
     pub(super) async fn download(&mut self, setup: &Setup, web: &Web, now_ms: u64) {
         let may = setup.wanted == Wanted::Running
             && !self.is_missing
-            && self.free_gib.is_none_or(|free| free >= LEAST_GIB);
+            && self.free_gib.is_none_or(|free| free >= MIN_GIB);
         let mut missing = Vec::from_iter(setup.pieces().into_iter().filter(|_| may));
         missing.retain(|piece| !self.present.contains(&piece.target));
         if let Some(downloading) = self.downloading.take_if(|downloading| downloading.is_finished()) {
@@ -106,7 +106,7 @@ impl Files {
                 }
                 Err(error) => {
                     let sentence = text!("clients.download.failed", name = piece.download.name, error);
-                    let again_ms = now_ms.saturating_add(FIRST_PAUSE_MS << times.min(MOST_DOUBLINGS));
+                    let again_ms = now_ms.saturating_add(FIRST_PAUSE_MS << times.min(MAX_DOUBLINGS));
                     self.failure = Some(Failure { times: times.saturating_add(1), sentence, again_ms });
                 }
             }

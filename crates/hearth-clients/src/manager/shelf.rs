@@ -8,7 +8,7 @@ use hearth_text::text;
 use hearth_update::Publisher;
 
 use super::{Places, blocking};
-use crate::catalogue::{Catalogue, MOST_BYTES, Seen, publisher};
+use crate::catalogue::{Catalogue, MAX_BYTES, Seen, publisher};
 use crate::probe::Web;
 
 pub(super) struct Shelf {
@@ -66,7 +66,7 @@ impl Shelf {
     async fn fetch(&mut self, now_ms: u64) -> Result<(), String> {
         let Some(publisher) = self.publisher.clone() else { return Ok(()) };
         let (signed, file) =
-            (self.web().await?.file(&publisher.url(false), MOST_BYTES).await?, self.seen.clone());
+            (self.web().await?.file(&publisher.url(false), MAX_BYTES).await?, self.seen.clone());
         let writes_seen = self.writes_seen;
         let read = move || {
             let before = file.read_or_default().map_err(|error| error.to_string())?;

@@ -9,7 +9,7 @@ use hearth_signer::keystore::KeystoreError;
 use serde::de::IgnoredAny;
 
 use super::encrypted::Encrypted;
-use super::{KeyOrder, KeysError, LARGEST_FILE, MOST_FILES};
+use super::{KeyOrder, KeysError, LARGEST_FILE, MAX_FILES};
 
 /// Largest depth of subfolders that are searched.
 const DEPTH: usize = 8;
@@ -89,7 +89,7 @@ impl Found {
     pub(super) fn in_folder(folder: &Path, order: KeyOrder) -> Result<Self, KeysError> {
         let mut found = Self::default();
         found.collect(folder, if order == KeyOrder::Any { DEPTH } else { 0 }, false)?;
-        if found.files.len() > MOST_FILES {
+        if found.files.len() > MAX_FILES {
             return Err(KeysError::TooMany(folder.to_owned()));
         }
         found.files.sort();
@@ -101,7 +101,7 @@ impl Found {
         let unreadable = |source| KeysError::Unreadable { path: folder.to_owned(), source };
         // Names that are not valid text keep their path.
         let mut paths = BTreeMap::new();
-        for entry in fs::read_dir(folder).map_err(unreadable)?.take(MOST_FILES + 1) {
+        for entry in fs::read_dir(folder).map_err(unreadable)?.take(MAX_FILES + 1) {
             let entry = entry.map_err(unreadable)?;
             paths.insert(entry.file_name().to_string_lossy().into_owned(), entry.path());
         }
@@ -137,7 +137,7 @@ impl Found {
             Ok(found) if found.is_dir() => {
                 self.left_out.push(format!("{} was not searched", file.path.display()))
             }
-            Ok(found) if found.is_file() && self.files.len() <= MOST_FILES => self.files.push(file),
+            Ok(found) if found.is_file() && self.files.len() <= MAX_FILES => self.files.push(file),
             Err(source) if file.is_named_keystore() => {
                 return Err(KeysError::Unreadable { path: file.path, source });
             }

@@ -97,7 +97,7 @@ const PROGRAMS: [Program; 7] = [
 ];
 
 /// Entries of a folder that are compared with a pattern.
-const MOST_ENTRIES: usize = 5_000;
+const MAX_ENTRIES: usize = 5_000;
 
 /// Folders with keystores in a user's home folder. Opens no file.
 pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
@@ -146,7 +146,7 @@ pub(crate) fn export_needed_for(database: &Path, network: &str) -> Option<String
 }
 
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    std::fs::read_dir(folder).into_iter().flatten().flatten().take(MOST_ENTRIES).map(|entry| entry.path())
+    std::fs::read_dir(folder).into_iter().flatten().flatten().take(MAX_ENTRIES).map(|entry| entry.path())
 }
 
 /// Paths for a pattern. A part with `*` matches each name that contains its text.

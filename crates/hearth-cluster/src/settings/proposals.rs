@@ -8,7 +8,7 @@ use hearth_beacon::builder_at;
 use hearth_duties::ProposalTerms;
 use hearth_files::decode;
 use hearth_files::read::read_stream;
-use hearth_types::{Builder, Gwei, MOST_BUILDERS};
+use hearth_types::{Builder, Gwei, MAX_BUILDERS};
 use serde::de::{Deserialize as _, Deserializer, Error as _};
 
 use super::{Settings, values};
@@ -20,8 +20,8 @@ pub(crate) const PROPOSER_CONFIG: &str = "vc-config/proposer-config.json";
 
 /// Reads a list of builders. A host counts once. Errors: what is wrong with the list.
 pub fn builders_at(urls: &[String]) -> Result<Vec<Builder>, String> {
-    if urls.len() > MOST_BUILDERS {
-        return Err(format!("a beacon node asks at most {MOST_BUILDERS} builders"));
+    if urls.len() > MAX_BUILDERS {
+        return Err(format!("a beacon node asks at most {MAX_BUILDERS} builders"));
     }
     let mut builders: Vec<Builder> = Vec::new();
     for url in urls {

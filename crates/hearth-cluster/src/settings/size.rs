@@ -6,15 +6,15 @@ use toml_parser::Source;
 use toml_parser::lexer::TokenKind;
 
 /// Most bytes of the file.
-pub(super) const MOST_BYTES: u64 = 16 << 20;
+pub(super) const MAX_BYTES: u64 = 16 << 20;
 /// Most keys, values, signs and spaces. The name of a validator has six.
-const MOST_PARTS: usize = 1 << 19;
+const MAX_PARTS: usize = 1 << 19;
 /// Most signs that can separate the values of a list within a text, or escape such a sign.
-const MOST_SEPARATORS: u64 = 1 << 20;
+const MAX_SEPARATORS: u64 = 1 << 20;
 /// Most tables and lists.
-const MOST_TABLES: usize = 8_192;
+const MAX_TABLES: usize = 8_192;
 /// Most faults in one error. Each needs a pass through the text to find its line.
-const MOST_FAULTS: usize = 20;
+const MAX_FAULTS: usize = 20;
 
 /// Text that is too large for settings.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
@@ -28,24 +28,24 @@ pub struct TooLarge {
 pub fn check_size(text: &str) -> Result<(), TooLarge> {
     let within =
         |count: usize, most, what| if count as u64 > most { Err(TooLarge { most, what }) } else { Ok(()) };
-    within(text.len(), MOST_BYTES, "bytes")?;
+    within(text.len(), MAX_BYTES, "bytes")?;
     let is_separator = |sign: char| matches!(sign, ';' | '\\') || sign.is_whitespace();
-    within(text.matches(is_separator).count(), MOST_SEPARATORS, "parts")?;
+    within(text.matches(is_separator).count(), MAX_SEPARATORS, "parts")?;
     // A text with commas can be a list as well.
     let (mut parts, mut tables) = (text.matches(',').count(), 0);
     for token in Source::new(text).lex() {
         let opens =
             matches!(token.kind(), TokenKind::Dot | TokenKind::LeftSquareBracket | TokenKind::LeftCurlyBracket);
         (parts, tables) = (parts + 1, tables + usize::from(opens));
-        within(parts, MOST_PARTS as u64, "parts")?;
-        within(tables, MOST_TABLES as u64, "tables and lists")?;
+        within(parts, MAX_PARTS as u64, "parts")?;
+        within(tables, MAX_TABLES as u64, "tables and lists")?;
     }
     Ok(())
 }
 
 /// Describes the first faults of a file, and says whether more follow.
 pub fn first_faults(mut faults: impl Iterator<Item = String>) -> Vec<String> {
-    let mut first: Vec<String> = faults.by_ref().take(MOST_FAULTS).collect();
+    let mut first: Vec<String> = faults.by_ref().take(MAX_FAULTS).collect();
     first.extend(faults.next().map(|_| "and more".to_owned()));
     first
 }
@@ -59,15 +59,15 @@ mod tests {
         let label = |number| format!("0x{number:096x} = 'Family, no. {number} [home]'\n");
         for (name, text, refused) in [
             ("a name for each validator", (0..65_536).map(label).collect::<String>(), None),
-            ("signs in a comment", format!("# {}", "[{.".repeat(MOST_TABLES)), None),
-            ("a long list", format!("a = [{}]", "1,".repeat(MOST_PARTS / 2)), Some("parts")),
-            ("a list in a text", format!("listen = '{}'", "a,".repeat(MOST_PARTS)), Some("parts")),
-            ("a list with spaces", format!("listen = '{}'", "a ".repeat(4 * MOST_PARTS)), Some("parts")),
-            ("a list with semicolons", format!("listen = '{}'", "a;".repeat(4 * MOST_PARTS)), Some("parts")),
-            ("a list with escapes", format!("listen = \"{}\"", "a\\n".repeat(4 * MOST_PARTS)), Some("parts")),
-            ("many tables", format!("a = [{}]", "{a=1},".repeat(MOST_TABLES)), Some("tables and lists")),
-            ("keys with dots", "a.b.c = 1\n".repeat(MOST_TABLES), Some("tables and lists")),
-            ("a long text", "a".repeat(MOST_BYTES as usize + 1), Some("bytes")),
+            ("signs in a comment", format!("# {}", "[{.".repeat(MAX_TABLES)), None),
+            ("a long list", format!("a = [{}]", "1,".repeat(MAX_PARTS / 2)), Some("parts")),
+            ("a list in a text", format!("listen = '{}'", "a,".repeat(MAX_PARTS)), Some("parts")),
+            ("a list with spaces", format!("listen = '{}'", "a ".repeat(4 * MAX_PARTS)), Some("parts")),
+            ("a list with semicolons", format!("listen = '{}'", "a;".repeat(4 * MAX_PARTS)), Some("parts")),
+            ("a list with escapes", format!("listen = \"{}\"", "a\\n".repeat(4 * MAX_PARTS)), Some("parts")),
+            ("many tables", format!("a = [{}]", "{a=1},".repeat(MAX_TABLES)), Some("tables and lists")),
+            ("keys with dots", "a.b.c = 1\n".repeat(MAX_TABLES), Some("tables and lists")),
+            ("a long text", "a".repeat(MAX_BYTES as usize + 1), Some("bytes")),
         ] {
             assert_eq!(check_size(&text).err().map(|error| error.what), refused, "{name}");
         }
@@ -76,7 +76,7 @@ mod tests {
     #[test]
     fn error_lists_only_the_first_faults() {
         let listed = |count| first_faults((0..count).map(|number: usize| number.to_string()));
-        assert_eq!(listed(MOST_FAULTS).len(), MOST_FAULTS);
-        assert_eq!(listed(usize::MAX)[MOST_FAULTS..], ["and more"]);
+        assert_eq!(listed(MAX_FAULTS).len(), MAX_FAULTS);
+        assert_eq!(listed(usize::MAX)[MAX_FAULTS..], ["and more"]);
     }
 }

@@ -15,7 +15,7 @@ use toml::de::DeTable;
 use super::{Settings, first_faults};
 
 /// Maximum number of accounts in SSV Network. Each adds requests to the execution client.
-const MOST_OWNERS: usize = 16;
+const MAX_OWNERS: usize = 16;
 /// Length of a token in letters. A shorter one could be guessed.
 const TOKEN_LETTERS: RangeInclusive<usize> = 16..=128;
 
@@ -80,8 +80,8 @@ pub(super) fn owners<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeSet<Owne
     let wrong = |_| Error::custom("an account is 0x and 40 hex digits. Copy it from the wallet");
     let read = texts.iter().map(|text| text.parse::<OwnerAddress>().map_err(wrong));
     let owners: BTreeSet<OwnerAddress> = read.collect::<Result<_, D::Error>>()?;
-    if owners.len() > MOST_OWNERS {
-        return Err(Error::custom(format!("the node watches at most {MOST_OWNERS} accounts")));
+    if owners.len() > MAX_OWNERS {
+        return Err(Error::custom(format!("the node watches at most {MAX_OWNERS} accounts")));
     }
     Ok(owners)
 }

@@ -23,7 +23,7 @@ use crate::{
 /// The epoch in exits of Obol's clusters. All operators must use the same. Source: obol-cluster.md 11.
 const DEFAULT_EPOCH: Epoch = Epoch::new(194_048);
 /// Most epochs that exits of peers may contain at a time.
-const MOST_EPOCHS: usize = 16;
+const MAX_EPOCHS: usize = 16;
 
 /// Signatures of operators for exits.
 #[derive(Debug, Default)]
@@ -149,7 +149,7 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) -> Option<PartialSet> {
         let PartialSet { duty, partials } = set;
-        let is_full = self.exits.named.len() >= MOST_EPOCHS && duty != self.default_exit();
+        let is_full = self.exits.named.len() >= MAX_EPOCHS && duty != self.default_exit();
         let known = self.exits.named.get(&duty);
         if is_full && known.is_none() {
             return None;

@@ -18,7 +18,7 @@ use crate::history::{BalanceUpdate, Balances};
 
 /// Most slots between two balances whose blocks are read. If the node was off for longer and a balance changed
 /// much, the earnings of that time are unknown.
-const MOST_BLOCKS: u64 = 512;
+const MAX_BLOCKS: u64 = 512;
 
 /// Withdrawals and proposals of our validators.
 type OwnEvents = BTreeMap<ValidatorIndex, InBlocks>;
@@ -300,7 +300,7 @@ impl ChainFacts {
 
     /// Forgets the blocks that no balances of `epoch` or later need.
     fn drop_blocks_before(&mut self, epoch: Epoch) {
-        let oldest = self.spec.first_slot(epoch).saturating_sub(MOST_BLOCKS);
+        let oldest = self.spec.first_slot(epoch).saturating_sub(MAX_BLOCKS);
         self.blocks = self.blocks.split_off(&oldest);
     }
 
@@ -413,7 +413,7 @@ impl ChainFacts {
 }
 
 const fn is_too_long(Between { from, to }: Between) -> bool {
-    to.get().saturating_sub(from.get()) > MOST_BLOCKS
+    to.get().saturating_sub(from.get()) > MAX_BLOCKS
 }
 
 const fn account(found: &ValidatorBalance) -> Account {

@@ -11,7 +11,7 @@ use crate::chain_search::{EpochsQuery, EpochsResult};
 /// their rewards, because a beacon node has to compute an old state for each slot.
 pub const DETAILED_EPOCHS: u64 = 16;
 /// Successive errors after which the search ends. The beacon node lacks the endpoint or the states.
-const MOST_ERRORS: usize = 3;
+const MAX_ERRORS: usize = 3;
 
 /// Searches for past epochs of all clusters.
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ impl EpochSearch {
         let Some(results) = results else {
             self.errors += 1;
             let given_up =
-                if self.errors < MOST_ERRORS { Vec::new() } else { std::mem::take(&mut self.queries) };
+                if self.errors < MAX_ERRORS { Vec::new() } else { std::mem::take(&mut self.queries) };
             return given_up.into_iter().map(|query| query.answered(None)).collect();
         };
         self.take_epoch().map(|query| query.answered(Some(results))).into_iter().collect()

@@ -14,7 +14,7 @@ const SEARCHED: u64 = 600 * STEP;
 /// Slots from one request to the next: a minute on Mainnet.
 const PAUSE_SLOTS: u64 = 5;
 /// Successive errors after which the search for a validator ends.
-const MOST_ERRORS: u32 = 10;
+const MAX_ERRORS: u32 = 10;
 
 /// Searches for all watched validators that are in a cluster.
 #[derive(Debug, Default)]
@@ -61,7 +61,7 @@ impl PastSearch {
         self.validators.retain(|validator, _| watched.contains(validator));
         let next = |(validator, progress): (&ValidatorIndex, &Progress)| {
             let epoch = Epoch::new(progress.known.get().checked_sub(STEP)?);
-            let is_open = epoch >= progress.first && progress.errors < MOST_ERRORS;
+            let is_open = epoch >= progress.first && progress.errors < MAX_ERRORS;
             is_open.then_some((*validator, epoch))
         };
         // So that all validators have votes from the same time.
@@ -77,7 +77,7 @@ impl PastSearch {
             return false;
         }
         progress.errors = progress.errors.saturating_add(1);
-        progress.errors == MOST_ERRORS
+        progress.errors == MAX_ERRORS
     }
 }
 

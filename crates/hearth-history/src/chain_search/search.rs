@@ -17,7 +17,7 @@ use crate::history::Whose;
 /// Epochs after which a result no longer waits for finality.
 const LONGEST_WAIT: u64 = 64;
 /// Failed requests after which a result stays as it is. The beacon nodes lack the block or the state.
-const MOST_FAILURES: u8 = 32;
+const MAX_FAILURES: u8 = 32;
 
 /// Request to a beacon node.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -108,7 +108,7 @@ impl Search {
         self.unanswered.clear();
         let oldest = self.spec.first_slot(self.spec.epoch_of(now).saturating_sub(LONGEST_WAIT));
         self.duties.retain(|(duty, _), entry| {
-            entry.failures < MOST_FAILURES && (duty.slot >= oldest || !entry.inquiry.found.settled)
+            entry.failures < MAX_FAILURES && (duty.slot >= oldest || !entry.inquiry.found.settled)
         });
         self.members = self.members.split_off(&self.spec.epoch_of(now).saturating_sub(1));
     }

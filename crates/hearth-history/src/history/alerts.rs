@@ -13,7 +13,7 @@ pub(super) const TABLE: &str = "
 ";
 
 /// Most alerts in a reply.
-const MOST: i64 = 200;
+const MAX_ALERTS: i64 = 200;
 
 impl Store {
     /// Stores or replaces an ended alert, without its steps.
@@ -31,7 +31,7 @@ impl Store {
     /// Ended alerts, newest first.
     pub(crate) fn alerts(&self) -> rusqlite::Result<Vec<Alert>> {
         let mut statement = self.connection.prepare("SELECT alert FROM alerts ORDER BY hour DESC LIMIT ?1")?;
-        let texts = statement.query_map([MOST], |row| row.get::<_, String>(0))?;
+        let texts = statement.query_map([MAX_ALERTS], |row| row.get::<_, String>(0))?;
         let texts = texts.collect::<rusqlite::Result<Vec<_>>>()?;
         // Skips alerts in the format of another version.
         let mut alerts: Vec<Alert> = texts.iter().filter_map(|text| serde_json::from_str(text).ok()).collect();

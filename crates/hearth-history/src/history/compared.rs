@@ -32,7 +32,7 @@ const SUMS: &str = "coalesce(sum(votes), 0), coalesce(sum(on_time), 0), coalesce
 const KEPT_HOURS: u64 = 400 * 24;
 
 /// Steps of a time after which they become longer.
-const MOST_STEPS: u64 = 200;
+const MAX_STEPS: u64 = 200;
 /// Lengths of a step in hours, shortest first.
 const STEPS: [u64; 3] = [1, 6, 24];
 const WEEK: u64 = 7 * 24;
@@ -148,7 +148,7 @@ impl Store {
         for (whose, _) in parts {
             from = from.min(self.first_hour(*whose)?.unwrap_or(end));
         }
-        let step = STEPS.into_iter().find(|step| (end - from) / step < MOST_STEPS).unwrap_or(WEEK);
+        let step = STEPS.into_iter().find(|step| (end - from) / step < MAX_STEPS).unwrap_or(WEEK);
         let mut rows = self.connection.prepare(&format!(
             "SELECT hour / {step}, {SUMS} FROM compared WHERE whose = ?1 AND hour < ?2 GROUP BY 1"
         ))?;

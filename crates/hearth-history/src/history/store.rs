@@ -47,7 +47,7 @@ const SECOND_LAYOUT: &str = "
 ";
 
 /// Most unreadable files that are kept.
-const MOST_UNREADABLE: u32 = 9;
+const MAX_UNREADABLE: u32 = 9;
 
 /// Whether opening failed because of the file's content: damage, missing tables or a newer version.
 fn is_unreadable(error: &rusqlite::Error) -> bool {
@@ -84,7 +84,7 @@ impl Store {
 
     /// Renames an unreadable file and creates a new one.
     pub(crate) fn replace(path: &Path, error: &rusqlite::Error) -> rusqlite::Result<Self> {
-        let mut names = (1..=MOST_UNREADABLE).map(|number| match number {
+        let mut names = (1..=MAX_UNREADABLE).map(|number| match number {
             1 => path.with_extension("unreadable.sqlite"),
             _ => path.with_extension(format!("unreadable-{number}.sqlite")),
         });

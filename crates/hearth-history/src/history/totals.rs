@@ -1,6 +1,6 @@
 //! Lists duties, and adds up those of a period.
 
-use hearth_api::commands::{DEFAULT_DUTIES, DutiesReply, DutiesRequest, MOST_DUTIES};
+use hearth_api::commands::{DEFAULT_DUTIES, DutiesReply, DutiesRequest, MAX_DUTIES};
 use hearth_api::duty::DutyRecord;
 use hearth_api::history::{
     Effectiveness, HistoryReply, HistoryRequest, OperatorTally, Period, Step, Tally, ValidatorTally,
@@ -12,7 +12,7 @@ use super::records::{self, COLUMNS};
 use super::store::{HOUR_MS, Store, clamp, number};
 
 /// Most validators in a reply, those with the most missed duties first.
-const MOST_VALIDATORS: usize = 2_000;
+const MAX_VALIDATORS: usize = 2_000;
 
 /// Longest time until the status view has the result of a duty. The chain decides within two epochs.
 const LATE_MS: u64 = 20 * 60 * 1_000;
@@ -27,8 +27,8 @@ impl Store {
         let cluster = request.cluster.as_ref().map(|cluster| cluster.as_bytes().as_slice());
         let before = request.before.map_or(i64::MAX, |slot| number(slot.get()));
         let mut rows = statement.query(params![cluster, before])?;
-        let limit = request.limit.map_or(DEFAULT_DUTIES, |limit| usize::try_from(limit).unwrap_or(MOST_DUTIES));
-        let limit = limit.min(MOST_DUTIES);
+        let limit = request.limit.map_or(DEFAULT_DUTIES, |limit| usize::try_from(limit).unwrap_or(MAX_DUTIES));
+        let limit = limit.min(MAX_DUTIES);
         let mut found = Vec::new();
         // One more than requested shows whether there are more.
         while found.len() <= limit {
@@ -87,7 +87,7 @@ impl Store {
         })?;
         let mut validators = self.connection.prepare(&format!(
             "SELECT validator, {SUMS} FROM validators {OF_PERIOD} AND validator >= 0 GROUP BY validator \
-             ORDER BY sum(missed) DESC, validator LIMIT {MOST_VALIDATORS}"
+             ORDER BY sum(missed) DESC, validator LIMIT {MAX_VALIDATORS}"
         ))?;
         let validators = validators.query_map(range, |row| {
             let index: i64 = row.get(0)?;

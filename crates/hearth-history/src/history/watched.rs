@@ -2,7 +2,7 @@
 //!
 //! It has its own table, so that older versions can still open the file.
 
-use hearth_api::performance::{MOST_WATCHED, WatchRequest, WatchedValidator};
+use hearth_api::performance::{MAX_WATCHED, WatchRequest, WatchedValidator};
 use hearth_status::watch_result;
 use hearth_text::text;
 use hearth_types::ValidatorIndex;
@@ -47,7 +47,7 @@ impl Store {
             transaction.execute("INSERT OR IGNORE INTO watched (validator, since_ms) VALUES (?1, ?2)", row)?;
         }
         let count: i64 = transaction.query_row("SELECT count(*) FROM watched", [], |row| row.get(0))?;
-        let fits = usize::try_from(count).is_ok_and(|count| count <= MOST_WATCHED);
+        let fits = usize::try_from(count).is_ok_and(|count| count <= MAX_WATCHED);
         if fits {
             transaction.commit()?;
         }
@@ -114,7 +114,7 @@ mod tests {
     fn list_has_a_bound() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        let most = MOST_WATCHED as u64;
+        let most = MAX_WATCHED as u64;
         let add = |numbers| WatchRequest { add: indexes(numbers), remove: Vec::new() };
         assert!(!store.watch(&add(0..most + 1), 1).unwrap());
         assert_eq!(store.watched().unwrap(), []);

@@ -293,7 +293,7 @@ async fn invalid_channel_changes_nothing() {
         assert_eq!(handle.set(wrong).await.unwrap_err().code, ErrorCode::ValueRefused);
     }
     assert!(!folder.path().join(CHANNELS).exists());
-    for _ in 0..MOST {
+    for _ in 0..MAX_CHANNELS {
         handle.set(webhook("https://hooks.example/a", Severity::Info)).await.unwrap();
     }
     let full = handle.set(webhook("https://hooks.example/a", Severity::Info)).await.unwrap_err();

@@ -13,7 +13,7 @@ const LONG_ABSENCE_MS: u64 = 30 * MINUTE;
 /// Unexpected exits within an hour that count as a crash loop.
 const KEEPS_EXITING: usize = 3;
 /// Most stored exits. The oldest are dropped first.
-const MOST_EXITS: usize = 20;
+const MAX_EXITS: usize = 20;
 /// A crash loop is reported again after this time.
 const REMIND_MS: u64 = 24 * HOUR;
 /// Longest stored cause.
@@ -114,7 +114,7 @@ impl Record {
         self.told.take_if(old);
         let reason = reason.map(|reason| hearth_api::text::plain(reason, REASON_BYTES));
         self.exits.push_back(Exit { at_ms, reason, confirmed: false });
-        while self.exits.len() > MOST_EXITS {
+        while self.exits.len() > MAX_EXITS {
             self.exits.pop_front();
         }
         (self.running, self.alive_ms) = (false, at_ms);
@@ -344,6 +344,6 @@ mod tests {
         for minute in 0..1_000 {
             record.exit(START + minute * MINUTE, Some(&"x".repeat(9_000)));
         }
-        assert!(serde_json::to_vec(&record).unwrap().len() < 2 * MOST_EXITS * REASON_BYTES);
+        assert!(serde_json::to_vec(&record).unwrap().len() < 2 * MAX_EXITS * REASON_BYTES);
     }
 }

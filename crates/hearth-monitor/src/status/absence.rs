@@ -18,7 +18,7 @@ const HOUR_MS: u64 = 3_600_000;
 /// Longest counted absence. The history covers the same time.
 const COUNTED_MS: u64 = 31 * 24 * HOUR_MS;
 /// Most epochs of an absence that are looked up on the chain: a day on mainnet.
-const MOST_SEARCHED: u64 = 225;
+const MAX_SEARCHED: u64 = 225;
 /// Absences of a node's clusters that end within this time count as one.
 const SAME_MS: u64 = 60_000;
 
@@ -44,7 +44,7 @@ impl StatusTask {
                 if let Some(history) = &self.history {
                     history.add_absence((*id, state.number()), by_hour(spec, first..=last, validators.len()));
                 }
-                let searched_from = first.max(last.saturating_sub(MOST_SEARCHED - 1));
+                let searched_from = first.max(last.saturating_sub(MAX_SEARCHED - 1));
                 let is_requested = chain_search.search_epochs(EpochsQuery {
                     cluster: *id,
                     epochs: searched_from..=last,

@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use hearth_api::beacons::BeaconView;
 use hearth_api::checks::RouterState;
-use hearth_api::disclosure::MOST_FACT_BYTES;
+use hearth_api::disclosure::MAX_FACT_BYTES;
 use hearth_api::diversity::{Dependency, DependencySource, KnownDependency};
 use hearth_api::text::plain;
 use hearth_api::view::{ClusterView, OperatorStatus};
@@ -88,7 +88,7 @@ impl DependencyFacts {
             };
             seat.dependencies = Dependency::ALL.into_iter().filter_map(known).collect();
             let managed = self.reported.get(&seat.number).into_iter().flat_map(|clients| &clients.managed);
-            let shown = |text: &str| plain(text, MOST_FACT_BYTES);
+            let shown = |text: &str| plain(text, MAX_FACT_BYTES);
             let managed = managed.map(|ManagedClient { name, version, failed, ready }| ManagedClient {
                 ready: *ready,
                 name: shown(name),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::commands::MOST_DUTIES;
+use hearth_api::commands::MAX_DUTIES;
 use hearth_api::duty::{
     DUTY_UNKNOWN, DutyMark, DutyOutcome, DutyRecord, DutyStage, Mark, OnChain, PLANNED_PAUSE, Trace,
     is_judged_by_chain,
@@ -224,7 +224,7 @@ impl DutyLog {
         self.records.entry(duty).or_insert_with(|| Box::new(begun(cluster, spec, duty)));
         let newest = self.records.last_key_value().map_or(duty.slot, |(newest, _)| newest.slot);
         let young_from = newest.saturating_sub(SEARCHED_EPOCHS.saturating_mul(spec.slots_per_epoch()));
-        let most = |oldest: &Duty| if oldest.slot < young_from { MOST_DUTIES } else { KEPT };
+        let most = |oldest: &Duty| if oldest.slot < young_from { MAX_DUTIES } else { KEPT };
         while self.records.first_key_value().is_some_and(|(oldest, _)| self.records.len() > most(oldest)) {
             self.records.pop_first();
         }
@@ -313,8 +313,8 @@ mod tests {
         use DutyKind::{Aggregator, Attester, PayloadAttestation, SyncContribution, SyncMessage};
         let spec = chain_spec(ForkName::Fulu, 32);
         for (name, kinds, slots_between, kept) in [
-            ("one validator", &[Attester][..], 32, MOST_DUTIES),
-            ("attestations in each slot", &[Attester], 1, MOST_DUTIES),
+            ("one validator", &[Attester][..], 32, MAX_DUTIES),
+            ("attestations in each slot", &[Attester], 1, MAX_DUTIES),
             ("two kinds in each slot", &[Attester, Aggregator], 1, 2 * (12 * 32 + 1)),
             (
                 "all kinds in each slot",

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use hearth_api::absence::AbsenceReason;
 use hearth_api::beacons::BeaconState;
-use hearth_api::commands::{DutiesRequest, MOST_DUTIES};
+use hearth_api::commands::{DutiesRequest, MAX_DUTIES};
 use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeView};
 use hearth_home::clock::SLEPT_MS;
@@ -34,7 +34,7 @@ pub(super) fn before(view: &NodeView) -> Before {
 
 /// Requests the latest duties.
 pub(super) fn request() -> DutiesRequest {
-    DutiesRequest { limit: u32::try_from(MOST_DUTIES).ok(), ..DutiesRequest::default() }
+    DutiesRequest { limit: u32::try_from(MAX_DUTIES).ok(), ..DutiesRequest::default() }
 }
 
 /// Surroundings of the node at one moment.

@@ -13,7 +13,7 @@ use hearth_types::{LockHash, UnixMillis};
 use super::{AbsenceHandle, turned_off};
 
 /// Longest announced absence.
-const MOST_MS: u64 = 72 * 3_600_000;
+const MAX_MS: u64 = 72 * 3_600_000;
 
 /// Requests absences in all running clusters. Cheap to clone.
 #[derive(Clone, Default)]
@@ -61,7 +61,7 @@ impl NodeAbsences {
             return Err(UiError::because(ErrorCode::NotReady, text!("node.clusterStarts")));
         }
         let until = until_ms.map(UnixMillis::new);
-        if until.is_some_and(|until| until <= now || until > now.saturating_add(MOST_MS)) {
+        if until.is_some_and(|until| until <= now || until > now.saturating_add(MAX_MS)) {
             return Err(UiError::value_refused(text!("away.tooLong")));
         }
         if until.is_some() && handles.iter().all(AbsenceHandle::abstains) {

@@ -27,7 +27,7 @@ use crate::task_result::{DrillOrder, DrillProgress, TaskResult};
 const DAY_MS: u64 = 86_400_000;
 const MONTH_MS: u64 = 30 * DAY_MS;
 /// Longest drill that is reported. Its times come from another operator.
-const MOST_MS: u64 = 2 * 3_600_000;
+const MAX_MS: u64 = 2 * 3_600_000;
 /// Epochs until the chain shows the last duties.
 const SETTLING_EPOCHS: u64 = 2;
 /// Epochs until a healthy chain has finalized a block.
@@ -217,7 +217,7 @@ impl AbsenceTask {
         let is_reported = |id| notes.drills.iter().any(|mine| mine.by == self.cluster.me && mine.drill == id);
         let other = notes.drills.iter().find(|drill| {
             let DrillNote { end, began, ended, .. } = drill.result;
-            let is_recent = now.millis_since(ended) < DAY_MS && ended.millis_since(began) <= MOST_MS;
+            let is_recent = now.millis_since(ended) < DAY_MS && ended.millis_since(began) <= MAX_MS;
             let mut absences = notes.absences.all().filter(|known| known.note.reason == AbsenceReason::Drill);
             drill.by != self.cluster.me
                 && end.is_some()

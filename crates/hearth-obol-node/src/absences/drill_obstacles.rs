@@ -10,7 +10,7 @@ use hearth_duties::DRILL_MS;
 use hearth_text::text;
 
 /// Most drills of an operator in 30 days, where validators hold real money.
-const MOST_DRILLS: usize = 2;
+const MAX_DRILLS: usize = 2;
 
 /// Facts that the view does not have.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -60,7 +60,7 @@ pub(super) fn obstacles(
             .then(|| text!("drill.obstacle.absence")),
         cluster.budget.is_some_and(|budget| budget.month.is_used_up()).then(|| text!("drill.obstacle.budget")),
         several.then(|| text!("drill.obstacle.severalClusters")),
-        (is_real && facts.drills >= MOST_DRILLS).then(|| text!("drill.obstacle.often", n = MOST_DRILLS)),
+        (is_real && facts.drills >= MAX_DRILLS).then(|| text!("drill.obstacle.often", n = MAX_DRILLS)),
         (is_real && facts.lost > 0).then(|| text!("drill.obstacle.lost", n = facts.lost)),
     ];
     rules.into_iter().flatten().collect()
@@ -155,7 +155,7 @@ mod tests {
         for (facts, name, on_test_networks) in [
             (DrillFacts { is_settled: false, ..FINE }, "started", true),
             (DrillFacts { is_final: false, ..FINE }, "notFinal", true),
-            (DrillFacts { drills: MOST_DRILLS, ..FINE }, "often", false),
+            (DrillFacts { drills: MAX_DRILLS, ..FINE }, "often", false),
             (DrillFacts { lost: 1, ..FINE }, "lost", false),
         ] {
             assert_eq!(found(&node(false), DrillKind::Leave, facts), [sentence(name)]);
@@ -204,7 +204,7 @@ mod tests {
             "severalClusters" => text!("drill.obstacle.severalClusters"),
             "started" => text!("drill.obstacle.started"),
             "notFinal" => text!("drill.obstacle.notFinal"),
-            "often" => text!("drill.obstacle.often", n = MOST_DRILLS),
+            "often" => text!("drill.obstacle.often", n = MAX_DRILLS),
             _ => text!("drill.obstacle.lost", n = 1),
         }
     }

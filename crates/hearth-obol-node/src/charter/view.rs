@@ -7,11 +7,11 @@ use hearth_api::text::plain;
 use hearth_obol::charter::{Charters, ClusterSize, SignedCharter};
 use hearth_obol::cluster::matching_words;
 use hearth_obol::month::{DAY_HOURS, HOUR_MS, Month};
-use hearth_obol::wire::charter_note::{Charter, CharterSignature, MOST_CHARTER_LINE_BYTES};
+use hearth_obol::wire::charter_note::{Charter, CharterSignature, MAX_CHARTER_LINE_BYTES};
 use hearth_types::{Approvable, LockHash, OperatorIndex, Root, UnixMillis};
 
 /// Maximum number of charters in a reply.
-const MOST_CHARTERS: usize = 24;
+const MAX_CHARTERS: usize = 24;
 /// Time after which a proposal without enough signatures is no longer shown as one.
 const PROPOSED_MS: u64 = 62 * DAY_HOURS * HOUR_MS;
 
@@ -49,7 +49,7 @@ pub(super) fn reply(
     views.sort_by_key(|(state, latest, _)| (*state, *latest));
     let draft = next.or(current).and_then(|hash| charters.get(hash));
     CharterReply {
-        charters: views.into_iter().take(MOST_CHARTERS).map(|(_, _, view)| view).collect(),
+        charters: views.into_iter().take(MAX_CHARTERS).map(|(_, _, view)| view).collect(),
         draft: draft.map_or_else(|| form(&Charter::default()), |signed| form(&signed.charter)),
         needed: cluster.needed,
         me: me.share().get(),
@@ -93,7 +93,7 @@ fn charter_view(cluster: LockHash, signed: &SignedCharter, state: CharterState) 
 
 /// Content of a charter. Other operators may have typed it in.
 fn form(charter: &Charter) -> CharterForm {
-    let line = |text: &String| plain(text, MOST_CHARTER_LINE_BYTES);
+    let line = |text: &String| plain(text, MAX_CHARTER_LINE_BYTES);
     CharterForm {
         late_votes: charter.late_votes,
         signed_duties: charter.signed_duties,

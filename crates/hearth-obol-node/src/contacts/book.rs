@@ -11,7 +11,7 @@ use hearth_types::{LockHash, UnixMillis};
 use serde::{Deserialize, Serialize};
 
 /// Most decisions that are kept.
-const MOST: usize = 256;
+const MAX_DECISIONS: usize = 256;
 const HOUR_MS: u64 = 3_600_000;
 
 /// Content of the file. A later version may add fields.
@@ -50,7 +50,7 @@ impl ContactBook {
     /// Stores a decision of the owner. Blocks.
     pub(super) fn allow(&self, goes_to: String, allowed: bool) -> Result<(), UiError> {
         self.change(|content| {
-            if content.allowed.len() >= MOST && !content.allowed.contains_key(&goes_to) {
+            if content.allowed.len() >= MAX_DECISIONS && !content.allowed.contains_key(&goes_to) {
                 return Err(UiError::value_refused(text!("contact.tooMany")));
             }
             content.allowed.insert(goes_to, allowed);

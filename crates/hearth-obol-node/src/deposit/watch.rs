@@ -21,7 +21,7 @@ const EPOCHS_WHEN_COMPLETE: u32 = 8;
 const LONGEST_WAIT_MS: u64 = 10 * 365 * 86_400_000;
 
 /// Most validators that are named for the next deposit, as many as the app shows.
-const MOST_NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 /// Link between the watch and the requests about the deposit.
 #[derive(Default)]
@@ -57,7 +57,7 @@ impl StakeWatch {
                         }
                         _ => None,
                     };
-                    validators.truncate(MOST_NAMED);
+                    validators.truncate(MAX_NAMED);
                     let pause = match step {
                         DepositStep::Complete => epoch.saturating_mul(EPOCHS_WHEN_COMPLETE),
                         _ => epoch,

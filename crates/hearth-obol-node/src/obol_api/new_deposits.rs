@@ -9,7 +9,7 @@ use hearth_text::text;
 use hearth_types::{Approvable, DepositMessage, ExecutionAddress, Root};
 
 /// Most sentences in a reply.
-const MOST_SENTENCES: usize = 1_000;
+const MAX_SENTENCES: usize = 1_000;
 
 /// Deposits as they are signed. The owner's request names only their amounts and validators.
 pub(super) struct NewDeposits {
@@ -30,7 +30,7 @@ impl Approvable for NewDeposits {
             let amount = self.coin.exact(gwei);
             text!("newDeposits.some", n = *n, amount, address = checksum_address(&address))
         };
-        let mut sentences: Vec<String> = alike.iter().map(sentence).take(MOST_SENTENCES).collect();
+        let mut sentences: Vec<String> = alike.iter().map(sentence).take(MAX_SENTENCES).collect();
         let more = alike.len() - sentences.len();
         sentences.extend((more > 0).then(|| text!("newDeposits.more", more)));
         PlanDepositsReply { sentences, hash: self.digest() }

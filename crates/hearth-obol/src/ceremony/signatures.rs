@@ -21,7 +21,7 @@ const FIRST_DEPOSIT_SLOT: u64 = 200;
 /// Value of an operator that leaves the cluster, instead of a signature of the lock.
 const NO_SIGNATURE: [u8; 4] = [0xde, 0xad, 0xbe, 0xef];
 /// Length limit of a validator's entry. A normal entry has 380 bytes.
-const MOST_ENTRY_BYTES: usize = 1_024;
+const MAX_ENTRY_BYTES: usize = 1_024;
 
 /// Purpose of partial signatures.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
@@ -107,7 +107,7 @@ pub enum SignatureRejection {
 
 /// Length limit of a message with this number of validators.
 pub(super) const fn most_bytes(validators: usize) -> usize {
-    64 + validators.saturating_mul(MOST_ENTRY_BYTES)
+    64 + validators.saturating_mul(MAX_ENTRY_BYTES)
 }
 
 /// Encodes the partial signatures of a share.

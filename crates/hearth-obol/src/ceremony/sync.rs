@@ -16,9 +16,9 @@ pub const SYNC_PROTOCOL: &str = "/charon/dkg/sync/1.0.0/";
 /// Length limit of a step report. Charon reads up to 32 MiB; a normal report has about 200 bytes.
 pub const SYNC_FRAME_BYTES: usize = 4_096;
 
-const MOST_NICKNAME_CHARS: usize = 32;
+const MAX_NICKNAME_CHARS: usize = 32;
 /// Stored characters of a peer's error text.
-const MOST_ERROR_CHARS: usize = 300;
+const MAX_ERROR_CHARS: usize = 300;
 
 /// Time of the sender's clock, to be echoed in the answer.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -105,7 +105,7 @@ impl Report {
             shutdown: self.shutdown,
             version: self.version.clone(),
             step: self.step,
-            nickname: self.nickname.chars().take(MOST_NICKNAME_CHARS).collect(),
+            nickname: self.nickname.chars().take(MAX_NICKNAME_CHARS).collect(),
         }
         .encode_to_vec()
     }
@@ -118,7 +118,7 @@ impl Report {
         let MsgSync { timestamp, hash_signature, shutdown, version, step, nickname } =
             MsgSync::decode(frame).map_err(|_| SyncRejection::Undecodable)?;
         let sent_at = timestamp.ok_or(SyncRejection::Undecodable)?.into();
-        let nickname = nickname.chars().take(MOST_NICKNAME_CHARS).collect();
+        let nickname = nickname.chars().take(MAX_NICKNAME_CHARS).collect();
         Ok(Self { sent_at, hash_signature, shutdown, version, step, nickname })
     }
 }
@@ -126,7 +126,7 @@ impl Report {
 /// Encodes the answer to a report. An error ends the ceremony on both sides. The time is always set, because
 /// Charon ignores an empty message.
 pub fn encode_answer(to: Moment, error: Option<&str>) -> Vec<u8> {
-    let error = error.unwrap_or_default().chars().take(MOST_ERROR_CHARS).collect();
+    let error = error.unwrap_or_default().chars().take(MAX_ERROR_CHARS).collect();
     MsgSyncResponse { sync_timestamp: Some(to.into()), error }.encode_to_vec()
 }
 
@@ -137,7 +137,7 @@ pub fn decode_answer(frame: &[u8]) -> Result<Option<String>, SyncRejection> {
     }
     let MsgSyncResponse { error, .. } =
         MsgSyncResponse::decode(frame).map_err(|_| SyncRejection::Undecodable)?;
-    Ok((!error.is_empty()).then(|| error.chars().take(MOST_ERROR_CHARS).collect()))
+    Ok((!error.is_empty()).then(|| error.chars().take(MAX_ERROR_CHARS).collect()))
 }
 
 /// Whether two nodes can run a ceremony together: major and minor version are equal. So is the patch version if

@@ -20,10 +20,10 @@ use super::shape::{Bounded, Object, parse};
 use super::write::{Json, text};
 
 const ETH: u64 = 1_000_000_000;
-const LEAST: u64 = ETH;
-const MOST: u64 = 32 * ETH;
-const MOST_COMPOUNDING: u64 = 2_048 * ETH;
-const LEAST_SUM: u64 = 32 * ETH;
+const MIN_GWEI: u64 = ETH;
+const MAX_GWEI: u64 = 32 * ETH;
+const MAX_COMPOUNDING: u64 = 2_048 * ETH;
+const MIN_SUM: u64 = 32 * ETH;
 /// Version of the deposit tool whose file format is used.
 const DEPOSIT_CLI: &str = "2.7.0";
 
@@ -43,16 +43,16 @@ pub enum AmountError {
 
 /// Checks the deposit amounts of a plan. An empty list means the default amounts.
 pub fn check_amounts(amounts: &[Gwei], compounding: bool) -> Result<(), AmountError> {
-    let most = if compounding { MOST_COMPOUNDING } else { MOST };
+    let most = if compounding { MAX_COMPOUNDING } else { MAX_GWEI };
     for amount in amounts {
         match amount.get() {
-            small if small < LEAST => return Err(AmountError::TooSmall(*amount)),
+            small if small < MIN_GWEI => return Err(AmountError::TooSmall(*amount)),
             large if large > most => return Err(AmountError::TooLarge(*amount)),
             _ => {}
         }
     }
     let sum = amounts.iter().fold(Gwei::new(0), |sum, amount| sum.saturating_add(amount.get()));
-    if !amounts.is_empty() && sum.get() < LEAST_SUM {
+    if !amounts.is_empty() && sum.get() < MIN_SUM {
         return Err(AmountError::SumTooSmall(sum));
     }
     Ok(())

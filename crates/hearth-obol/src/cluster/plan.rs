@@ -20,7 +20,7 @@ use crate::enr::{Enr, EnrError};
 /// Minimum number of operators in a new cluster.
 const FEWEST_OPERATORS: u8 = 3;
 /// Maximum number of operators, limited by the share indexes.
-const MOST_OPERATORS: u8 = 254;
+const MAX_OPERATORS: u8 = 254;
 
 /// Options for a new cluster.
 #[derive(Clone, Debug)]
@@ -84,7 +84,7 @@ impl DkgAlgorithm {
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum PlanError {
     /// There are fewer than 3 or more than 254 operators.
-    #[error("{0} operators; a cluster has {FEWEST_OPERATORS} to {MOST_OPERATORS}")]
+    #[error("{0} operators; a cluster has {FEWEST_OPERATORS} to {MAX_OPERATORS}")]
     Operators(usize),
     /// Two operators have the same node key.
     #[error("two operators have the same node key")]
@@ -268,7 +268,7 @@ pub fn uuid_of(bytes: [u8; 16]) -> String {
 pub(super) fn operator_count(operators: usize) -> Result<u8, PlanError> {
     u8::try_from(operators)
         .ok()
-        .filter(|count| (FEWEST_OPERATORS..=MOST_OPERATORS).contains(count))
+        .filter(|count| (FEWEST_OPERATORS..=MAX_OPERATORS).contains(count))
         .ok_or(PlanError::Operators(operators))
 }
 

@@ -350,7 +350,7 @@ fn decimal(field: &'static str, text: &str) -> Result<u64, ParseError> {
     text.parse().ok().filter(|_| digits).ok_or(ParseError::Decimal(field))
 }
 
-pub(super) fn entries<T, const MOST: usize>(list: Option<Bounded<T, MOST>>) -> Vec<T> {
+pub(super) fn entries<T, const MAX_LEN: usize>(list: Option<Bounded<T, MAX_LEN>>) -> Vec<T> {
     list.map_or_else(Vec::new, |list| list.0)
 }
 

@@ -62,7 +62,7 @@ pub(super) struct Object<T>(pub(super) T);
 pub(super) type Texts = Bounded<Option<String>, MAX_OPERATORS>;
 
 /// List that is rejected as soon as it exceeds its limit.
-pub(super) struct Bounded<T, const MOST: usize>(pub(super) Vec<T>);
+pub(super) struct Bounded<T, const MAX_LEN: usize>(pub(super) Vec<T>);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -84,26 +84,26 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for Keys<T> {
     }
 }
 
-impl<'de, T: Deserialize<'de>, const MOST: usize> Deserialize<'de> for Bounded<T, MOST> {
+impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Deserialize<'de> for Bounded<T, MAX_LEN> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_seq(Entries(PhantomData))
     }
 }
 
-struct Entries<T, const MOST: usize>(PhantomData<T>);
+struct Entries<T, const MAX_LEN: usize>(PhantomData<T>);
 
-impl<'de, T: Deserialize<'de>, const MOST: usize> Visitor<'de> for Entries<T, MOST> {
-    type Value = Bounded<T, MOST>;
+impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Visitor<'de> for Entries<T, MAX_LEN> {
+    type Value = Bounded<T, MAX_LEN>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a list of at most {MOST} entries")
+        write!(f, "a list of at most {MAX_LEN} entries")
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
         let mut entries = Vec::new();
         while let Some(entry) = list.next_element()? {
-            if entries.len() == MOST {
-                return Err(A::Error::custom(format_args!("a list of more than {MOST} entries")));
+            if entries.len() == MAX_LEN {
+                return Err(A::Error::custom(format_args!("a list of more than {MAX_LEN} entries")));
             }
             entries.push(entry);
         }

@@ -1,7 +1,7 @@
 //! Notes ([`Note`]) about an operator's node and its surroundings. Each operator decides which facts to report.
 
 use hearth_types::{
-    BeaconClients, LockHash, MOST_MANAGED_CLIENTS, MOST_REPORTED_BEACON_NODES, ManagedClient, OperatorClients,
+    BeaconClients, LockHash, MAX_MANAGED_CLIENTS, MAX_REPORTED_BEACON_NODES, ManagedClient, OperatorClients,
     UnixMillis,
 };
 use prost::Message as _;
@@ -12,13 +12,13 @@ use super::notes::Note;
 pub const ABOUT_NOTE: &str = "about";
 
 /// Maximum length of a text, in bytes. Longer ones are shortened.
-pub const MOST_ABOUT_TEXT_BYTES: usize = 64;
+pub const MAX_ABOUT_TEXT_BYTES: usize = 64;
 /// Maximum length of an address for messages, in bytes.
-pub const MOST_WAKE_BYTES: usize = 200;
+pub const MAX_WAKE_BYTES: usize = 200;
 /// Maximum length of the name and the versions of a client that Hearth updates. With more, the note would be too long.
-const MOST_VERSION_BYTES: usize = 20;
+const MAX_VERSION_BYTES: usize = 20;
 /// Maximum number of reported key generations.
-const MOST_GENERATIONS: usize = 8;
+const MAX_GENERATIONS: usize = 8;
 
 /// Facts that an operator reports about its node. An empty note reports nothing.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -107,8 +107,8 @@ impl AboutNote {
             failed: short_name(of.failed.as_deref().unwrap_or_default()),
         };
         let body = Body {
-            managed: managed.iter().take(MOST_MANAGED_CLIENTS).map(of_managed).collect(),
-            beacon_nodes: beacon_nodes.iter().take(MOST_REPORTED_BEACON_NODES).map(of_beacon).collect(),
+            managed: managed.iter().take(MAX_MANAGED_CLIENTS).map(of_managed).collect(),
+            beacon_nodes: beacon_nodes.iter().take(MAX_REPORTED_BEACON_NODES).map(of_beacon).collect(),
             signer: text(signer),
             system: text(system),
             provider: text(provider),
@@ -118,7 +118,7 @@ impl AboutNote {
                 address: wake.address.clone(),
                 utc_offset_minutes: wake.utc_offset_minutes,
             }),
-            destroyed: destroyed.iter().take(MOST_GENERATIONS).map(|lock| lock.as_bytes().to_vec()).collect(),
+            destroyed: destroyed.iter().take(MAX_GENERATIONS).map(|lock| lock.as_bytes().to_vec()).collect(),
         };
         Note {
             kind: ABOUT_NOTE.into(),
@@ -133,12 +133,12 @@ impl AboutNote {
     pub fn read(note: &Note) -> Option<Self> {
         let body = Body::decode(&note.body[..]).ok()?;
         let text = |text: String| Some(shortened(&text)).filter(|text| !text.is_empty());
-        let beacon_nodes = body.beacon_nodes.into_iter().take(MOST_REPORTED_BEACON_NODES);
+        let beacon_nodes = body.beacon_nodes.into_iter().take(MAX_REPORTED_BEACON_NODES);
         let beacon_nodes = beacon_nodes
             .map(|of| BeaconClients { consensus: text(of.consensus), execution: text(of.execution) })
             .collect();
-        let wake = body.wake.filter(|wake| !wake.address.is_empty() && wake.address.len() <= MOST_WAKE_BYTES);
-        let locks = body.destroyed.into_iter().take(MOST_GENERATIONS);
+        let wake = body.wake.filter(|wake| !wake.address.is_empty() && wake.address.len() <= MAX_WAKE_BYTES);
+        let locks = body.destroyed.into_iter().take(MAX_GENERATIONS);
         let locks = locks.filter_map(|lock| <[u8; 32]>::try_from(lock).ok());
         let of_managed = |of: Managed| ManagedClient {
             name: short_name(&of.name),
@@ -148,7 +148,7 @@ impl AboutNote {
         };
         Some(Self {
             clients: OperatorClients {
-                managed: body.managed.into_iter().take(MOST_MANAGED_CLIENTS).map(of_managed).collect(),
+                managed: body.managed.into_iter().take(MAX_MANAGED_CLIENTS).map(of_managed).collect(),
                 beacon_nodes,
                 signer: text(body.signer),
                 system: text(body.system),
@@ -164,11 +164,11 @@ impl AboutNote {
 }
 
 fn short_name(text: &str) -> String {
-    text.get(..text.floor_char_boundary(MOST_VERSION_BYTES)).unwrap_or_default().to_owned()
+    text.get(..text.floor_char_boundary(MAX_VERSION_BYTES)).unwrap_or_default().to_owned()
 }
 
 fn shortened(text: &str) -> String {
-    text.get(..text.floor_char_boundary(MOST_ABOUT_TEXT_BYTES)).unwrap_or_default().to_owned()
+    text.get(..text.floor_char_boundary(MAX_ABOUT_TEXT_BYTES)).unwrap_or_default().to_owned()
 }
 
 #[cfg(test)]
@@ -184,16 +184,16 @@ mod tests {
         let of_beacon = BeaconClients { consensus: text.clone(), execution: text.clone() };
         AboutNote {
             clients: OperatorClients {
-                beacon_nodes: vec![of_beacon; MOST_REPORTED_BEACON_NODES],
+                beacon_nodes: vec![of_beacon; MAX_REPORTED_BEACON_NODES],
                 signer: text.clone(),
                 system: text.clone(),
                 provider: text.clone(),
                 country: text.clone(),
-                managed: vec![managed; MOST_MANAGED_CLIENTS],
+                managed: vec![managed; MAX_MANAGED_CLIENTS],
             },
             connection: text,
-            wake: Some(WakeAddress { address: "m".repeat(MOST_WAKE_BYTES), utc_offset_minutes: -210 }),
-            destroyed: vec![LockHash::new([7; 32]); MOST_GENERATIONS],
+            wake: Some(WakeAddress { address: "m".repeat(MAX_WAKE_BYTES), utc_offset_minutes: -210 }),
+            destroyed: vec![LockHash::new([7; 32]); MAX_GENERATIONS],
         }
     }
 
@@ -217,8 +217,8 @@ mod tests {
         };
         assert!(long.note(NOW).body.len() <= 2 << 10, "{}", long.note(NOW).body.len());
         let read = AboutNote::read(&many.note(NOW)).unwrap();
-        assert_eq!(read.clients.beacon_nodes.len(), MOST_REPORTED_BEACON_NODES);
-        assert_eq!(read.clients.country, Some("é".repeat(MOST_ABOUT_TEXT_BYTES / 2)));
+        assert_eq!(read.clients.beacon_nodes.len(), MAX_REPORTED_BEACON_NODES);
+        assert_eq!(read.clients.country, Some("é".repeat(MAX_ABOUT_TEXT_BYTES / 2)));
         assert_eq!(AboutNote::read(&Note { body: vec![0xff], ..long.note(NOW) }), None);
     }
 }

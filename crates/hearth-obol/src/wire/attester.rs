@@ -72,7 +72,7 @@ pub(crate) struct VersionedAttestation {
 /// Empty bitlist, which contains only its end mark.
 const NO_BITS: u8 = 1;
 /// Bits for all committees of a slot: `MAX_VALIDATORS_PER_COMMITTEE * MAX_COMMITTEES_PER_SLOT`.
-const MOST_AGGREGATION_BITS: usize = 131_072;
+const MAX_AGGREGATION_BITS: usize = 131_072;
 /// Offset of the aggregation bits in the attestation: the length of the fields before them.
 const BITS_OFFSET: u32 = 4 + 128 + 96 + 8;
 
@@ -205,7 +205,7 @@ struct JsonAttestation {
 }
 
 fn check_bitlist(bits: &[u8]) -> Result<(), Malformed> {
-    let within = bits.len() <= MOST_AGGREGATION_BITS / 8 + 1 && bits.last().is_some_and(|last| *last != 0);
+    let within = bits.len() <= MAX_AGGREGATION_BITS / 8 + 1 && bits.last().is_some_and(|last| *last != 0);
     within.then_some(()).ok_or(Malformed::Rule("aggregation bits are no bitlist"))
 }
 
@@ -309,7 +309,7 @@ mod tests {
             ("a value offset beyond the end", replaced(&good, 16, &[0xff; 4])),
             ("another bits offset", replaced(&good, 20, &[0xed])),
             ("bits without an end mark", replaced(&good, bits, &[0])),
-            ("too many bits", [&good[..bits], &[0; MOST_AGGREGATION_BITS / 8 + 1], &[1]].concat()),
+            ("too many bits", [&good[..bits], &[0; MAX_AGGREGATION_BITS / 8 + 1], &[1]].concat()),
             ("an empty object", b"{}".to_vec()),
         ] {
             assert!(VersionedAttestation::decode(&bytes).is_err(), "{name}");

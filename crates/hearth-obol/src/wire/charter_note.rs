@@ -19,9 +19,9 @@ use super::notes::Note;
 pub const CHARTER_NOTE: &str = "charter";
 
 /// Maximum number of lines in each list of a charter.
-pub const MOST_CHARTER_LINES: usize = 5;
+pub const MAX_CHARTER_LINES: usize = 5;
 /// Maximum length of a line, in bytes.
-pub const MOST_CHARTER_LINE_BYTES: usize = 200;
+pub const MAX_CHARTER_LINE_BYTES: usize = 200;
 /// Number of parts in a whole: shares are hundredths of a percent.
 pub const WHOLE: u32 = 10_000;
 
@@ -110,10 +110,10 @@ impl Charter {
     /// Errors: [`InvalidCharter`], the first broken rule.
     pub fn check(&self) -> Result<(), InvalidCharter> {
         let is_line = |line: &String| {
-            line.len() <= MOST_CHARTER_LINE_BYTES && line.trim() == line && !line.contains(char::is_control)
+            line.len() <= MAX_CHARTER_LINE_BYTES && line.trim() == line && !line.contains(char::is_control)
         };
         let is_list = |lines: &[String]| {
-            lines.len() <= MOST_CHARTER_LINES && lines.iter().all(|line| !line.is_empty() && is_line(line))
+            lines.len() <= MAX_CHARTER_LINES && lines.iter().all(|line| !line.is_empty() && is_line(line))
         };
         let rules = [
             ((1..=WHOLE).contains(&self.late_votes), "The target for votes must be from 0.01 to 100 points"),
@@ -280,14 +280,14 @@ mod tests {
     const NOW: UnixMillis = UnixMillis::new(1_800_000_000_000);
 
     fn longest() -> CharterNote {
-        let line = "m".repeat(MOST_CHARTER_LINE_BYTES);
+        let line = "m".repeat(MAX_CHARTER_LINE_BYTES);
         let signature = CharterSignature { signed: NOW, left: Some(NOW) };
         CharterNote {
             charter: Charter {
                 before: Some(Root::new([0xff; 32])),
                 successor: line.clone(),
-                tasks: vec![line.clone(); MOST_CHARTER_LINES],
-                money: vec![line; MOST_CHARTER_LINES],
+                tasks: vec![line.clone(); MAX_CHARTER_LINES],
+                money: vec![line; MAX_CHARTER_LINES],
                 ..Charter::default()
             },
             signatures: (0..32).map(|position| (operator(position), signature)).collect(),

@@ -25,7 +25,7 @@ use super::{CONSENSUS_FRAME_BYTES, agrees_on, may_be_later};
 
 /// Length limit of a signed vote. A normal one has about 150 bytes; the rest is reserved for later versions.
 /// Without a limit, an operator could fill its votes until justifications exceed the frame size or the memory.
-const MOST_VOTE_BYTES: usize = 1_024;
+const MAX_VOTE_BYTES: usize = 1_024;
 
 /// Reason to reject a consensus message. The caller adds the peer that delivered it.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
@@ -108,7 +108,7 @@ impl ConsensusRejection {
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum VoteRejection {
     /// The vote is too long.
-    #[error("is longer than {MOST_VOTE_BYTES} bytes")]
+    #[error("is longer than {MAX_VOTE_BYTES} bytes")]
     TooLong,
     /// The vote cannot be decoded.
     #[error("cannot be decoded")]
@@ -409,7 +409,7 @@ struct RawVote {
 
 impl RawVote {
     fn read(bytes: &[u8]) -> Result<Self, VoteRejection> {
-        if bytes.len() > MOST_VOTE_BYTES {
+        if bytes.len() > MAX_VOTE_BYTES {
             return Err(VoteRejection::TooLong);
         }
         let refused = |_| VoteRejection::Undecodable;

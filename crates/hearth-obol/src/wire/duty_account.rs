@@ -13,9 +13,9 @@ pub const DUTY_PROTOCOL: &str = "/hearth/duty/1.0.0";
 pub const DUTY_FRAME_BYTES: usize = 512;
 
 /// Longest code of a reason.
-const MOST_CODE_BYTES: usize = 48;
+const MAX_CODE_BYTES: usize = 48;
 /// Latest time of a stage. No duty lasts that long.
-const MOST_MS: u64 = 3_600_000;
+const MAX_MS: u64 = 3_600_000;
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
 struct Request {
@@ -90,13 +90,13 @@ pub fn read_request(request: &[u8]) -> Option<Duty> {
 
 /// Whether a text is a code, such as `no_consensus`.
 fn is_code(text: &str) -> bool {
-    text.len() <= MOST_CODE_BYTES && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+    text.len() <= MAX_CODE_BYTES && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }
 
 impl DutyAccount {
     /// Encodes the account. It always fits into a message.
     pub fn write(&self) -> Vec<u8> {
-        let at_most = |ms: Option<u64>| ms.map(|ms| ms.min(MOST_MS));
+        let at_most = |ms: Option<u64>| ms.map(|ms| ms.min(MAX_MS));
         let signers: Vec<u8> = self.signers.iter().copied().take(usize::from(u8::MAX)).collect();
         let response = Response {
             fetched_ms: at_most(self.fetched_ms),
@@ -122,7 +122,7 @@ impl DutyAccount {
         let are_operators = leader <= operators
             && signers.len() <= usize::from(operators)
             && signers.iter().all(|number| (1..=operators).contains(number));
-        let is_valid = are_operators && times.into_iter().flatten().all(|ms| ms <= MOST_MS) && is_code(&code);
+        let is_valid = are_operators && times.into_iter().flatten().all(|ms| ms <= MAX_MS) && is_code(&code);
         is_valid.then_some(Self {
             fetched_ms,
             agreed_ms,
@@ -180,7 +180,7 @@ mod tests {
             leader: Some(u8::MAX),
             round: most,
             signers: vec![u8::MAX; 1_000],
-            code: Some("a".repeat(MOST_CODE_BYTES)),
+            code: Some("a".repeat(MAX_CODE_BYTES)),
             clock_offset_ms: Some(i32::MIN),
         };
         let bytes = longest.write().len();
@@ -200,7 +200,7 @@ mod tests {
         assert_eq!(changed(|response| response.leader = 5), None, "no such operator");
         assert_eq!(changed(|response| response.signers = vec![0]), None, "operators count from 1");
         assert_eq!(changed(|response| response.signers = vec![1; 5]), None, "more than there are");
-        assert_eq!(changed(|response| response.sent_ms = Some(MOST_MS + 1)), None, "longer than any duty");
+        assert_eq!(changed(|response| response.sent_ms = Some(MAX_MS + 1)), None, "longer than any duty");
         assert_eq!(changed(|response| response.code = "Call 555-0100".into()), None, "a text");
     }
 

@@ -16,7 +16,7 @@ pub const KEY_SHARES_PROTOCOL: &str = "/hearth/key-shares/1.0.0";
 pub const KEY_SHARES_FRAME_BYTES: usize = 512;
 /// Maximum number of key shares in a proof, which limits the work to 5 ms. If there are more validators, the
 /// challenge selects some.
-const MOST_SHARES: usize = 16;
+const MAX_SHARES: usize = 16;
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
 struct Request {
@@ -86,7 +86,7 @@ impl Challenge {
     ) -> impl Iterator<Item = (&'a ValidatorPubkey, &'a ClusterValidator)> + use<'a> {
         let (all, [first, second, ..]) = (cluster.validators.len(), self.0);
         let start = usize::from(u16::from_be_bytes([first, second])).checked_rem(all).unwrap_or(0);
-        cluster.validators.iter().cycle().skip(start).take(all.min(MOST_SHARES))
+        cluster.validators.iter().cycle().skip(start).take(all.min(MAX_SHARES))
     }
 
     /// Checks the response of `operator` to `me`. Costs one pairing.
@@ -179,7 +179,7 @@ mod tests {
             let (challenge, cluster) = (Challenge::new([9; 32]), cluster(all));
             let judge = |answer: &[u8]| challenge.judge(answer, &cluster, CLUSTER, SAM, MAYA, &spec());
             let own = signed(challenge, (SAM, MAYA), all);
-            assert_eq!(own.len(), all.min(MOST_SHARES));
+            assert_eq!(own.len(), all.min(MAX_SHARES));
             for (name, answer, expected) in [
                 ("its own", answer(CLUSTER, &own), KeySharesHeld::Yes),
                 ("another lock", answer(LockHash::new([8; 32]), &own), KeySharesHeld::OtherLock),

@@ -71,7 +71,7 @@ pub const PARTIALS_FRAME_BYTES: usize = 128 << 20;
 /// entry for each validator and the largest possible entry, which is a block with its blobs. Never more than
 /// [`PARTIALS_FRAME_BYTES`].
 pub const fn partials_frame_bytes(validators: usize) -> usize {
-    let entries = partial::MOST_ENTRY_BYTES.saturating_mul(validators).saturating_add(BLOCK_BYTES);
+    let entries = partial::MAX_ENTRY_BYTES.saturating_mul(validators).saturating_add(BLOCK_BYTES);
     if entries < PARTIALS_FRAME_BYTES { entries } else { PARTIALS_FRAME_BYTES }
 }
 

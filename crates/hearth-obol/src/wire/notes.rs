@@ -27,7 +27,7 @@ use thiserror::Error;
 pub use exported::ExportedNote;
 use intake::{Intake, Recent};
 pub use kinds::NoteFault;
-use kinds::{Limits, MOST_OPERATORS, TOLERANCE_MS};
+use kinds::{Limits, MAX_OPERATORS, TOLERANCE_MS};
 use message::{Entry, Exchange, NoteSummary, Page, REVISION, entry};
 
 /// Protocol name; request and response.
@@ -36,7 +36,7 @@ pub const NOTES_PROTOCOL: &str = "/hearth/notes/1.0.0";
 pub const NOTES_FRAME_BYTES: usize = 512 << 10;
 
 /// Maximum number of signatures that are checked for one message. It limits the delay of other work.
-const MOST_CHECKED: usize = 64;
+const MAX_CHECKED: usize = 64;
 const SIGNED_PREFIX: &[u8] = b"hearth: note\n1\n";
 
 /// Reason to reject the complete message of another operator.
@@ -183,7 +183,7 @@ impl Notes {
 
     /// Whether this cluster exchanges notes of a kind.
     pub fn exchanges(&self, kind: &str) -> bool {
-        self.operators.len() <= MOST_OPERATORS || kind == super::deposit_note::DEPOSIT_NOTE
+        self.operators.len() <= MAX_OPERATORS || kind == super::deposit_note::DEPOSIT_NOTE
     }
 
     /// Adds a note of this operator. It replaces the earlier one of the same kind and subject, even if the
@@ -357,7 +357,7 @@ impl Notes {
         notes: Vec<Entry>,
         now: UnixMillis,
     ) -> Result<(Vec<NoteKey>, ReceivedNotes), NoteRejection> {
-        let most_checked = if from.is_some() { MOST_CHECKED } else { usize::MAX };
+        let most_checked = if from.is_some() { MAX_CHECKED } else { usize::MAX };
         let mut intake = Intake::new(self, from, now);
         let mut notes = notes.into_iter();
         while intake.checked < most_checked

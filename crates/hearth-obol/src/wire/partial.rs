@@ -25,8 +25,8 @@ use super::{PARTIALS_FRAME_BYTES, may_be_later};
 
 /// Length limits of a validator's entry. An attestation has about 480 bytes in SSZ and 1,100 in JSON. An
 /// aggregate has up to 16 KiB of bits, and twice that in JSON.
-const MOST_VOTE_BYTES: usize = 4_096;
-pub(crate) const MOST_ENTRY_BYTES: usize = 40_960;
+const MAX_VOTE_BYTES: usize = 4_096;
+pub(crate) const MAX_ENTRY_BYTES: usize = 40_960;
 
 /// Reason to reject a message with partial signatures. One invalid entry is enough. The caller adds the peer
 /// that delivered it.
@@ -181,8 +181,8 @@ pub fn decode(frame: &[u8], cluster: &Cluster, gate: &DutyGater<'_>) -> Result<P
     // A slot has only one block, which may be as long as a frame.
     let (most, most_bytes) = match duty.kind {
         DutyKind::Proposer | DutyKind::Payload => (1, PARTIALS_FRAME_BYTES),
-        DutyKind::Aggregator => (cluster.validators.len(), MOST_ENTRY_BYTES),
-        _ => (cluster.validators.len(), MOST_VOTE_BYTES),
+        DutyKind::Aggregator => (cluster.validators.len(), MAX_ENTRY_BYTES),
+        _ => (cluster.validators.len(), MAX_VOTE_BYTES),
     };
     check_length(set, most.saturating_mul(most_bytes))?;
     let ParSignedDataSet { set } = ParSignedDataSet::decode(set).map_err(|_| PartialRejection::Undecodable)?;

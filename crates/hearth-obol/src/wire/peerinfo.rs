@@ -21,13 +21,13 @@ const CHARON: &str = "charon";
 const UNKNOWN_HASH: &str = "unknown";
 
 /// Maximum characters of a nickname.
-const MOST_NICKNAME_CHARS: usize = 32;
+const MAX_NICKNAME_CHARS: usize = 32;
 /// Maximum characters of any other displayed text.
-const MOST_TEXT_CHARS: usize = 64;
+const MAX_TEXT_CHARS: usize = 64;
 /// Maximum number of addresses of an operator.
-const MOST_ADDRESSES: usize = 8;
+const MAX_ADDRESSES: usize = 8;
 /// Larger clock offsets are shown as one hour.
-const MOST_OFFSET_MS: i64 = 3_600_000;
+const MAX_OFFSET_MS: i64 = 3_600_000;
 
 /// Version that we announce: a valid Charon version, followed by our own.
 pub fn announced_version() -> String {
@@ -159,7 +159,7 @@ impl PeerInfo {
             git_hash: self.git_hash.clone(),
             started_at: Some(write_moment(self.started_at)),
             builder_api_enabled: self.builder_api,
-            nickname: shortened(&self.nickname, MOST_NICKNAME_CHARS),
+            nickname: shortened(&self.nickname, MAX_NICKNAME_CHARS),
             dv_client: self.client.clone(),
             presence: self.presence.clone(),
             duplicate_instance: self.duplicate_instance.clone(),
@@ -187,16 +187,16 @@ impl PeerInfo {
         if !is_hash && read.git_hash != UNKNOWN_HASH {
             return Err(PeerInfoRejection::GitHash);
         }
-        let client = Some(shortened(&read.dv_client, MOST_TEXT_CHARS)).filter(|name| !name.is_empty());
+        let client = Some(shortened(&read.dv_client, MAX_TEXT_CHARS)).filter(|name| !name.is_empty());
         Ok(Self {
-            version: shortened(&read.charon_version, MOST_TEXT_CHARS),
+            version: shortened(&read.charon_version, MAX_TEXT_CHARS),
             client: client.unwrap_or_else(|| CHARON.into()),
             git_hash: read.git_hash,
             lock_hash: read.lock_hash.try_into().ok().map(LockHash::new),
             sent_at,
             started_at,
             builder_api: read.builder_api_enabled,
-            nickname: shortened(&read.nickname, MOST_NICKNAME_CHARS),
+            nickname: shortened(&read.nickname, MAX_NICKNAME_CHARS),
             presence: read.presence,
             duplicate_instance: read.duplicate_instance,
             chain: ChainAccess::from_number(read.chain_access),
@@ -211,7 +211,7 @@ impl PeerInfo {
         let ours = received_at.saturating_sub(rtt_ms / 2);
         let ahead = i64::try_from(self.sent_at.millis_since(ours)).unwrap_or(i64::MAX);
         let behind = i64::try_from(ours.millis_since(self.sent_at)).unwrap_or(i64::MAX);
-        (ahead - behind).clamp(-MOST_OFFSET_MS, MOST_OFFSET_MS)
+        (ahead - behind).clamp(-MAX_OFFSET_MS, MAX_OFFSET_MS)
     }
 
     /// Whether the peer is compatible. Only Charon's version numbers are relevant.
@@ -256,7 +256,7 @@ fn write_addresses((operator, addresses): (&OperatorIndex, &Vec<String>)) -> Pee
 /// `None`: no operator can have this share index.
 fn read_addresses(PeerAddresses { share, addresses }: PeerAddresses) -> Option<(OperatorIndex, Vec<String>)> {
     let share = u8::try_from(share).ok().and_then(ShareIndex::new)?;
-    Some((share.operator(), addresses.into_iter().take(MOST_ADDRESSES).collect()))
+    Some((share.operator(), addresses.into_iter().take(MAX_ADDRESSES).collect()))
 }
 
 fn write_moment(moment: UnixMillis) -> Timestamp {

@@ -16,7 +16,7 @@ pub const MILLION: u32 = 1_000_000;
 /// Time for which a note is kept.
 const KEPT_MS: u64 = 62 * DAY_HOURS * HOUR_MS;
 /// Largest count. Each count then needs at most four bytes.
-const MOST: u32 = (1 << 28) - 1;
+const MAX_COUNT: u32 = (1 << 28) - 1;
 
 /// Observations of one hour.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -56,7 +56,7 @@ impl SeenNote {
             let SeenHour { duties, votes, on_time, network_on_time, signed } = hour;
             [duties, votes, on_time, network_on_time].into_iter().chain(signed)
         });
-        let body = Body { counts: counts.map(|count| (*count).min(MOST)).collect() };
+        let body = Body { counts: counts.map(|count| (*count).min(MAX_COUNT)).collect() };
         Note {
             kind: SEEN_NOTE.into(),
             subject: self.day.to_be_bytes().to_vec(),
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn observations_survive_a_round_trip_and_stay_short() {
-        for (operators, count) in [(4_u8, 0), (4, 9), (32, MOST)] {
+        for (operators, count) in [(4_u8, 0), (4, 9), (32, MAX_COUNT)] {
             let seen = seen(operators.into(), count);
             let note = seen.note(NOW);
             let most = 96 * (usize::from(operators) + 4) + 4;
@@ -131,7 +131,7 @@ mod tests {
             assert_eq!(SeenNote::read(&note, operators), Some(seen));
             assert_eq!(SeenNote::read(&note, operators + 1), None, "another cluster");
         }
-        assert_eq!(SeenNote::read(&seen(32, u32::MAX).note(NOW), 32), Some(seen(32, MOST)));
+        assert_eq!(SeenNote::read(&seen(32, u32::MAX).note(NOW), 32), Some(seen(32, MAX_COUNT)));
         let note = seen(4, 9).note(NOW);
         assert_eq!(SeenNote::read(&Note { subject: vec![1], ..note.clone() }, 4), None);
         assert_eq!(SeenNote::read(&Note { body: vec![0xff], ..note }, 4), None);

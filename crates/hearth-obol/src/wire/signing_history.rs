@@ -35,7 +35,7 @@ pub const fn signing_history_frame_bytes(validators: usize) -> usize {
 
 /// Maximum number of different messages by one operator's shares for a duty. Normally there is one, unless the
 /// operator ran two nodes.
-const MOST_MESSAGES: usize = 4;
+const MAX_MESSAGES: usize = 4;
 
 /// Request for all data about the requester after a slot.
 #[derive(Clone, Copy, Eq, PartialEq, prost::Message)]
@@ -139,7 +139,7 @@ pub fn encode_peer_signatures(cluster: &Cluster, seen: &[&PeerSignature]) -> Opt
         let sum = Signature::aggregate(&signatures.into_values().collect::<Vec<_>>())?;
         Some(SignedMessageProto { message, validators, signature: sum.to_bytes().as_bytes().to_vec() })
     });
-    let messages: Vec<_> = messages.take(MOST_MESSAGES).collect();
+    let messages: Vec<_> = messages.take(MAX_MESSAGES).collect();
     (!messages.is_empty()).then(|| PeerSignaturesProto { messages }.encode_to_vec())
 }
 
@@ -152,7 +152,7 @@ pub fn read_peer_signatures(
 ) -> Result<Vec<(ValidatorPubkey, RecalledMessage)>, InvalidProof> {
     let PeerSignaturesProto { messages } =
         PeerSignaturesProto::decode(proof).map_err(|_| InvalidProof::Undecodable)?;
-    if messages.len() > MOST_MESSAGES {
+    if messages.len() > MAX_MESSAGES {
         return Err(InvalidProof::Undecodable);
     }
     let mut signed = Vec::new();

@@ -8,7 +8,7 @@ use super::notes::Note;
 /// Kind of these notes.
 pub const STAKE_NOTE: &str = "stake";
 /// Most requests in a note. They fit its limit, whatever their numbers.
-const MOST_REQUESTS: usize = 32;
+const MAX_REQUESTS: usize = 32;
 const MONTH_MS: u64 = 31 * 86_400_000;
 
 /// Request of a withdrawal address.
@@ -36,7 +36,7 @@ pub struct StakeNote {
 impl StakeNote {
     /// Creates the note. Its end changes once a month, so that it is rarely sent again.
     pub fn note(mut self, now: UnixMillis) -> Note {
-        self.requests.truncate(MOST_REQUESTS);
+        self.requests.truncate(MAX_REQUESTS);
         let until = UnixMillis::new((now.get() / MONTH_MS + 2).saturating_mul(MONTH_MS));
         Note { kind: STAKE_NOTE.into(), subject: Vec::new(), at: now, until, body: self.encode_to_vec() }
     }
@@ -59,7 +59,7 @@ mod tests {
             assert!(
                 note.body.len() <= 1 << 10 && (MONTH_MS..=2 * MONTH_MS).contains(&note.until.millis_since(now))
             );
-            assert_eq!(StakeNote::read(&note).unwrap().requests, [request; MOST_REQUESTS]);
+            assert_eq!(StakeNote::read(&note).unwrap().requests, [request; MAX_REQUESTS]);
         }
     }
 }

@@ -12,9 +12,9 @@ pub const STATE_NOTE: &str = "state";
 /// Time after which a state is outdated.
 const KEPT_MS: u64 = 15 * 60_000;
 /// Maximum number of reported alerts.
-pub const MOST_REPORTED_ALERTS: usize = 16;
+pub const MAX_REPORTED_ALERTS: usize = 16;
 /// Maximum length of a version and of the code of an alert, in bytes.
-const MOST_TEXT_BYTES: usize = 40;
+const MAX_TEXT_BYTES: usize = 40;
 
 /// Condition of a node. `None`: the operator does not report it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -131,9 +131,9 @@ impl StateNote {
         let body = Body {
             program: program
                 .map(|(version, started)| Program { version: shortened(version), started_ms: started.get() }),
-            alerts: alerts.as_ref().map(|alerts| Alerts {
-                current: alerts.iter().take(MOST_REPORTED_ALERTS).map(alert).collect(),
-            }),
+            alerts: alerts
+                .as_ref()
+                .map(|alerts| Alerts { current: alerts.iter().take(MAX_REPORTED_ALERTS).map(alert).collect() }),
             checks: checks.map(|[good, unknown, amber, red]| Checks { good, unknown, amber, red }),
             beacon_nodes: beacon_nodes.map(|(usable, all)| BeaconNodes { usable, all }),
             disk: disk_full_in_days.map(|full_in_days| Disk { full_in_days }),
@@ -161,7 +161,7 @@ impl StateNote {
         let (reports_unseen, Unseen { shares, informed }) = (unseen.is_some(), unseen.unwrap_or_default());
         Some(Self {
             program: program.map(|of| (shortened(&of.version), UnixMillis::new(of.started_ms))),
-            alerts: alerts.map(|of| of.current.into_iter().take(MOST_REPORTED_ALERTS).map(alert).collect()),
+            alerts: alerts.map(|of| of.current.into_iter().take(MAX_REPORTED_ALERTS).map(alert).collect()),
             checks: checks.map(|of| [of.good, of.unknown, of.amber, of.red]),
             beacon_nodes: beacon_nodes.map(|of| (of.usable, of.all)),
             disk_full_in_days: disk.map(|of| of.full_in_days),
@@ -173,7 +173,7 @@ impl StateNote {
 }
 
 fn shortened(text: &str) -> String {
-    text.get(..text.floor_char_boundary(MOST_TEXT_BYTES)).unwrap_or_default().to_owned()
+    text.get(..text.floor_char_boundary(MAX_TEXT_BYTES)).unwrap_or_default().to_owned()
 }
 
 #[cfg(test)]
@@ -186,8 +186,8 @@ mod tests {
 
     fn full(alerts: usize) -> StateNote {
         StateNote {
-            program: Some(("v".repeat(MOST_TEXT_BYTES), NOW)),
-            alerts: Some(vec![("a".repeat(MOST_TEXT_BYTES), 3); alerts]),
+            program: Some(("v".repeat(MAX_TEXT_BYTES), NOW)),
+            alerts: Some(vec![("a".repeat(MAX_TEXT_BYTES), 3); alerts]),
             checks: Some([u32::MAX; 4]),
             beacon_nodes: Some((u32::MAX, u32::MAX)),
             disk_full_in_days: Some(Some(u32::MAX)),
@@ -206,7 +206,7 @@ mod tests {
             unseen: Some(Vec::new()),
             ..StateNote::default()
         };
-        for said in [StateNote::default(), nothing_wrong, full(MOST_REPORTED_ALERTS)] {
+        for said in [StateNote::default(), nothing_wrong, full(MAX_REPORTED_ALERTS)] {
             let note = said.note(NOW);
             assert!(note.body.len() <= 1 << 10, "{} bytes", note.body.len());
             assert_eq!(StateNote::read(&note), Some(said));
@@ -216,7 +216,7 @@ mod tests {
 
     #[test]
     fn excess_alerts_and_unknown_operators_are_left_out() {
-        assert_eq!(StateNote::read(&full(99).note(NOW)), Some(full(MOST_REPORTED_ALERTS)));
+        assert_eq!(StateNote::read(&full(99).note(NOW)), Some(full(MAX_REPORTED_ALERTS)));
         let unseen = Some(Unseen { shares: vec![0, 2, 255, 256], informed: vec![0] });
         let body = Body { unseen, ..Body::default() }.encode_to_vec();
         let read = StateNote::read(&Note { body, ..full(0).note(NOW) }).unwrap();

@@ -21,7 +21,7 @@ pub const SWITCH_PROTOCOL: &str = "/hearth/switch/1.0.0";
 pub const SWITCH_FRAME_BYTES: usize = 96 << 10;
 
 /// Epochs that a step may be ahead. Otherwise an operator could move the switch to any time.
-const MOST_AHEAD: u64 = 8;
+const MAX_AHEAD: u64 = 8;
 const SIGNED_PREFIX: &[u8] = b"hearth: switch to new key shares\n1\n";
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -259,7 +259,7 @@ impl SignedSwitch {
             let share = share.ok_or(SwitchRejection::Undecodable)?;
             // A later version may have more steps.
             let step = step_of(entry.step, Epoch::new(entry.epoch));
-            let Some(step) = step.filter(|step| step.epoch() <= Some(now.saturating_add(MOST_AHEAD))) else {
+            let Some(step) = step.filter(|step| step.epoch() <= Some(now.saturating_add(MAX_AHEAD))) else {
                 continue;
             };
             let signature = entry.signature.try_into().map_err(|_| SwitchRejection::NotSigned(share))?;
@@ -433,7 +433,7 @@ mod tests {
     #[test]
     fn steps_of_the_far_future_are_ignored() {
         let mut here = switch();
-        report(&mut here, 0, SwitchStep::Agreed(NOW.saturating_add(MOST_AHEAD + 1)));
+        report(&mut here, 0, SwitchStep::Agreed(NOW.saturating_add(MAX_AHEAD + 1)));
         assert_eq!(switch().receive(&here.write(), NOW), Ok(false));
         assert_eq!(switch().receive(&here.write(), NOW.next()), Ok(true));
     }

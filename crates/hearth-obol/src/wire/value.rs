@@ -25,7 +25,7 @@ use super::payload::{Malformed, ssz_or_json};
 use super::proto::{Any, UnsignedDataEntry, UnsignedDataSet};
 
 /// Maximum number of validators in a value. A frame cannot contain so many real entries.
-const MOST_ENTRIES: usize = 65_536;
+const MAX_ENTRIES: usize = 65_536;
 
 const PREFIX: &str = "type.googleapis.com/";
 const UNSIGNED_DATA_SET: &str = "core.corepb.v1.UnsignedDataSet";
@@ -41,7 +41,7 @@ pub enum ValueRejection {
     #[error("of the wrong type for this duty")]
     UnknownType,
     /// There are more entries than a cluster can have validators.
-    #[error("more than {MOST_ENTRIES} entries")]
+    #[error("more than {MAX_ENTRIES} entries")]
     TooManyEntries,
 }
 
@@ -243,7 +243,7 @@ fn in_order(set: &[u8]) -> Result<Vec<u8>, ValueRejection> {
         let entry = field.payload.ok_or(ValueRejection::Undecodable)?;
         let entry = UnsignedDataEntry::decode(entry).map_err(|_| ValueRejection::Undecodable)?;
         entries.insert(entry.key.unwrap_or_default(), entry.value.unwrap_or_default());
-        if entries.len() > MOST_ENTRIES {
+        if entries.len() > MAX_ENTRIES {
             return Err(ValueRejection::TooManyEntries);
         }
     }

@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 /// Name of the file in the node's folder.
 pub const FILE_NAME: &str = "ceremony.sealed";
 /// Largest accepted journal.
-const MOST_BYTES: u64 = 1 << 30;
+const MAX_BYTES: u64 = 1 << 30;
 const ID_BYTES: usize = 16;
 /// Length of the tag at the end of each sealed entry. It is never all zeros.
 const TAG_BYTES: usize = 16;
@@ -125,7 +125,7 @@ impl Journal {
     pub(super) fn find(folder: &Path, key: SealingKey, about: &About) -> Option<Past> {
         let path = folder.join(FILE_NAME);
         let mut file = OpenOptions::new().read(true).write(true).open(&path).ok()?;
-        if file.metadata().ok()?.len() > MOST_BYTES {
+        if file.metadata().ok()?.len() > MAX_BYTES {
             return None;
         }
         let mut bytes = Vec::new();

@@ -10,7 +10,7 @@ use hearth_cluster::settings::Settings;
 use hearth_crypto::k1::NodePublicKey;
 use hearth_home::clock;
 use hearth_home::folder::cluster_folders;
-use hearth_lobby::{ClusterTerms, MOST_OPERATORS, MOST_SPLIT, NAME_BYTES, SplitTerms};
+use hearth_lobby::{ClusterTerms, MAX_OPERATORS, MAX_SPLIT, NAME_BYTES, SplitTerms};
 use hearth_obol::cluster::{Networks, payee_on};
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};
 use hearth_text::text;
@@ -27,7 +27,7 @@ const PORTS: std::ops::Range<u16> = 3610..3650;
 /// Suffix of a relay address that makes it the address of a relayed peer.
 const CIRCUIT: &str = "/p2p-circuit";
 /// Most relays of one node. An invitation has no space for more addresses.
-pub(super) const MOST_RELAYS: usize = 4;
+pub(super) const MAX_RELAYS: usize = 4;
 
 /// Checks the plan of a new cluster.
 pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result<ClusterTerms, UiError> {
@@ -39,8 +39,8 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
         let known: Vec<&str> = networks.iter().map(|network| network.name.as_str()).collect();
         UiError::value_refused(text!("plan.network", networks = known.join(", ")))
     })?;
-    if !(3..=MOST_OPERATORS).contains(&request.operators) {
-        return Err(UiError::value_refused(text!("plan.operators", most = MOST_OPERATORS)));
+    if !(3..=MAX_OPERATORS).contains(&request.operators) {
+        return Err(UiError::value_refused(text!("plan.operators", most = MAX_OPERATORS)));
     }
     let usual = (u16::from(request.operators) * 2).div_ceil(3);
     let threshold = request.threshold.unwrap_or(u8::try_from(usual).unwrap_or(u8::MAX));
@@ -51,8 +51,8 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
         bytes(withdrawal).map_err(|error| UiError::value_refused(text!("plan.withdrawalAddress", error)))?;
     let fee_recipient = bytes(payee(&request.fee_recipient))
         .map_err(|error| UiError::value_refused(text!("plan.feeRecipient", error)))?;
-    if request.split.as_ref().is_some_and(|keys| keys.len() > MOST_SPLIT) {
-        return Err(UiError::value_refused(text!("split.tooMany", most = MOST_SPLIT)));
+    if request.split.as_ref().is_some_and(|keys| keys.len() > MAX_SPLIT) {
+        return Err(UiError::value_refused(text!("split.tooMany", most = MAX_SPLIT)));
     }
     let split = request.split.as_ref().map(|keys| keys.iter().map(|key| *key.as_bytes()));
     let terms = ClusterTerms {
@@ -141,7 +141,7 @@ pub(super) fn local_node(
     relays.extend(met_at.filter(relay).map(str::to_owned));
     let mut seen = BTreeSet::new();
     relays.retain(|relay| seen.insert(relay.clone()));
-    relays.truncate(MOST_RELAYS);
+    relays.truncate(MAX_RELAYS);
     let mut addresses = match entered {
         Some(address) => {
             check_peer_address(&address).map_err(|error| refused(text!("ownSeat.address"), error))?;

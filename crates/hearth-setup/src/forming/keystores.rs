@@ -10,7 +10,7 @@ use hearth_api::error::UiError;
 use hearth_api::split::OpenKeystoresRequest;
 use hearth_cluster::{ExistingKeys, KeyOrder, KeysError, read_keys_with};
 use hearth_crypto::{PublicKey, SecretKey};
-use hearth_lobby::MOST_SPLIT;
+use hearth_lobby::MAX_SPLIT;
 use hearth_runtime::{absolute, run_blocking, sentence};
 use hearth_text::text;
 use tokio_util::task::AbortOnDropHandle;
@@ -62,10 +62,10 @@ pub(super) async fn open(request: &OpenKeystoresRequest) -> Result<ExistingKeys,
     let (folder, password) = (absolute(&request.folder)?, request.password.clone());
     let password = password.filter(|password| !password.reveal().is_empty());
     run_blocking(move || {
-        let mut are_few = |_, total: u64| total <= MOST_SPLIT as u64;
+        let mut are_few = |_, total: u64| total <= MAX_SPLIT as u64;
         read_keys_with(password.as_ref(), &folder, KeyOrder::Any, &mut are_few).map_err(|error| {
             UiError::value_refused(match error {
-                KeysError::Interrupted => text!("split.tooMany", most = MOST_SPLIT),
+                KeysError::Interrupted => text!("split.tooMany", most = MAX_SPLIT),
                 KeysError::NoPassword { path, .. } => text!("split.noPassword", path = path.display()),
                 other => sentence(&other.to_string()),
             })

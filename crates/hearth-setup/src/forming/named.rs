@@ -17,7 +17,7 @@ use minicbor::{Decode, Encode};
 
 use super::show::obstacle;
 use crate::ceremony::Release;
-use crate::planned::{MOST_ADDRESSES, words_of};
+use crate::planned::{MAX_ADDRESSES, words_of};
 
 /// Number of characters that identify an account on screen.
 const ACCOUNT: usize = 10;
@@ -145,8 +145,8 @@ pub(super) fn examine(
         return Err(because(text!("definition.weakThreshold"), &weak));
     }
     let different = withdrawals(&definition).len();
-    if different > MOST_ADDRESSES {
-        let reason = text!("definition.tooManyAddresses", different, most = MOST_ADDRESSES);
+    if different > MAX_ADDRESSES {
+        let reason = text!("definition.tooManyAddresses", different, most = MAX_ADDRESSES);
         return Err(because(text!("definition.useCommand"), &reason));
     }
     if number_of(&definition, key).is_none() {

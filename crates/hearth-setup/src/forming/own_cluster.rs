@@ -26,7 +26,7 @@ use super::LobbyResources;
 use super::input::LocalNode;
 
 /// Longest files that a message of the lobby has room for, in bytes.
-const MOST_BYTES: usize = 900 << 10;
+const MAX_BYTES: usize = 900 << 10;
 
 /// Cluster of this node, before its change.
 pub(super) struct OwnCluster {
@@ -45,7 +45,7 @@ fn unreadable(error: impl ToString) -> UiError {
 
 /// Whether a message of the lobby has room for a lock, later registrations and votes for a fee recipient.
 pub(super) fn fits_message(lock: &str, registrations: Option<&str>, fees: Option<&[u8]>) -> bool {
-    lock.len() + registrations.map_or(0, str::len) + fees.map_or(0, <[u8]>::len) <= MOST_BYTES
+    lock.len() + registrations.map_or(0, str::len) + fees.map_or(0, <[u8]>::len) <= MAX_BYTES
 }
 
 /// Parameters of a cluster after a change to this threshold and number of operators.
@@ -325,7 +325,7 @@ mod tests {
     #[test]
     fn change_of_a_cluster_that_no_message_has_room_for_is_not_planned() {
         let (own, _home) = own_cluster(4, None);
-        std::fs::write(own.folder.join(OVERRIDES_FILE), " ".repeat(MOST_BYTES)).unwrap();
+        std::fs::write(own.folder.join(OVERRIDES_FILE), " ".repeat(MAX_BYTES)).unwrap();
         let refused = own.terms(&PlanChangeRequest::default()).unwrap_err();
         assert!(refused.remedy.contains("hearth edit"), "{refused:?}");
         // A change in progress must find its cluster again after a restart.

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use hearth_api::reach::{ReachWay, Reachability};
-use hearth_lobby::MOST_ADDRESSES;
+use hearth_lobby::MAX_ADDRESSES;
 use hearth_p2p::PortMappingState;
 use hearth_text::text;
 use hearth_types::is_public_address;
@@ -15,9 +15,9 @@ use hearth_types::is_public_address;
 use crate::obol_relays::relay_learns;
 
 /// Most public addresses. They leave room for relays and the home network.
-const MOST_DIRECT: usize = 2;
+const MAX_DIRECT: usize = 2;
 /// Most addresses through relays. They are long, and an invitation has to fit into a QR code.
-const MOST_RELAYED: usize = 4;
+const MAX_RELAYED: usize = 4;
 
 /// Everything that this node knows about the routes to it.
 #[derive(Clone, Debug, Default)]
@@ -59,11 +59,11 @@ impl Routes {
     /// Returns the addresses for the other operators, the best first.
     pub(super) fn addresses(&self) -> Vec<String> {
         let outside: BTreeSet<SocketAddr> = self.tested.iter().copied().chain(self.mapped()).collect();
-        let relayed = self.relayed.iter().take(MOST_RELAYED).cloned();
+        let relayed = self.relayed.iter().take(MAX_RELAYED).cloned();
         let near = self.own.iter().map(SocketAddr::to_string);
         let mut seen = BTreeSet::new();
-        let all = outside.iter().take(MOST_DIRECT).map(SocketAddr::to_string).chain(relayed).chain(near);
-        all.filter(|address| seen.insert(address.clone())).take(MOST_ADDRESSES).collect()
+        let all = outside.iter().take(MAX_DIRECT).map(SocketAddr::to_string).chain(relayed).chain(near);
+        all.filter(|address| seen.insert(address.clone())).take(MAX_ADDRESSES).collect()
     }
 
     /// Returns the result for the owner.
@@ -369,6 +369,6 @@ mod tests {
         let routes = Routes { relayed, tested, ..plain() };
         let addresses = routes.addresses();
         let through_relays = addresses.iter().filter(|address| address.ends_with("/p2p-circuit")).count();
-        assert_eq!((through_relays, addresses.len()), (MOST_RELAYED, MOST_DIRECT + MOST_RELAYED + 1));
+        assert_eq!((through_relays, addresses.len()), (MAX_RELAYED, MAX_DIRECT + MAX_RELAYED + 1));
     }
 }

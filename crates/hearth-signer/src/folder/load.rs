@@ -17,13 +17,13 @@ use crate::keystore::{self, Cost, Keystore, KeystoreError, Password};
 use crate::seal::{self, SealError, SealingKey};
 
 /// Maximum size of a password file. Generated passwords have 32 bytes, the rest is room for words.
-const MOST_PASSWORD_BYTES: u64 = 4 << 10;
+const MAX_PASSWORD_BYTES: u64 = 4 << 10;
 
 /// Maximum files in a folder: two for each of the 65,536 validators that a lock can have, and as many others.
-const MOST_ENTRIES: usize = 4 << 16;
+const MAX_ENTRIES: usize = 4 << 16;
 
 /// Keystores with scrypt that are opened at the same time. Together they need at most 1 GiB.
-const MOST_SCRYPT_LANES: usize = 4;
+const MAX_SCRYPT_LANES: usize = 4;
 
 /// Validator as listed in the cluster lock.
 #[derive(Clone, Debug)]
@@ -225,7 +225,7 @@ pub(super) fn open_all(
 ) -> Result<Vec<LoadedShare>, LoadError> {
     let owners = owners(validators)?;
     let lanes = match closed.iter().any(|closed| closed.keystore.is_memory_hard()) {
-        true => available().min(MOST_SCRYPT_LANES),
+        true => available().min(MAX_SCRYPT_LANES),
         false => available(),
     };
     let total = closed.len();
@@ -321,8 +321,8 @@ impl<'a> Numbers<'a> {
 }
 
 fn sorted(folder: &Path) -> Result<names::Sorted, LoadError> {
-    names::sort_folder(folder, MOST_ENTRIES).map_err(|source| match source.kind() {
-        io::ErrorKind::FileTooLarge => LoadError::TooManyFiles { path: folder.to_owned(), limit: MOST_ENTRIES },
+    names::sort_folder(folder, MAX_ENTRIES).map_err(|source| match source.kind() {
+        io::ErrorKind::FileTooLarge => LoadError::TooManyFiles { path: folder.to_owned(), limit: MAX_ENTRIES },
         _ => LoadError::Io { path: folder.to_owned(), source },
     })
 }
@@ -367,10 +367,8 @@ impl Closed {
         password_path: PathBuf,
     ) -> Result<Self, LoadError> {
         let refused = |source| LoadError::Keystore { path: path.clone(), source };
-        let json = read_json(&path, keystore::MOST_BYTES as u64).map_err(|error| match error {
-            ReadError::TooLarge { .. } => {
-                refused(KeystoreError::TooLarge { limit_bytes: keystore::MOST_BYTES })
-            }
+        let json = read_json(&path, keystore::MAX_BYTES as u64).map_err(|error| match error {
+            ReadError::TooLarge { .. } => refused(KeystoreError::TooLarge { limit_bytes: keystore::MAX_BYTES }),
             other => LoadError::Io { path: path.clone(), source: other.into() },
         })?;
         Self::parse(path, stem, json, password, password_path)
@@ -415,7 +413,7 @@ fn read_password(path: &Path) -> Result<Password, LoadError> {
         path: path.to_owned(),
         reason: reason.to_string(),
     };
-    let content = read(path, MOST_PASSWORD_BYTES).map_err(|error| match error {
+    let content = read(path, MAX_PASSWORD_BYTES).map_err(|error| match error {
         ReadError::Io(source) => LoadError::Io { path: path.to_owned(), source },
         other => not_a_password(&other),
     })?;
@@ -424,7 +422,7 @@ fn read_password(path: &Path) -> Result<Password, LoadError> {
 
 fn read_sealed(path: &Path, key: &SealingKey) -> Result<BTreeMap<String, Password>, LoadError> {
     let sealed = |source| LoadError::Sealed { path: path.to_owned(), source };
-    let file = read(path, seal::MOST_BYTES).map_err(|error| match error {
+    let file = read(path, seal::MAX_BYTES).map_err(|error| match error {
         ReadError::Io(source) => LoadError::Io { path: path.to_owned(), source },
         ReadError::TooLarge { .. } | ReadError::NotText(_) => sealed(SealError::Unknown),
     })?;

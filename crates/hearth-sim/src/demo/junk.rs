@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(5);
 const BYTES_A_PAUSE: usize = 100_000_000 / 8 / 200;
 const QUESTIONS_A_PAUSE: usize = 1_000 / 200;
 /// Maximum number of questions without an answer.
-const MOST_WAITING: usize = 1_000;
+const MAX_WAITING: usize = 1_000;
 
 /// Messages of the attacker.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -111,7 +111,7 @@ async fn send(config: HostConfig, others: Vec<OperatorIndex>, attack: Attack) {
         }
         if attack == Attack::Questions {
             while asking.try_join_next().is_some() {}
-            let room = MOST_WAITING.saturating_sub(asking.len());
+            let room = MAX_WAITING.saturating_sub(asking.len());
             let all = others.iter().cycle().take(QUESTIONS_A_PAUSE * others.len());
             for to in all.take(room) {
                 let (host, to, question) = (host.clone(), *to, question.clone());

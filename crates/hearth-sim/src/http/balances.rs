@@ -21,9 +21,9 @@ use crate::requests::{Constants, Effect, State, Validator};
 const ETHER: u64 = 1_000_000_000;
 const STAKE: u64 = 32 * ETHER;
 /// Number of stored states and withdrawals.
-const MOST_KEPT: usize = 256;
+const MAX_KEPT: usize = 256;
 /// Number of states with more than the balances.
-const MOST_RECORDS: usize = 16;
+const MAX_RECORDS: usize = 16;
 /// Epochs between the exit of a slashed validator and its payout.
 const SLASHED_DELAY: u64 = 8_187;
 
@@ -219,11 +219,11 @@ impl Ledger {
         }
         if is_first {
             self.states.insert(slot, self.accounts.clone());
-            if self.states.len() > MOST_KEPT {
+            if self.states.len() > MAX_KEPT {
                 self.states.pop_first();
             }
             self.records.insert(slot, self.state.validators.clone());
-            if self.records.len() > MOST_RECORDS {
+            if self.records.len() > MAX_RECORDS {
                 self.records.pop_first();
             }
         }
@@ -316,7 +316,7 @@ impl Ledger {
     fn withdraw(&mut self, slot: Slot, validator: ValidatorIndex, gwei: u64) {
         self.accounts.entry(validator).and_modify(|it| it.withdrawn = it.withdrawn.saturating_add(gwei));
         self.withdrawals.entry(slot).or_default().push((validator, gwei));
-        if self.withdrawals.len() > MOST_KEPT {
+        if self.withdrawals.len() > MAX_KEPT {
             self.withdrawals.pop_first();
         }
     }

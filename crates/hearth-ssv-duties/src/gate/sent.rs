@@ -13,7 +13,7 @@ use crate::wire::{Encode, Envelope};
 /// Stands for the quorum of a decision, in place of an operator.
 const QUORUM: u64 = 0;
 /// Most sets of signers for the decision of one duty. With 13 operators there are over a thousand.
-const MOST_DECISIONS: usize = 64;
+const MAX_DECISIONS: usize = 64;
 
 /// Accepted messages, by their address, signer and slot.
 #[derive(Debug, Default)]
@@ -72,7 +72,7 @@ impl Sent {
             ignore_if(round < known.round, "earlier round")?;
             let mut same = known.messages.iter().filter(|seen| seen.kind == kind && round == known.round);
             let most = match (kind, address.role) {
-                (Kind::Ballot(MessageKind::Decided), _) => MOST_DECISIONS,
+                (Kind::Ballot(MessageKind::Decided), _) => MAX_DECISIONS,
                 (Kind::Partials(BUILDER_REQUEST), _) => 8,
                 (_, Role::Preferences) => 4,
                 _ => 1,

@@ -9,7 +9,7 @@ use hearth_types::{
     AggregateAndProof, AttestationData, ContributionAndProof, PayloadStatus, ProposerPreferences,
 };
 
-use super::{MOST_PREFERENCES, Run, Scene};
+use super::{MAX_PREFERENCES, Run, Scene};
 use crate::output::Output;
 use crate::task::Task;
 use crate::value::Agreed;
@@ -136,7 +136,7 @@ impl Run {
             Err(failure) => return self.fail_to_fetch(failure, scene),
         };
         let Some(who @ (validator, validator_index)) = self.task.who() else { return };
-        let is_new = self.preferred.len() < MOST_PREFERENCES
+        let is_new = self.preferred.len() < MAX_PREFERENCES
             && self.preferred.iter().all(|known| known.dependent_root != dependent_root);
         let Some(member) = scene.committee.validators.get(&validator).filter(|_| is_new) else { return };
         let preferences = ProposerPreferences {

@@ -16,7 +16,7 @@ const REDIAL: [Duration; 2] = [Duration::from_secs(3), Duration::from_mins(5)];
 /// Most peers that connect from one address. Else one computer could take all places.
 const PER_ADDRESS: usize = 4;
 /// Most bans. Each has cost its peer a connection.
-const MOST_BANS: usize = 10_000;
+const MAX_BANS: usize = 10_000;
 
 struct Peer {
     since: Instant,
@@ -80,7 +80,7 @@ impl Peers {
     pub(super) fn ban(&mut self, peer: PeerId, now: Instant) {
         let address = self.connected.get(&peer).and_then(|known| known.inbound).map(Name::Address);
         let names =
-            address.into_iter().chain([Name::Peer(peer)]).take(MOST_BANS.saturating_sub(self.banned.len()));
+            address.into_iter().chain([Name::Peer(peer)]).take(MAX_BANS.saturating_sub(self.banned.len()));
         self.banned.extend(names.map(|name| (name, now + BAN)));
     }
 

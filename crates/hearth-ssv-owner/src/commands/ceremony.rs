@@ -7,7 +7,7 @@ use hearth_files::{read, read_text};
 use hearth_home::clock;
 use hearth_home::draft::{Draft, Unwritable, put};
 use hearth_obol::cluster::{check_amounts, withdrawal_credentials};
-use hearth_ssv::ceremony::{CreatedValidator, Deposit, MOST_PROOFS_BYTES, Proofs, Terms};
+use hearth_ssv::ceremony::{CreatedValidator, Deposit, MAX_PROOFS_BYTES, Proofs, Terms};
 use hearth_ssv::{KeysharesFile, Operator, OwnerAddress, OwnerNonce};
 use hearth_types::typed::bare;
 use hearth_types::{ExecutionAddress, ForkVersion, Gwei, UnixMillis};
@@ -15,7 +15,7 @@ use hearth_types::{ExecutionAddress, ForkVersion, Gwei, UnixMillis};
 use super::{SsvError, parse_operator, unreadable};
 
 /// Size limit of a list of operators. A line has about 700 characters.
-const MOST_LIST_BYTES: u64 = 64 << 10;
+const MAX_LIST_BYTES: u64 = 64 << 10;
 const GWEI_PER_ETH: u64 = 1_000_000_000;
 
 /// Deposit of each new validator.
@@ -63,7 +63,7 @@ struct ListedServer {
 /// Operators with their addresses from a file: a JSON list, or one in each line. Ignores empty lines and those
 /// with a `#` at the start.
 pub fn read_servers(path: &Path) -> Result<Vec<(Operator, String)>, SsvError> {
-    let list = read_text(path, MOST_LIST_BYTES).map_err(unreadable(path))?;
+    let list = read_text(path, MAX_LIST_BYTES).map_err(unreadable(path))?;
     if list.trim_start().starts_with('[') {
         let listed: Vec<ListedServer> = serde_json::from_str(&list)
             .map_err(|source| SsvError::ServerList { path: path.to_owned(), source })?;
@@ -77,7 +77,7 @@ pub fn read_servers(path: &Path) -> Result<Vec<(Operator, String)>, SsvError> {
 
 /// Reads the proofs of one or several validators from a `proofs.json`.
 pub fn read_proofs(path: &Path) -> Result<Vec<Proofs>, SsvError> {
-    let content = read(path, MOST_PROOFS_BYTES).map_err(unreadable(path))?;
+    let content = read(path, MAX_PROOFS_BYTES).map_err(unreadable(path))?;
     Proofs::parse(&content).map_err(|source| SsvError::Proofs { path: path.to_owned(), source })
 }
 

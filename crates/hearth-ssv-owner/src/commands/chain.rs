@@ -13,7 +13,7 @@ use hearth_files::write::{parent, replace_private};
 use hearth_home::{Installation, clock};
 use hearth_obol::cluster::Networks;
 use hearth_ssv::contract::{
-    ContractRefusal, EventFilter, FollowError, Follower, Gap, MOST_STATE_BYTES, NetworkState,
+    ContractRefusal, EventFilter, FollowError, Follower, Gap, MAX_STATE_BYTES, NetworkState,
     RegistrationProblem, Request, Response, SsvNetwork, View,
 };
 use hearth_ssv::{InvalidOperatorKey, OperatorId};
@@ -358,7 +358,7 @@ pub fn registered_validators(
 
 /// Validators of the cluster in this folder, if its saved events have a registration of one. It may be removed.
 pub(crate) fn possibly_registered(folder: &Path) -> BTreeSet<ValidatorPubkey> {
-    let saved = read(&folder.join(WATCHED_EVENTS), MOST_STATE_BYTES);
+    let saved = read(&folder.join(WATCHED_EVENTS), MAX_STATE_BYTES);
     saved.map(|json| NetworkState::possibly_registered(&json)).unwrap_or_default()
 }
 
@@ -392,7 +392,7 @@ async fn read_state(
     pace: Pace,
     progress: Progress<'_>,
 ) -> Result<NetworkState, ChainError> {
-    let saved = read(path, MOST_STATE_BYTES).ok();
+    let saved = read(path, MAX_STATE_BYTES).ok();
     let saved = saved.and_then(|json| NetworkState::from_json(&json, &network));
     let saved = saved.filter(|saved| saved.stores_like(&empty)).unwrap_or(empty);
     let mut file = EventFile { path, block: settled_block(&saved), lost_blocks: pace.lost_blocks };

@@ -11,7 +11,7 @@ use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
 use super::report::ClusterReport;
 
 /// Maximum number of clusters in a report. Each takes several requests.
-const MOST_CLUSTERS: usize = 200;
+const MAX_CLUSTERS: usize = 200;
 /// Blocks for which a removal is reported, about a day.
 const REPORTED_BLOCKS: u64 = 7_200;
 
@@ -70,8 +70,8 @@ impl Chain {
         let all = owners.iter().flat_map(|owner| self.state.clusters_of(*owner));
         let shown = all.filter(|(id, snapshot)| snapshot.validators > 0 || removed.contains_key(*id));
         let mut ids: Vec<_> = shown.map(|(id, _)| id.clone()).collect();
-        let more_clusters = ids.len().saturating_sub(MOST_CLUSTERS);
-        ids.truncate(MOST_CLUSTERS);
+        let more_clusters = ids.len().saturating_sub(MAX_CLUSTERS);
+        ids.truncate(MAX_CLUSTERS);
         let (mut clusters, mut members) = (Vec::with_capacity(ids.len()), BTreeSet::new());
         for id in ids {
             let removed = removed.get(&id).copied().unwrap_or_default();

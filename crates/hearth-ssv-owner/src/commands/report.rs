@@ -17,9 +17,9 @@ use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
 use super::stake::{Members, StakeSources, Stakes};
 
 /// Maximum number of operators or clusters in a report. Each takes several requests.
-const MOST_SHOWN: usize = 20;
+const MAX_SHOWN: usize = 20;
 /// Maximum number of validators in a report.
-const MOST_VALIDATORS: usize = 100;
+const MAX_VALIDATORS: usize = 100;
 /// Unreported stake gets a warning above this fraction of the reported one. Rewards add less between reports.
 const UNREPORTED_FRACTION: u64 = 20;
 
@@ -118,7 +118,7 @@ pub fn operators(
         let mut shown: Vec<_> = known.filter(|(id, _)| wanted.is_empty() || wanted.contains(id)).collect();
         if wanted.is_empty() {
             shown.sort_by_key(|(id, validators)| (std::cmp::Reverse(*validators), *id));
-            shown.truncate(MOST_SHOWN);
+            shown.truncate(MAX_SHOWN);
         }
         let mut reports = Vec::with_capacity(shown.len());
         for (operator, validators) in shown {
@@ -172,8 +172,8 @@ pub fn status(
         };
         // An empty cluster without balance needs no attention.
         clusters.retain(|id| state.cluster(id).validators > 0 || state.cluster(id).balance > 0);
-        let more_clusters = clusters.len().saturating_sub(MOST_SHOWN);
-        clusters.truncate(MOST_SHOWN);
+        let more_clusters = clusters.len().saturating_sub(MAX_SHOWN);
+        clusters.truncate(MAX_SHOWN);
         let is_wanted = |validator: &ValidatorPubkey, owner: &OwnerAddress| match subject {
             Subject::Owner(wanted) => wanted == *owner,
             Subject::Validator(wanted) => wanted == *validator,
@@ -183,8 +183,8 @@ pub fn status(
         let accepted = state.registrations().filter(|(key, known)| is_wanted(key, &known.cluster.owner));
         let accepted: Vec<_> = accepted.map(|(validator, _)| *validator).collect();
         let is_mismatched = |key: &&ValidatorPubkey| state.shares(key).is_some_and(|shares| !shares.gives_key);
-        let mismatched = accepted.iter().filter(is_mismatched).take(MOST_VALIDATORS).copied().collect();
-        let validators = accepted.into_iter().take(MOST_VALIDATORS).collect();
+        let mismatched = accepted.iter().filter(is_mismatched).take(MAX_VALIDATORS).copied().collect();
+        let validators = accepted.into_iter().take(MAX_VALIDATORS).collect();
         let mut reports = Vec::with_capacity(clusters.len());
         for cluster in clusters {
             reports.push(chain.report(cluster).await?);
@@ -237,7 +237,7 @@ impl Chain {
         if !self.state.knows_copies() {
             return vec![text!("ssv.copiesUnknown")];
         }
-        copies.iter().take(MOST_VALIDATORS).map(|copied| sentence(&copied.to_string())).collect()
+        copies.iter().take(MAX_VALIDATORS).map(|copied| sentence(&copied.to_string())).collect()
     }
 
     pub(super) async fn report(&self, cluster: ClusterId) -> Result<ClusterReport, ChainError> {

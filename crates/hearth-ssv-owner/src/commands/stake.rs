@@ -9,7 +9,7 @@ use std::path::Path;
 
 use hearth_files::read;
 use hearth_ssv::contract::SsvNetwork;
-use hearth_ssv::keyshares::MOST_BYTES;
+use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use serde::Deserialize;
@@ -17,9 +17,9 @@ use serde::Deserialize;
 use super::duties::{DutiesError, connect};
 
 /// Least stake that the contract counts for a validator, in ETH.
-const LEAST: u64 = 32;
+const MIN_ETH: u64 = 32;
 /// Largest effective balance, in ETH.
-const MOST: u64 = 2048;
+const MAX_ETH: u64 = 2048;
 const GWEI_PER_ETH: u64 = 1_000_000_000;
 /// The effective balance falls only when the balance is this far below it.
 const HYSTERESIS_GWEI: u64 = GWEI_PER_ETH / 4;
@@ -64,9 +64,9 @@ impl Funds {
     fn stake(&self) -> Option<u64> {
         let eth = self.gwei.saturating_add(HYSTERESIS_GWEI) / GWEI_PER_ETH;
         if self.compounds {
-            (self.has_started || eth >= LEAST).then(|| eth.clamp(LEAST, MOST))
+            (self.has_started || eth >= MIN_ETH).then(|| eth.clamp(MIN_ETH, MAX_ETH))
         } else {
-            Some(LEAST)
+            Some(MIN_ETH)
         }
     }
 }
@@ -145,7 +145,7 @@ impl Stakes {
             Err(DutiesError::Failed(failure)) => (FundsOfAll::new(), Some(failure.to_string())),
             Err(error) => (FundsOfAll::new(), Some(error.to_string())),
         };
-        let entered = sources.entered.map(|eth| u64::from(eth).clamp(LEAST, MOST));
+        let entered = sources.entered.map(|eth| u64::from(eth).clamp(MIN_ETH, MAX_ETH));
         Self {
             entered: of_file.iter().filter_map(|validator| Some((*validator, entered?))).collect(),
             deposits: sources.keyshares.and_then(read_deposits).unwrap_or_default(),
@@ -169,8 +169,8 @@ impl Stakes {
     /// Stake of a cluster after the next report of the oracle, in ETH.
     pub(super) fn of_cluster(&self, members: Members<'_>) -> u64 {
         let known = members.accepted.iter().filter_map(|validator| self.of(validator));
-        let above_least: u64 = known.map(|(eth, _)| eth.saturating_sub(LEAST)).sum();
-        members.reported.max(LEAST * u64::from(members.count) + above_least)
+        let above_least: u64 = known.map(|(eth, _)| eth.saturating_sub(MIN_ETH)).sum();
+        members.reported.max(MIN_ETH * u64::from(members.count) + above_least)
     }
 
     /// Stake of a cluster with new validators.
@@ -234,7 +234,7 @@ fn read_deposits(keyshares: &Path) -> Option<FundsOfAll> {
         withdrawal_credentials: String,
         amount: u64,
     }
-    let json = read(&keyshares.with_file_name(DEPOSIT_FILE), MOST_BYTES).ok()?;
+    let json = read(&keyshares.with_file_name(DEPOSIT_FILE), MAX_BYTES).ok()?;
     let mut all = FundsOfAll::new();
     for Entry { pubkey, withdrawal_credentials, amount } in serde_json::from_slice::<Vec<Entry>>(&json).ok()? {
         let validator = format!("0x{}", pubkey.trim_start_matches("0x")).parse().ok()?;

@@ -27,15 +27,15 @@ use crate::commands::{
 use crate::splitter::KeySplitter;
 
 /// Most validators of one task. Their ceremonies run one after another, and each takes half a minute.
-const MOST_CREATED: u32 = 100;
+const MAX_CREATED: u32 = 100;
 
 impl Worker {
     /// Lets operators create validators.
     pub(super) fn create(&self, terms: &SsvTerms, ceremony: &SsvCeremony) -> Result<SsvMade, Failure> {
         let SsvCeremony { servers, validators, folder, .. } = ceremony;
         let (place, servers) = (absolute(folder)?, addresses(servers)?);
-        if !(1..=MOST_CREATED).contains(validators) {
-            return Err(UiError::value_refused(text!("ssv.validators", most = MOST_CREATED)).into());
+        if !(1..=MAX_CREATED).contains(validators) {
+            return Err(UiError::value_refused(text!("ssv.validators", most = MAX_CREATED)).into());
         }
         let deposit = self.deposit(ceremony)?;
         let registration = self.registration(terms)?;

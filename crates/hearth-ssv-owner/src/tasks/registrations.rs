@@ -20,7 +20,7 @@ use crate::commands::{
 };
 
 /// Most operators of a validator.
-const MOST_OPERATORS: usize = 13;
+const MAX_OPERATORS: usize = 13;
 
 impl Worker {
     /// Reads operators with these numbers, or those with the most validators.
@@ -29,7 +29,7 @@ impl Worker {
         requested.dedup();
         let wanted: Vec<_> = requested.iter().filter_map(|number| OperatorId::new(*number)).collect();
         let client = self.needed_client()?;
-        let first = wanted.get(..MOST_OPERATORS).unwrap_or(&wanted);
+        let first = wanted.get(..MAX_OPERATORS).unwrap_or(&wanted);
         let found = operators(first, self.source(&client), &mut self.progress(SsvStep::Chain))?;
         let is_unknown = |number: &&OperatorId| found.iter().all(|report| report.operator != **number);
         let (unknown, set) = (first.iter().find(is_unknown), OperatorSet::new(wanted.clone()));

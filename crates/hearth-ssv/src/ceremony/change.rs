@@ -19,9 +19,9 @@ use crate::operator_key::OperatorPublicKey;
 use crate::operators::{OperatorId, Operators};
 
 /// Maximum number of validators in one change.
-pub const MOST_CHANGED: usize = 100;
+pub const MAX_CHANGED: usize = 100;
 /// Maximum number of operators in one ceremony, old and new ones together.
-const MOST_MEMBERS: usize = 13;
+const MAX_MEMBERS: usize = 13;
 
 /// Change that its owner has not authorized yet.
 pub struct Change {
@@ -43,7 +43,7 @@ pub(super) enum ChangeMessages {
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum InvalidChange {
     /// There are no validators, or too many.
-    #[error("a ceremony changes 1 to {MOST_CHANGED} validators, not {0}")]
+    #[error("a ceremony changes 1 to {MAX_CHANGED} validators, not {0}")]
     Count(usize),
     /// The validators have different owners.
     #[error("the validators have different owners. Change those of one owner at a time")]
@@ -61,7 +61,7 @@ pub enum InvalidChange {
     SameOperators,
     /// Too many operators would take part.
     #[error(
-        "{0} old and new operators would take part, but a ceremony has at most {MOST_MEMBERS}. Keep more of the \
+        "{0} old and new operators would take part, but a ceremony has at most {MAX_MEMBERS}. Keep more of the \
          old ones, and replace the others later"
     )]
     TooMany(usize),
@@ -109,7 +109,7 @@ impl Change {
         }
         let checked = check(validators, old)?;
         let members = members(old, &new);
-        if members.len() > MOST_MEMBERS {
+        if members.len() > MAX_MEMBERS {
             return Err(InvalidChange::TooMany(members.len()));
         }
         let message = |(proofs, terms): &(Proofs, Terms)| {
@@ -178,7 +178,7 @@ fn check(
     validators: &[(Proofs, Terms)],
     operators: &Operators,
 ) -> Result<Vec<(Terms, SharedKey)>, InvalidChange> {
-    if !(1..=MOST_CHANGED).contains(&validators.len()) {
+    if !(1..=MAX_CHANGED).contains(&validators.len()) {
         return Err(InvalidChange::Count(validators.len()));
     }
     let owner = validators.first().map(|(_, terms)| terms.owner);

@@ -13,7 +13,7 @@ use super::terms::Terms;
 type Stability = fn(&[u8]) -> bool;
 
 /// Maximum number of messages in one body.
-const MOST_MESSAGES: usize = 3;
+const MAX_MESSAGES: usize = 3;
 
 /// Reads the bytes as each kind of message. Returns the first kind that has changed after it was written again.
 pub fn changed_message(input: &[u8]) -> Option<&'static str> {
@@ -61,6 +61,6 @@ fn are_deals_stable(input: &[u8]) -> bool {
 }
 
 fn are_messages_stable(input: &[u8]) -> bool {
-    split(input, MOST_MESSAGES)
-        .is_none_or(|messages| split(&join(&messages), MOST_MESSAGES).is_some_and(|again| again == messages))
+    split(input, MAX_MESSAGES)
+        .is_none_or(|messages| split(&join(&messages), MAX_MESSAGES).is_some_and(|again| again == messages))
 }

@@ -41,20 +41,20 @@ mod terms;
 mod tests;
 mod violation;
 
-pub use change::{Change, InvalidChange, MOST_CHANGED};
+pub use change::{Change, InvalidChange, MAX_CHANGED};
 pub use deposit::Deposit;
 pub use envelope::Version;
 pub use health::{read_health, read_refusal};
 pub use initiator::{CeremonyError, Initiator, InitiatorIdentity, Output, Request};
 pub use operator::{Arrival, CeremonyOperator};
-pub use proofs::{MOST_PROOFS_BYTES, Proofs, ProofsError};
+pub use proofs::{MAX_PROOFS_BYTES, Proofs, ProofsError};
 pub use refusal::Refusal;
 pub use result::CreatedValidator;
 pub use terms::{InvalidTerms, Terms};
 pub use violation::{Rule, Violation};
 
 /// Maximum length of a request or answer: a message with 8 MiB, its author and its signature.
-pub const MOST_BODY_BYTES: usize = 8200 << 10;
+pub const MAX_BODY_BYTES: usize = 8200 << 10;
 
 /// Route of an operator's server.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, serde::Serialize, serde::Deserialize)]

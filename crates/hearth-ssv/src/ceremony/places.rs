@@ -3,11 +3,11 @@
 use std::net::IpAddr;
 
 /// Maximum number of unfinished ceremonies.
-const MOST_RUNS: usize = 1024;
+const MAX_RUNS: usize = 1024;
 /// Those of one initiator. A change needs one for each validator.
-const MOST_OF_INITIATOR: usize = 128;
+const MAX_OF_INITIATOR: usize = 128;
 /// Those from one home, because a new key makes another initiator.
-const MOST_OF_HOME: usize = 256;
+const MAX_OF_HOME: usize = 256;
 
 /// Whether this initiator gets another place. `taken`: initiators and homes of all unfinished ceremonies.
 pub(super) fn has_place<'a, I: PartialEq + 'a>(
@@ -21,7 +21,7 @@ pub(super) fn has_place<'a, I: PartialEq + 'a>(
         of_initiator += usize::from(other == initiator);
         of_home += usize::from(from == home);
     }
-    all < MOST_RUNS && of_initiator < MOST_OF_INITIATOR && of_home < MOST_OF_HOME
+    all < MAX_RUNS && of_initiator < MAX_OF_INITIATOR && of_home < MAX_OF_HOME
 }
 
 #[cfg(test)]
@@ -40,13 +40,13 @@ mod tests {
             }
             has_place
         };
-        assert_eq!((0..2_000).filter(|_| begin(0, 1)).count(), MOST_OF_INITIATOR);
+        assert_eq!((0..2_000).filter(|_| begin(0, 1)).count(), MAX_OF_INITIATOR);
         let with_new_keys = (1..2_000).filter(|initiator| begin(*initiator, 1)).count();
-        assert_eq!(with_new_keys, MOST_OF_HOME - MOST_OF_INITIATOR);
+        assert_eq!(with_new_keys, MAX_OF_HOME - MAX_OF_INITIATOR);
         assert!(!begin(0, 2) && begin(1, 2), "another home");
         for (home, initiator) in (3..=255).flat_map(|home| (1..10).map(move |initiator| (home, initiator))) {
             begin(initiator, home);
         }
-        assert_eq!(taken.len(), MOST_RUNS);
+        assert_eq!(taken.len(), MAX_RUNS);
     }
 }

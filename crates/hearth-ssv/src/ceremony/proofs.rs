@@ -22,7 +22,7 @@ use crate::private_key::OperatorPrivateKey;
 use crate::shares_data::EncryptedShare;
 
 /// Maximum size of a file. A validator with 13 operators takes about 18 KiB.
-pub const MOST_PROOFS_BYTES: u64 = 32 << 20;
+pub const MAX_PROOFS_BYTES: u64 = 32 << 20;
 
 /// Proofs of a validator's operators, in the order of their ids.
 ///
@@ -35,7 +35,7 @@ pub struct Proofs(Vec<SignedProof>);
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum ProofsError {
     /// The file is too large.
-    #[error("it has more than {MOST_PROOFS_BYTES} bytes")]
+    #[error("it has more than {MAX_PROOFS_BYTES} bytes")]
     TooLarge,
     /// The content is not text.
     #[error(transparent)]
@@ -93,7 +93,7 @@ impl Proofs {
 
     /// Parses a file with the proofs of one or several validators. The proofs are not checked.
     pub fn parse(content: &[u8]) -> Result<Vec<Self>, ProofsError> {
-        if content.len() as u64 > MOST_PROOFS_BYTES {
+        if content.len() as u64 > MAX_PROOFS_BYTES {
             return Err(ProofsError::TooLarge);
         }
         let json = clean_json(Zeroizing::new(content.to_vec()))?;

@@ -9,7 +9,7 @@ use super::terms::InvalidTerms;
 use super::violation::Violation;
 
 /// Maximum length of an error text.
-const MOST_ERROR_BYTES: usize = 512;
+const MAX_ERROR_BYTES: usize = 512;
 
 /// Reason why an operator refuses a request. The initiator gets the text.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
@@ -67,7 +67,7 @@ pub enum Refusal {
 impl Refusal {
     /// Body of the answer.
     pub fn to_ssz(&self) -> Vec<u8> {
-        let text: Vec<u8> = self.to_string().into_bytes().into_iter().take(MOST_ERROR_BYTES).collect();
+        let text: Vec<u8> = self.to_string().into_bytes().into_iter().take(MAX_ERROR_BYTES).collect();
         ErrorText { error: list(text).unwrap_or_default() }.as_ssz_bytes()
     }
 }

@@ -12,13 +12,13 @@ use super::scope::EventFilter;
 use super::state::{NetworkState, TooManyEntries};
 
 /// Largest range of blocks, about a month.
-const MOST_BLOCKS: u64 = 200_000;
+const MAX_BLOCKS: u64 = 200_000;
 /// Successful ranges after which a larger one is tried again.
 const SUCCESSES: u32 = 8;
 /// Maximum age of the newest block. A chain that works has a new block every few seconds.
 const OLDEST_HEAD_MS: u64 = 15 * 60 * 1_000;
 /// Maximum number of replaced heads in a row.
-const MOST_RESTARTS: u32 = 5;
+const MAX_RESTARTS: u32 = 5;
 
 /// Request for the execution client.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -131,8 +131,8 @@ impl Follower {
             head,
             distance: 0,
             newest_time: None,
-            range: MOST_BLOCKS,
-            most_blocks: MOST_BLOCKS,
+            range: MAX_BLOCKS,
+            most_blocks: MAX_BLOCKS,
             successes: 0,
             restarts: 0,
         }
@@ -339,7 +339,7 @@ impl Follower {
     fn restart(&mut self) -> Result<(), FollowError> {
         self.restarts = self.restarts.saturating_add(1);
         self.step = Step::FindHead;
-        if self.restarts > MOST_RESTARTS { Err(FollowError::Unsettled) } else { Ok(()) }
+        if self.restarts > MAX_RESTARTS { Err(FollowError::Unsettled) } else { Ok(()) }
     }
 
     fn next_block(&self) -> u64 {

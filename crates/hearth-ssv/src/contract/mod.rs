@@ -53,7 +53,7 @@ pub use network::SsvNetwork;
 pub use operator_call::{FeeLimits, OperatorAction, fee_of_yearly};
 pub use registration::{Costs, RegistrationProblem, check_registration, check_terms, first_transaction};
 pub use rows::Row;
-pub use saved::MOST_STATE_BYTES;
+pub use saved::MAX_STATE_BYTES;
 pub use scope::EventFilter;
 pub use simulated::SimulatedEvents;
 pub use state::{NetworkState, TooManyEntries};

@@ -17,7 +17,7 @@ use crate::operators::{OperatorId, OperatorSet};
 use crate::owner::{OwnerAddress, OwnerNonce};
 
 /// Maximum size of a saved state. Each registration takes about 500 bytes.
-pub const MOST_STATE_BYTES: u64 = 256 << 20;
+pub const MAX_STATE_BYTES: u64 = 256 << 20;
 /// Version of the format. A state of another version is not read.
 const VERSION: u32 = 1;
 

@@ -23,9 +23,9 @@ use crate::shares_data::SharesData;
 /// Number of blocks that can be undone. The chain finalizes blocks after about 64 others.
 const UNDONE_BLOCKS: u64 = 128;
 /// Maximum number of entries. The network had about 200,000 in 2026.
-const MOST_ENTRIES: usize = 4_000_000;
+const MAX_ENTRIES: usize = 4_000_000;
 /// Longest text of an operator key that is stored. A real one has 612 characters.
-const MOST_KEY_BYTES: usize = 1024;
+const MAX_KEY_BYTES: usize = 1024;
 
 /// Operators, clusters and validators of the network after one block.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -54,7 +54,7 @@ struct Undo {
 
 /// The events contain more entries than the network can have.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
-#[error("it reports more than {MOST_ENTRIES} operators, owners and validators")]
+#[error("it reports more than {MAX_ENTRIES} operators, owners and validators")]
 pub struct TooManyEntries;
 
 /// Event with the checks that need no other event.
@@ -125,7 +125,7 @@ impl NetworkState {
         if self.position != Some(to) {
             self.begin(to);
         }
-        if self.tables.len() > MOST_ENTRIES { Err(TooManyEntries) } else { Ok(()) }
+        if self.tables.len() > MAX_ENTRIES { Err(TooManyEntries) } else { Ok(()) }
     }
 
     /// Reverts the newest applied block. Returns whether there was one to revert.
@@ -423,7 +423,7 @@ fn public_key(bytes: &[u8]) -> Option<ValidatorPubkey> {
 /// Text of an operator key. One that is too long to be a key is replaced by its hash, so that keys can still be
 /// compared.
 fn bounded(key: String) -> String {
-    if key.len() > MOST_KEY_BYTES { hex::encode(keccak256(key.as_bytes())) } else { key }
+    if key.len() > MAX_KEY_BYTES { hex::encode(keccak256(key.as_bytes())) } else { key }
 }
 
 fn summary(cluster: &ClusterEvent, validator: &[u8], shares: &[u8]) -> Option<RegisteredShares> {

@@ -5,7 +5,7 @@ use hearth_files::NotText;
 use hearth_types::typed::AddressError;
 use thiserror::Error;
 
-use super::{MOST_BYTES, MOST_VALIDATORS};
+use super::{MAX_BYTES, MAX_VALIDATORS};
 use crate::operator_key::InvalidOperatorKey;
 use crate::operators::{InvalidOperators, OperatorId};
 use crate::owner::{OwnerAddress, OwnerNonce};
@@ -15,7 +15,7 @@ use crate::shares_data::SharesLength;
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum KeysharesError {
     /// The file is too large.
-    #[error("it has more than {MOST_BYTES} bytes. Make several files with fewer validators")]
+    #[error("it has more than {MAX_BYTES} bytes. Make several files with fewer validators")]
     TooLarge,
     /// The content is not text.
     #[error(transparent)]
@@ -45,7 +45,7 @@ pub enum KeysharesError {
     Empty,
     /// The file contains too many validators.
     #[error(
-        "it contains {validators} validators, and at most {MOST_VALIDATORS} are allowed. Make several files"
+        "it contains {validators} validators, and at most {MAX_VALIDATORS} are allowed. Make several files"
     )]
     TooMany {
         /// Number of validators.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::error::KeysharesError;
-use super::{KeyShares, MOST_BYTES};
+use super::{KeyShares, MAX_BYTES};
 use crate::operators::OperatorId;
 use crate::owner::OwnerNonce;
 
@@ -73,7 +73,7 @@ struct FileWritten {
 
 /// Parses a file in any text encoding. Ignores unknown members.
 pub(super) fn parse(content: &[u8]) -> Result<Vec<Entry>, KeysharesError> {
-    if content.len() as u64 > MOST_BYTES {
+    if content.len() as u64 > MAX_BYTES {
         return Err(KeysharesError::TooLarge);
     }
     let json = clean_json(Zeroizing::new(content.to_vec()))?;

@@ -25,9 +25,9 @@ use crate::private_key::OperatorPrivateKey;
 use crate::shares_data::SharesData;
 
 /// Maximum size of a file. A validator with 13 operators takes about 18 KiB.
-pub const MOST_BYTES: u64 = 32 << 20;
+pub const MAX_BYTES: u64 = 32 << 20;
 /// Maximum number of validators in a file.
-pub const MOST_VALIDATORS: usize = 1000;
+pub const MAX_VALIDATORS: usize = 1000;
 
 /// Key shares of one validator for its operators.
 ///
@@ -170,7 +170,7 @@ fn operator_keys(entries: &[json::Entry]) -> OperatorKeys<'_> {
 fn check_list<K: Ord>(validators: impl ExactSizeIterator<Item = K>) -> Result<(), KeysharesError> {
     match validators.len() {
         0 => return Err(KeysharesError::Empty),
-        count if count > MOST_VALIDATORS => return Err(KeysharesError::TooMany { validators: count }),
+        count if count > MAX_VALIDATORS => return Err(KeysharesError::TooMany { validators: count }),
         _ => {}
     }
     let mut numbers = BTreeMap::new();

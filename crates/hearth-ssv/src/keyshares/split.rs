@@ -10,7 +10,7 @@ use rand::{CryptoRng, SeedableRng as _};
 use rayon::prelude::*;
 use thiserror::Error;
 
-use super::{KeyShares, KeysharesFile, MOST_VALIDATORS};
+use super::{KeyShares, KeysharesFile, MAX_VALIDATORS};
 use crate::operators::{OperatorId, Operators};
 use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::{OperatorShare, SharesData};
@@ -33,7 +33,7 @@ pub enum SplitError {
     #[error("there is no validator key to split")]
     NoKeys,
     /// There are more keys than a file may contain.
-    #[error("{keys} validator keys are too many for one file. Split at most {MOST_VALIDATORS} at a time")]
+    #[error("{keys} validator keys are too many for one file. Split at most {MAX_VALIDATORS} at a time")]
     TooMany {
         /// Number of keys.
         keys: usize,
@@ -92,7 +92,7 @@ pub fn split_keys(
 fn check_keys(keys: &[SecretKey]) -> Result<(), SplitError> {
     match keys.len() {
         0 => return Err(SplitError::NoKeys),
-        count if count > MOST_VALIDATORS => return Err(SplitError::TooMany { keys: count }),
+        count if count > MAX_VALIDATORS => return Err(SplitError::TooMany { keys: count }),
         _ => {}
     }
     let mut numbers = BTreeMap::new();

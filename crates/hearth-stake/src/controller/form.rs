@@ -4,7 +4,7 @@
 //! forced exit nor change its hash.
 
 use hearth_api::stake::WITHDRAWAL_CONTRACT;
-use hearth_api::wallet::{LEAST_REQUEST_WEI, Transaction};
+use hearth_api::wallet::{MIN_REQUEST_WEI, Transaction};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Root};
@@ -84,7 +84,7 @@ impl Form {
         request_wei: Option<u128>,
     ) -> Transaction {
         // A wallet cannot read the fee from a manager, nor change the limit in the data.
-        let wei = request_wei.unwrap_or(LEAST_REQUEST_WEI);
+        let wei = request_wei.unwrap_or(MIN_REQUEST_WEI);
         if let Self::Manager(manager) = self
             && let Some(call) = through(manager, &checked.call, wei)
         {

@@ -32,7 +32,7 @@ const SEARCH: Duration = Duration::from_secs(10);
 /// Blocks in one request for events. The next size follows once a client has refused one.
 const SPANS: [u64; 3] = [100_000, 5_000, 1_000];
 /// Accounts whose roles are read. With more, the roles are unknown.
-const MOST_HOLDERS: usize = 100;
+const MAX_HOLDERS: usize = 100;
 
 /// State of a manager.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -127,7 +127,7 @@ async fn holders(
             for update in &updates {
                 holders.insert(address_in(update.topics.get(1)?.as_bytes())?);
             }
-            if holders.len() > MOST_HOLDERS {
+            if holders.len() > MAX_HOLDERS {
                 return None;
             }
             if creations.iter().any(is_creation) {

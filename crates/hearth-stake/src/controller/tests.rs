@@ -115,7 +115,7 @@ fn safe(threshold: u128, modules: &[u8]) -> Script {
         .with_code(account(0x51), known::SAFE_SINGLETONS[2]);
     script.answer("getOwners()", &[], &list(&[number_word(32)], &[1, 2, 3, 4]));
     script.answer("getThreshold()", &[], &[number_word(threshold)]);
-    let (page, modules) = ([1, MOST_MODULES].map(number_word), list(&[64, 1].map(number_word), modules));
+    let (page, modules) = ([1, MAX_MODULES].map(number_word), list(&[64, 1].map(number_word), modules));
     script.answer("getModulesPaginated(address,uint256)", &page, &modules);
     script
 }

@@ -19,7 +19,7 @@ use crate::state::ChainState;
 const KINDS: [StakeKind; 5] =
     [StakeKind::Add, StakeKind::Compound, StakeKind::Withdraw, StakeKind::Move, StakeKind::ForceExit];
 /// Validators of the clusters that are tried as the target of a consolidation.
-const MOST_TARGETS: usize = 100;
+const MAX_TARGETS: usize = 100;
 
 impl<H: Host> StakeService<H> {
     /// Asks one beacon node. Without an answer, only the forced exit is offered.
@@ -32,7 +32,7 @@ impl<H: Host> StakeService<H> {
             .validators
             .iter()
             .filter(|it| it.index.is_some() && Some(it.pubkey) != own.map(|own| own.pubkey));
-        let others = Vec::from_iter(others.take(MOST_TARGETS).map(|it| ValidatorName::Key(it.pubkey)));
+        let others = Vec::from_iter(others.take(MAX_TARGETS).map(|it| ValidatorName::Key(it.pubkey)));
         let wanted =
             Wanted { names: others.iter().copied().chain([name]).collect(), deposits: true, checks: true };
         let state = match self.host.beacons() {

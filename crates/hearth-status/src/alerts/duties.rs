@@ -14,14 +14,14 @@ const GOOD_IN_A_ROW: u32 = 2;
 const TOO_FEW: usize = 90;
 const ENOUGH: usize = 95;
 /// Minimum misses for an alert. One miss in two duties is not "50 %".
-const LEAST_MISSES: usize = 3;
+const MIN_MISSES: usize = 3;
 /// Maximum duties to look back on: two epochs of a cluster with a duty in every slot.
-const MOST_KEPT: usize = 1_024;
+const MAX_KEPT: usize = 1_024;
 /// Maximum validators that are watched one by one. The percentage covers the others.
-const MOST_VALIDATORS: usize = 10_000;
+const MAX_VALIDATORS: usize = 10_000;
 
 /// Latest misses whose stages are counted.
-const MOST_STAGES: usize = 32;
+const MAX_STAGES: usize = 32;
 
 /// Stages at which the latest missed duties of a cluster stopped.
 #[derive(Debug, Default)]
@@ -29,7 +29,7 @@ pub(super) struct MissedStages(VecDeque<DutyStage>);
 
 impl MissedStages {
     pub(super) fn add(&mut self, stage: DutyStage) {
-        if self.0.len() == MOST_STAGES {
+        if self.0.len() == MAX_STAGES {
             self.0.pop_front();
         }
         self.0.push_back(stage);
@@ -84,7 +84,7 @@ impl DutyWatch {
         if !done && kind == DutyKind::Proposer {
             self.lost_block_ms = self.lost_block_ms.max(Some(due_ms));
         }
-        if self.latest.len() == MOST_KEPT {
+        if self.latest.len() == MAX_KEPT {
             self.latest.pop_front();
         }
         self.latest.push_back((due_ms, done));
@@ -93,7 +93,7 @@ impl DutyWatch {
         let known = validators.iter().copied().map(Some);
         let unknown = validators.is_empty().then_some(None);
         for validator in known.chain(unknown) {
-            if self.streaks.len() >= MOST_VALIDATORS && !self.streaks.contains_key(&validator) {
+            if self.streaks.len() >= MAX_VALIDATORS && !self.streaks.contains_key(&validator) {
                 continue;
             }
             let streak = self.streaks.entry(validator).or_default();
@@ -144,7 +144,7 @@ impl DutyWatch {
 
     /// Adds a miss that another problem may explain.
     pub(super) fn wait_with(&mut self, due_ms: u64, kind: DutyKind, validators: &[ValidatorIndex]) {
-        if self.waiting.len() < MOST_KEPT {
+        if self.waiting.len() < MAX_KEPT {
             self.waiting.push((due_ms, kind, validators.to_vec()));
         }
     }
@@ -191,7 +191,7 @@ impl DutyWatch {
         self.lost_block_ms.take_if(|due| due.saturating_add(window_ms) < latest_ms);
         let verdict = if in_a_row
             || self.lost_block_ms.is_some()
-            || (missed >= LEAST_MISSES && good_of_a_hundred < TOO_FEW)
+            || (missed >= MIN_MISSES && good_of_a_hundred < TOO_FEW)
         {
             Verdict::Bad
         } else if all == 0 {

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use hearth_api::alerts::{Alert, AlertKind, MOST_CAUSE_BYTES, SetCauseRequest, Severity};
+use hearth_api::alerts::{Alert, AlertKind, MAX_CAUSE_BYTES, SetCauseRequest, Severity};
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
@@ -301,7 +301,7 @@ impl AlertEngine {
         let wanted =
             |alert: &&mut Alert| alert.since_ms == *since_ms && alert.kind.subject(alert.cluster) == subject;
         let alert = self.past.iter_mut().find(wanted)?;
-        alert.cause = Some(plain(cause.trim(), MOST_CAUSE_BYTES));
+        alert.cause = Some(plain(cause.trim(), MAX_CAUSE_BYTES));
         Some(alert)
     }
 

@@ -7,11 +7,11 @@ use hearth_api::view::NodeView;
 use super::engine::{AT_ONCE, Cause, Finding, Verdict};
 
 /// Requests that the alert names. The most severe ones come first.
-const MOST_NAMED: usize = 3;
+const MAX_NAMED: usize = 3;
 
 pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
     let StakeView { unannounced, lido, .. } = &view.node.stake;
-    let reason = Vec::from_iter(unannounced.iter().take(MOST_NAMED).map(|it| it.reason.as_str())).join(" ");
+    let reason = Vec::from_iter(unannounced.iter().take(MAX_NAMED).map(|it| it.reason.as_str())).join(" ");
     let found = [
         unannounced
             .first()

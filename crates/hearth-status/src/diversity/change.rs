@@ -7,7 +7,7 @@ use hearth_api::diversity::{Dependency, FailureEffect};
 use super::{ClusterSize, Dependent, SharedPart};
 
 /// Largest cluster in which two changes at once are tried.
-const MOST_FOR_PAIRS: usize = 13;
+const MAX_FOR_PAIRS: usize = 13;
 
 /// Number of parts whose failure leads to a wrong chain, and of those whose failure stops the validators.
 pub(super) type Risks = (usize, usize);
@@ -58,7 +58,7 @@ pub(super) fn cheapest(parts: &[SharedPart], size: ClusterSize, me: Option<u8>) 
         if before == (0, 0) {
             continue;
         }
-        for positions in choices(part.dependents.len(), size.operators <= MOST_FOR_PAIRS) {
+        for positions in choices(part.dependents.len(), size.operators <= MAX_FOR_PAIRS) {
             let Some((left, moved)) = replace(&part.dependents, &positions) else { continue };
             let new_parts = moved.iter().map(|dependent| risks(size.effect(part.on, &[*dependent])));
             let after = sum(new_parts.chain([risks(size.effect(part.on, &left))]));

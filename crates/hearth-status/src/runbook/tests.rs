@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use hearth_api::absence::{AbsenceReason, OperatorAbsence};
-use hearth_api::alerts::MOST_STEPS;
+use hearth_api::alerts::MAX_STEPS;
 use hearth_api::beacons::BeaconView;
 use hearth_api::disclosure::NodeCondition;
 use hearth_testkit::cluster_view;
@@ -252,7 +252,7 @@ proptest! {
         };
         for kind in examples().into_iter().map(hostile) {
             let steps = runbook(&kind, &now);
-            prop_assert!((1..=MOST_STEPS).contains(&steps.len()), "{kind:?}: {steps:#?}");
+            prop_assert!((1..=MAX_STEPS).contains(&steps.len()), "{kind:?}: {steps:#?}");
             prop_assert_eq!(steps.last().unwrap().done, Some(over), "{:?}", kind);
             prop_assert!(!waiting(&kind, &now).is_empty());
             for step in &steps {

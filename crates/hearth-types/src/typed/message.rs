@@ -3,7 +3,7 @@
 use super::text::is_invisible;
 
 /// Line breaks within one link that are tried as its end. Mail programs break the longest link ten times.
-const MOST_ENDS: usize = 64;
+const MAX_ENDS: usize = 64;
 
 /// Pasted text without white space, invisible characters and quote marks, so that a link broken into lines is
 /// whole. Stores the positions of removed text, since one of them may be the end of the link.
@@ -57,7 +57,7 @@ impl Message {
         let is_other = |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '_');
         let longest = rest.find(is_other).unwrap_or(rest.len());
         let ends = self.breaks.iter().filter_map(move |at| at.checked_sub(start));
-        let ends = ends.filter(move |length| (1..longest).contains(length)).take(MOST_ENDS);
+        let ends = ends.filter(move |length| (1..longest).contains(length)).take(MAX_ENDS);
         std::iter::once(longest).chain(ends).filter_map(|length| rest.get(..length))
     }
 }

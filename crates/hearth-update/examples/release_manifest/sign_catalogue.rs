@@ -16,7 +16,7 @@ const DRAFT: &str = "clients.draft.json";
 const BEGUN: &str = "clients.signing.json";
 const CATALOGUE: &str = "clients.json";
 /// Seconds by which the first signer's draft may be older. So a file from last week is not completed by mistake.
-const MOST_LEAD: u64 = 3 * 86_400;
+const MAX_LEAD: u64 = 3 * 86_400;
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
@@ -78,7 +78,7 @@ fn same_catalogue(begun: &str, own: &str, own_times: &Times) -> Result<Times> {
     let times: Times = serde_json::from_str(begun)?;
     ensure!(times.lifetime_ms() == own_times.lifetime_ms(), "The first signer has used other --days.");
     ensure!(
-        own_times.counter.saturating_sub(times.counter) <= MOST_LEAD,
+        own_times.counter.saturating_sub(times.counter) <= MAX_LEAD,
         "The first signer's draft is more than three days older than yours."
     );
     // As text, because nodes read fields that this tool does not know.

@@ -1,6 +1,6 @@
 //! Files of the page, and the data that its script shows.
 
-use hearth_api::wallet::{LEAST_REQUEST_WEI, MOST_REQUEST_WEI};
+use hearth_api::wallet::{MAX_REQUEST_WEI, MIN_REQUEST_WEI};
 use hearth_text::text;
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ pub(super) fn file(name: &str) -> Option<(&'static str, &'static str)> {
 /// The transaction with all texts. `fields` has the text of each element by its id.
 pub(super) fn description(call: &Call, is_open: bool) -> Value {
     let (transaction, network, value) = (&call.transaction, call.network(), call.value());
-    let limits = json!({ "least": LEAST_REQUEST_WEI.to_string(), "most": MOST_REQUEST_WEI.to_string() });
+    let limits = json!({ "least": MIN_REQUEST_WEI.to_string(), "most": MAX_REQUEST_WEI.to_string() });
     let fields = json!({
         "title": transaction.title,
         "intro": text!("wallet.page.intro"),

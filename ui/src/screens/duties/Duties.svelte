@@ -28,7 +28,7 @@
   const answers = new Query(app.backend, "duties");
 
   /** Most duties in one reply of the node. */
-  const MOST = 500;
+  const MAX_ROWS = 500;
 
   const { duty: place, misses, before } = $derived(route);
   let period = $state<Period>("day");
@@ -40,7 +40,7 @@
   const latest = $derived(fingerprint(cluster.strip));
 
   function ask(): void {
-    void answers.ask({ cluster: clusterId, validator, only_misses: misses, before, limit: MOST });
+    void answers.ask({ cluster: clusterId, validator, only_misses: misses, before, limit: MAX_ROWS });
   }
   $effect(() => {
     // Runs again after each result of a duty.

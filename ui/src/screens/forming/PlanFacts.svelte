@@ -13,7 +13,7 @@
   /** Plan of a cluster, for an operator who is about to agree to it. */
   let { plan, isChange = false }: { plan: ClusterPlan; isChange?: boolean } = $props();
   /** Addresses whose controller is shown. Each needs several requests to the execution client. */
-  const MOST_CONTROLLERS = 4;
+  const MAX_CONTROLLERS = 4;
   // Consensus can need more operators than the threshold of the key.
   const online = $derived(Math.max(plan.threshold, needed(plan.operators)));
   const several = $derived(severalAddresses(plan));
@@ -47,7 +47,7 @@
         {#each several as { address, validators }, position (address)}
           <li>
             <span class="number">{address}</span><Copy text={address} what={t("forming.withdrawal")} /> {count("validators", validators)}
-            {#if position < MOST_CONTROLLERS}<Controller {address} network={plan.network} />{/if}
+            {#if position < MAX_CONTROLLERS}<Controller {address} network={plan.network} />{/if}
           </li>
         {/each}
       </ul>

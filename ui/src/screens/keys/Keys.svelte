@@ -22,7 +22,7 @@
   /** Time after which the backup should be tested again. */
   const TEST_AGAIN_MS = 90 * 86_400_000;
   /** Most key shares in the list. */
-  const MOST = 100;
+  const MAX_ROWS = 100;
   /** Backup of a cluster, or its key shares. */
   let { cluster, page }: { cluster: string | null; page: "keys" | "shares" } = $props();
   const app = useApp();
@@ -85,14 +85,14 @@
         <p>{custody(kept)}</p>
         <Facts {facts} />
         <Table label={t("keys.title")} columns={[t("validator.name"), t("keys.share")]}>
-          {#each kept.shares.slice(0, MOST) as { validator, share } (validator)}
+          {#each kept.shares.slice(0, MAX_ROWS) as { validator, share } (validator)}
             <tr>
               <th scope="row"><ValidatorName pubkey={validator} /></th>
               <td class="number">{short(share)} <Copy text={share} what={t("keys.share")} /></td>
             </tr>
           {/each}
         </Table>
-        {#if kept.shares.length > MOST}<p class="muted">{count("deposit.more", kept.shares.length - MOST)}</p>{/if}
+        {#if kept.shares.length > MAX_ROWS}<p class="muted">{count("deposit.more", kept.shares.length - MAX_ROWS)}</p>{/if}
       </div>
     </Card>
   {/if}

@@ -9,7 +9,7 @@
   import Saved from "./Saved.svelte";
 
   /** Limit for the name that other operators see. */
-  const MOST_BYTES = 32;
+  const MAX_BYTES = 32;
   const app = useApp();
   const settings = followSettings(app);
   const id = $props.id();
@@ -17,7 +17,7 @@
   keepDraft(app, "name", () => ({ typed }), (draft) => { typed = draft.typed; });
   const kept = $derived(settings.reply?.settings.nickname ?? "");
   const name = $derived(typed ?? kept);
-  const left = $derived(MOST_BYTES - new TextEncoder().encode(name.trim()).length);
+  const left = $derived(MAX_BYTES - new TextEncoder().encode(name.trim()).length);
   const changed = $derived(name.trim() !== kept);
   const fits = $derived(left >= 0);
 

@@ -13,7 +13,7 @@
   /** Latest key shares: who gets what, and the files to keep. */
   let { model }: { model: SsvModel } = $props();
   const { router } = useApp();
-  const MOST_SHOWN = 5;
+  const MAX_SHOWN = 5;
   const made = $derived(model.reply?.made ?? null);
   const total = $derived(made?.shares.validators.length ?? 0);
 </script>
@@ -51,10 +51,10 @@
       </Table>
       <h3>{count("validators", total)}</h3>
       <ul class="stack">
-        {#each made.shares.validators.slice(0, MOST_SHOWN) as { pubkey } (pubkey)}
+        {#each made.shares.validators.slice(0, MAX_SHOWN) as { pubkey } (pubkey)}
           <li class="number">{pubkey}<Copy text={pubkey} what={t("formed.key")} /></li>
         {/each}
-        {#if total > MOST_SHOWN}<li class="muted">{t("ssv.more", { n: total - MOST_SHOWN })}</li>{/if}
+        {#if total > MAX_SHOWN}<li class="muted">{t("ssv.more", { n: total - MAX_SHOWN })}</li>{/if}
       </ul>
     </div>
   </Card>

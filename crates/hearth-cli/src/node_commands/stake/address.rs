@@ -14,7 +14,7 @@ use crate::output;
 /// Time for which another command waits for the summaries.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// Addresses for which it shows one.
-const MOST_ADDRESSES: usize = 4;
+const MAX_ADDRESSES: usize = 4;
 
 pub(super) async fn show(
     client: &mut Client,
@@ -38,7 +38,7 @@ pub(in crate::node_commands) async fn mention(node: &NodeArguments, addresses: &
     let (addresses, mut shown) = (BTreeSet::from_iter(addresses.iter().copied()), 0);
     let ask = async {
         let mut client = node.connect().await.ok()?;
-        for address in addresses.iter().take(MOST_ADDRESSES) {
+        for address in addresses.iter().take(MAX_ADDRESSES) {
             let request =
                 StakeAddressRequest { address: (*address).to_owned(), network: network.map(str::to_owned) };
             if let Ok(reply) = client.stake_address(request).await {

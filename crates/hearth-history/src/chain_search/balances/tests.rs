@@ -138,7 +138,7 @@ fn earnings_are_unknown_rather_than_wrong() {
     for (name, slot, gwei, blocks, updated) in [
         ("payloads are separate from blocks", 8, STAKE, separate, true),
         ("no sync committee is known", 8, STAKE + 300_000_000, empty, false),
-        ("the node was off for long", 4 + MOST_BLOCKS + 4, STAKE, empty, true),
+        ("the node was off for long", 4 + MAX_BLOCKS + 4, STAKE, empty, true),
         ("blocks were not read", 8, STAKE, unread, false),
     ] {
         let mut search = new_search();

@@ -291,7 +291,7 @@ fn failed_request_is_repeated_until_it_has_failed_too_often() {
     search.begin_round(Slot::new(8));
     assert_eq!(search.question(Slot::new(7)), Some(question));
     search.begin_round(Slot::new(1_000));
-    for _ in 1..MOST_FAILURES {
+    for _ in 1..MAX_FAILURES {
         assert_eq!(search.question(Slot::new(7)), Some(question), "an outage does not end the search");
         search.unanswered(question);
         search.begin_round(Slot::new(1_000));

@@ -9,7 +9,7 @@ use hearth_types::DutyKind;
 use super::{ContributionLabel, DutyLabel, FailureLabel, Metrics, peer};
 
 /// Most duties that wait for their result on the chain.
-const MOST_AWAITED: usize = 4_096;
+const MAX_AWAITED: usize = 4_096;
 
 impl Metrics {
     /// Counts the progress of a duty.
@@ -39,7 +39,7 @@ impl Metrics {
                 if duty.kind == DutyKind::Proposer || (code.is_some() && is_judged_by_chain(duty.kind)) {
                     let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
                     awaited.insert(*duty, code);
-                    if awaited.len() > MOST_AWAITED {
+                    if awaited.len() > MAX_AWAITED {
                         awaited.pop_first();
                     }
                 } else if duty.kind == DutyKind::Payload

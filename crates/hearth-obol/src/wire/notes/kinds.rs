@@ -5,14 +5,14 @@ use thiserror::Error;
 use super::message::Entry;
 
 /// Maximum length of the name of a kind, in bytes.
-pub(super) const MOST_KIND_BYTES: usize = 16;
+pub(super) const MAX_KIND_BYTES: usize = 16;
 /// Maximum length of a subject, in bytes.
-pub(super) const MOST_SUBJECT_BYTES: usize = 32;
+pub(super) const MAX_SUBJECT_BYTES: usize = 32;
 /// Maximum time that an author's clock may be ahead, and that an ended note may be late.
 pub(super) const TOLERANCE_MS: u64 = 10 * MINUTE;
 /// Maximum number of operators in a cluster that exchanges all kinds. Larger ones only exchange deposit notes,
 /// because their lists of notes would be too long.
-pub(super) const MOST_OPERATORS: usize = 32;
+pub(super) const MAX_OPERATORS: usize = 32;
 /// Body length limit of earlier versions. They reject a message with a longer body.
 const EARLIER_BODY_BYTES: usize = 1 << 10;
 
@@ -111,7 +111,7 @@ impl Limits {
     /// differ and messages take time.
     pub(super) fn fault(&self, note: &Entry, now_ms: u64) -> Option<NoteFault> {
         let Entry { kind, subject, body, at_ms, until_ms, .. } = note;
-        if kind.len() > MOST_KIND_BYTES || subject.len() > MOST_SUBJECT_BYTES || body.len() > self.bytes {
+        if kind.len() > MAX_KIND_BYTES || subject.len() > MAX_SUBJECT_BYTES || body.len() > self.bytes {
             Some(NoteFault::TooLong)
         } else if *until_ms > self.latest_end(*at_ms) {
             Some(NoteFault::EndsTooLate)

@@ -1,7 +1,7 @@
 use hearth_testkit::operator;
 use proptest::prelude::*;
 
-use super::kinds::{KINDS, MOST_KIND_BYTES, MOST_SUBJECT_BYTES, OTHER_KINDS};
+use super::kinds::{KINDS, MAX_KIND_BYTES, MAX_SUBJECT_BYTES, OTHER_KINDS};
 use super::*;
 
 const CLUSTER: LockHash = LockHash::new([7; 32]);
@@ -115,8 +115,8 @@ fn notes_beyond_the_limits_of_their_kind_are_dropped() {
     };
     let now = NOW.get();
     let later = Note { kind: "later".into(), ..state(now, 15, 4 << 10) };
-    let long_name = Note { kind: "k".repeat(MOST_KIND_BYTES + 1), ..later.clone() };
-    let long_subject = Note { subject: vec![0; MOST_SUBJECT_BYTES + 1], ..later.clone() };
+    let long_name = Note { kind: "k".repeat(MAX_KIND_BYTES + 1), ..later.clone() };
+    let long_subject = Note { subject: vec![0; MAX_SUBJECT_BYTES + 1], ..later.clone() };
     for (name, note, is_new, fault) in [
         ("as allowed", state(now, 15, 1 << 10), true, None),
         ("too long", state(now, 15, (1 << 10) + 1), false, Some(NoteFault::TooLong)),
@@ -287,14 +287,14 @@ fn clusters_above_32_operators_exchange_only_deposit_notes() {
 #[test]
 fn list_of_all_notes_fits_into_a_message() {
     let longest = |limits: &Limits| {
-        let kind = if limits.kind.is_empty() { "k".repeat(MOST_KIND_BYTES) } else { limits.kind.to_owned() };
-        let subject = if limits.notes == 1 { Vec::new() } else { vec![0; MOST_SUBJECT_BYTES] };
+        let kind = if limits.kind.is_empty() { "k".repeat(MAX_KIND_BYTES) } else { limits.kind.to_owned() };
+        let subject = if limits.notes == 1 { Vec::new() } else { vec![0; MAX_SUBJECT_BYTES] };
         let summary = NoteSummary { share: 32, kind, subject, at_ms: 1 << 42, mark: u64::MAX };
         let list = Exchange { known: vec![summary], ..Exchange::default() };
         limits.notes * list.encoded_len()
     };
     let of_operator: usize = KINDS.iter().chain([&OTHER_KINDS]).map(longest).sum();
-    assert!(MOST_OPERATORS * of_operator < NOTES_FRAME_BYTES, "{of_operator} bytes for an operator");
+    assert!(MAX_OPERATORS * of_operator < NOTES_FRAME_BYTES, "{of_operator} bytes for an operator");
 }
 
 #[test]

@@ -14,7 +14,7 @@ use proptest::prelude::*;
 
 use crate::ceremony::{hex_of, node_key, operator, peers, vector};
 
-const MOST: usize = 4_096;
+const MAX_BYTES: usize = 4_096;
 const SESSION: Session = Session { release: Release::V1_11, definition: [9; 32] };
 
 fn keys() -> Vec<NodePublicKey> {
@@ -41,7 +41,7 @@ fn broadcasts_match_the_specification() {
         let content = Content::new(topic, hex_of(&expected["any_value"]));
         let request = hex_of(&expected["BCastSigRequest"]);
         assert_eq!(encode_request(&content), request, "{name}");
-        assert_eq!(decode_request(&request, MOST), Ok(content.clone()), "{name}");
+        assert_eq!(decode_request(&request, MAX_BYTES), Ok(content.clone()), "{name}");
 
         let definition = bytes(&expected["session_hash"]);
         let session = |release| Session { release, definition };
@@ -58,7 +58,7 @@ fn broadcasts_match_the_specification() {
 
         let message = hex_of(&expected["BCastMessage_v2"]);
         assert_eq!(encode_message(&content, &signatures), message, "{name}");
-        let read = decode_message(&message, MOST, &session(Release::V1_11), &by_operator(&operators));
+        let read = decode_message(&message, MAX_BYTES, &session(Release::V1_11), &by_operator(&operators));
         assert_eq!(read, Ok(content), "{name}");
     }
 }
@@ -69,7 +69,7 @@ fn broadcast_without_all_signatures_is_rejected() {
     let digest = SESSION.digest(&content);
     let good = signed(&digest);
     let read = |signatures: &[[u8; 65]], session: &Session| {
-        decode_message(&encode_message(&content, signatures), MOST, session, &by_operator(&keys()))
+        decode_message(&encode_message(&content, signatures), MAX_BYTES, session, &by_operator(&keys()))
     };
     assert_eq!(read(&good, &SESSION), Ok(content.clone()));
     let mut swapped = good.clone();
@@ -110,17 +110,22 @@ fn request_with_a_wrong_topic_or_type_is_rejected() {
         text.replace(from, to).into_bytes()
     };
     for (name, frame, most, expected) in [
-        ("another type", of_type("FrostRound2Casts", "FrostRound1Casts"), MOST, BroadcastRejection::WrongType),
-        ("another topic", of_type("round2/cast", "round3/cast"), MOST, BroadcastRejection::UnknownTopic),
-        ("nothing", vec![], MOST, BroadcastRejection::UnknownTopic),
-        ("garbage", vec![0xff; 3], MOST, BroadcastRejection::Undecodable),
+        (
+            "another type",
+            of_type("FrostRound2Casts", "FrostRound1Casts"),
+            MAX_BYTES,
+            BroadcastRejection::WrongType,
+        ),
+        ("another topic", of_type("round2/cast", "round3/cast"), MAX_BYTES, BroadcastRejection::UnknownTopic),
+        ("nothing", vec![], MAX_BYTES, BroadcastRejection::UnknownTopic),
+        ("garbage", vec![0xff; 3], MAX_BYTES, BroadcastRejection::Undecodable),
         ("too much", request.clone(), 10, BroadcastRejection::TooLong { bytes: request.len(), most: 10 }),
     ] {
         assert_eq!(decode_request(&frame, most), Err(expected), "{name}");
     }
     // The part before the last slash has no meaning.
     let elsewhere = of_type("type.googleapis.com/", "type.elsewhere.test/");
-    let read = decode_request(&elsewhere, MOST).unwrap();
+    let read = decode_request(&elsewhere, MAX_BYTES).unwrap();
     assert_ne!(read, good);
     assert_ne!(SESSION.digest(&read), SESSION.digest(&good), "the hash covers the original bytes");
 }
@@ -171,9 +176,9 @@ proptest! {
         let position = at.index(message.len());
         message[position] = byte;
         for frame in [&bytes, &message] {
-            let _ = decode_request(frame, MOST);
+            let _ = decode_request(frame, MAX_BYTES);
             let _ = decode_response(frame, Topic::RoundOne, &[1; 32], (operator(0), &keys()[0]));
-            let _ = decode_message(frame, MOST, &SESSION, &by_operator(&keys()));
+            let _ = decode_message(frame, MAX_BYTES, &SESSION, &by_operator(&keys()));
         }
     }
 }

@@ -11,7 +11,7 @@ use hearth_text::text;
 use hearth_types::typed::bare;
 use tokio::time::Instant;
 
-use super::super::input::{MOST_RELAYS, own_addresses};
+use super::super::input::{MAX_RELAYS, own_addresses};
 use super::super::kept::Side;
 use super::super::lobby_connection::LobbyConnection;
 use super::super::reach::is_found;
@@ -132,7 +132,7 @@ impl Lobby {
         }
         let mut seen = BTreeSet::new();
         relays.retain(|relay| seen.insert(relay.clone()));
-        relays.truncate(MOST_RELAYS);
+        relays.truncate(MAX_RELAYS);
         if let Some(one_home) = one_home {
             self.local.one_home = *one_home;
         }
