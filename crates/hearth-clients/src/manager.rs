@@ -3,12 +3,12 @@
 //! Each step compares the stored setup with the disk, the supervisor and the clients, and does what is missing. So
 //! the next start continues any interrupted change.
 
+mod catalogue_cache;
 mod commands;
 mod confirm;
 mod files;
 mod follow;
 mod record;
-mod shelf;
 mod show;
 mod updates;
 
@@ -32,13 +32,13 @@ use crate::orders::Report;
 use crate::probe::Web;
 use crate::setup::{Setup, Wanted};
 use crate::supervisor::apart;
+use catalogue_cache::Shelf;
 use commands::Command;
 pub use commands::{ClientsHandle, offer_without_node};
 use files::Files;
 use follow::Following;
 use record::Record;
 pub use record::stop_without_node;
-use shelf::Shelf;
 use updates::Updating;
 
 /// Time between two steps while the owner may be watching, and while the clients only run.

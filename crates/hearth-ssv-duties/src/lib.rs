@@ -6,8 +6,9 @@
 //! message      rules that a message must meet by itself
 //! timing       deadlines of rounds, for each role and fork
 //! directory    operators, committees and duties on the topics of this node
-//! gate         validation of gossip, before it is relayed
-//! value        values that a committee agrees on
+//! message_validation
+//!              rules for gossip, before it is relayed
+//! value        values that a committee agrees on, and the value check
 //! consensus    one instance of QBFT in this protocol's messages
 //! collection   partial signatures, and their combination
 //! task, run    one duty, from its first signature to its submission
@@ -32,9 +33,9 @@ mod consensus;
 mod directory;
 #[doc(hidden)]
 pub mod fuzz;
-mod gate;
 mod inbox;
 mod message;
+mod message_validation;
 mod outcome;
 mod output;
 mod run;
@@ -49,8 +50,8 @@ pub use address::{Address, CommitteeId, Executor, Role};
 pub use committee::OwnerEvent;
 pub use consensus::{Consensus, Step};
 pub use directory::{ChainFacts, Directory};
-pub use gate::Gate;
 pub use message::{Authentic, Body, Draft, Verdict};
+pub use message_validation::Gate;
 pub use output::{Job, Output, RunId};
 pub use run::Terms;
 pub use seats::{Committee, Member, Seats};

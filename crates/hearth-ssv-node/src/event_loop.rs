@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, watch};
 
 use crate::event::{Event, Events, Queue};
 use crate::operator::{BlockQuery, Operator, Surroundings};
-use crate::shown::Shown;
+use crate::status_reporter::Shown;
 
 /// Longest wait, so that a change of the clock or of the peers is noticed.
 const LONGEST_WAIT: Duration = Duration::from_secs(1);

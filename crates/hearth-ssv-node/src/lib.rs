@@ -9,7 +9,8 @@
 //! operator      workflow, signing gate and signer; decisions and blocks enter the signing history there
 //! block_votes   attestations of its validators in blocks
 //! event_loop    runs it with the clock, the beacon nodes and gossip
-//! shown         committees and the operator in the status view
+//! status_reporter
+//!               committees and the operator in the status view
 //! requests      commands of the owner: key, backup and transactions; signing_history has the others
 //! moving_in     key and settings in the file of an SSV node
 //! transactions  calls for the wallet of the operator's owner
@@ -30,14 +31,14 @@ mod moving_in;
 pub mod operator;
 mod registry;
 mod requests;
-mod shown;
 mod signing_history;
 mod start;
+mod status_reporter;
 mod transactions;
 
 pub use error::OperatorError;
 pub use registry::select_roster;
 pub use requests::{Answer, answer};
-pub use shown::{Observer, Progress};
 pub use signing_history::{OperatorHistory, stopped_operator};
 pub use start::{OpenOperator, RunningOperator};
+pub use status_reporter::{Observer, Progress};

@@ -30,8 +30,8 @@ use crate::event::{Event, Events, Queue, queue};
 use crate::event_loop::EventLoop;
 use crate::operator::Operator;
 use crate::registry::Registry;
-use crate::shown::{Observer, Shown};
 use crate::signing_history::OperatorHistory;
+use crate::status_reporter::{Observer, Shown};
 use crate::{block_votes, chain_facts, folder};
 
 /// Operator whose signer has its key. It signs nothing yet.

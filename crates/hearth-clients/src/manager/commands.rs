@@ -11,8 +11,8 @@ use hearth_status::without_this_node;
 use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 
+use super::catalogue_cache::Shelf;
 use super::files::{create_all, remove_new};
-use super::shelf::Shelf;
 use super::updates::newer;
 use super::{ClusterPlace, Host, Manager, blocking};
 
