@@ -15,7 +15,7 @@ use hearth_sim::demo::committee::{self, Registry};
 use hearth_sim::http::{Server, SharedChain};
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::CommitteeId;
-use hearth_ssv_duties::wire::{Content, Encode, Envelope, MAX_BYTES, few};
+use hearth_ssv_duties::wire::{Encode, MAX_BYTES, SignedSsvMessage, SsvMessage, bounded_list};
 use hearth_ssv_gossip::{Config, Gossip, Judge, Subnets, Verdict};
 use hearth_testkit::LATE;
 use hearth_tests::{
@@ -58,11 +58,12 @@ pub(crate) async fn unknown_peer(address: &str, subnets: Subnets, judge: Judge) 
 async fn flood(address: &str, subnet: u8) {
     let gossip = unknown_peer(address, Subnets::from_iter([subnet]), Box::new(|_, _, _| Verdict::Ignore)).await;
     for number in 0..1_030 {
-        let content = Content { kind: 0, address: [0; 56], data: rand::random::<[u8; 32]>().into() };
-        let signatures = few([vec![0; if number < 1_000 { 256 } else { 1 }]]);
+        let content = SsvMessage { kind: 0, address: [0; 56], data: rand::random::<[u8; 32]>().into() };
+        let signatures = bounded_list([vec![0; if number < 1_000 { 256 } else { 1 }]]);
         gossip.publish(
             subnet,
-            Envelope { signatures, signers: few([999]), content, value: Vec::new() }.as_ssz_bytes(),
+            SignedSsvMessage { signatures, signers: bounded_list([999]), content, value: Vec::new() }
+                .as_ssz_bytes(),
         );
     }
     let mut status = gossip.status();

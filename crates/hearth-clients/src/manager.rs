@@ -32,7 +32,7 @@ use crate::orders::Report;
 use crate::probe::Web;
 use crate::setup::{Setup, Wanted};
 use crate::supervisor::apart;
-use catalogue_cache::Shelf;
+use catalogue_cache::CatalogueCache;
 use commands::Command;
 pub use commands::{ClientsHandle, offer_without_node};
 use files::Files;
@@ -100,7 +100,7 @@ pub struct Manager<H> {
     host: H,
     places: Places,
     commands: mpsc::Receiver<Command>,
-    shelf: Shelf,
+    catalogue_cache: CatalogueCache,
     /// Errors: the file cannot be read, as a sentence.
     record: Result<Option<Record>, String>,
     run: Run,
@@ -135,8 +135,8 @@ impl ClientsHandle {
     pub fn open<H: Host>() -> (Self, impl FnOnce(H, Places) -> Manager<H>) {
         let (sender, commands) = mpsc::channel(COMMANDS_WAITING);
         let create = |host, places: Places| {
-            let (record, shelf) = (Record::load(&places.data_folder), Shelf::new(&places));
-            Manager { host, places, commands, shelf, record, run: Run::default(), shown: None }
+            let (record, catalogue_cache) = (Record::load(&places.data_folder), CatalogueCache::new(&places));
+            Manager { host, places, commands, catalogue_cache, record, run: Run::default(), shown: None }
         };
         (Self(sender), create)
     }
@@ -195,7 +195,7 @@ impl<H: Host> Manager<H> {
             (report, lines)
         })
         .await?;
-        let (web, now_ms) = (self.shelf.web().await.map_err(io::Error::other)?, now_ms());
+        let (web, now_ms) = (self.catalogue_cache.web().await.map_err(io::Error::other)?, now_ms());
         setup.expire(now_ms);
         setup.checkpoint.expire(now_ms);
 

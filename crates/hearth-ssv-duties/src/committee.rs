@@ -16,10 +16,10 @@ use hearth_types::{
 
 use crate::address::{Executor, Role};
 use crate::inbox::Inbox;
-use crate::message::Authentic;
+use crate::message::VerifiedMessage;
 use crate::outcome::Outcomes;
 use crate::output::{Job, Output, RunId};
-use crate::run::{Run, Scene, Terms};
+use crate::run::{Context, OperatorConfig, Run};
 use crate::seats::Committee;
 use crate::task::{EVENT_DELAY, Task};
 use crate::timing::{EVENT_LIFE, late_from};
@@ -43,7 +43,7 @@ pub enum OwnerEvent {
 #[derive(Clone, Copy)]
 pub(crate) struct Moment<'a> {
     pub(crate) spec: &'a ChainSpec,
-    pub(crate) terms: Terms,
+    pub(crate) config: OperatorConfig,
     pub(crate) now: UnixMillis,
     pub(crate) slot: Slot,
     /// Whether duties may begin.
@@ -146,7 +146,7 @@ impl CommitteeWork {
         let due = self.runs.iter().filter(|(_, run)| run.next_tick().is_some_and(|at| at <= moment.now));
         for id in due.map(|(id, _)| *id).collect::<Vec<_>>() {
             let vote = self.runs.get(&self.vote_of(id.slot)).and_then(Run::vote);
-            self.with_run(id, moment, out, |run, scene| run.tick(vote, scene));
+            self.with_run(id, moment, out, |run, context| run.tick(vote, context));
         }
         out.extend(self.outcomes.finish(moment.spec, moment.now).into_iter().map(Output::Report));
     }
@@ -157,7 +157,7 @@ impl CommitteeWork {
     }
 
     /// Takes a message of any operator, this one included.
-    pub(crate) fn receive(&mut self, message: Authentic, moment: Moment<'_>, out: &mut Vec<Output>) {
+    pub(crate) fn receive(&mut self, message: VerifiedMessage, moment: Moment<'_>, out: &mut Vec<Output>) {
         let id =
             RunId { slot: message.body.slot(), role: message.address.role, executor: message.address.executor };
         if id.role == Role::Committee && id.slot <= moment.slot.next() {
@@ -169,7 +169,7 @@ impl CommitteeWork {
             self.report_decision(id, &message.envelope.value, moment, out);
         }
         if self.runs.contains_key(&id) {
-            self.with_run(id, moment, out, |run, scene| run.receive(&message, scene));
+            self.with_run(id, moment, out, |run, context| run.receive(&message, context));
         } else if id.may_begin(moment.slot, moment.spec.slots_per_epoch()) {
             self.inbox.keep(id, message);
         }
@@ -183,7 +183,7 @@ impl CommitteeWork {
         moment: Moment<'_>,
         out: &mut Vec<Output>,
     ) {
-        self.with_run(job.run, moment, out, |run, scene| run.signed(job, signatures, scene));
+        self.with_run(job.run, moment, out, |run, context| run.signed(job, signatures, context));
     }
 
     /// Takes the answer of the beacon nodes.
@@ -195,7 +195,7 @@ impl CommitteeWork {
         out: &mut Vec<Output>,
     ) {
         match run {
-            Some(id) => self.with_run(id, moment, out, |run, scene| run.answer(response, scene)),
+            Some(id) => self.with_run(id, moment, out, |run, context| run.answer(response, context)),
             None => {
                 self.learn(response, moment, out);
                 self.begin_duties(moment, out);
@@ -213,13 +213,13 @@ impl CommitteeWork {
         id: RunId,
         moment: Moment<'_>,
         out: &mut Vec<Output>,
-        input: impl FnOnce(&mut Run, &mut Scene<'_>),
+        input: impl FnOnce(&mut Run, &mut Context<'_>),
     ) {
-        let (Moment { spec, terms, now, .. }, before) = (moment, out.len());
+        let (Moment { spec, config, now, .. }, before) = (moment, out.len());
         let Some(run) = self.runs.get_mut(&id) else { return };
         input(
             run,
-            &mut Scene { spec, terms, now, committee: &self.committee, outcomes: &mut self.outcomes, out },
+            &mut Context { spec, config, now, committee: &self.committee, outcomes: &mut self.outcomes, out },
         );
         if let Some(value) = run.take_decision() {
             self.report_decision(id, &value, moment, out);
@@ -233,14 +233,14 @@ impl CommitteeWork {
 
     /// Begins the duties of the current slot that have not begun.
     fn begin_duties(&mut self, moment: Moment<'_>, out: &mut Vec<Output>) {
-        let Moment { spec, terms, now, may_send, .. } = moment;
+        let Moment { spec, config, now, may_send, .. } = moment;
         for (slot, task) in if may_send { self.tasks(moment) } else { Vec::new() } {
             let executor = task
                 .who()
                 .map_or(Executor::Committee(self.committee.seats.id()), |(key, _)| Executor::Validator(key));
             let id = RunId { slot, role: task.role(), executor };
             if self.runs.contains_key(&id) {
-                self.with_run(id, moment, out, |run, scene| run.revise(task, scene));
+                self.with_run(id, moment, out, |run, context| run.revise(task, context));
                 continue;
             }
             if let Task::Registration(_, ValidatorRegistration { pubkey, .. }) = task {
@@ -249,17 +249,17 @@ impl CommitteeWork {
                 }
                 self.registered.insert(pubkey, slot);
             }
-            let mut scene =
-                Scene { spec, terms, now, committee: &self.committee, outcomes: &mut self.outcomes, out };
-            self.runs.insert(id, Run::begin(id, task, &mut scene));
+            let mut context =
+                Context { spec, config, now, committee: &self.committee, outcomes: &mut self.outcomes, out };
+            self.runs.insert(id, Run::begin(id, task, &mut context));
             for message in self.inbox.take(id) {
-                self.with_run(id, moment, out, |run, scene| run.receive(&message, scene));
+                self.with_run(id, moment, out, |run, context| run.receive(&message, context));
             }
         }
     }
 
     /// Duties that begin in the current slot, with their own slots. A block is the most urgent.
-    fn tasks(&self, Moment { spec, terms, slot, .. }: Moment<'_>) -> Vec<(Slot, Task)> {
+    fn tasks(&self, Moment { spec, config, slot, .. }: Moment<'_>) -> Vec<(Slot, Task)> {
         let (schedule, validators) = (&self.schedule, &self.committee.validators);
         let runs_in = |slot, key: &ValidatorPubkey| {
             validators.get(key).is_some_and(|member| member.first <= spec.epoch_of(slot))
@@ -294,7 +294,7 @@ impl CommitteeWork {
             let timestamp_s = spec.slot_start(spec.first_slot(spec.epoch_of(slot))).get() / 1_000;
             let message = ValidatorRegistration {
                 fee_recipient,
-                gas_limit: terms.gas_limit,
+                gas_limit: config.gas_limit,
                 timestamp_s,
                 pubkey: *pubkey,
             };

@@ -13,12 +13,12 @@ use hearth_ssv::OperatorId;
 use hearth_types::{OperatorIndex, Root, Slot};
 
 use crate::address::Address;
-use crate::message::{Authentic, Body, Draft, MAX_PREPARE_BYTES, MAX_ROUND_CHANGE_BYTES, hash};
+use crate::message::{Body, Draft, MAX_PREPARE_BYTES, MAX_ROUND_CHANGE_BYTES, VerifiedMessage, hash};
 use crate::seats::Seats;
-use crate::wire::{Ballot, Encode, Envelope, few};
+use crate::wire::{Encode, QbftMessage, SignedSsvMessage, bounded_list};
 
 /// Signed vote without its value.
-type Proof = Arc<Envelope>;
+type Proof = Arc<SignedSsvMessage>;
 type Signed = VoteWithProof<Root, Proof>;
 
 /// Action for the caller.
@@ -27,7 +27,7 @@ pub enum Step {
     /// Sign this, send it, and return it to [`Consensus::receive`].
     Send(Box<Draft>),
     /// Send this decision.
-    Publish(Envelope),
+    Publish(SignedSsvMessage),
     /// A round has begun. Call [`Consensus::time_out`] at its end.
     Began(Round),
     /// The committee has agreed on a value. Returned once.
@@ -93,10 +93,10 @@ impl Consensus {
     }
 
     /// Takes a message. A proposal or a decision starts the instance.
-    pub fn receive(&mut self, seats: &Seats, message: &Authentic) -> Vec<Step> {
-        let Body::Ballot(kind, ballot) = &message.body else { return Vec::new() };
-        let is_for_us = !self.is_over && (message.address, ballot.slot) == (self.address, self.slot);
-        let read = is_for_us.then(|| self.read(seats, &message.envelope, *kind, ballot)).flatten();
+    pub fn receive(&mut self, seats: &Seats, message: &VerifiedMessage) -> Vec<Step> {
+        let Body::Consensus(kind, qbft_message) = &message.body else { return Vec::new() };
+        let is_for_us = !self.is_over && (message.address, qbft_message.slot) == (self.address, self.slot);
+        let read = is_for_us.then(|| self.read(seats, &message.envelope, *kind, qbft_message)).flatten();
         let Some(read) = read.filter(|read| is_justified(&self.config, read)) else { return Vec::new() };
         let Vote { round, from, .. } = read.signed.vote;
         if matches!(kind, MessageKind::PrePrepare | MessageKind::RoundChange) {
@@ -105,7 +105,7 @@ impl Consensus {
             }
             self.seen.push((*kind, round, from));
         }
-        if *kind == MessageKind::Prepare && !self.values.contains_key(&ballot.root) {
+        if *kind == MessageKind::Prepare && !self.values.contains_key(&qbft_message.root) {
             if !self
                 .early
                 .iter()
@@ -115,7 +115,7 @@ impl Consensus {
             }
             return Vec::new();
         }
-        if ballot.needs_value(*kind) {
+        if qbft_message.needs_value(*kind) {
             self.keep(&message.envelope.value);
         }
         self.is_published |= *kind == MessageKind::Decided;
@@ -184,12 +184,12 @@ impl Consensus {
     }
 
     /// All COMMITs in one message.
-    fn decision(&self, value: &[u8]) -> Option<Envelope> {
+    fn decision(&self, value: &[u8]) -> Option<SignedSsvMessage> {
         let mut commits: Vec<&Signed> = self.qbft.commits().iter().collect();
         commits.sort_by_key(|commit| commit.vote.from);
-        Some(Envelope {
-            signatures: few(commits.iter().flat_map(|commit| commit.proof.signatures.iter().cloned())),
-            signers: few(commits.iter().flat_map(|commit| commit.proof.signers.iter().copied())),
+        Some(SignedSsvMessage {
+            signatures: bounded_list(commits.iter().flat_map(|commit| commit.proof.signatures.iter().cloned())),
+            signers: bounded_list(commits.iter().flat_map(|commit| commit.proof.signers.iter().copied())),
             content: commits.first()?.proof.content.clone(),
             value: value.to_vec(),
         })
@@ -199,12 +199,12 @@ impl Consensus {
     fn read(
         &self,
         seats: &Seats,
-        envelope: &Envelope,
+        envelope: &SignedSsvMessage,
         kind: MessageKind,
-        ballot: &Ballot,
+        qbft_message: &QbftMessage,
     ) -> Option<Message<Root, Proof>> {
         let is_change = kind == MessageKind::RoundChange;
-        let prepared_round = Round::new(ballot.prepared_round);
+        let prepared_round = Round::new(qbft_message.prepared_round);
         let most_bytes = match kind {
             MessageKind::Prepare => MAX_PREPARE_BYTES,
             MessageKind::RoundChange => MAX_ROUND_CHANGE_BYTES,
@@ -213,7 +213,7 @@ impl Consensus {
         // All COMMITs of a decision must have the same bytes.
         if (prepared_round.is_some() && !is_change)
             || envelope.ssz_bytes_len() - envelope.value.len() > most_bytes
-            || ballot.prepared_round > ballot.round
+            || qbft_message.prepared_round > qbft_message.round
             || envelope.content.address != self.address.to_bytes()
         {
             return None;
@@ -222,13 +222,13 @@ impl Consensus {
             let vote = Vote {
                 kind,
                 from: seats.position(signer)?,
-                round: Round::new(ballot.round)?,
-                value: (!is_change).then_some(ballot.root),
+                round: Round::new(qbft_message.round)?,
+                value: (!is_change).then_some(qbft_message.root),
                 prepared_round,
-                prepared_value: prepared_round.map(|_| ballot.root),
+                prepared_value: prepared_round.map(|_| qbft_message.root),
             };
-            let (signatures, signers) = (few([signature.clone()]), few([signer.get()]));
-            let proof = Arc::new(Envelope {
+            let (signatures, signers) = (bounded_list([signature.clone()]), bounded_list([signer.get()]));
+            let proof = Arc::new(SignedSsvMessage {
                 signatures,
                 signers,
                 content: envelope.content.clone(),
@@ -248,12 +248,12 @@ impl Consensus {
             MessageKind::Decided => {
                 signatures().map(|one| signed(MessageKind::Commit, one)).collect::<Option<_>>()?
             }
-            MessageKind::PrePrepare if ballot.round > 1 => {
-                let changes = nested(&ballot.round_change_justification, MessageKind::RoundChange)?;
-                [changes, nested(&ballot.prepare_justification, MessageKind::Prepare)?].concat()
+            MessageKind::PrePrepare if qbft_message.round > 1 => {
+                let changes = nested(&qbft_message.round_change_justification, MessageKind::RoundChange)?;
+                [changes, nested(&qbft_message.prepare_justification, MessageKind::Prepare)?].concat()
             }
             MessageKind::RoundChange if prepared_round.is_some() => {
-                nested(&ballot.round_change_justification, MessageKind::Prepare)?
+                nested(&qbft_message.round_change_justification, MessageKind::Prepare)?
             }
             _ => Vec::new(),
         };
@@ -262,33 +262,36 @@ impl Consensus {
 
     /// Vote in a justification, with all its signatures checked.
     fn read_nested(&self, seats: &Seats, bytes: &[u8], wanted: MessageKind) -> Option<Signed> {
-        let envelope =
-            Envelope::read(bytes).ok().filter(|envelope| envelope.content.kind == crate::wire::CONSENSUS)?;
-        let ballot = <Ballot as crate::wire::Decode>::from_ssz_bytes(&envelope.content.data).ok()?;
-        let fits = ballot.kind_with(envelope.signers.len()) == Some(wanted)
-            && ballot.slot == self.slot
-            && ballot.address == envelope.content.address
+        let envelope = SignedSsvMessage::read(bytes)
+            .ok()
+            .filter(|envelope| envelope.content.kind == crate::wire::CONSENSUS)?;
+        let qbft_message = <QbftMessage as crate::wire::Decode>::from_ssz_bytes(&envelope.content.data).ok()?;
+        let fits = qbft_message.kind_with(envelope.signers.len()) == Some(wanted)
+            && qbft_message.slot == self.slot
+            && qbft_message.address == envelope.content.address
             && envelope.is_signed(|id| seats.key(id));
-        let read = fits.then(|| self.read(seats, &envelope, wanted, &ballot))??;
+        let read = fits.then(|| self.read(seats, &envelope, wanted, &qbft_message))??;
         is_justified(&self.config, &read).then_some(read.signed)
     }
 
     fn write(&self, UnsignedMessage { vote, justification }: UnsignedMessage<Root, Proof>) -> Option<Step> {
         let of_kind = |kind| {
-            few(justification
-                .iter()
-                .filter(|signed| signed.vote.kind == kind)
-                .map(|signed| signed.proof.as_ssz_bytes()))
+            bounded_list(
+                justification
+                    .iter()
+                    .filter(|signed| signed.vote.kind == kind)
+                    .map(|signed| signed.proof.as_ssz_bytes()),
+            )
         };
         let (number, changes, prepares) = match vote.kind {
             MessageKind::PrePrepare => (0, of_kind(MessageKind::RoundChange), of_kind(MessageKind::Prepare)),
-            MessageKind::Prepare => (1, few([]), few([])),
-            MessageKind::Commit => (2, few([]), few([])),
-            MessageKind::RoundChange => (3, of_kind(MessageKind::Prepare), few([])),
+            MessageKind::Prepare => (1, bounded_list([]), bounded_list([])),
+            MessageKind::Commit => (2, bounded_list([]), bounded_list([])),
+            MessageKind::RoundChange => (3, of_kind(MessageKind::Prepare), bounded_list([])),
             // A decision is sent once, and gossip brings it to all.
             MessageKind::Decided => return None,
         };
-        let ballot = Ballot {
+        let qbft_message = QbftMessage {
             kind: number,
             slot: self.slot,
             round: vote.round.get(),
@@ -298,8 +301,16 @@ impl Consensus {
             round_change_justification: changes,
             prepare_justification: prepares,
         };
-        let value =
-            if ballot.needs_value(vote.kind) { self.values.get(&ballot.root)?.to_vec() } else { Vec::new() };
-        Some(Step::Send(Box::new(Draft::new(self.me, self.address, Body::Ballot(vote.kind, ballot), value))))
+        let value = if qbft_message.needs_value(vote.kind) {
+            self.values.get(&qbft_message.root)?.to_vec()
+        } else {
+            Vec::new()
+        };
+        Some(Step::Send(Box::new(Draft::new(
+            self.me,
+            self.address,
+            Body::Consensus(vote.kind, qbft_message),
+            value,
+        ))))
     }
 }

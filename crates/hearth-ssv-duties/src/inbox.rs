@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use hearth_ssv::OperatorId;
 use hearth_types::Slot;
 
-use crate::message::Authentic;
+use crate::message::VerifiedMessage;
 use crate::output::RunId;
 
 /// Most messages of one operator: the selection proofs of a slot for the largest committee, several times.
@@ -15,11 +15,11 @@ const MAX_BYTES: usize = 1 << 20;
 
 /// Waiting messages by author, so that none can displace those of another. Decisions have no author.
 #[derive(Debug, Default)]
-pub(crate) struct Inbox(BTreeMap<Option<OperatorId>, VecDeque<(RunId, Authentic)>>);
+pub(crate) struct Inbox(BTreeMap<Option<OperatorId>, VecDeque<(RunId, VerifiedMessage)>>);
 
 impl Inbox {
     /// Stores a message. At a limit, it displaces the oldest ones of its author.
-    pub(crate) fn keep(&mut self, run: RunId, message: Authentic) {
+    pub(crate) fn keep(&mut self, run: RunId, message: VerifiedMessage) {
         let waiting = self.0.entry(message.author()).or_default();
         // Anyone can repeat a message, and make other decisions from the same COMMITs.
         if waiting.iter().any(|(of, known)| *of == run && known.envelope.content == message.envelope.content) {
@@ -34,7 +34,7 @@ impl Inbox {
     }
 
     /// Takes the messages of a duty.
-    pub(crate) fn take(&mut self, run: RunId) -> Vec<Authentic> {
+    pub(crate) fn take(&mut self, run: RunId) -> Vec<VerifiedMessage> {
         let mut taken = Vec::new();
         for waiting in self.0.values_mut() {
             while let Some(at) = waiting.iter().position(|(of, _)| *of == run) {
@@ -77,7 +77,7 @@ mod tests {
         executor: Executor::Validator(ValidatorPubkey::new([1; 48])),
     };
 
-    fn message(author: u64, kind: u64, bytes: usize) -> Authentic {
+    fn message(author: u64, kind: u64, bytes: usize) -> VerifiedMessage {
         let address = Address { domain: [0; 4], role: RUN.role, executor: RUN.executor };
         let body = Body::Partials(Partials { kind, slot: RUN.slot, items: Vec::new() });
         Draft::new(OperatorId::new(author).unwrap(), address, body, vec![0; bytes]).signed(Vec::new())

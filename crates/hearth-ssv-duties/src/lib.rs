@@ -18,7 +18,7 @@
 //! workflow     all committees of an operator
 //! ```
 //!
-//! [`Gate::judge`] and [`Workflow::step`] have no clock, no socket and no key.
+//! [`MessageValidator::validate`] and [`Workflow::step`] have no clock, no socket and no key.
 //!
 //! Invariants: the workflow reads only messages with valid signatures of their operators. It asks for a signature of
 //! an attestation or a block only after a decision of the committee. It sends at most one message of each kind in a
@@ -50,10 +50,10 @@ pub use address::{Address, CommitteeId, Executor, Role};
 pub use committee::OwnerEvent;
 pub use consensus::{Consensus, Step};
 pub use directory::{ChainFacts, Directory};
-pub use message::{Authentic, Body, Draft, Verdict};
-pub use message_validation::Gate;
+pub use message::{Body, Draft, Verdict, VerifiedMessage};
+pub use message_validation::MessageValidator;
 pub use output::{Job, Output, RunId};
-pub use run::Terms;
+pub use run::OperatorConfig;
 pub use seats::{Committee, Member, Seats};
 pub use task::Task;
 pub use value::Agreed;

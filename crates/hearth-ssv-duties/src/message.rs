@@ -8,7 +8,7 @@ use hearth_types::{Root, Slot};
 use sha2::{Digest, Sha256};
 
 use crate::address::Address;
-use crate::wire::{self, Ballot, Content, Decode, Encode, Envelope, Partials, few};
+use crate::wire::{self, Decode, Encode, Partials, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list};
 
 const SIGNATURE_BYTES: usize = 256;
 const MAX_DATA_BYTES: usize = 722_412;
@@ -42,7 +42,7 @@ pub(crate) fn hash(bytes: &[u8]) -> Root {
     Root::new(Sha256::digest(bytes).into())
 }
 
-impl Envelope {
+impl SignedSsvMessage {
     /// Decodes a message, and checks its list of signers.
     pub fn read(bytes: &[u8]) -> Result<Self, Verdict> {
         ignore_if(bytes.len() > wire::MAX_BYTES, "too large")?;
@@ -79,7 +79,7 @@ impl Envelope {
 
     /// Checks the content's size and kind, and decodes its address.
     pub(crate) fn address(&self, domain: [u8; 4]) -> Judged<Address> {
-        let Content { kind, address, data } = &self.content;
+        let SsvMessage { kind, address, data } = &self.content;
         reject_if(data.is_empty() || data.len() > MAX_DATA_BYTES, "length of the data")?;
         reject_if(*kind > wire::PARTIALS, "unknown kind of message")?;
         ignore_if(!address.starts_with(&domain), "another network")?;
@@ -87,7 +87,7 @@ impl Envelope {
     }
 }
 
-impl Ballot {
+impl QbftMessage {
     /// Its kind, for a message with this many signers. `None`: there is no such message.
     pub fn kind_with(&self, signers: usize) -> Option<MessageKind> {
         match (self.kind, signers) {
@@ -111,16 +111,16 @@ impl Ballot {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Body {
     /// Message of a consensus.
-    Ballot(MessageKind, Ballot),
+    Consensus(MessageKind, QbftMessage),
     /// Partial signatures.
     Partials(Partials),
 }
 
 impl Body {
     /// Decodes the data of a message to a committee with this quorum, and checks it.
-    pub fn read(envelope: &Envelope, address: &Address, quorum: usize) -> Result<Self, Verdict> {
+    pub fn read(envelope: &SignedSsvMessage, address: &Address, quorum: usize) -> Result<Self, Verdict> {
         if envelope.content.kind == wire::CONSENSUS {
-            read_ballot(envelope, address, quorum)
+            read_qbft_message(envelope, address, quorum)
         } else {
             read_partials(envelope, address)
         }
@@ -129,42 +129,43 @@ impl Body {
     /// Slot of the duty.
     pub const fn slot(&self) -> Slot {
         match self {
-            Self::Ballot(_, ballot) => ballot.slot,
+            Self::Consensus(_, qbft_message) => qbft_message.slot,
             Self::Partials(partials) => partials.slot,
         }
     }
 }
 
-fn read_ballot(envelope: &Envelope, address: &Address, quorum: usize) -> Judged<Body> {
-    let Envelope { signers, content, value, .. } = envelope;
-    let ballot = Ballot::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no ballot"))?;
-    let kind = ballot.kind_with(signers.len()).ok_or(Verdict::Reject("unknown kind of ballot"))?;
+fn read_qbft_message(envelope: &SignedSsvMessage, address: &Address, quorum: usize) -> Judged<Body> {
+    let SignedSsvMessage { signers, content, value, .. } = envelope;
+    let qbft_message = QbftMessage::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no ballot"))?;
+    let kind = qbft_message.kind_with(signers.len()).ok_or(Verdict::Reject("unknown kind of ballot"))?;
     reject_if(kind == MessageKind::Decided && signers.len() < quorum, "decision without a quorum")?;
     let is_bare = matches!(kind, MessageKind::Prepare | MessageKind::Commit);
-    reject_if(!value.is_empty() && (is_bare || hash(value) != ballot.root), "wrong value")?;
-    reject_if(ballot.round == 0, "round 0")?;
+    reject_if(!value.is_empty() && (is_bare || hash(value) != qbft_message.root), "wrong value")?;
+    reject_if(qbft_message.round == 0, "round 0")?;
     let last = address.role.last_round().ok_or(Verdict::Reject("the role has no consensus"))?;
-    ignore_if(ballot.round > last, "round after the last one")?;
-    reject_if(ballot.address != content.address, "two addresses")?;
+    ignore_if(qbft_message.round > last, "round after the last one")?;
+    reject_if(qbft_message.address != content.address, "two addresses")?;
     let is_proposal = kind == MessageKind::PrePrepare;
     for (list, is_allowed, most) in [
         (
-            &ballot.round_change_justification,
+            &qbft_message.round_change_justification,
             is_proposal || kind == MessageKind::RoundChange,
             MAX_ROUND_CHANGE_BYTES,
         ),
-        (&ballot.prepare_justification, is_proposal, MAX_PREPARE_BYTES),
+        (&qbft_message.prepare_justification, is_proposal, MAX_PREPARE_BYTES),
     ] {
-        let fits = |item: &Vec<u8>| is_allowed && item.len() <= most && Envelope::from_ssz_bytes(item).is_ok();
+        let fits =
+            |item: &Vec<u8>| is_allowed && item.len() <= most && SignedSsvMessage::from_ssz_bytes(item).is_ok();
         reject_if(!list.iter().all(fits), "wrong justification")?;
     }
     // No signature covers the value. So anyone can remove it, and the real message must still count.
-    ignore_if(value.is_empty() && ballot.needs_value(kind), "no value")?;
-    Ok(Body::Ballot(kind, ballot))
+    ignore_if(value.is_empty() && qbft_message.needs_value(kind), "no value")?;
+    Ok(Body::Consensus(kind, qbft_message))
 }
 
-fn read_partials(envelope: &Envelope, address: &Address) -> Judged<Body> {
-    let Envelope { signers, content, value, .. } = envelope;
+fn read_partials(envelope: &SignedSsvMessage, address: &Address) -> Judged<Body> {
+    let SignedSsvMessage { signers, content, value, .. } = envelope;
     let partials =
         Partials::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no partial signatures"))?;
     reject_if(signers.len() != 1, "partial signatures of several signers")?;
@@ -180,23 +181,23 @@ fn read_partials(envelope: &Envelope, address: &Address) -> Judged<Body> {
 
 /// Message that meets these rules, and whose signers have signed it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Authentic {
-    pub(crate) envelope: Envelope,
+pub struct VerifiedMessage {
+    pub(crate) envelope: SignedSsvMessage,
     pub(crate) address: Address,
     pub(crate) body: Body,
 }
 
-impl Authentic {
+impl VerifiedMessage {
     /// Checks the signatures of a message that [`Body::read`] has decoded. `None`: one is not valid.
     pub fn verify<'a>(
-        (envelope, address, body): (Envelope, Address, Body),
+        (envelope, address, body): (SignedSsvMessage, Address, Body),
         key_of: impl Fn(OperatorId) -> Option<&'a OperatorPublicKey>,
     ) -> Option<Self> {
         envelope.is_signed(key_of).then_some(Self { envelope, address, body })
     }
 
     /// The message as it travels.
-    pub const fn envelope(&self) -> &Envelope {
+    pub const fn envelope(&self) -> &SignedSsvMessage {
         &self.envelope
     }
 
@@ -207,7 +208,7 @@ impl Authentic {
 
     /// Whether a quorum has signed its value as decided.
     pub(crate) const fn is_decision(&self) -> bool {
-        matches!(self.body, Body::Ballot(MessageKind::Decided, _))
+        matches!(self.body, Body::Consensus(MessageKind::Decided, _))
     }
 
     /// Its only signer. `None`: it is a decision.
@@ -223,17 +224,22 @@ impl Authentic {
 
 /// Message of this operator without its signature.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Draft(Authentic);
+pub struct Draft(VerifiedMessage);
 
 impl Draft {
     pub(crate) fn new(me: OperatorId, address: Address, body: Body, value: Vec<u8>) -> Self {
         let (kind, data) = match &body {
-            Body::Ballot(_, ballot) => (wire::CONSENSUS, ballot.as_ssz_bytes()),
+            Body::Consensus(_, qbft_message) => (wire::CONSENSUS, qbft_message.as_ssz_bytes()),
             Body::Partials(partials) => (wire::PARTIALS, partials.as_ssz_bytes()),
         };
-        let content = Content { kind, address: address.to_bytes(), data };
-        Self(Authentic {
-            envelope: Envelope { signatures: few([]), signers: few([me.get()]), content, value },
+        let content = SsvMessage { kind, address: address.to_bytes(), data };
+        Self(VerifiedMessage {
+            envelope: SignedSsvMessage {
+                signatures: bounded_list([]),
+                signers: bounded_list([me.get()]),
+                content,
+                value,
+            },
             address,
             body,
         })
@@ -245,8 +251,8 @@ impl Draft {
     }
 
     /// The message with that signature.
-    pub fn signed(mut self, signature: Vec<u8>) -> Authentic {
-        self.0.envelope.signatures = few([signature]);
+    pub fn signed(mut self, signature: Vec<u8>) -> VerifiedMessage {
+        self.0.envelope.signatures = bounded_list([signature]);
         self.0
     }
 }

@@ -12,18 +12,18 @@ use hearth_types::{ChainSpec, Slot, UnixMillis, ValidatorPubkey};
 
 use crate::address::{AFTER_DECISION, Address, Executor, Role};
 use crate::directory::{ChainFacts, Directory, Listed};
-use crate::message::{Authentic, Body, Judged, Verdict, ignore_if, reject_if};
+use crate::message::{Body, Judged, Verdict, VerifiedMessage, ignore_if, reject_if};
 use crate::timing::{estimated_round, late_from, timely_from};
 use crate::value;
-use crate::wire::{Envelope, Partials};
+use crate::wire::{Partials, SignedSsvMessage};
 use sent::Sent;
 
 /// Largest message that a committee of this operator uses although it is not relayed.
 const MAX_IGNORED_BYTES: usize = 256 << 10;
 
-/// Judge of all messages on the topics of a node.
+/// Validates all messages on the topics of a node.
 #[derive(Debug)]
-pub struct Gate {
+pub struct MessageValidator {
     spec: Arc<ChainSpec>,
     domain: [u8; 4],
     /// Committees on these topics.
@@ -37,14 +37,14 @@ pub struct Gate {
 
 /// Message with its committee.
 struct Subject<'a> {
-    envelope: &'a Envelope,
+    envelope: &'a SignedSsvMessage,
     address: Address,
     body: &'a Body,
     listed: &'a Listed,
 }
 
-impl Gate {
-    /// Gate of a network that knows no committee yet.
+impl MessageValidator {
+    /// Message validation of a network that knows no committee yet.
     pub fn new(spec: Arc<ChainSpec>, domain: [u8; 4]) -> Self {
         let (directory, facts) = (Arc::default(), Arc::default());
         Self { spec, domain, directory, facts, exits: BTreeSet::new(), sent: Sent::default() }
@@ -57,29 +57,29 @@ impl Gate {
         self.exits.insert((requested.saturating_add(crate::task::EVENT_DELAY), validator));
     }
 
-    /// Judges a message that a peer has sent on the topic of a subnet. `peer` is any number that tells peers apart.
+    /// Validates a message that a peer has sent on the topic of a subnet. `peer` is any number that tells peers apart.
     ///
     /// Also returns the message if a committee of this operator can use it. It can use one that is ignored, because
     /// this node may learn of a duty later than its peers, and no message is sent twice.
-    pub fn judge(
+    pub fn validate(
         &mut self,
         now: UnixMillis,
         peer: u64,
         subnet: u8,
         bytes: &[u8],
-    ) -> (Verdict, Option<Authentic>) {
-        self.try_judge(now, peer, subnet, bytes).unwrap_or_else(|verdict| (verdict, None))
+    ) -> (Verdict, Option<VerifiedMessage>) {
+        self.try_validate(now, peer, subnet, bytes).unwrap_or_else(|verdict| (verdict, None))
     }
 
-    fn try_judge(
+    fn try_validate(
         &mut self,
         now: UnixMillis,
         peer: u64,
         subnet: u8,
         bytes: &[u8],
-    ) -> Judged<(Verdict, Option<Authentic>)> {
+    ) -> Judged<(Verdict, Option<VerifiedMessage>)> {
         let directory = Arc::clone(&self.directory);
-        let envelope = Envelope::read(bytes)?;
+        let envelope = SignedSsvMessage::read(bytes)?;
         ignore_if(!envelope.operators().all(|id| directory.operators.contains(&id)), "unknown operator")?;
         let address = envelope.address(self.domain)?;
         let listed = directory.committee(&address.executor).ok_or(Verdict::Ignore("unknown executor"))?;
@@ -107,7 +107,7 @@ impl Gate {
         };
         // Other programs may read a key that this one cannot.
         ignore_if(envelope.operators().any(|id| seats.key(id).is_none()), "unusable operator key")?;
-        let message = Authentic::verify((envelope, address, body), |id| seats.key(id));
+        let message = VerifiedMessage::verify((envelope, address, body), |id| seats.key(id));
         let Some(message) = message else {
             return Err(if verdict == Verdict::Accept { Verdict::Reject("wrong signature") } else { verdict });
         };
@@ -124,16 +124,17 @@ impl Gate {
 
         reject_if(!role.exists_in(spec, slot), "role of another fork")?;
         match body {
-            Body::Ballot(kind, ballot) => {
+            Body::Consensus(kind, qbft_message) => {
                 let seats = &listed.seats;
                 let author = envelope.operators().next().and_then(|id| seats.position(id));
-                let leads = author.zip(Round::new(ballot.round));
+                let leads = author.zip(Round::new(qbft_message.round));
                 let leads =
                     leads.is_some_and(|(author, round)| seats.config(author, slot).leader(round) == author);
                 reject_if(*kind == MessageKind::PrePrepare && !leads, "proposal of another than the leader")?;
                 self.sent.check(peer, envelope, &address, body)?;
                 let estimate = estimated_round(spec, role, slot, now).filter(|_| *kind != MessageKind::Decided);
-                let is_far = |estimate: u64| ballot.round > estimate + 1 || ballot.round + 2 < estimate;
+                let is_far =
+                    |estimate: u64| qbft_message.round > estimate + 1 || qbft_message.round + 2 < estimate;
                 ignore_if(estimate.is_some_and(is_far), "round far from the clock")?;
             }
             Body::Partials(partials) => {

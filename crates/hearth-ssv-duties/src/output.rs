@@ -8,7 +8,7 @@ use hearth_types::{Duty, ExecutionAddress, OperatorIndex, Slot, UnixMillis, Vali
 use crate::address::{Executor, Role};
 use crate::message::Draft;
 use crate::task::Item;
-use crate::wire::Envelope;
+use crate::wire::SignedSsvMessage;
 
 /// Name of one duty of one executor.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -47,7 +47,7 @@ pub enum Output {
     /// Sign this with the operator key, send it, and return it as [`crate::Input::Sent`].
     Send(Box<Draft>),
     /// Send this decision.
-    Publish(Envelope),
+    Publish(SignedSsvMessage),
     /// A quorum has decided these attestations or this block. Record them, whether or not this operator signs them.
     Decided(Vec<(ValidatorPubkey, Signable)>),
     /// Ask the beacon nodes, and answer with [`crate::Input::Answer`].

@@ -17,7 +17,7 @@ use hearth_types::{
 use crate::address::{AFTER_DECISION, Address, BUILDER_REQUEST, Role};
 use crate::collection::Collection;
 use crate::consensus::{Consensus, Step};
-use crate::message::{Authentic, Body, Draft};
+use crate::message::{Body, Draft, VerifiedMessage};
 use crate::outcome::{Outcome, Outcomes};
 use crate::output::{Job, Output, RunId};
 use crate::seats::Committee;
@@ -31,7 +31,7 @@ const MAX_PREFERENCES: usize = 4;
 
 /// Settings of an operator.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Terms {
+pub struct OperatorConfig {
     /// The network.
     pub domain: [u8; 4],
     /// Gas limit of registrations and preferences. All operators of a committee need the same.
@@ -40,15 +40,15 @@ pub struct Terms {
     pub builders: bool,
 }
 
-impl Terms {
+impl OperatorConfig {
     /// Gas limit of the other programs, unless their operators have set one.
     pub const USUAL_GAS_LIMIT: u64 = 36_000_000;
 }
 
-/// Surroundings of a run in one step.
-pub(crate) struct Scene<'a> {
+/// Context of a run in one step.
+pub(crate) struct Context<'a> {
     pub(crate) spec: &'a ChainSpec,
-    pub(crate) terms: Terms,
+    pub(crate) config: OperatorConfig,
     pub(crate) committee: &'a Committee,
     pub(crate) now: UnixMillis,
     pub(crate) outcomes: &'a mut Outcomes,
@@ -84,16 +84,16 @@ pub(crate) struct Run {
 
 impl Run {
     /// Begins a duty.
-    pub(crate) fn begin(id: RunId, task: Task, scene: &mut Scene<'_>) -> Self {
-        let Scene { spec, committee, .. } = *scene;
+    pub(crate) fn begin(id: RunId, task: Task, context: &mut Context<'_>) -> Self {
+        let Context { spec, committee, .. } = *context;
         let consensus = id
             .role
             .last_round()
-            .and_then(|_| Consensus::new(address(id, scene), id.slot, &committee.seats, committee.me));
+            .and_then(|_| Consensus::new(address(id, context), id.slot, &committee.seats, committee.me));
         let fetch_at = match id.role {
             Role::Committee => Some(spec.due(Duty::attester(id.slot))),
             Role::PayloadVote => Some(spec.due(Duty { slot: id.slot, kind: DutyKind::PayloadAttestation })),
-            Role::Preferences => Some(scene.now),
+            Role::Preferences => Some(context.now),
             _ => None,
         };
         let mut run = Self {
@@ -113,18 +113,18 @@ impl Run {
             is_expected: false,
         };
         if matches!(id.role, Role::Committee | Role::Proposer | Role::Preferences) {
-            run.expect(scene);
-            run.note(scene, |outcome| outcome.lacks_reveal = id.role == Role::Proposer);
+            run.expect(context);
+            run.note(context, |outcome| outcome.lacks_reveal = id.role == Role::Proposer);
         }
-        run.sign_first(run.task.first_messages(spec, id.slot), scene);
+        run.sign_first(run.task.first_messages(spec, id.slot), context);
         run
     }
 
     /// Replaces the validators of a vote, whose duties may become known after its start.
-    pub(crate) fn revise(&mut self, task: Task, scene: &mut Scene<'_>) {
+    pub(crate) fn revise(&mut self, task: Task, context: &mut Context<'_>) {
         if self.id.role == Role::Committee && self.agreed.is_none() {
             self.task = task;
-            self.expect(scene);
+            self.expect(context);
         }
     }
 
@@ -149,24 +149,24 @@ impl Run {
     }
 
     /// Does what is due. `vote`: that of the same slot.
-    pub(crate) fn tick(&mut self, vote: Option<AttestationData>, scene: &mut Scene<'_>) {
-        if self.fetch_at.take_if(|at| *at <= scene.now).is_some() {
-            self.fetch(vote, scene);
+    pub(crate) fn tick(&mut self, vote: Option<AttestationData>, context: &mut Context<'_>) {
+        if self.fetch_at.take_if(|at| *at <= context.now).is_some() {
+            self.fetch(vote, context);
         }
-        if self.round_ends.take_if(|at| *at <= scene.now).is_some() {
-            self.agree(Consensus::time_out, scene);
+        if self.round_ends.take_if(|at| *at <= context.now).is_some() {
+            self.agree(Consensus::time_out, context);
         }
     }
 
     /// Takes a message of any operator, this one included.
-    pub(crate) fn receive(&mut self, message: &Authentic, scene: &mut Scene<'_>) {
-        let seats = &scene.committee.seats;
+    pub(crate) fn receive(&mut self, message: &VerifiedMessage, context: &mut Context<'_>) {
+        let seats = &context.committee.seats;
         match (&message.body, message.author()) {
-            (Body::Ballot(..), _) => self.agree(|consensus| consensus.receive(seats, message), scene),
+            (Body::Consensus(..), _) => self.agree(|consensus| consensus.receive(seats, message), context),
             (Body::Partials(Partials { kind, items, .. }), Some(from)) if *kind != BUILDER_REQUEST => {
                 let most = if self.id.role == Role::Preferences { MAX_PREFERENCES } else { 1 };
                 self.collection(*kind).add(from, items, most);
-                self.combine(*kind, scene);
+                self.combine(*kind, context);
             }
             (Body::Partials(_), _) => {}
         }
@@ -177,9 +177,9 @@ impl Run {
         &self,
         job: Job,
         signatures: Vec<Result<SignatureBytes, String>>,
-        scene: &mut Scene<'_>,
+        context: &mut Context<'_>,
     ) {
-        let (signer, mut items, mut counts) = (scene.committee.me, Vec::new(), BTreeMap::new());
+        let (signer, mut items, mut counts) = (context.committee.me, Vec::new(), BTreeMap::new());
         for (Item { who: (validator, index), duty, root, .. }, signature) in
             job.items.into_iter().zip(signatures)
         {
@@ -189,30 +189,30 @@ impl Run {
                     *counts.entry(duty).or_insert(0) += 1;
                 }
                 Err(reason) => {
-                    scene
+                    context
                         .outcomes
                         .get(duty)
                         .into_iter()
                         .for_each(|outcome| outcome.reach(Stage::Sign, Some(reason.clone())));
-                    scene.out.push(Output::Report(DutyEvent::Refused { duty, validator, reason }));
+                    context.out.push(Output::Report(DutyEvent::Refused { duty, validator, reason }));
                 }
             }
         }
         for (duty, validators) in counts {
-            if let Some(outcome) = scene.outcomes.get(duty) {
+            if let Some(outcome) = context.outcomes.get(duty) {
                 outcome.reach(Stage::Collect, None);
-                scene.out.push(Output::Report(DutyEvent::Signed {
+                context.out.push(Output::Report(DutyEvent::Signed {
                     duty,
                     validators,
-                    after_ms: outcome.after_ms(scene.now),
+                    after_ms: outcome.after_ms(context.now),
                 }));
             }
         }
         if !items.is_empty() {
             let body = Body::Partials(Partials { kind: job.kind, slot: self.id.slot, items });
-            scene.out.push(Output::Send(Box::new(Draft::new(
+            context.out.push(Output::Send(Box::new(Draft::new(
                 signer,
-                address(self.id, scene),
+                address(self.id, context),
                 body,
                 Vec::new(),
             ))));
@@ -223,123 +223,124 @@ impl Run {
         if kind == AFTER_DECISION { &mut self.decided } else { &mut self.first }
     }
 
-    fn sign_first(&mut self, messages: Vec<(Who, DutyMessage)>, scene: &mut Scene<'_>) {
+    fn sign_first(&mut self, messages: Vec<(Who, DutyMessage)>, context: &mut Context<'_>) {
         if let Some(kind) = self.id.role.first_type() {
-            self.sign(kind, messages, scene);
+            self.sign(kind, messages, context);
         }
     }
 
-    fn sign(&mut self, kind: u64, messages: Vec<(Who, DutyMessage)>, scene: &mut Scene<'_>) {
+    fn sign(&mut self, kind: u64, messages: Vec<(Who, DutyMessage)>, context: &mut Context<'_>) {
         let items = messages
             .into_iter()
-            .filter(|((validator, _), _)| scene.committee.validators.contains_key(validator));
+            .filter(|((validator, _), _)| context.committee.validators.contains_key(validator));
         let items: Result<Vec<_>, _> =
-            items.map(|(who, message)| Item::new(scene.spec, self.id.slot, who, message)).collect();
+            items.map(|(who, message)| Item::new(context.spec, self.id.slot, who, message)).collect();
         match items {
             Ok(items) if items.is_empty() => {}
             Ok(items) => {
                 self.collection(kind).want(&items);
-                scene.out.push(Output::Sign(Job { run: self.id, kind, items }));
-                self.combine(kind, scene);
+                context.out.push(Output::Sign(Job { run: self.id, kind, items }));
+                self.combine(kind, context);
             }
-            Err(error) => self.note(scene, |outcome| outcome.reach(Stage::Sign, Some(error.clone()))),
+            Err(error) => self.note(context, |outcome| outcome.reach(Stage::Sign, Some(error.clone()))),
         }
     }
 
     /// Gives an input to the consensus, and does what follows from it.
-    fn agree(&mut self, input: impl FnOnce(&mut Consensus) -> Vec<Step>, scene: &mut Scene<'_>) {
+    fn agree(&mut self, input: impl FnOnce(&mut Consensus) -> Vec<Step>, context: &mut Context<'_>) {
         let mut steps = self.consensus.as_mut().map(input).unwrap_or_default();
-        steps.extend(self.answer_proposal(scene));
+        steps.extend(self.answer_proposal(context));
         for step in steps {
             match step {
-                Step::Send(draft) => scene.out.push(Output::Send(draft)),
-                Step::Publish(decision) => scene.out.push(Output::Publish(decision)),
+                Step::Send(draft) => context.out.push(Output::Send(draft)),
+                Step::Publish(decision) => context.out.push(Output::Publish(decision)),
                 Step::Began(round) => {
                     self.round_ends =
-                        Some(round_end(scene.spec, self.id.role, self.id.slot, round.get(), scene.now));
+                        Some(round_end(context.spec, self.id.role, self.id.slot, round.get(), context.now));
                 }
                 Step::Decided(round, value) => {
-                    self.decide(round, &value, scene);
+                    self.decide(round, &value, context);
                     self.unreported = Some(value);
                 }
             }
         }
     }
 
-    /// Checks a value. Errors: the objection.
-    fn check(&self, spec: &ChainSpec, value: &[u8], is_strict: bool) -> Result<Agreed, String> {
+    /// The value check. Errors: the objection.
+    fn check_value(&self, spec: &ChainSpec, value: &[u8], is_strict: bool) -> Result<Agreed, String> {
         let agreed = Agreed::read(spec, self.id.slot, &self.task, value)?;
         self.own.as_ref().and_then(|own| agreed.contradicts(own, is_strict)).map_or(Ok(agreed), Err)
     }
 
-    fn answer_proposal(&mut self, scene: &mut Scene<'_>) -> Option<Step> {
+    fn answer_proposal(&mut self, context: &mut Context<'_>) -> Option<Step> {
         // A later source than that of the chain would forbid the following attestations.
         let can_judge = self.id.role != Role::Committee || self.own.is_some();
         let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
         // A false target would cost the attestations. Later rounds accept it, because beacon nodes differ after a late block.
         let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
-        let objection = self.check(scene.spec, &value, is_first).err();
+        let objection = self.check_value(context.spec, &value, is_first).err();
         if let Some(((duty, _), reason)) =
             self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
         {
-            scene.out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
+            context.out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
         }
         self.consensus.as_mut()?.support(objection.is_none())
     }
 
-    fn decide(&mut self, round: Round, value: &[u8], scene: &mut Scene<'_>) {
+    fn decide(&mut self, round: Round, value: &[u8], context: &mut Context<'_>) {
         (self.round_ends, self.fetch_at) = (None, None);
         let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
-        self.expect(scene);
-        let checked = self.check(scene.spec, value, false);
+        self.expect(context);
+        let checked = self.check_value(context.spec, value, false);
         for (duty, _) in self.task.duties(self.id.slot) {
-            let Some(outcome) = scene.outcomes.get(duty) else { continue };
+            let Some(outcome) = context.outcomes.get(duty) else { continue };
             outcome.reach(Stage::Sign, checked.as_ref().err().cloned());
-            scene.out.push(Output::Report(DutyEvent::Decided {
+            context.out.push(Output::Report(DutyEvent::Decided {
                 duty,
                 round,
                 leader,
-                after_ms: outcome.after_ms(scene.now),
+                after_ms: outcome.after_ms(context.now),
             }));
         }
         let Ok(agreed) = checked else { return };
-        self.report_recipient(&agreed, scene);
+        self.report_recipient(&agreed, context);
         let messages = agreed.messages(self.id.slot, &self.task);
         self.agreed = Some(agreed);
-        self.sign(AFTER_DECISION, messages, scene);
+        self.sign(AFTER_DECISION, messages, context);
     }
 
     /// Before Gloas, a builder's block pays in a transaction that operators cannot see.
-    fn report_recipient(&self, agreed: &Agreed, scene: &mut Scene<'_>) {
+    fn report_recipient(&self, agreed: &Agreed, context: &mut Context<'_>) {
         let (Agreed::Block(proposal, _), Some((validator, _))) = (agreed, self.task.who()) else { return };
-        let may_be_of_builder = proposal.blinded && scene.terms.builders && !scene.spec.is_gloas(self.id.slot);
-        let wanted = scene.committee.validators.get(&validator).map(|member| member.fee_recipient);
+        let may_be_of_builder =
+            proposal.blinded && context.config.builders && !context.spec.is_gloas(self.id.slot);
+        let wanted = context.committee.validators.get(&validator).map(|member| member.fee_recipient);
         if !may_be_of_builder && !proposal.lacks_payload && wanted != Some(proposal.fee_recipient) {
-            scene.out.push(Output::OtherRecipient(self.id.slot, proposal.fee_recipient));
+            context.out.push(Output::OtherRecipient(self.id.slot, proposal.fee_recipient));
         }
     }
 
     /// Makes this duty one with a result.
-    fn expect(&mut self, scene: &mut Scene<'_>) {
+    fn expect(&mut self, context: &mut Context<'_>) {
         self.is_expected = true;
         for (duty, validators) in self.task.duties(self.id.slot) {
-            scene.outcomes.expect(scene.spec, duty, validators);
+            context.outcomes.expect(context.spec, duty, validators);
         }
     }
 
     /// Changes the results of this duty.
-    fn note(&self, scene: &mut Scene<'_>, mut change: impl FnMut(&mut Outcome)) {
+    fn note(&self, context: &mut Context<'_>, mut change: impl FnMut(&mut Outcome)) {
         for (duty, _) in self.task.duties(self.id.slot).into_iter().filter(|_| self.is_expected) {
-            scene.outcomes.get(duty).into_iter().for_each(&mut change);
+            context.outcomes.get(duty).into_iter().for_each(&mut change);
         }
     }
 
-    fn ask(&self, query: BeaconRequest, slots: u64, scene: &mut Scene<'_>) {
-        let until = scene.now.saturating_add(slots * scene.spec.slot_ms());
-        scene.out.push(Output::Ask(Some(self.id), Deadlined { query, until }));
+    fn ask(&self, query: BeaconRequest, slots: u64, context: &mut Context<'_>) {
+        let until = context.now.saturating_add(slots * context.spec.slot_ms());
+        context.out.push(Output::Ask(Some(self.id), Deadlined { query, until }));
     }
 }
 
-const fn address(id: RunId, scene: &Scene<'_>) -> Address {
-    Address { domain: scene.terms.domain, role: id.role, executor: id.executor }
+const fn address(id: RunId, context: &Context<'_>) -> Address {
+    Address { domain: context.config.domain, role: id.role, executor: id.executor }
 }

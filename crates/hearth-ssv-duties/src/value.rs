@@ -11,7 +11,7 @@ use hearth_types::{
 };
 
 use crate::task::{Task, Who};
-use crate::wire::{BlockValue, Decode, DutyValue, Encode, Few, ValidatorDuty, few};
+use crate::wire::{BlockValue, BoundedList, Decode, DutyValue, Encode, ValidatorDuty, bounded_list};
 
 const NO_PAYLOAD: Root = Root::new([0; 32]);
 /// Largest value except for a block. An aggregate has one bit for each of up to 131,072 voters.
@@ -57,7 +57,7 @@ impl Agreed {
                 let item = |whole: &Arc<ContributionAndProof>| {
                     [whole.selection_proof.as_ssz_bytes(), whole.contribution.to_ssz()].concat()
                 };
-                (ForkName::Altair, few(all.iter().map(item)).as_ssz_bytes())
+                (ForkName::Altair, bounded_list(all.iter().map(item)).as_ssz_bytes())
             }
         };
         Some(DutyValue { duty: duty_of(slot, task)?, version: fork.number() + 1, data }.as_ssz_bytes())
@@ -157,7 +157,7 @@ fn duty_of(slot: Slot, task: &Task) -> Option<ValidatorDuty> {
         committee_length: 0,
         committees_at_slot: 0,
         position_in_committee: 0,
-        places: few([]),
+        places: bounded_list([]),
     };
     Some(match task {
         Task::Aggregate(duty) => ValidatorDuty {
@@ -168,7 +168,9 @@ fn duty_of(slot: Slot, task: &Task) -> Option<ValidatorDuty> {
             position_in_committee: duty.position_in_committee,
             ..bare
         },
-        Task::Contribution(duty) => ValidatorDuty { kind: 4, places: few(duty.places.iter().copied()), ..bare },
+        Task::Contribution(duty) => {
+            ValidatorDuty { kind: 4, places: bounded_list(duty.places.iter().copied()), ..bare }
+        }
         _ => bare,
     })
 }
@@ -217,5 +219,5 @@ fn read_contributions(aggregator_index: ValidatorIndex, data: &[u8]) -> Option<V
             (SignatureBytes::new(*proof), SyncContribution::from_ssz(contribution).ok()?);
         Some(Arc::new(ContributionAndProof { aggregator_index, contribution, selection_proof }))
     };
-    Few::<Vec<u8>>::from_ssz_bytes(data).ok()?.iter().map(read).collect()
+    BoundedList::<Vec<u8>>::from_ssz_bytes(data).ok()?.iter().map(read).collect()
 }

@@ -10,46 +10,46 @@ use ssz_types::typenum::{U13, Unsigned};
 
 /// Largest message, in bytes. Anchor accepts no larger one.
 pub const MAX_BYTES: usize = 5_000_000;
-/// Value of [`Content::kind`] for a [`Ballot`].
+/// Value of [`SsvMessage::kind`] for a [`QbftMessage`].
 pub const CONSENSUS: u64 = 0;
-/// Value of [`Content::kind`] for [`Partials`].
+/// Value of [`SsvMessage::kind`] for [`Partials`].
 pub const PARTIALS: u64 = 1;
 
 /// List with one item for each operator of the largest committee, at most.
-pub type Few<T> = VariableList<T, U13>;
+pub type BoundedList<T> = VariableList<T, U13>;
 
 /// List of the first items that fit.
-pub fn few<T>(items: impl IntoIterator<Item = T>) -> Few<T> {
-    Few::new(items.into_iter().take(U13::USIZE).collect()).unwrap_or_else(|_| Few::empty())
+pub fn bounded_list<T>(items: impl IntoIterator<Item = T>) -> BoundedList<T> {
+    BoundedList::new(items.into_iter().take(U13::USIZE).collect()).unwrap_or_else(|_| BoundedList::empty())
 }
 
 /// Message as it travels. The protocol calls it `SignedSSVMessage`.
 #[derive(Clone, Debug, Decode, Encode, PartialEq)]
-pub struct Envelope {
+pub struct SignedSsvMessage {
     /// RSA signatures of the content.
-    pub signatures: Few<Vec<u8>>,
+    pub signatures: BoundedList<Vec<u8>>,
     /// Their operators, ascending.
-    pub signers: Few<u64>,
+    pub signers: BoundedList<u64>,
     /// The signed part.
-    pub content: Content,
-    /// Value whose hash is in a [`Ballot`].
+    pub content: SsvMessage,
+    /// Value whose hash is in a [`QbftMessage`].
     pub value: Vec<u8>,
 }
 
 /// Signed part of a message. The protocol calls it `SSVMessage`.
 #[derive(Clone, Debug, Decode, Encode, Eq, PartialEq)]
-pub struct Content {
+pub struct SsvMessage {
     /// [`CONSENSUS`] or [`PARTIALS`].
     pub kind: u64,
     /// Its [`crate::Address`].
     pub address: [u8; 56],
-    /// The ballot, or the partial signatures.
+    /// The QBFT message, or the partial signatures.
     pub data: Vec<u8>,
 }
 
 /// Message of a consensus.
 #[derive(Clone, Debug, Decode, Encode, PartialEq)]
-pub struct Ballot {
+pub struct QbftMessage {
     /// 0 proposal, 1 prepare, 2 commit, 3 round change.
     pub kind: u64,
     /// Slot of the duty.
@@ -63,9 +63,9 @@ pub struct Ballot {
     /// In a round change: the round in which the value was prepared, or 0.
     pub prepared_round: u64,
     /// Envelopes without values. In a proposal: round changes. In a round change: prepares.
-    pub round_change_justification: Few<Vec<u8>>,
+    pub round_change_justification: BoundedList<Vec<u8>>,
     /// Envelopes of prepares, in a proposal.
-    pub prepare_justification: Few<Vec<u8>>,
+    pub prepare_justification: BoundedList<Vec<u8>>,
 }
 
 /// Partial signatures of one operator for one duty.
@@ -123,7 +123,7 @@ pub struct ValidatorDuty {
     /// Position of the validator in its committee.
     pub position_in_committee: u64,
     /// Its positions in the sync committee.
-    pub places: Few<u64>,
+    pub places: BoundedList<u64>,
 }
 
 /// Data of a proposer's value from Gloas on.

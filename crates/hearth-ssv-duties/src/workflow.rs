@@ -8,9 +8,9 @@ use hearth_types::{ChainSpec, Epoch, Root, SignatureBytes, Slot, UnixMillis, Val
 
 use crate::address::{CommitteeId, Executor};
 use crate::committee::{CommitteeWork, Moment, OwnerEvent};
-use crate::message::{Authentic, hash};
+use crate::message::{VerifiedMessage, hash};
 use crate::output::{Job, Output, RunId};
-use crate::run::Terms;
+use crate::run::OperatorConfig;
 use crate::seats::Committee;
 use crate::wire::Encode;
 
@@ -28,9 +28,9 @@ pub enum Input {
     /// Duties may begin from this slot on. Until the first such input, none does.
     SendsFrom(Slot),
     /// Message from the network.
-    Received(Authentic),
+    Received(VerifiedMessage),
     /// Answer to [`Output::Send`].
-    Sent(Authentic),
+    Sent(VerifiedMessage),
     /// Answer to [`Output::Sign`]: a signature for each message, or the reason why there is none.
     Signed(CommitteeId, Job, Vec<Result<SignatureBytes, String>>),
     /// Answer to [`Output::Ask`].
@@ -47,7 +47,7 @@ pub enum Input {
 #[derive(Debug)]
 pub struct Workflow {
     spec: Arc<ChainSpec>,
-    terms: Terms,
+    config: OperatorConfig,
     /// Latest slot that has begun.
     slot: Slot,
     /// Last slot in which an earlier run of this program may have sent messages.
@@ -61,10 +61,10 @@ pub struct Workflow {
 
 impl Workflow {
     /// Workflow of an operator that starts at `now`. It sits out the duties of this slot.
-    pub fn new(spec: Arc<ChainSpec>, terms: Terms, now: UnixMillis) -> Self {
+    pub fn new(spec: Arc<ChainSpec>, config: OperatorConfig, now: UnixMillis) -> Self {
         let slot = spec.slot_at(now).unwrap_or_default();
         let (committees, of_validator, sent) = Default::default();
-        Self { spec, terms, slot, started: slot, sends_from: NEVER, committees, of_validator, sent }
+        Self { spec, config, slot, started: slot, sends_from: NEVER, committees, of_validator, sent }
     }
 
     /// Time at which it needs [`Input::Tick`].
@@ -101,7 +101,7 @@ impl Workflow {
         let has_begun = slot > self.slot;
         self.slot = self.slot.max(slot);
         let may_send = slot == self.slot && slot > self.started && slot >= self.sends_from;
-        let moment = Moment { spec: &spec, terms: self.terms, now, slot: self.slot, may_send };
+        let moment = Moment { spec: &spec, config: self.config, now, slot: self.slot, may_send };
         if has_begun {
             self.sent.retain(|(of, _)| of.saturating_add(COPY_SLOTS) >= slot);
             self.each(&mut all, |work, out| work.enter(moment, out));
@@ -165,7 +165,7 @@ impl Workflow {
         }
     }
 
-    fn committee_of(&self, message: &Authentic) -> Option<CommitteeId> {
+    fn committee_of(&self, message: &VerifiedMessage) -> Option<CommitteeId> {
         match &message.address.executor {
             Executor::Committee(id) => Some(*id),
             Executor::Validator(validator) => self.of_validator.get(validator).copied(),
@@ -173,7 +173,7 @@ impl Workflow {
     }
 
     /// Whether this operator has signed a recent message that this program has not sent.
-    fn is_of_copy(&self, id: CommitteeId, message: &Authentic) -> bool {
+    fn is_of_copy(&self, id: CommitteeId, message: &VerifiedMessage) -> bool {
         let (slot, me) = (message.body.slot(), self.committees.get(&id).map(|work| work.committee.me));
         // The slots of the other roles do not show when their messages were signed.
         message.address.role.last_round().is_some()
@@ -207,6 +207,6 @@ impl Workflow {
     }
 }
 
-fn fingerprint(message: &Authentic) -> (Slot, Root) {
+fn fingerprint(message: &VerifiedMessage) -> (Slot, Root) {
     (message.body.slot(), hash(&message.envelope.content.as_ssz_bytes()))
 }

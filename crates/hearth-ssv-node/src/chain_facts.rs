@@ -6,7 +6,7 @@ use std::time::Duration;
 use hearth_beacon::BeaconNodes;
 use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse, Deadlined, ValidatorRecord};
 use hearth_home::clock;
-use hearth_ssv_duties::{ChainFacts, Directory, Gate};
+use hearth_ssv_duties::{ChainFacts, Directory, MessageValidator};
 use hearth_types::{ChainSpec, Epoch, ProposerDuty, ValidatorPubkey};
 use tokio::sync::watch;
 
@@ -18,14 +18,14 @@ pub(crate) async fn keep(
     spec: Arc<ChainSpec>,
     beacon: Arc<BeaconNodes>,
     mut directory: watch::Receiver<Arc<Directory>>,
-    gate: Arc<Mutex<Gate>>,
+    message_validator: Arc<Mutex<MessageValidator>>,
 ) {
     loop {
         let validators: Vec<_> = directory.borrow_and_update().validators().copied().collect();
         let slot = spec.slot_at(clock::now()).unwrap_or_default();
         let next = match read(&spec, &beacon, spec.epoch_of(slot), &validators).await {
             Some(facts) => {
-                gate.lock().unwrap_or_else(PoisonError::into_inner).facts = Arc::new(facts);
+                message_validator.lock().unwrap_or_else(PoisonError::into_inner).facts = Arc::new(facts);
                 // The first slot of an epoch is the busiest of a beacon node.
                 spec.first_slot(spec.epoch_of(slot).next()).next()
             }

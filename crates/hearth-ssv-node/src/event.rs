@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::ssv_operator::OperatorTerms;
 use hearth_runtime::DriverError;
-use hearth_ssv_duties::{Authentic, Input};
+use hearth_ssv_duties::{Input, VerifiedMessage};
 
 use crate::operator::{BlockVotes, Operator, Reading, Roster};
 
@@ -54,7 +54,7 @@ impl Events {
     }
 
     /// Sends a message of a peer, unless too many wait.
-    pub(crate) fn offer(&self, message: Authentic) {
+    pub(crate) fn offer(&self, message: VerifiedMessage) {
         if self.waiting_bytes.load(Ordering::Relaxed) < MAX_WAITING_BYTES {
             self.waiting_bytes.fetch_add(message.size(), Ordering::Relaxed);
             self.send(Event::Input(Input::Received(message)));

@@ -9,7 +9,7 @@ use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::status::ClusterEvent;
 use hearth_runtime::DriverError;
 use hearth_ssv::OperatorId;
-use hearth_ssv_duties::wire::{Encode, Envelope};
+use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
 use hearth_ssv_duties::{Committee, CommitteeId, Input, Output};
 use hearth_ssv_gossip::{Gossip, Subnets};
 use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
@@ -17,13 +17,13 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 
 use crate::event::{Event, Events, Queue};
-use crate::operator::{BlockQuery, Operator, Surroundings};
-use crate::status_reporter::Shown;
+use crate::operator::{BlockQuery, Environment, Operator};
+use crate::status_reporter::StatusReporter;
 
 /// Longest wait, so that a change of the clock or of the peers is noticed.
 const LONGEST_WAIT: Duration = Duration::from_secs(1);
 
-/// Surroundings of a running operator.
+/// Environment of a running operator.
 pub(crate) struct EventLoop {
     pub(crate) spec: Arc<ChainSpec>,
     pub(crate) marker: RollbackMarkerFile,
@@ -33,7 +33,7 @@ pub(crate) struct EventLoop {
     pub(crate) runtime: Handle,
     pub(crate) events: Events,
     pub(crate) blocks: mpsc::Sender<BlockQuery>,
-    pub(crate) shown: Shown,
+    pub(crate) status: StatusReporter,
     /// Number of the operator, for its key ceremonies.
     pub(crate) number: watch::Sender<Option<OperatorId>>,
 }
@@ -60,11 +60,11 @@ impl EventLoop {
                     operator.set_roster(roster, self)?;
                 }
                 Event::LeftOut(validators) => {
-                    self.shown.not_in_roster = validators;
+                    self.status.not_in_roster = validators;
                     shown = None;
                 }
                 Event::Reading(reading) => operator.set_reading(reading, self)?,
-                Event::Terms(terms) => (self.shown.terms, shown) = (Some(terms), None),
+                Event::Terms(terms) => (self.status.terms, shown) = (Some(terms), None),
                 Event::Block(votes) => operator.see_block(votes, self)?,
                 Event::Command(command) => command(operator),
                 Event::End(outcome) => return outcome,
@@ -73,13 +73,13 @@ impl EventLoop {
             let has_other_peers = peers.has_changed().map_err(|_| DriverError::Network)?;
             if shown.replace(standing.reviews) != Some(standing.reviews) || has_other_peers {
                 let peers = peers.borrow_and_update().clone();
-                self.shown.refresh(operator, &peers);
+                self.status.refresh(operator, &peers);
             }
         }
     }
 }
 
-impl Surroundings for EventLoop {
+impl Environment for EventLoop {
     fn now(&self) -> UnixMillis {
         clock::now()
     }
@@ -96,11 +96,11 @@ impl Surroundings for EventLoop {
     }
 
     fn claim(&mut self, validators: BTreeSet<ValidatorPubkey>) -> BTreeSet<ValidatorPubkey> {
-        self.shown.host().claim(validators)
+        self.status.host().claim(validators)
     }
 
     fn set_committees(&mut self, committees: &[Committee]) {
-        self.shown.set_committees(committees);
+        self.status.set_committees(committees);
         self.gossip.subscribe(committees.iter().map(|committee| committee.seats.id().subnet()).collect());
     }
 
@@ -114,7 +114,7 @@ impl Surroundings for EventLoop {
         }
     }
 
-    fn publish(&mut self, committee: CommitteeId, message: &Envelope) {
+    fn publish(&mut self, committee: CommitteeId, message: &SignedSsvMessage) {
         self.gossip.publish(committee.subnet(), message.as_ssz_bytes());
     }
 
@@ -128,12 +128,12 @@ impl Surroundings for EventLoop {
                     events.send(Event::Input(Input::Answer(committee, run, response)));
                 });
             }
-            Output::Report(report) => self.shown.send(committee, ClusterEvent::Duty(report.clone())),
+            Output::Report(report) => self.status.send(committee, ClusterEvent::Duty(report.clone())),
             Output::Validators(records) => {
-                self.shown.send(committee, ClusterEvent::Validators(records.clone()))
+                self.status.send(committee, ClusterEvent::Validators(records.clone()))
             }
-            &Output::Next([duty, block]) => self.shown.send(committee, ClusterEvent::Next { duty, block }),
-            Output::Absent(operators) => self.shown.set_absent(committee, operators.clone()),
+            &Output::Next([duty, block]) => self.status.send(committee, ClusterEvent::Next { duty, block }),
+            Output::Absent(operators) => self.status.set_absent(committee, operators.clone()),
             Output::OtherRecipient(slot, pays) => {
                 tracing::warn!(%slot, %pays, "agreed block pays another fee recipient")
             }

@@ -15,8 +15,8 @@ use hearth_signer_process::{
     HexBytes, HistoryAtStart, ReadValidatorPasts, Request, SignAsOperator, SignerHandle,
 };
 use hearth_slashing::StartupCheck;
-use hearth_ssv_duties::wire::Envelope;
-use hearth_ssv_duties::{Committee, CommitteeId, Input, Output, Terms, Workflow};
+use hearth_ssv_duties::wire::SignedSsvMessage;
+use hearth_ssv_duties::{Committee, CommitteeId, Input, OperatorConfig, Output, Workflow};
 use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
 
 use block_reader::BlockReader;
@@ -27,7 +27,7 @@ pub(crate) use standing::Standing;
 pub use standing::{Reading, Roster};
 
 /// All that an operator needs besides its signer.
-pub trait Surroundings {
+pub trait Environment {
     /// Current time.
     fn now(&self) -> UnixMillis;
     /// Newest slot of the beacon nodes.
@@ -44,7 +44,7 @@ pub trait Surroundings {
     /// Asks the beacon nodes for a block. [`Operator::see_block`] must follow, also after a failure.
     fn read_block(&mut self, query: BlockQuery);
     /// Sends a message to the peers.
-    fn publish(&mut self, committee: CommitteeId, message: &Envelope);
+    fn publish(&mut self, committee: CommitteeId, message: &SignedSsvMessage);
     /// Sees each output first, and performs requests and reports. Returns an answer that is there at once.
     fn perform(&mut self, committee: CommitteeId, output: &Output) -> Option<Input>;
 }
@@ -65,9 +65,9 @@ pub struct Operator {
 }
 
 impl Operator {
-    /// Operator that starts at `now`. `in_use`: the latest epoch of [`Surroundings::has_signed`] in earlier runs.
+    /// Operator that starts at `now`. `in_use`: the latest epoch of [`Environment::has_signed`] in earlier runs.
     pub fn new(
-        (spec, terms): (Arc<ChainSpec>, Terms),
+        (spec, config): (Arc<ChainSpec>, OperatorConfig),
         mut signer: SignerHandle,
         opened: HistoryAtStart,
         in_use: Epoch,
@@ -77,7 +77,7 @@ impl Operator {
         let pasts = pasts.map_err(|_| DriverError::Part("the signing history"))?;
         let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
         Ok(Self {
-            workflow: Workflow::new(Arc::clone(&spec), terms, now),
+            workflow: Workflow::new(Arc::clone(&spec), config, now),
             spec,
             signer,
             standing: Standing::new(opened.history.mark.signed),
@@ -95,9 +95,9 @@ impl Operator {
     }
 
     /// Applies an input, and all that follow from it at once.
-    pub fn step(&mut self, input: Input, around: &mut impl Surroundings) -> Result<(), DriverError> {
-        self.review(around)?;
-        self.run(input, around)
+    pub fn step(&mut self, input: Input, env: &mut impl Environment) -> Result<(), DriverError> {
+        self.review(env)?;
+        self.run(input, env)
     }
 
     /// Closes the signing history.
@@ -105,15 +105,15 @@ impl Operator {
         self.signer.close();
     }
 
-    fn run(&mut self, input: Input, around: &mut impl Surroundings) -> Result<(), DriverError> {
+    fn run(&mut self, input: Input, env: &mut impl Environment) -> Result<(), DriverError> {
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
             if let Input::Answer(_, _, BeaconResponse::AttestationData { data: Ok(data), .. }) = &input {
                 self.see_own_vote(data);
             }
-            for (committee, output) in self.workflow.step(around.now(), input) {
-                inputs.extend(around.perform(committee, &output));
-                inputs.extend(self.perform(committee, output, around)?);
+            for (committee, output) in self.workflow.step(env.now(), input) {
+                inputs.extend(env.perform(committee, &output));
+                inputs.extend(self.perform(committee, output, env)?);
             }
         }
         self.record_decisions()
@@ -123,7 +123,7 @@ impl Operator {
         &mut self,
         committee: CommitteeId,
         output: Output,
-        around: &mut impl Surroundings,
+        env: &mut impl Environment,
     ) -> Result<Option<Input>, DriverError> {
         match output {
             Output::Sign(job) => {
@@ -135,16 +135,16 @@ impl Operator {
                 let signature =
                     self.call(SignAsOperator(HexBytes(draft.to_sign())))?.ok_or(DriverError::Signer)?;
                 let message = draft.signed(signature.0);
-                around.publish(committee, message.envelope());
+                env.publish(committee, message.envelope());
                 return Ok(Some(Input::Sent(message)));
             }
-            Output::Publish(decision) => around.publish(committee, &decision),
+            Output::Publish(decision) => env.publish(committee, &decision),
             Output::Copy => {
                 tracing::error!(
                     remedy = "stop the other program permanently",
                     "another program signs with this operator key"
                 );
-                self.see_copy(self.epoch_at(around.now()))?;
+                self.see_copy(self.epoch_at(env.now()))?;
             }
             _ => {}
         }
@@ -156,8 +156,8 @@ impl Operator {
         self.spec.epoch_of(self.spec.slot_at(now).unwrap_or_default())
     }
 
-    fn slot(&self, around: &impl Surroundings) -> Slot {
-        self.spec.slot_at(around.now()).unwrap_or_default()
+    fn slot(&self, env: &impl Environment) -> Slot {
+        self.spec.slot_at(env.now()).unwrap_or_default()
     }
 
     /// Sends a request to the signer.

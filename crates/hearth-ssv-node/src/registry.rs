@@ -20,7 +20,7 @@ use hearth_ssv::contract::{
     Event as ContractEvent, Follower, NetworkState, SsvNetwork, View, short_ether, yearly,
 };
 use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
-use hearth_ssv_duties::{Directory, Gate, Input, OwnerEvent};
+use hearth_ssv_duties::{Directory, Input, MessageValidator, OwnerEvent};
 use hearth_ssv_owner::PATIENCE;
 use hearth_ssv_owner::commands::{ChainError, WATCHED_BLOCKS, advance};
 use hearth_types::{ChainSpec, ContractLog, UnixMillis, ValidatorPubkey};
@@ -51,7 +51,7 @@ pub(crate) struct Registry {
     pub(crate) key: OperatorPublicKey,
     pub(crate) client: ExecutionClient,
     pub(crate) spec: Arc<ChainSpec>,
-    pub(crate) gate: Arc<Mutex<Gate>>,
+    pub(crate) message_validator: Arc<Mutex<MessageValidator>>,
     pub(crate) directory: watch::Sender<Arc<Directory>>,
     pub(crate) events: Events,
 }
@@ -219,7 +219,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Sends the roster to the event loop, and the directory to the gate.
+    /// Sends the roster to the event loop, and the directory to the message validation.
     fn publish(&self, followed: &mut Followed) -> rusqlite::Result<()> {
         let Followed { store, state, newest_time, .. } = followed;
         // The follower has checked that the clock is at most minutes ahead of the chain. It may be behind.
@@ -229,7 +229,8 @@ impl Registry {
         let subnets: BTreeSet<u8> =
             roster.committees.iter().map(|committee| committee.seats.id().subnet()).collect();
         let directory = Arc::new(Directory::of(state, &subnets));
-        self.gate.lock().unwrap_or_else(PoisonError::into_inner).directory = Arc::clone(&directory);
+        self.message_validator.lock().unwrap_or_else(PoisonError::into_inner).directory =
+            Arc::clone(&directory);
         self.directory.send_replace(directory);
         self.events.send(Event::Roster(roster));
         self.events.send(Event::LeftOut(left_out.len()));
@@ -270,7 +271,10 @@ impl Registry {
             {
                 for validator in validators {
                     if event == OwnerEvent::Exit {
-                        self.gate.lock().unwrap_or_else(PoisonError::into_inner).expect_exit(validator, slot);
+                        self.message_validator
+                            .lock()
+                            .unwrap_or_else(PoisonError::into_inner)
+                            .expect_exit(validator, slot);
                     }
                     self.events.send(Event::Input(Input::Owner(slot, validator, event)));
                 }

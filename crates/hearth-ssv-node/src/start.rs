@@ -16,7 +16,7 @@ use hearth_runtime::DriverError;
 use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
 use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_duties::{Gate, Input, Terms, Verdict, wire};
+use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
 use hearth_ssv_gossip::{self as gossip, Gossip};
 use hearth_ssv_owner::serve_ceremonies;
 use hearth_types::{ChainSpec, LockHash, OperatorIndex};
@@ -31,7 +31,7 @@ use crate::event_loop::EventLoop;
 use crate::operator::Operator;
 use crate::registry::Registry;
 use crate::signing_history::OperatorHistory;
-use crate::status_reporter::{Observer, Shown};
+use crate::status_reporter::{Observer, StatusReporter};
 use crate::{block_votes, chain_facts, folder};
 
 /// Operator whose signer has its key. It signs nothing yet.
@@ -126,9 +126,11 @@ impl OpenOperator {
             }
             None => None,
         };
-        let gate = Arc::new(Mutex::new(Gate::new(Arc::clone(&spec), network.domain)));
-        let (config, judge) =
-            (gossip_config(&folder, &settings, &network, &spec)?, judge(Arc::clone(&gate), events.clone()));
+        let message_validator = Arc::new(Mutex::new(MessageValidator::new(Arc::clone(&spec), network.domain)));
+        let (config, judge) = (
+            gossip_config(&folder, &settings, &network, &spec)?,
+            judge(Arc::clone(&message_validator), events.clone()),
+        );
         let now = clock::now();
         let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
         let (chain, registered) = ((&*spec).into(), Registrations::Unwatched);
@@ -140,8 +142,8 @@ impl OpenOperator {
             registered,
             knows_previous: false,
         };
-        let gas_limit = settings.gas_limit.unwrap_or(Terms::USUAL_GAS_LIMIT);
-        let terms = Terms { domain: network.domain, gas_limit, builders: settings.builders };
+        let gas_limit = settings.gas_limit.unwrap_or(OperatorConfig::USUAL_GAS_LIMIT);
+        let operator_config = OperatorConfig { domain: network.domain, gas_limit, builders: settings.builders };
         let chain_spec = Arc::clone(&spec);
         let open = move || {
             let gossip = Gossip::start(config, judge)?;
@@ -149,7 +151,7 @@ impl OpenOperator {
             let mark = opened.history.mark.clone().until_last_use(marker.mark());
             let in_use = mark.signed;
             marker.set(mark);
-            let operator = Operator::new((chain_spec, terms), signer, opened, in_use, now)?;
+            let operator = Operator::new((chain_spec, operator_config), signer, opened, in_use, now)?;
             Ok::<_, OperatorError>((gossip, operator, marker))
         };
         let (gossip, operator, marker) = spawn_blocking(open).await.map_err(|_| DriverError::Fault)??;
@@ -162,7 +164,12 @@ impl OpenOperator {
         let ((directory, directories), (number, numbers)) =
             (watch::channel(Arc::default()), watch::channel(None));
         let mut tasks = JoinSet::new();
-        tasks.spawn(chain_facts::keep(Arc::clone(&spec), Arc::clone(&beacon), directories, Arc::clone(&gate)));
+        tasks.spawn(chain_facts::keep(
+            Arc::clone(&spec),
+            Arc::clone(&beacon),
+            directories,
+            Arc::clone(&message_validator),
+        ));
         if let Some(listener) = ceremonies {
             tasks.spawn(hold_ceremonies(place, folder.clone(), numbers, listener, stop.clone()));
         }
@@ -173,7 +180,7 @@ impl OpenOperator {
             key: key.clone(),
             client,
             spec: Arc::clone(&spec),
-            gate,
+            message_validator,
             directory,
             events: events.clone(),
         };
@@ -188,7 +195,12 @@ impl OpenOperator {
             runtime: tokio::runtime::Handle::current(),
             events: events.clone(),
             blocks,
-            shown: Shown::new(host, status.node().clone(), observer, (key.to_string(), signer_in_node)),
+            status: StatusReporter::new(
+                host,
+                status.node().clone(),
+                observer,
+                (key.to_string(), signer_in_node),
+            ),
             number,
         };
         let (listen, ports) = (settings.ssv.listen, [settings.ssv.listen.port(), settings.ssv.discovery_port]);
@@ -278,10 +290,14 @@ fn gossip_config(
     })
 }
 
-fn judge(gate: Arc<Mutex<Gate>>, events: Events) -> gossip::Judge {
+fn judge(message_validator: Arc<Mutex<MessageValidator>>, events: Events) -> gossip::Judge {
     Box::new(move |peer, subnet, bytes| {
-        let (verdict, message) =
-            gate.lock().unwrap_or_else(PoisonError::into_inner).judge(clock::now(), peer, subnet, bytes);
+        let (verdict, message) = message_validator.lock().unwrap_or_else(PoisonError::into_inner).validate(
+            clock::now(),
+            peer,
+            subnet,
+            bytes,
+        );
         message.into_iter().for_each(|message| events.offer(message));
         if verdict != Verdict::Accept {
             tracing::debug!(?verdict, subnet, "message not relayed");

@@ -46,7 +46,7 @@ struct Open {
 }
 
 /// Part of the view that an operator owns. Dropping it removes that part.
-pub(crate) struct Shown {
+pub(crate) struct StatusReporter {
     host: Arc<dyn ClusterHost>,
     node: StatusSender,
     observer: Observer,
@@ -59,7 +59,7 @@ pub(crate) struct Shown {
     pub(crate) not_in_roster: usize,
 }
 
-impl Shown {
+impl StatusReporter {
     pub(crate) fn new(
         host: Arc<dyn ClusterHost>,
         node: StatusSender,
@@ -232,7 +232,7 @@ impl Shown {
     }
 }
 
-impl Drop for Shown {
+impl Drop for StatusReporter {
     fn drop(&mut self) {
         self.set_committees(&[]);
         self.host.claim(BTreeSet::new());

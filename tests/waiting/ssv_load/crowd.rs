@@ -7,7 +7,8 @@ use hearth_sim::demo::committee::{OWNER, block};
 use hearth_ssv::contract::SimulatedEvents;
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet, OwnerAddress, OwnerNonce};
 use hearth_ssv_duties::wire::{
-    Ballot, CONSENSUS, Content, Decode, Encode, Envelope, PARTIALS, Partial, Partials, few,
+    CONSENSUS, Decode, Encode, PARTIALS, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage,
+    bounded_list,
 };
 use hearth_ssv_duties::{Address, CommitteeId, Executor, Role};
 use hearth_types::{Root, SignatureBytes, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey};
@@ -90,7 +91,7 @@ impl Crowd {
     }
 
     pub(super) fn has_sent(message: &[u8]) -> bool {
-        Envelope::from_ssz_bytes(message).is_ok_and(|message| SIGNERS.contains(&message.signers[0]))
+        SignedSsvMessage::from_ssz_bytes(message).is_ok_and(|message| SIGNERS.contains(&message.signers[0]))
     }
 
     /// Messages in each third of a slot: selection proofs, votes, and the aggregates of each 32nd attester.
@@ -129,20 +130,20 @@ struct Duty<'a> {
 }
 
 impl Duty<'_> {
-    fn signed(&self, signer: OperatorId, kind: u64, data: Vec<u8>) -> Envelope {
-        let content = Content { kind, address: self.address.to_bytes(), data };
+    fn signed(&self, signer: OperatorId, kind: u64, data: Vec<u8>) -> SignedSsvMessage {
+        let content = SsvMessage { kind, address: self.address.to_bytes(), data };
         let signature = self.crowd.keys[&signer]
             .sign_gossip(&content.as_ssz_bytes(), &mut rand::rng())
             .expect("a signature");
-        Envelope {
-            signatures: few([signature.to_vec()]),
-            signers: few([signer.get()]),
+        SignedSsvMessage {
+            signatures: bounded_list([signature.to_vec()]),
+            signers: bounded_list([signer.get()]),
             content,
             value: Vec::new(),
         }
     }
 
-    fn sent(&self, messages: impl IntoIterator<Item = Envelope>) -> Vec<Message> {
+    fn sent(&self, messages: impl IntoIterator<Item = SignedSsvMessage>) -> Vec<Message> {
         messages
             .into_iter()
             .map(|message| (CommitteeId::of(self.operators).subnet(), message.as_ssz_bytes()))
@@ -170,30 +171,30 @@ impl Duty<'_> {
     fn consensus(&self, value_bytes: usize) -> Vec<Message> {
         let (ids, value) = (self.operators.ids(), vec![1; value_bytes]);
         let vote = |kind, id: &OperatorId| {
-            let ballot = Ballot {
+            let qbft_message = QbftMessage {
                 kind,
                 slot: self.slot,
                 round: 1,
                 address: self.address.to_bytes().to_vec(),
                 root: Root::new(Sha256::digest(&value).into()),
                 prepared_round: 0,
-                round_change_justification: few([]),
-                prepare_justification: few([]),
+                round_change_justification: bounded_list([]),
+                prepare_justification: bounded_list([]),
             };
-            self.signed(*id, CONSENSUS, ballot.as_ssz_bytes())
+            self.signed(*id, CONSENSUS, qbft_message.as_ssz_bytes())
         };
         let leader = &ids[usize::try_from(self.slot.get() % 4).expect("it is small")];
         let commits: Vec<_> = ids.iter().map(|id| vote(2, id)).collect();
         let decision = |without: &OperatorId| {
             let quorum = || commits.iter().filter(|commit| commit.signers[0] != without.get());
-            Envelope {
-                signatures: few(quorum().map(|commit| commit.signatures[0].clone())),
-                signers: few(quorum().map(|commit| commit.signers[0])),
+            SignedSsvMessage {
+                signatures: bounded_list(quorum().map(|commit| commit.signatures[0].clone())),
+                signers: bounded_list(quorum().map(|commit| commit.signers[0])),
                 content: commits[0].content.clone(),
                 value: value.clone(),
             }
         };
         let votes = ids.iter().map(|id| vote(1, id)).chain(commits.clone()).chain(ids.iter().map(decision));
-        self.sent([Envelope { value: value.clone(), ..vote(0, leader) }].into_iter().chain(votes))
+        self.sent([SignedSsvMessage { value: value.clone(), ..vote(0, leader) }].into_iter().chain(votes))
     }
 }

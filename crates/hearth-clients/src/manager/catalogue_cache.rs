@@ -11,7 +11,7 @@ use super::{Places, blocking};
 use crate::catalogue::{Catalogue, MAX_BYTES, Seen, publisher};
 use crate::probe::Web;
 
-pub(super) struct Shelf {
+pub(super) struct CatalogueCache {
     publisher: Option<Publisher>,
     seen: StateFile<Seen>,
     /// Whether that file is written. Only the node does that, which holds the data folder.
@@ -25,7 +25,7 @@ pub(super) struct Shelf {
     pub(super) error: Option<String>,
 }
 
-impl Shelf {
+impl CatalogueCache {
     pub(super) fn new(places: &Places) -> Self {
         Self { publisher: places.publisher.clone(), writes_seen: true, ..Self::read_only(&places.data_folder) }
     }

@@ -11,7 +11,7 @@ use hearth_status::without_this_node;
 use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 
-use super::catalogue_cache::Shelf;
+use super::catalogue_cache::CatalogueCache;
 use super::files::{create_all, remove_new};
 use super::updates::newer;
 use super::{ClusterPlace, Host, Manager, blocking};
@@ -77,20 +77,21 @@ fn clients_of_others(view: &NodeView) -> Vec<(u8, String)> {
 
 /// Clients that Hearth would install for a node that does not run, or that has no data folder. Writes no file.
 pub async fn offer_without_node(data_folder: &Path, options: ClientsOptions) -> Result<ClientsOffer, UiError> {
-    let mut shelf = Shelf::read_only(data_folder);
-    let plan = plan_for(&mut shelf, data_folder, ClusterPlace::default(), Vec::new(), options).await?;
+    let mut catalogue_cache = CatalogueCache::read_only(data_folder);
+    let plan =
+        plan_for(&mut catalogue_cache, data_folder, ClusterPlace::default(), Vec::new(), options).await?;
     Ok(plan.offer)
 }
 
 /// `others`: numbers of the other operators with the names of their clients.
 async fn plan_for(
-    shelf: &mut Shelf,
+    catalogue_cache: &mut CatalogueCache,
     data_folder: &Path,
     place: ClusterPlace,
     others: Vec<(u8, String)>,
     options: ClientsOptions,
 ) -> Result<Plan, UiError> {
-    shelf.refresh(if shelf.error.is_some() { 0 } else { MINUTE_MS }, now_ms()).await;
+    catalogue_cache.refresh(if catalogue_cache.error.is_some() { 0 } else { MINUTE_MS }, now_ms()).await;
     let mut default_folder = data_folder.as_os_str().to_owned();
     default_folder.push("-clients");
     let node = Circumstances {
@@ -98,9 +99,9 @@ async fn plan_for(
         seat: place.seat,
         others,
         default_folder: PathBuf::from(default_folder),
-        no_downloads: shelf.lack(now_ms()),
+        no_downloads: catalogue_cache.lack(now_ms()),
     };
-    let catalogue = shelf.recipes(now_ms());
+    let catalogue = catalogue_cache.recipes(now_ms());
     blocking(move || plan(&catalogue, &options, &node)).await.map_err(unwritable)?.map_err(refused)
 }
 
@@ -115,7 +116,7 @@ impl<H: Host> Manager<H> {
     async fn plan(&mut self, options: ClientsOptions) -> Result<Plan, UiError> {
         let others = clients_of_others(&self.host.view());
         let place = self.host.place().await;
-        plan_for(&mut self.shelf, &self.places.data_folder, place, others, options).await
+        plan_for(&mut self.catalogue_cache, &self.places.data_folder, place, others, options).await
     }
 
     async fn change(
@@ -186,10 +187,10 @@ impl<H: Host> Manager<H> {
                 text!("clients.effect.stop")
             }
             ClientsOrder::Update { now } => {
-                self.shelf.refresh(0, now_ms()).await;
-                let lack = self.shelf.error.clone().or_else(|| self.shelf.lack(now_ms()));
+                self.catalogue_cache.refresh(0, now_ms()).await;
+                let lack = self.catalogue_cache.error.clone().or_else(|| self.catalogue_cache.lack(now_ms()));
                 let catalogue = self
-                    .shelf
+                    .catalogue_cache
                     .signed(now_ms())
                     .filter(|_| lack.is_none())
                     .ok_or_else(|| lack.unwrap_or_default())?;
@@ -234,8 +235,8 @@ impl<H: Host> Manager<H> {
         client: Option<String>,
         programs: Vec<String>,
     ) -> Result<String, String> {
-        self.shelf.refresh(MINUTE_MS, now_ms()).await;
-        let (catalogue, before) = (self.shelf.recipes(now_ms()), setup.clone());
+        self.catalogue_cache.refresh(MINUTE_MS, now_ms()).await;
+        let (catalogue, before) = (self.catalogue_cache.recipes(now_ms()), setup.clone());
         let check = move || {
             let own = OwnPrograms::find(&programs, &catalogue)?;
             let [recipe] = wanted(&catalogue, &before.network.name, client.as_slice(), &own)?[..] else {

@@ -37,7 +37,7 @@ pub(super) fn unknown(reason: &str) -> ClientsView {
 
 impl<H: Host> Manager<H> {
     pub(super) fn view_of(&self, Record { orders, setup }: &Record, now_ms: u64) -> ClientsView {
-        let (run, catalogue) = (&self.run, self.shelf.recipes(now_ms));
+        let (run, catalogue) = (&self.run, self.catalogue_cache.recipes(now_ms));
         let client = |layer| {
             let Installed { package, failed, .. } = setup.client(layer);
             let process = run.report.as_ref().and_then(|report| report.clients.get(&layer));
@@ -78,7 +78,7 @@ impl<H: Host> Manager<H> {
             free_gib: run.files.free_gib,
             full_in_days: run.following.full_in_days,
             confined: can_confine(),
-            updates: updates.chain(self.shelf.error.clone()).collect(),
+            updates: updates.chain(self.catalogue_cache.error.clone()).collect(),
             problems,
         }
     }
@@ -190,7 +190,7 @@ impl<H: Host> Manager<H> {
                 add(ClientsTopic::Version, left_ms <= FORK_DUE_MS, Some(reason));
             }
             let is_withdrawn =
-                self.shelf.signed(now_ms).is_some_and(|catalogue| is_withdrawn(&catalogue, package));
+                self.catalogue_cache.signed(now_ms).is_some_and(|catalogue| is_withdrawn(&catalogue, package));
             add(ClientsTopic::Version, false, is_withdrawn.then(|| text!("clients.problem.withdrawn", name)));
             let given_up = failed.as_ref().filter(|failed| package.version() != Some(failed));
             add(

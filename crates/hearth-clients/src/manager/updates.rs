@@ -111,8 +111,8 @@ fn peers(view: &NodeView, name: &str) -> Vec<PeerClient> {
 
 impl<H: Host> Manager<H> {
     pub(super) async fn update(&mut self, setup: &mut Setup, orders: &Orders, now_ms: u64) {
-        self.shelf.refresh(REFRESH_MS, now_ms).await;
-        let (catalogue, view) = (self.shelf.signed(now_ms), self.host.view());
+        self.catalogue_cache.refresh(REFRESH_MS, now_ms).await;
+        let (catalogue, view) = (self.catalogue_cache.signed(now_ms), self.host.view());
         if let Some(network) = catalogue.as_ref().and_then(|catalogue| catalogue.network(&setup.network.name)) {
             setup.network.forks.clone_from(&network.forks);
             // The position of the source in this list must stay until it is confirmed.

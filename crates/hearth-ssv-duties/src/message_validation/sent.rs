@@ -6,9 +6,9 @@ use hearth_qbft::MessageKind;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
 
 use crate::address::{Address, BUILDER_REQUEST, Role};
-use crate::message::{Authentic, Body, Judged, Verdict, hash, ignore_if};
+use crate::message::{Body, Judged, Verdict, VerifiedMessage, hash, ignore_if};
 use crate::timing::EVENT_LIFE;
-use crate::wire::{Encode, Envelope};
+use crate::wire::{Encode, SignedSsvMessage};
 
 /// Stands for the quorum of a decision, in place of an operator.
 const QUORUM: u64 = 0;
@@ -39,19 +39,19 @@ struct Seen {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Kind {
-    Ballot(MessageKind),
+    QbftMessage(MessageKind),
     Partials(u64),
 }
 
 /// Signer, kind and mark of a message.
-fn describe(envelope: &Envelope, body: &Body) -> (u64, Kind, u64) {
+fn describe(envelope: &SignedSsvMessage, body: &Body) -> (u64, Kind, u64) {
     let signer = envelope.signers.first().copied().unwrap_or(QUORUM);
     let short = |root: Root| root.as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes);
     match body {
-        Body::Ballot(MessageKind::Decided, _) => {
-            (QUORUM, Kind::Ballot(MessageKind::Decided), short(hash(&envelope.signers.as_ssz_bytes())))
+        Body::Consensus(MessageKind::Decided, _) => {
+            (QUORUM, Kind::QbftMessage(MessageKind::Decided), short(hash(&envelope.signers.as_ssz_bytes())))
         }
-        Body::Ballot(kind, _) => (signer, Kind::Ballot(*kind), 0),
+        Body::Consensus(kind, _) => (signer, Kind::QbftMessage(*kind), 0),
         Body::Partials(partials) => {
             let root = partials.items.first().map_or(0, |item| short(Root::new(*item.root.as_bytes())));
             (signer, Kind::Partials(partials.kind), root)
@@ -61,18 +61,24 @@ fn describe(envelope: &Envelope, body: &Body) -> (u64, Kind, u64) {
 
 impl Sent {
     /// Refuses a second message of a kind, and one that goes back.
-    pub(super) fn check(&self, peer: u64, envelope: &Envelope, address: &Address, body: &Body) -> Judged {
+    pub(super) fn check(
+        &self,
+        peer: u64,
+        envelope: &SignedSsvMessage,
+        address: &Address,
+        body: &Body,
+    ) -> Judged {
         let ((signer, kind, mark), slot) = (describe(envelope, body), body.slot());
         let Some(slots) = self.slots.get(&(*address, signer)) else { return Ok(()) };
         if let Some(known) = slots.get(&slot) {
             let round = match body {
-                Body::Ballot(_, ballot) if signer != QUORUM => ballot.round,
+                Body::Consensus(_, qbft_message) if signer != QUORUM => qbft_message.round,
                 _ => known.round,
             };
             ignore_if(round < known.round, "earlier round")?;
             let mut same = known.messages.iter().filter(|seen| seen.kind == kind && round == known.round);
             let most = match (kind, address.role) {
-                (Kind::Ballot(MessageKind::Decided), _) => MAX_DECISIONS,
+                (Kind::QbftMessage(MessageKind::Decided), _) => MAX_DECISIONS,
                 (Kind::Partials(BUILDER_REQUEST), _) => 8,
                 (_, Role::Preferences) => 4,
                 _ => 1,
@@ -96,7 +102,7 @@ impl Sent {
     pub(super) fn check_duties(
         &self,
         spec: &ChainSpec,
-        envelope: &Envelope,
+        envelope: &SignedSsvMessage,
         address: &Address,
         slot: Slot,
         most: impl FnOnce() -> usize,
@@ -108,7 +114,7 @@ impl Sent {
     }
 
     /// Stores an accepted message.
-    pub(super) fn record(&mut self, spec: &ChainSpec, now: UnixMillis, peer: u64, message: &Authentic) {
+    pub(super) fn record(&mut self, spec: &ChainSpec, now: UnixMillis, peer: u64, message: &VerifiedMessage) {
         let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
         let oldest = spec.first_slot(epoch).saturating_sub(spec.slots_per_epoch().max(EVENT_LIFE) + 3);
         if std::mem::replace(&mut self.swept, epoch) != epoch {
@@ -121,11 +127,11 @@ impl Sent {
         let slots = self.slots.entry((message.address, signer)).or_default();
 
         let known = slots.entry(slot).or_default();
-        if let Body::Ballot(_, ballot) = &message.body
+        if let Body::Consensus(_, qbft_message) = &message.body
             && signer != QUORUM
-            && ballot.round > known.round
+            && qbft_message.round > known.round
         {
-            known.round = ballot.round;
+            known.round = qbft_message.round;
             known.messages.retain(|seen| matches!(seen.kind, Kind::Partials(_)));
         }
         known.messages.push(Seen { kind, mark, peer });

@@ -9,20 +9,21 @@ use hearth_types::{
     AggregateAndProof, AttestationData, ContributionAndProof, PayloadStatus, ProposerPreferences,
 };
 
-use super::{MAX_PREFERENCES, Run, Scene};
+use super::{Context, MAX_PREFERENCES, Run};
 use crate::output::Output;
 use crate::task::Task;
 use crate::value::Agreed;
 
 impl Run {
     /// Asks for the data. `vote`: that of the same slot, which aggregates and contributions are about.
-    pub(super) fn fetch(&mut self, vote: Option<AttestationData>, scene: &mut Scene<'_>) {
-        let (slot, now) = (self.id.slot, scene.now);
+    pub(super) fn fetch(&mut self, vote: Option<AttestationData>, context: &mut Context<'_>) {
+        let (slot, now) = (self.id.slot, context.now);
         let query = match (&self.task, vote, self.proofs.values().next()) {
             (Task::Votes(..), ..) => BeaconRequest::AttestationData { slot },
             (Task::Block(_), _, Some(reveal)) => {
                 // The first round of the others begins when they have their block, so it need not wait for ours.
-                let builders_until = scene.terms.builders.then(|| now.saturating_add(scene.spec.slot_ms() / 8));
+                let builders_until =
+                    context.config.builders.then(|| now.saturating_add(context.spec.slot_ms() / 8));
                 BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until, builders: Vec::new() }
             }
             (Task::Aggregate(duty), Some(data), _) => {
@@ -35,25 +36,25 @@ impl Run {
             (Task::PayloadVote(_), ..) => BeaconRequest::PayloadStatus { slot },
             (Task::Preferences(_), ..) => {
                 // A late block changes the root that they depend on.
-                let next = scene.spec.slot_at(now).unwrap_or_default().next();
-                self.fetch_at =
-                    (next < slot).then(|| scene.spec.slot_start(next).saturating_add(scene.spec.slot_ms() / 2));
+                let next = context.spec.slot_at(now).unwrap_or_default().next();
+                self.fetch_at = (next < slot)
+                    .then(|| context.spec.slot_start(next).saturating_add(context.spec.slot_ms() / 2));
                 BeaconRequest::ProposalBasis { slot }
             }
-            _ => return self.propose(Err(BeaconFailure::Unusable("the slot has no vote".into())), scene),
+            _ => return self.propose(Err(BeaconFailure::Unusable("the slot has no vote".into())), context),
         };
         if !matches!(self.task, Task::Preferences(_)) {
-            self.note(scene, |outcome| _ = outcome.after_ms(now));
+            self.note(context, |outcome| _ = outcome.after_ms(now));
         }
-        self.ask(query, 1, scene);
+        self.ask(query, 1, context);
         // The rounds of a block begin with the block. All others follow the clock, whatever our beacon node does.
         if !matches!(self.task, Task::Block(_)) {
-            self.agree(|consensus| consensus.start(None), scene);
+            self.agree(|consensus| consensus.start(None), context);
         }
     }
 
     /// Takes the answer to a request of this duty.
-    pub(crate) fn answer(&mut self, response: BeaconResponse, scene: &mut Scene<'_>) {
+    pub(crate) fn answer(&mut self, response: BeaconResponse, context: &mut Context<'_>) {
         let aggregator_index = self.task.who().map(|(_, index)| index).unwrap_or_default();
         let none = || BeaconFailure::Unusable("it has nothing to aggregate".into());
         let own = match response {
@@ -74,19 +75,19 @@ impl Run {
                 };
                 Agreed::Contributions(all.into_iter().filter_map(whole).collect())
             }),
-            BeaconResponse::PayloadStatus { status, .. } => return self.vote_on_payload(status, scene),
-            BeaconResponse::ProposalBasis { basis, .. } => return self.prefer(basis, scene),
+            BeaconResponse::PayloadStatus { status, .. } => return self.vote_on_payload(status, context),
+            BeaconResponse::ProposalBasis { basis, .. } => return self.prefer(basis, context),
             BeaconResponse::Submitted { duty, validators, outcome } => {
-                return self.submitted(duty, validators, outcome, scene);
+                return self.submitted(duty, validators, outcome, context);
             }
             _ => return,
         };
-        self.propose(own, scene);
+        self.propose(own, context);
     }
 
     /// Starts the consensus. Without an own value, this operator can still support that of a leader.
-    fn propose(&mut self, own: Result<Agreed, BeaconFailure>, scene: &mut Scene<'_>) {
-        let (spec, slot, now) = (scene.spec, self.id.slot, scene.now);
+    fn propose(&mut self, own: Result<Agreed, BeaconFailure>, context: &mut Context<'_>) {
+        let (spec, slot, now) = (context.spec, self.id.slot, context.now);
         let written = own.and_then(|own| {
             let value =
                 own.write(spec, slot, &self.task).ok_or_else(|| "the block lacks its payload".to_owned());
@@ -96,57 +97,60 @@ impl Run {
         let value = match written {
             Ok((own, value)) => {
                 self.own = Some(own);
-                self.note(scene, |outcome| {
+                self.note(context, |outcome| {
                     outcome.fetched_ms = Some(outcome.after_ms(now));
                     outcome.reach(Stage::Agree, None);
                 });
                 Some(value)
             }
             Err(failure) => {
-                self.fail_to_fetch(failure, scene);
+                self.fail_to_fetch(failure, context);
                 None
             }
         };
-        self.agree(|consensus| consensus.start(value), scene);
+        self.agree(|consensus| consensus.start(value), context);
     }
 
-    fn fail_to_fetch(&self, failure: BeaconFailure, scene: &mut Scene<'_>) {
-        self.note(scene, |outcome| outcome.reach(Stage::Fetch, Some(failure.to_string())));
-        scene.out.push(Output::Report(DutyEvent::ChainTrouble { about: "data of a duty", failure }));
+    fn fail_to_fetch(&self, failure: BeaconFailure, context: &mut Context<'_>) {
+        self.note(context, |outcome| outcome.reach(Stage::Fetch, Some(failure.to_string())));
+        context.out.push(Output::Report(DutyEvent::ChainTrouble { about: "data of a duty", failure }));
     }
 
     /// Signs what our own beacon node has seen. Without a block there is nothing to sign.
-    fn vote_on_payload(&mut self, status: Result<Option<PayloadStatus>, BeaconFailure>, scene: &mut Scene<'_>) {
+    fn vote_on_payload(
+        &mut self,
+        status: Result<Option<PayloadStatus>, BeaconFailure>,
+        context: &mut Context<'_>,
+    ) {
         let (Some(status), Some(who @ (_, validator_index))) = (status.transpose(), self.task.who()) else {
             return;
         };
-        self.expect(scene);
+        self.expect(context);
         match status {
-            Ok(status) => {
-                self.sign_first(vec![(who, DutyMessage::PayloadAttestation { status, validator_index })], scene)
-            }
-            Err(failure) => self.fail_to_fetch(failure, scene),
+            Ok(status) => self
+                .sign_first(vec![(who, DutyMessage::PayloadAttestation { status, validator_index })], context),
+            Err(failure) => self.fail_to_fetch(failure, context),
         }
     }
 
     /// Signs the preferences, unless this operator has signed some for the same root.
-    fn prefer(&mut self, basis: Result<ProposalBasis, BeaconFailure>, scene: &mut Scene<'_>) {
+    fn prefer(&mut self, basis: Result<ProposalBasis, BeaconFailure>, context: &mut Context<'_>) {
         let dependent_root = match basis {
             Ok(basis) => basis.dependent_root,
-            Err(failure) => return self.fail_to_fetch(failure, scene),
+            Err(failure) => return self.fail_to_fetch(failure, context),
         };
         let Some(who @ (validator, validator_index)) = self.task.who() else { return };
         let is_new = self.preferred.len() < MAX_PREFERENCES
             && self.preferred.iter().all(|known| known.dependent_root != dependent_root);
-        let Some(member) = scene.committee.validators.get(&validator).filter(|_| is_new) else { return };
+        let Some(member) = context.committee.validators.get(&validator).filter(|_| is_new) else { return };
         let preferences = ProposerPreferences {
             dependent_root,
             proposal_slot: self.id.slot,
             validator_index,
             fee_recipient: member.fee_recipient,
-            target_gas_limit: scene.terms.gas_limit,
+            target_gas_limit: context.config.gas_limit,
         };
         self.preferred.push(preferences);
-        self.sign_first(vec![(who, DutyMessage::Preferences(preferences))], scene);
+        self.sign_first(vec![(who, DutyMessage::Preferences(preferences))], context);
     }
 }

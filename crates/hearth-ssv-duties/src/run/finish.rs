@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, Stage};
 use hearth_types::{Duty, DutyKind, Proposal, SignatureBytes, SignedObject, is_aggregator, is_sync_aggregator};
 
-use super::{Run, Scene};
+use super::{Context, Run};
 use crate::address::AFTER_DECISION;
 use crate::collection::Combined;
 use crate::output::Output;
@@ -17,55 +17,55 @@ const SUBMISSION_SLOTS: u64 = 2;
 
 impl Run {
     /// Combines partial signatures of this type, and continues with the group signatures.
-    pub(super) fn combine(&mut self, kind: u64, scene: &mut Scene<'_>) {
-        let seats = &scene.committee.seats;
-        let Combined { complete, invalid } = self.collection(kind).combine(scene.committee);
+    pub(super) fn combine(&mut self, kind: u64, context: &mut Context<'_>) {
+        let seats = &context.committee.seats;
+        let Combined { complete, invalid } = self.collection(kind).combine(context.committee);
         for operator in invalid.into_iter().filter_map(|id| seats.position(id)) {
             let reason = format!("sent an invalid partial signature for slot {}", self.id.slot);
-            scene.out.push(Output::Report(DutyEvent::Misbehaved { operator, reason }));
+            context.out.push(Output::Report(DutyEvent::Misbehaved { operator, reason }));
         }
         let is_last = kind == AFTER_DECISION || self.id.role.last_round().is_none();
         if !is_last {
-            return self.prove(&complete, scene);
+            return self.prove(&complete, context);
         }
         let signers: Vec<_> = self.collection(kind).signers().filter_map(|id| seats.position(id)).collect();
-        self.note(scene, |outcome| outcome.signers.extend(signers.iter().map(|operator| operator.share())));
+        self.note(context, |outcome| outcome.signers.extend(signers.iter().map(|operator| operator.share())));
         for (Item { duty, message, .. }, signature) in &complete {
             match message {
                 DutyMessage::Block(agreed) => {
                     let block = Arc::clone(self.own_block().unwrap_or(agreed));
-                    self.submit(*duty, SignedDuty::Block(block, *signature), scene);
+                    self.submit(*duty, SignedDuty::Block(block, *signature), context);
                 }
                 DutyMessage::Payload { .. } => {
                     self.payload.0 =
                         self.own_block().map(|own| SignedDuty::Payload(Arc::clone(own), *signature));
-                    self.publish_payload(scene);
+                    self.publish_payload(context);
                 }
                 DutyMessage::Registration(message) => {
                     let signed = vec![SignedObject { message: *message, signature: *signature }];
                     self.ask(
                         BeaconRequest::Announce(Announcement::Registrations(signed)),
                         SUBMISSION_SLOTS,
-                        scene,
+                        context,
                     );
                 }
                 _ => {}
             }
         }
         for (duty, finished) in batches(complete) {
-            self.submit(duty, finished, scene);
+            self.submit(duty, finished, context);
         }
     }
 
     /// Stores group signatures that the value needs. Once all are there, the duty continues or ends.
-    fn prove(&mut self, complete: &[(Item, SignatureBytes)], scene: &mut Scene<'_>) {
+    fn prove(&mut self, complete: &[(Item, SignatureBytes)], context: &mut Context<'_>) {
         for (item, proof) in complete {
             let number = match (&item.message, &self.task) {
                 (DutyMessage::Selection { .. }, Task::Aggregate(duty)) => {
                     is_aggregator(duty.committee_length, proof).then_some(0)
                 }
                 (DutyMessage::SyncSelection { subcommittee_index, .. }, _) => {
-                    is_sync_aggregator(&scene.spec.preset, proof).then_some(*subcommittee_index)
+                    is_sync_aggregator(&context.spec.preset, proof).then_some(*subcommittee_index)
                 }
                 _ => Some(0),
             };
@@ -78,9 +78,9 @@ impl Run {
             (self.consensus, self.round_ends) = (None, None);
             return;
         }
-        self.expect(scene);
-        self.note(scene, |outcome| outcome.lacks_reveal = false);
-        self.fetch_at = self.task.duties(self.id.slot).first().map(|(duty, _)| scene.spec.due(*duty));
+        self.expect(context);
+        self.note(context, |outcome| outcome.lacks_reveal = false);
+        self.fetch_at = self.task.duties(self.id.slot).first().map(|(duty, _)| context.spec.due(*duty));
     }
 
     /// Block of our own beacon node, if it is the agreed one. No other operator has its payload.
@@ -93,29 +93,29 @@ impl Run {
         }
     }
 
-    fn submit(&self, duty: Duty, finished: SignedDuty, scene: &mut Scene<'_>) {
-        if let Some(outcome) = scene.outcomes.get(duty) {
+    fn submit(&self, duty: Duty, finished: SignedDuty, context: &mut Context<'_>) {
+        if let Some(outcome) = context.outcomes.get(duty) {
             outcome.reach(Stage::Submit, None);
-            let (validators, after_ms) = (finished.count(), outcome.after_ms(scene.now));
-            scene.out.push(Output::Report(DutyEvent::Completed { duty, validators, after_ms }));
+            let (validators, after_ms) = (finished.count(), outcome.after_ms(context.now));
+            context.out.push(Output::Report(DutyEvent::Completed { duty, validators, after_ms }));
         }
-        self.ask(BeaconRequest::Submit { duty, finished }, SUBMISSION_SLOTS, scene);
+        self.ask(BeaconRequest::Submit { duty, finished }, SUBMISSION_SLOTS, context);
     }
 
     /// Beacon nodes accept a payload once they have its block.
-    fn publish_payload(&mut self, scene: &mut Scene<'_>) {
+    fn publish_payload(&mut self, context: &mut Context<'_>) {
         let has_block = self.payload.1;
         if let Some(payload) = self.payload.0.take_if(|_| has_block) {
             let duty = Duty { slot: self.id.slot, kind: DutyKind::Payload };
-            let outcome = scene.outcomes.expect(
-                scene.spec,
+            let outcome = context.outcomes.expect(
+                context.spec,
                 duty,
                 self.task.who().into_iter().map(|(_, index)| index).collect(),
             );
             outcome.signers.extend(
-                self.decided.signers().filter_map(|id| Some(scene.committee.seats.position(id)?.share())),
+                self.decided.signers().filter_map(|id| Some(context.committee.seats.position(id)?.share())),
             );
-            self.submit(duty, payload, scene);
+            self.submit(duty, payload, context);
         }
     }
 
@@ -124,29 +124,29 @@ impl Run {
         duty: Duty,
         validators: usize,
         answer: Result<(), BeaconFailure>,
-        scene: &mut Scene<'_>,
+        context: &mut Context<'_>,
     ) {
         // The beacon node can complete a blinded block only if a builder made it. The chain shows whether the
         // operator with the payload has published it.
         let lacks_payload = matches!(&self.agreed, Some(Agreed::Block(agreed, _)) if agreed.blinded)
             && self.own_block().is_none()
-            && !scene.spec.is_gloas(duty.slot);
-        let outcome = scene.outcomes.get(duty);
+            && !context.spec.is_gloas(duty.slot);
+        let outcome = context.outcomes.get(duty);
         match answer {
             Err(failure) if !lacks_payload => {
                 outcome.into_iter().for_each(|outcome| outcome.reach(Stage::Submit, Some(failure.to_string())));
                 let about = if duty.kind == DutyKind::Exit { "voluntary exit" } else { "submission" };
-                scene.out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
+                context.out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
             }
             _ => {
                 let after_ms = outcome.map_or(0, |outcome| {
-                    let after_ms = outcome.after_ms(scene.now);
+                    let after_ms = outcome.after_ms(context.now);
                     outcome.accept(validators, after_ms);
                     after_ms
                 });
-                scene.out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
+                context.out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
                 self.payload.1 = true;
-                self.publish_payload(scene);
+                self.publish_payload(context);
             }
         }
     }

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 
 use hearth_qbft::Round;
 use hearth_sim::chain::Chain;
-use hearth_ssv_duties::wire::{Ballot, CONSENSUS, Content, Decode, Encode, Envelope, few};
+use hearth_ssv_duties::wire::{
+    CONSENSUS, Decode, Encode, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
+};
 use hearth_ssv_duties::{Address, Executor, Role, Seats};
 use hearth_types::{Root, Slot};
 use rand::RngExt;
@@ -13,9 +15,9 @@ use rand_chacha::ChaCha8Rng;
 use sha2::{Digest, Sha256};
 
 use crate::keys::{id, key};
-use crate::operator::TERMS;
+use crate::operator::CONFIG;
 
-/// Kind of a ballot.
+/// Kind of a QBFT message.
 const PROPOSAL: u64 = 0;
 
 pub(crate) struct Colluder {
@@ -30,7 +32,12 @@ impl Colluder {
     }
 
     /// Returns once its proposal for the current slot, if it leads the first round.
-    pub(crate) fn propose(&mut self, seats: &Seats, chain: &Chain, rng: &mut ChaCha8Rng) -> Option<Envelope> {
+    pub(crate) fn propose(
+        &mut self,
+        seats: &Seats,
+        chain: &Chain,
+        rng: &mut ChaCha8Rng,
+    ) -> Option<SignedSsvMessage> {
         let slot = chain.head();
         let leads = slot.get() % seats.operators().ids().len() as u64 == self.position as u64;
         if !leads || std::mem::replace(&mut self.proposed_in, slot) == slot {
@@ -40,35 +47,40 @@ impl Colluder {
         let source = chain.checkpoint(vote.source.epoch.saturating_sub(rng.random_range(3..6)));
         let value = (vote.beacon_block_root, source, vote.target).as_ssz_bytes();
         let executor = Executor::Committee(seats.id());
-        let address = Address { domain: TERMS.domain, role: Role::Committee, executor }.to_bytes();
-        let ballot = Ballot {
+        let address = Address { domain: CONFIG.domain, role: Role::Committee, executor }.to_bytes();
+        let qbft_message = QbftMessage {
             kind: PROPOSAL,
             slot,
             round: Round::FIRST.get(),
             address: address.to_vec(),
             root: Root::new(Sha256::digest(&value).into()),
             prepared_round: 0,
-            round_change_justification: few([]),
-            prepare_justification: few([]),
+            round_change_justification: bounded_list([]),
+            prepare_justification: bounded_list([]),
         };
-        self.sign(Content { kind: CONSENSUS, address, data: ballot.as_ssz_bytes() }, value, rng)
+        self.sign(SsvMessage { kind: CONSENSUS, address, data: qbft_message.as_ssz_bytes() }, value, rng)
     }
 
     /// Returns its copy of a vote that it sees for the first time.
-    pub(crate) fn repeat(&mut self, message: &Envelope, rng: &mut ChaCha8Rng) -> Option<Envelope> {
+    pub(crate) fn repeat(
+        &mut self,
+        message: &SignedSsvMessage,
+        rng: &mut ChaCha8Rng,
+    ) -> Option<SignedSsvMessage> {
         let content = &message.content;
-        let is_vote = content.kind == CONSENSUS && Ballot::from_ssz_bytes(&content.data).ok()?.kind != PROPOSAL;
+        let is_vote =
+            content.kind == CONSENSUS && QbftMessage::from_ssz_bytes(&content.data).ok()?.kind != PROPOSAL;
         if !is_vote || !self.repeated.insert(content.data.clone()) {
             return None;
         }
         self.sign(content.clone(), message.value.clone(), rng)
     }
 
-    fn sign(&self, content: Content, value: Vec<u8>, rng: &mut ChaCha8Rng) -> Option<Envelope> {
+    fn sign(&self, content: SsvMessage, value: Vec<u8>, rng: &mut ChaCha8Rng) -> Option<SignedSsvMessage> {
         let signature = key(self.position).sign_gossip(&content.as_ssz_bytes(), rng)?;
-        Some(Envelope {
-            signatures: few([signature.to_vec()]),
-            signers: few([id(self.position).get()]),
+        Some(SignedSsvMessage {
+            signatures: bounded_list([signature.to_vec()]),
+            signers: bounded_list([id(self.position).get()]),
             content,
             value,
         })

@@ -1,7 +1,9 @@
 //! Search for a slashable pair. One operator runs two programs that see different chains, and signs changed copies of
 //! any message. The others restart, sleep, lose their data, and read the registry at different times or not at all.
 
-use hearth_ssv_duties::wire::{Ballot, CONSENSUS, Decode, Encode, Envelope, Partials, few};
+use hearth_ssv_duties::wire::{
+    CONSENSUS, Decode, Encode, Partials, QbftMessage, SignedSsvMessage, bounded_list,
+};
 use hearth_ssv_node::operator::Reading;
 use hearth_testkit::{chain_spec, seeds};
 use hearth_types::{Epoch, ForkName, Root, Slot};
@@ -15,39 +17,44 @@ use crate::world::{FIRST, IN_SYNC, World};
 const CALM: u64 = FIRST + 16;
 
 /// Signs a changed copy of a recent message.
-fn forge(world: &mut World, liar: usize) -> Option<Envelope> {
+fn forge(world: &mut World, liar: usize) -> Option<SignedSsvMessage> {
     let (recent, rng) = (&world.log[world.log.len().saturating_sub(40)..], &mut world.rng);
     let (mut message, me) = (recent.choose(rng)?.clone(), world.seats.operators().ids()[liar].get());
     if message.content.kind == CONSENSUS {
-        let mut ballot = Ballot::from_ssz_bytes(&message.content.data).unwrap();
-        let bare = |one: &Envelope| Envelope { value: Vec::new(), ..one.clone() }.as_ssz_bytes();
+        let mut qbft_message = QbftMessage::from_ssz_bytes(&message.content.data).unwrap();
+        let bare =
+            |one: &SignedSsvMessage| SignedSsvMessage { value: Vec::new(), ..one.clone() }.as_ssz_bytes();
         for _ in 0..rng.random_range(1..4) {
             match rng.random_range(0..8) {
-                0 => ballot.kind = rng.random_range(0..4),
-                1 => ballot.round = rng.random_range(1..4),
-                2 => ballot.prepared_round = rng.random_range(0..3),
-                3 => ballot.round_change_justification = few(recent.sample(rng, 3).map(bare)),
-                4 => ballot.prepare_justification = few(recent.sample(rng, 3).map(bare)),
+                0 => qbft_message.kind = rng.random_range(0..4),
+                1 => qbft_message.round = rng.random_range(1..4),
+                2 => qbft_message.prepared_round = rng.random_range(0..3),
+                3 => qbft_message.round_change_justification = bounded_list(recent.sample(rng, 3).map(bare)),
+                4 => qbft_message.prepare_justification = bounded_list(recent.sample(rng, 3).map(bare)),
                 5 => message.value.clone_from(&recent.choose(rng)?.value),
                 6 => {
-                    let junk = Envelope { value: vec![0; 40_000], ..message.clone() }.as_ssz_bytes();
-                    ballot.round_change_justification = few([junk.clone(), junk]);
+                    let junk = SignedSsvMessage { value: vec![0; 40_000], ..message.clone() }.as_ssz_bytes();
+                    qbft_message.round_change_justification = bounded_list([junk.clone(), junk]);
                 }
                 _ => message.value.choose_mut(rng).into_iter().for_each(|byte| *byte ^= 1),
             }
         }
         if !message.value.is_empty() {
-            ballot.root = Root::new(Sha256::digest(&message.value).into());
+            qbft_message.root = Root::new(Sha256::digest(&message.value).into());
         }
-        message.value.retain(|_| !matches!(ballot.kind, 1 | 2));
-        message.content.data = ballot.as_ssz_bytes();
+        message.value.retain(|_| !matches!(qbft_message.kind, 1 | 2));
+        message.content.data = qbft_message.as_ssz_bytes();
     } else {
         let mut partials = Partials::from_ssz_bytes(&message.content.data).unwrap();
         partials.items.iter_mut().for_each(|item| item.signer = me);
         message.content.data = partials.as_ssz_bytes();
     }
     let signature = key(liar).sign_gossip(&message.content.as_ssz_bytes(), rng)?;
-    Some(Envelope { signatures: few([signature.to_vec()]), signers: few([me]), ..message })
+    Some(SignedSsvMessage {
+        signatures: bounded_list([signature.to_vec()]),
+        signers: bounded_list([me]),
+        ..message
+    })
 }
 
 fn disturb(world: &mut World) {

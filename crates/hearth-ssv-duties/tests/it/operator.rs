@@ -1,4 +1,4 @@
-//! Operator with the real gate, workflow, standing and signer. The test has its clock, its peers and its beacon node.
+//! Operator with the real message validation, workflow, standing and signer. The test has its clock, its peers and its beacon node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -9,18 +9,18 @@ use hearth_home::Installation;
 use hearth_signer_process::{OpenHistory, Registrations, SignerHandle, SignerState};
 use hearth_slashing::RollbackMarker;
 use hearth_ssv::OperatorPrivateKey;
-use hearth_ssv_duties::wire::{Decode, Envelope, PARTIALS, Partials};
-use hearth_ssv_duties::{Committee, CommitteeId, Gate, Input, Output, Terms};
-use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Reading, Roster, Surroundings};
+use hearth_ssv_duties::wire::{Decode, PARTIALS, Partials, SignedSsvMessage};
+use hearth_ssv_duties::{Committee, CommitteeId, Input, MessageValidator, OperatorConfig, Output};
+use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Environment, Reading, Roster};
 use hearth_types::{
     ChainSpec, Epoch, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 
-pub(crate) const TERMS: Terms =
-    Terms { domain: [0, 0, 0, 0x77], gas_limit: Terms::USUAL_GAS_LIMIT, builders: false };
+pub(crate) const CONFIG: OperatorConfig =
+    OperatorConfig { domain: [0, 0, 0, 0x77], gas_limit: OperatorConfig::USUAL_GAS_LIMIT, builders: false };
 
 pub(crate) struct Operator {
-    pub(crate) gate: Gate,
+    pub(crate) message_validator: MessageValidator,
     pub(crate) marker: RollbackMarker,
     /// Validators that another runner of its node has.
     pub(crate) contested: BTreeSet<ValidatorPubkey>,
@@ -46,7 +46,7 @@ pub(crate) enum News {
 /// All that follows from an event.
 #[derive(Default)]
 pub(crate) struct Effects {
-    pub(crate) sent: Vec<(CommitteeId, Envelope)>,
+    pub(crate) sent: Vec<(CommitteeId, SignedSsvMessage)>,
     pub(crate) signed: Vec<(ValidatorIndex, Signable, SignatureBytes)>,
     pub(crate) reports: Vec<DutyEvent>,
     pub(crate) has_seen_copy: bool,
@@ -84,14 +84,14 @@ impl Operator {
         let marker = opened.history.mark.clone().until_last_use(marker.as_ref());
         let in_use = marker.signed;
         Self {
-            gate: Gate::new(Arc::clone(spec), TERMS.domain),
+            message_validator: MessageValidator::new(Arc::clone(spec), CONFIG.domain),
             marker,
             contested: BTreeSet::new(),
             is_alone: false,
             frozen_head: None,
             committees: 0,
             spec: Arc::clone(spec),
-            real: operator::Operator::new((Arc::clone(spec), TERMS), signer, opened, in_use, now).unwrap(),
+            real: operator::Operator::new((Arc::clone(spec), CONFIG), signer, opened, in_use, now).unwrap(),
         }
     }
 
@@ -108,7 +108,7 @@ impl Operator {
     ) -> Effects {
         let Self { spec, marker, contested, is_alone, frozen_head, committees, real, .. } = self;
         let (asked, effects) = Default::default();
-        let mut around = Around {
+        let mut env = TestEnvironment {
             spec,
             now,
             beacon,
@@ -121,17 +121,17 @@ impl Operator {
             effects,
         };
         match news {
-            News::Input(input) => real.step(input, &mut around),
-            News::Roster(roster) => real.set_roster(roster, &mut around),
-            News::Block(votes) => real.see_block(votes, &mut around),
-            News::Reading(reading) => real.set_reading(reading, &mut around),
+            News::Input(input) => real.step(input, &mut env),
+            News::Roster(roster) => real.set_roster(roster, &mut env),
+            News::Block(votes) => real.see_block(votes, &mut env),
+            News::Reading(reading) => real.set_reading(reading, &mut env),
         }
         .unwrap();
-        around.effects
+        env.effects
     }
 }
 
-struct Around<'a, B> {
+struct TestEnvironment<'a, B> {
     spec: &'a ChainSpec,
     now: UnixMillis,
     beacon: B,
@@ -145,7 +145,7 @@ struct Around<'a, B> {
     effects: Effects,
 }
 
-impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Surroundings for Around<'_, B> {
+impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvironment<'_, B> {
     fn now(&self) -> UnixMillis {
         self.now
     }
@@ -174,7 +174,7 @@ impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Surroundings for Around<'
         self.effects.wanted_block = Some(query);
     }
 
-    fn publish(&mut self, committee: CommitteeId, message: &Envelope) {
+    fn publish(&mut self, committee: CommitteeId, message: &SignedSsvMessage) {
         if message.content.kind == PARTIALS {
             let items = Partials::from_ssz_bytes(&message.content.data).unwrap().items;
             self.effects

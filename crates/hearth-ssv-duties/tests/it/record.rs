@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv::contract::NetworkState;
-use hearth_ssv_duties::{ChainFacts, Directory, Gate};
+use hearth_ssv_duties::{ChainFacts, Directory, MessageValidator};
 use hearth_testkit::{bytes, vector, vector_json};
 use hearth_types::{
     BlockHash, BlockRef, ChainSpec, ContractLog, Epoch, ExecutionAddress, ForkName, ForkSchedule, ForkVersion,
@@ -14,7 +14,7 @@ use hearth_types::{
 };
 use serde_json::{Value, from_value};
 
-use crate::operator::TERMS;
+use crate::operator::CONFIG;
 
 pub(crate) const SUBNET: u8 = 125;
 /// Slot of the block with the owner's exit of the last validator. Its fee recipient changes in the next one.
@@ -104,13 +104,14 @@ impl Record {
         from_value(self.chain["sync_duties"].clone()).unwrap()
     }
 
-    /// Gate of the first operator, which knows all duties.
-    pub(crate) fn gate(&self) -> Gate {
-        let mut gate = Gate::new(Arc::clone(&self.spec), TERMS.domain);
+    /// Message validation of the first operator, which knows all duties.
+    pub(crate) fn message_validator(&self) -> MessageValidator {
+        let mut message_validator = MessageValidator::new(Arc::clone(&self.spec), CONFIG.domain);
         let epochs = [2, 3].map(Epoch::new);
         let slots = |epoch| self.proposers(epoch).iter().map(|duty| (duty.slot, duty.pubkey)).collect();
-        gate.directory = Arc::new(Directory::of(&self.registry(self.logs.len()), &[SUBNET].into()));
-        gate.facts = Arc::new(ChainFacts {
+        message_validator.directory =
+            Arc::new(Directory::of(&self.registry(self.logs.len()), &[SUBNET].into()));
+        message_validator.facts = Arc::new(ChainFacts {
             active: self.validators.iter().copied().collect(),
             proposers: epochs.map(|epoch| (epoch, slots(epoch))).into(),
             sync_members: epochs
@@ -118,7 +119,7 @@ impl Record {
                 .into(),
             ..ChainFacts::default()
         });
-        gate.expect_exit(self.validators[11].0, EXIT_BLOCK);
-        gate
+        message_validator.expect_exit(self.validators[11].0, EXIT_BLOCK);
+        message_validator
     }
 }

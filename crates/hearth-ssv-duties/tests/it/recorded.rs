@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, SignedDuty, ValidatorRecord};
 use hearth_signer_process::{HeldShare, HexBytes};
-use hearth_ssv_duties::wire::{Decode, Encode, Envelope, PARTIALS, Partials};
+use hearth_ssv_duties::wire::{Decode, Encode, PARTIALS, Partials, SignedSsvMessage};
 use hearth_ssv_duties::{Agreed, Body, Committee, Input, OwnerEvent, Task, Verdict};
 use hearth_ssv_node::operator::{Reading, Roster};
 use hearth_testkit::bytes;
@@ -16,15 +16,15 @@ use crate::record::{EXIT_BLOCK, Record, SUBNET, lines};
 #[test]
 fn recorded_messages_decode_verify_and_pass_validation() {
     let Some(record) = Record::read() else { return };
-    let (mut gate, mut verdicts) = (record.gate(), BTreeMap::new());
+    let (mut message_validator, mut verdicts) = (record.message_validator(), BTreeMap::new());
     for (at, bytes, line) in &record.messages {
-        let (verdict, message) = gate.judge(*at, line["via"].as_u64().unwrap(), SUBNET, bytes);
+        let (verdict, message) = message_validator.validate(*at, line["via"].as_u64().unwrap(), SUBNET, bytes);
         let message = message.unwrap_or_else(|| panic!("{verdict:?}: {line}"));
         assert_eq!(message.envelope().as_ssz_bytes(), *bytes);
         assert_eq!(line["slot"], message.body().slot().get());
         assert_eq!(line["signers"], serde_json::json!(message.envelope().signers.to_vec()));
         match message.body() {
-            Body::Ballot(_, ballot) => assert_eq!(line["round"], ballot.round),
+            Body::Consensus(_, qbft_message) => assert_eq!(line["round"], qbft_message.round),
             Body::Partials(partials) => assert_eq!(line["type"], partials.kind),
         }
         *verdicts.entry(format!("{verdict:?}")).or_insert(0) += 1;
@@ -65,7 +65,8 @@ fn answer(record: &Record, query: BeaconRequest, submitted: &mut BTreeSet<Signat
                 line["role"] == 0 && line["slot"] == slot.get() && line["kind"] == "decided"
             };
             let data = record.messages.iter().find(is_vote).map(|(_, bytes, _)| {
-                let (task, value) = (Task::Votes(Vec::new(), Vec::new()), Envelope::read(bytes).unwrap().value);
+                let (task, value) =
+                    (Task::Votes(Vec::new(), Vec::new()), SignedSsvMessage::read(bytes).unwrap().value);
                 let Ok(Agreed::Vote(data)) = Agreed::read(&record.spec, slot, &task, &value) else {
                     panic!("no vote")
                 };
@@ -117,7 +118,7 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
         (*validator, HeldShare { public, encrypted, first })
     });
     let shares: BTreeMap<_, _> = held.collect();
-    operator.gate = record.gate();
+    operator.message_validator = record.message_validator();
 
     let committees = |events| {
         let committees = Committee::all_of(&record.registry(events), |_| Some(first));
@@ -133,11 +134,9 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
     );
     let (own, others): (Vec<_>, Vec<_>) =
         record.messages.iter().partition(|(.., line)| line["signers"] == serde_json::json!([7]));
-    inputs.extend(
-        others.into_iter().map(|(at, bytes, _)| {
-            (*at, Input::Received(operator.gate.judge(*at, 0, SUBNET, bytes).1.unwrap()))
-        }),
-    );
+    inputs.extend(others.into_iter().map(|(at, bytes, _)| {
+        (*at, Input::Received(operator.message_validator.validate(*at, 0, SUBNET, bytes).1.unwrap()))
+    }));
     let mut inputs: Vec<_> = inputs.into_iter().map(|(at, input)| (at, News::Input(input))).collect();
     inputs.extend([
         (at(31), committees(16)),
@@ -175,7 +174,7 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
     assert_eq!(missing, [""; 0]);
 
     let has_one_item = |bytes: &[u8]| {
-        let content = Envelope::read(bytes).unwrap().content;
+        let content = SignedSsvMessage::read(bytes).unwrap().content;
         content.kind == PARTIALS && Partials::from_ssz_bytes(&content.data).unwrap().items.len() == 1
     };
     let (same, other): (Vec<_>, Vec<_>) = own

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use hearth_signer_process::{Export, Import, Summarize};
 use hearth_slashing::{Extent, SigningReadiness};
-use hearth_ssv_duties::wire::{Ballot, CONSENSUS, Content, Encode, Envelope, few};
+use hearth_ssv_duties::wire::{CONSENSUS, Encode, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list};
 use hearth_ssv_duties::{Address, Executor, Role};
 use hearth_ssv_node::operator::{Operator, ResumeError};
 use hearth_testkit::chain_spec;
@@ -12,7 +12,7 @@ use hearth_types::{AttestationData, Epoch, ForkName, Root, Slot, ValidatorIndex}
 use sha2::{Digest, Sha256};
 
 use crate::keys::{key, owner};
-use crate::operator::{News, TERMS};
+use crate::operator::{CONFIG, News};
 use crate::world::World;
 
 /// Committee at the end of epoch 3, on a chain whose last justified epoch stays 2.
@@ -208,25 +208,25 @@ fn waiting_operator_records_decisions_without_blocks_and_blocks_without_peers() 
 }
 
 /// Decision of the three other operators.
-fn decision(world: &World, vote: &AttestationData) -> Envelope {
+fn decision(world: &World, vote: &AttestationData) -> SignedSsvMessage {
     let executor = Executor::Committee(world.seats.id());
-    let address = Address { domain: TERMS.domain, role: Role::Committee, executor }.to_bytes();
+    let address = Address { domain: CONFIG.domain, role: Role::Committee, executor }.to_bytes();
     let value = (vote.beacon_block_root, vote.source, vote.target).as_ssz_bytes();
-    let commit = Ballot {
+    let commit = QbftMessage {
         kind: 2,
         slot: vote.slot,
         round: 1,
         address: address.to_vec(),
         root: Root::new(Sha256::digest(&value).into()),
         prepared_round: 0,
-        round_change_justification: few([]),
-        prepare_justification: few([]),
+        round_change_justification: bounded_list([]),
+        prepare_justification: bounded_list([]),
     };
-    let content = Content { kind: CONSENSUS, address, data: commit.as_ssz_bytes() };
+    let content = SsvMessage { kind: CONSENSUS, address, data: commit.as_ssz_bytes() };
     let sign =
         |position| key(position).sign_gossip(&content.as_ssz_bytes(), &mut rand::rng()).unwrap().to_vec();
-    let signers = few(world.seats.operators().ids()[1..].iter().map(|id| id.get()));
-    Envelope { signatures: few((1..4).map(sign)), signers, content, value }
+    let signers = bounded_list(world.seats.operators().ids()[1..].iter().map(|id| id.get()));
+    SignedSsvMessage { signatures: bounded_list((1..4).map(sign)), signers, content, value }
 }
 
 // Shows: committee-history

@@ -1,8 +1,8 @@
 //! Rules for gossip. Each case changes a recorded message, and signs it again.
 
 use hearth_ssv_duties::Verdict::{self, Accept, Ignore, Reject};
-use hearth_ssv_duties::wire::{Ballot, Decode, Encode, Envelope, Partials, few};
-use hearth_ssv_duties::{Address, Authentic, Body, Committee, Consensus};
+use hearth_ssv_duties::wire::{Decode, Encode, Partials, QbftMessage, SignedSsvMessage, bounded_list};
+use hearth_ssv_duties::{Address, Body, Committee, Consensus, VerifiedMessage};
 use hearth_types::{Epoch, Root, Slot, UnixMillis, ValidatorIndex};
 use rand::SeedableRng;
 use sha2::{Digest, Sha256};
@@ -12,24 +12,24 @@ use crate::record::{Record, SUBNET};
 const OPERATORS: [u64; 4] = [7, 12, 220, 1021];
 
 /// First recorded message of this role and kind.
-fn first(record: &Record, role: u64, kind: &str) -> (UnixMillis, Envelope) {
+fn first(record: &Record, role: u64, kind: &str) -> (UnixMillis, SignedSsvMessage) {
     let (at, bytes, _) =
         record.messages.iter().find(|(.., line)| line["role"] == role && line["kind"] == kind).unwrap();
-    (*at, Envelope::read(bytes).unwrap())
+    (*at, SignedSsvMessage::read(bytes).unwrap())
 }
 
-fn signed(record: &Record, mut envelope: Envelope) -> Vec<u8> {
+fn signed(record: &Record, mut envelope: SignedSsvMessage) -> Vec<u8> {
     let sign = |signer: &u64| {
         let key = &record.keys[OPERATORS.iter().position(|id| id == signer).unwrap_or(0)];
         key.sign_gossip(&envelope.content.as_ssz_bytes(), &mut rand_chacha::ChaCha8Rng::seed_from_u64(0))
             .unwrap()
             .to_vec()
     };
-    envelope.signatures = few(envelope.signers.iter().map(sign));
+    envelope.signatures = bounded_list(envelope.signers.iter().map(sign));
     envelope.as_ssz_bytes()
 }
 
-fn data<T: Decode + Encode>(envelope: &mut Envelope, change: impl FnOnce(&mut T)) {
+fn data<T: Decode + Encode>(envelope: &mut SignedSsvMessage, change: impl FnOnce(&mut T)) {
     let mut data = T::from_ssz_bytes(&envelope.content.data).unwrap();
     change(&mut data);
     envelope.content.data = data.as_ssz_bytes();
@@ -37,36 +37,51 @@ fn data<T: Decode + Encode>(envelope: &mut Envelope, change: impl FnOnce(&mut T)
 
 #[test]
 fn message_that_breaks_a_rule_is_not_relayed() {
-    type Case = (u64, &'static str, fn(&mut Envelope), Verdict);
+    type Case = (u64, &'static str, fn(&mut SignedSsvMessage), Verdict);
     let Some(record) = Record::read() else { return };
     let cases: [Case; 23] = [
         (0, "prepare", |_| {}, Accept),
-        (0, "prepare", |it| it.signers = few([8]), Ignore("unknown operator")),
+        (0, "prepare", |it| it.signers = bounded_list([8]), Ignore("unknown operator")),
         (0, "prepare", |it| it.content.kind = 2, Reject("unknown kind of message")),
         (0, "prepare", |it| it.content.address[0] = 1, Ignore("another network")),
         (0, "prepare", |it| it.content.address[4] = 6, Reject("unknown role")),
         (0, "prepare", |it| it.content.address[55] ^= 1, Ignore("unknown executor")),
         (0, "prepare", |it| it.value = vec![1], Reject("wrong value")),
-        (0, "prepare", |it| data(it, |ballot: &mut Ballot| ballot.round = 0), Reject("round 0")),
         (
             0,
             "prepare",
-            |it| data(it, |ballot: &mut Ballot| ballot.round = 5),
+            |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.round = 0),
+            Reject("round 0"),
+        ),
+        (
+            0,
+            "prepare",
+            |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.round = 5),
             Ignore("round far from the clock"),
         ),
-        (0, "prepare", |it| data(it, |ballot: &mut Ballot| ballot.address.clear()), Reject("two addresses")),
-        (0, "prepare", |it| data(it, |ballot: &mut Ballot| ballot.slot = Slot::new(65)), Ignore("early")),
-        (0, "proposal", |it| it.signers = few([12]), Reject("proposal of another than the leader")),
+        (
+            0,
+            "prepare",
+            |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.address.clear()),
+            Reject("two addresses"),
+        ),
+        (
+            0,
+            "prepare",
+            |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.slot = Slot::new(65)),
+            Ignore("early"),
+        ),
+        (0, "proposal", |it| it.signers = bounded_list([12]), Reject("proposal of another than the leader")),
         (0, "proposal", |it| it.value.clear(), Ignore("no value")),
         (
             0,
             "proposal",
-            |it| data(it, |ballot: &mut Ballot| ballot.root = Root::new([1; 32])),
+            |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.root = Root::new([1; 32])),
             Reject("wrong value"),
         ),
         (4, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(29)), Ignore("late")),
-        (0, "decided", |it| it.signers = few([7, 12]), Reject("decision without a quorum")),
-        (0, "decided", |it| it.signers = few([12, 7, 220]), Reject("signers do not ascend")),
+        (0, "decided", |it| it.signers = bounded_list([7, 12]), Reject("decision without a quorum")),
+        (0, "decided", |it| it.signers = bounded_list([12, 7, 220]), Reject("signers do not ascend")),
         (0, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(29)), Ignore("late")),
         (
             0,
@@ -77,7 +92,7 @@ fn message_that_breaks_a_rule_is_not_relayed() {
         (
             2,
             "prepare",
-            |it| data(it, |ballot: &mut Ballot| ballot.round = 3),
+            |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.round = 3),
             Ignore("round after the last one"),
         ),
         (2, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(65)), Ignore("no such duty")),
@@ -92,44 +107,58 @@ fn message_that_breaks_a_rule_is_not_relayed() {
     for (number, (role, kind, change, verdict)) in cases.into_iter().enumerate() {
         let (at, mut envelope) = first(&record, role, kind);
         change(&mut envelope);
-        assert_eq!(record.gate().judge(at, 1, SUBNET, &signed(&record, envelope)).0, verdict, "case {number}");
+        assert_eq!(
+            record.message_validator().validate(at, 1, SUBNET, &signed(&record, envelope)).0,
+            verdict,
+            "case {number}"
+        );
     }
 }
 
 #[test]
 fn forged_message_does_not_take_the_place_of_the_real_one() {
     let Some(record) = Record::read() else { return };
-    let ((at, real), mut gate) = (first(&record, 0, "proposal"), record.gate());
-    let forged = Envelope { signatures: few([vec![1; 256]]), ..real.clone() };
-    let stripped = Envelope { value: Vec::new(), ..real.clone() };
-    assert_eq!(gate.judge(at, 1, SUBNET, &forged.as_ssz_bytes()), (Reject("wrong signature"), None));
-    assert_eq!(gate.judge(at, 1, SUBNET, &stripped.as_ssz_bytes()), (Ignore("no value"), None));
-    assert_eq!(gate.judge(at, 1, SUBNET + 1, &real.as_ssz_bytes()), (Ignore("wrong topic"), None));
-    assert_eq!(gate.judge(at, 1, SUBNET, &real.as_ssz_bytes()).0, Accept);
+    let ((at, real), mut message_validator) = (first(&record, 0, "proposal"), record.message_validator());
+    let forged = SignedSsvMessage { signatures: bounded_list([vec![1; 256]]), ..real.clone() };
+    let stripped = SignedSsvMessage { value: Vec::new(), ..real.clone() };
+    assert_eq!(
+        message_validator.validate(at, 1, SUBNET, &forged.as_ssz_bytes()),
+        (Reject("wrong signature"), None)
+    );
+    assert_eq!(message_validator.validate(at, 1, SUBNET, &stripped.as_ssz_bytes()), (Ignore("no value"), None));
+    assert_eq!(
+        message_validator.validate(at, 1, SUBNET + 1, &real.as_ssz_bytes()),
+        (Ignore("wrong topic"), None)
+    );
+    assert_eq!(message_validator.validate(at, 1, SUBNET, &real.as_ssz_bytes()).0, Accept);
 }
 
 #[test]
 fn second_vote_of_a_round_counts_only_against_the_peer_that_brought_the_first() {
     let Some(record) = Record::read() else { return };
-    let ((at, mut vote), mut gate) = (first(&record, 0, "prepare"), record.gate());
-    assert_eq!(gate.judge(at, 1, SUBNET, &vote.as_ssz_bytes()).0, Accept);
-    data(&mut vote, |ballot: &mut Ballot| ballot.root = Root::new([1; 32]));
+    let ((at, mut vote), mut message_validator) = (first(&record, 0, "prepare"), record.message_validator());
+    assert_eq!(message_validator.validate(at, 1, SUBNET, &vote.as_ssz_bytes()).0, Accept);
+    data(&mut vote, |qbft_message: &mut QbftMessage| qbft_message.root = Root::new([1; 32]));
     let second = signed(&record, vote);
-    assert_eq!(gate.judge(at, 2, SUBNET, &second).0, Ignore("second message"));
-    assert_eq!(gate.judge(at, 1, SUBNET, &second).0, Reject("second message"));
+    assert_eq!(message_validator.validate(at, 2, SUBNET, &second).0, Ignore("second message"));
+    assert_eq!(message_validator.validate(at, 1, SUBNET, &second).0, Reject("second message"));
 }
 
 #[test]
 fn committee_without_stake_or_with_a_large_value_gets_no_memory() {
     let Some(record) = Record::read() else { return };
-    let ((at, mut decision), mut gate) = (first(&record, 0, "decided"), record.gate());
-    gate.facts = std::sync::Arc::default();
-    assert_eq!(gate.judge(at, 1, SUBNET, &decision.as_ssz_bytes()), (Ignore("validator without duties"), None));
+    let ((at, mut decision), mut message_validator) =
+        (first(&record, 0, "decided"), record.message_validator());
+    message_validator.facts = std::sync::Arc::default();
+    assert_eq!(
+        message_validator.validate(at, 1, SUBNET, &decision.as_ssz_bytes()),
+        (Ignore("validator without duties"), None)
+    );
     decision.value = vec![0; 40_000];
     let root = Root::new(Sha256::digest(&decision.value).into());
-    data(&mut decision, |ballot: &mut Ballot| ballot.root = root);
+    data(&mut decision, |qbft_message: &mut QbftMessage| qbft_message.root = root);
     assert_eq!(
-        record.gate().judge(at, 1, SUBNET, &signed(&record, decision)),
+        record.message_validator().validate(at, 1, SUBNET, &signed(&record, decision)),
         (Ignore("value too large"), None)
     );
 }
@@ -143,17 +172,17 @@ fn leader_leaves_out_a_round_change_that_peers_would_reject_in_its_proposal() {
     let mut leader = Consensus::new(address, Slot::new(64), &seats, me).unwrap();
     leader.start(Some(vec![1]));
     leader.time_out();
-    let junk = Envelope { value: vec![0; 40_000], ..vote.clone() }.as_ssz_bytes();
+    let junk = SignedSsvMessage { value: vec![0; 40_000], ..vote.clone() }.as_ssz_bytes();
     let mut proposes = |signer: u64, junk: &[Vec<u8>]| {
-        let mut change = Envelope { signers: few([signer]), ..vote.clone() };
-        data(&mut change, |ballot: &mut Ballot| {
-            (ballot.kind, ballot.round, ballot.root) = (3, 2, Root::new([0; 32]));
-            ballot.round_change_justification = few(junk.to_vec());
+        let mut change = SignedSsvMessage { signers: bounded_list([signer]), ..vote.clone() };
+        data(&mut change, |qbft_message: &mut QbftMessage| {
+            (qbft_message.kind, qbft_message.round, qbft_message.root) = (3, 2, Root::new([0; 32]));
+            qbft_message.round_change_justification = bounded_list(junk.to_vec());
         });
-        let change = Envelope::read(&signed(&record, change)).unwrap();
+        let change = SignedSsvMessage::read(&signed(&record, change)).unwrap();
         let body = Body::read(&change, &address, 3).unwrap();
         !leader
-            .receive(&seats, &Authentic::verify((change, address, body), |id| seats.key(id)).unwrap())
+            .receive(&seats, &VerifiedMessage::verify((change, address, body), |id| seats.key(id)).unwrap())
             .is_empty()
     };
     let answers =

@@ -8,7 +8,7 @@ use hearth_crypto::{PublicKey, SecretKey};
 use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, DutyEvent, Signable, SignedDuty};
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_sim::chain::{Chain, ChainView};
-use hearth_ssv_duties::wire::{Encode, Envelope};
+use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
 use hearth_ssv_duties::{ChainFacts, Directory, Input, OwnerEvent, Seats, Verdict};
 use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading};
 use hearth_ssv_node::select_roster;
@@ -71,7 +71,7 @@ pub(crate) struct World {
     /// Programs that have noticed another one with their key.
     pub(crate) copies: BTreeSet<usize>,
     /// All messages that were sent.
-    pub(crate) log: Vec<Envelope>,
+    pub(crate) log: Vec<SignedSsvMessage>,
     pub(crate) contract: Contract,
     pub(crate) judge: Judge,
     /// Operators that sign everything in secret.
@@ -271,8 +271,9 @@ impl World {
         let others = roster.committees.iter().filter(|committee| committee.seats.id() != self.seats.id());
         committees
             .extend(others.map(|other| (other.seats.clone(), other.validators.keys().copied().collect())));
-        operator.gate.directory = Arc::new(Directory::with(Some(id(program.position)), committees));
-        operator.gate.facts = Arc::new(ChainFacts { active: all, ..ChainFacts::default() });
+        operator.message_validator.directory =
+            Arc::new(Directory::with(Some(id(program.position)), committees));
+        operator.message_validator.facts = Arc::new(ChainFacts { active: all, ..ChainFacts::default() });
         self.tell(number, News::Roster(roster));
     }
 
@@ -289,7 +290,7 @@ impl World {
             self.programs[number]
                 .operator
                 .iter_mut()
-                .for_each(|operator| operator.gate.expect_exit(validator, slot));
+                .for_each(|operator| operator.message_validator.expect_exit(validator, slot));
             self.step(number, Input::Owner(slot, validator, event));
         }
     }
@@ -344,7 +345,7 @@ impl World {
         let Some(operator) = self.programs[to].operator.as_mut().filter(|it| !it.is_alone) else { return };
         // A liar uses another peer for each message.
         let peer = if is_honest { from as u64 } else { self.rng.random() };
-        let (verdict, message) = operator.gate.judge(self.now, peer, subnet, bytes);
+        let (verdict, message) = operator.message_validator.validate(self.now, peer, subnet, bytes);
         assert!(
             !is_honest || !matches!(verdict, Verdict::Reject(_)),
             "{verdict:?} in slot {} of seed {}",
@@ -355,11 +356,11 @@ impl World {
     }
 
     /// Sends a message. One of a liar reaches only some, and never another program of the liar.
-    pub(crate) fn send(&mut self, from: usize, message: Envelope) {
+    pub(crate) fn send(&mut self, from: usize, message: SignedSsvMessage) {
         self.publish(from, self.seats.id().subnet(), message);
     }
 
-    fn publish(&mut self, from: usize, subnet: u8, message: Envelope) {
+    fn publish(&mut self, from: usize, subnet: u8, message: SignedSsvMessage) {
         for to in (0..self.programs.len()).filter(|to| *to != from) {
             if self.programs[from].is_honest || (self.programs[to].is_honest && self.rng.random_bool(0.7)) {
                 let at = self.now.saturating_add(self.rng.random_range(1..=self.delay_ms));

@@ -10,7 +10,7 @@ use hearth_signer_process::{RecordAgreements, SeeOnChain};
 use hearth_slashing::Agreements;
 use hearth_types::{Slot, UnsignedAttestation, ValidatorPubkey, unsigned_attestation};
 
-use super::{BlockVotes, Operator, Surroundings};
+use super::{BlockVotes, Environment, Operator};
 
 /// Decided messages of one step. Those that the operator signs need no second write.
 #[derive(Default)]
@@ -53,13 +53,13 @@ impl Operator {
         Ok(())
     }
 
-    /// Takes the answer to [`Surroundings::read_block`]. `None`: the request has failed.
+    /// Takes the answer to [`Environment::read_block`]. `None`: the request has failed.
     pub fn see_block(
         &mut self,
         votes: Option<BlockVotes>,
-        around: &mut impl Surroundings,
+        env: &mut impl Environment,
     ) -> Result<(), DriverError> {
-        let slot = self.slot(around);
+        let slot = self.slot(env);
         let is_recorded = match votes {
             Some(votes) => self.record_votes(votes, slot)?,
             None => false,
@@ -71,13 +71,13 @@ impl Operator {
         if let Some(head) = self.blocks.advance() {
             self.gate.see_blocks_read(self.spec.epoch_of(head));
         }
-        self.read_next_block(around);
+        self.read_next_block(env);
         Ok(())
     }
 
-    pub(super) fn read_next_block(&mut self, around: &mut impl Surroundings) {
-        if let Some(query) = self.blocks.next_query(&self.spec, self.slot(around), around.head()) {
-            around.read_block(query);
+    pub(super) fn read_next_block(&mut self, env: &mut impl Environment) {
+        if let Some(query) = self.blocks.next_query(&self.spec, self.slot(env), env.head()) {
+            env.read_block(query);
         }
     }
 

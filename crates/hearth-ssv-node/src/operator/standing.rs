@@ -10,7 +10,7 @@ use hearth_ssv_duties::{Committee, CommitteeId, Input};
 use hearth_text::text;
 use hearth_types::{Epoch, ExecutionAddress, Slot, ValidatorPubkey};
 
-use super::{Operator, Surroundings};
+use super::{Environment, Operator};
 
 /// Epochs for which duties continue after the newest block of the registry. An owner waits that long after a removal.
 const BLIND_EPOCHS: u64 = 2;
@@ -138,16 +138,16 @@ impl Operator {
     }
 
     /// Takes other validators.
-    pub fn set_roster(&mut self, roster: Roster, around: &mut impl Surroundings) -> Result<(), DriverError> {
+    pub fn set_roster(&mut self, roster: Roster, env: &mut impl Environment) -> Result<(), DriverError> {
         self.standing.roster = roster;
         self.standing.held_in = None;
         self.standing.mark_changed();
-        self.review(around)
+        self.review(env)
     }
 
     /// Takes the result of a read of the registry.
-    pub fn set_reading(&mut self, reading: Reading, around: &mut impl Surroundings) -> Result<(), DriverError> {
-        let slot = self.slot(around);
+    pub fn set_reading(&mut self, reading: Reading, env: &mut impl Environment) -> Result<(), DriverError> {
+        let slot = self.slot(env);
         let reading = match reading {
             Reading::Current(newest) if !self.is_recent(newest, slot) => {
                 Reading::Failed(text!("ssvOperator.frozen", slot = newest))
@@ -168,7 +168,7 @@ impl Operator {
             standing.reviewed = None;
         }
         standing.reading = reading;
-        self.review(around)
+        self.review(env)
     }
 
     /// Whether duties in `slot` may rely on a registry whose newest block has the slot `newest`.
@@ -177,12 +177,12 @@ impl Operator {
     }
 
     /// Acts on changes of the standing, at least once in each slot.
-    pub(super) fn review(&mut self, around: &mut impl Surroundings) -> Result<(), DriverError> {
-        let slot = self.slot(around);
+    pub(super) fn review(&mut self, env: &mut impl Environment) -> Result<(), DriverError> {
+        let slot = self.slot(env);
         let epoch = self.spec.epoch_of(slot);
         let is_read = self.standing.read_in.is_some_and(|newest| self.is_recent(newest, slot));
         let is_idle = is_read && self.standing.roster.committees.is_empty();
-        let would_hear = is_idle || around.hears();
+        let would_hear = is_idle || env.hears();
         self.gate.listen(epoch, would_hear);
         let is_waiting = !self.gate.may_sign(epoch);
         if self.standing.reviewed == Some(slot) && self.standing.is_waiting == is_waiting {
@@ -190,12 +190,12 @@ impl Operator {
         }
 
         // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
-        let head = self.spec.epoch_of(around.head());
+        let head = self.spec.epoch_of(env.head());
         let reached = epoch.min(head.next());
         // Nor may a clock that is behind end a gap with too low a fence.
         let is_clock_behind = head > epoch;
         let holds = self.standing.held_in != Some(reached) && (is_read || !is_waiting);
-        let committees = if holds { Some(self.hold(reached, around)?) } else { None };
+        let committees = if holds { Some(self.hold(reached, env)?) } else { None };
         // The fence must cover all validators, so a gap stays open until they are known.
         if is_read && self.standing.is_held() && !is_clock_behind {
             self.store_fence(reached)?;
@@ -208,22 +208,22 @@ impl Operator {
 
         let may_send = is_read && !self.standing.is_waiting && self.standing.is_held();
         // Before any other input, which would begin the duties of this slot.
-        self.run(Input::SendsFrom(if may_send { slot } else { Slot::new(u64::MAX) }), around)?;
+        self.run(Input::SendsFrom(if may_send { slot } else { Slot::new(u64::MAX) }), env)?;
         if let Some(committees) = committees {
-            around.set_committees(&committees);
-            self.run(Input::Committees(committees), around)?;
+            env.set_committees(&committees);
+            self.run(Input::Committees(committees), env)?;
         }
         if may_send && would_hear && self.standing.pruned_in.replace(reached) != Some(reached) {
-            around.has_signed(self.call(EndEpoch(reached))?.newest_target.min(reached));
+            env.has_signed(self.call(EndEpoch(reached))?.newest_target.min(reached));
         }
-        self.read_next_block(around);
+        self.read_next_block(env);
         Ok(())
     }
 
     /// Gives the roster to the signer. Returns the committees with the validators that it can sign for.
-    fn hold(&mut self, now: Epoch, around: &mut impl Surroundings) -> Result<Vec<Committee>, DriverError> {
+    fn hold(&mut self, now: Epoch, env: &mut impl Environment) -> Result<Vec<Committee>, DriverError> {
         let Roster { mut committees, mut shares, .. } = self.standing.roster.clone();
-        let mut left_out = around.claim(shares.keys().copied().collect());
+        let mut left_out = env.claim(shares.keys().copied().collect());
         // The fence stays ahead of the other runner, also for the time after that one has gone.
         let contested = shares.iter_mut().filter(|(validator, _)| left_out.contains(*validator));
         contested.for_each(|(_, share)| share.first = now.saturating_add(2));

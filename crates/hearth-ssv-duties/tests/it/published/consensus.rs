@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use hearth_qbft::Round;
 use hearth_ssv::OperatorId;
-use hearth_ssv_duties::wire::{Ballot, Content, Decode, Encode, Envelope, few};
-use hearth_ssv_duties::{Address, Authentic, Consensus, Seats, Step};
+use hearth_ssv_duties::wire::{Decode, Encode, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list};
+use hearth_ssv_duties::{Address, Consensus, Seats, Step, VerifiedMessage};
 use hearth_testkit::bytes;
 use hearth_types::{Root, Slot};
 use serde_json::Value;
 
-use super::json::{ballot, base64, decode, envelope, items, number, seats, signed};
+use super::json::{base64, decode, envelope, items, number, qbft_message, seats, signed};
 use super::{Kind, cases, check, roots};
 
 pub(super) const KINDS: &[Kind] = &[
@@ -54,10 +54,12 @@ fn consensus_runs_as_published() {
 #[test]
 fn published_proposal_without_round_changes_lacks_only_those() {
     for case in cases("qbft/tests.CreateMsgSpecTest_qbft_create_message_create_proposal.") {
-        let Envelope { content, value, .. } = created(&case).remove(0);
-        let bare =
-            Ballot { round_change_justification: few([]), ..Ballot::from_ssz_bytes(&content.data).unwrap() };
-        assert!(has_root(&case, &signed(1, Content { data: bare.as_ssz_bytes(), ..content }, value)));
+        let SignedSsvMessage { content, value, .. } = created(&case).remove(0);
+        let bare = QbftMessage {
+            round_change_justification: bounded_list([]),
+            ..QbftMessage::from_ssz_bytes(&content.data).unwrap()
+        };
+        assert!(has_root(&case, &signed(1, SsvMessage { data: bare.as_ssz_bytes(), ..content }, value)));
     }
 }
 
@@ -68,7 +70,7 @@ const INVALID: [u8; 4] = [1, 1, 1, 1];
 struct Instance {
     seats: Seats,
     consensus: Consensus,
-    sent: Vec<(Content, Vec<u8>)>,
+    sent: Vec<(SsvMessage, Vec<u8>)>,
     decided: Vec<Vec<u8>>,
 }
 
@@ -90,10 +92,10 @@ impl Instance {
         let (state, value) = (&case["Pre"]["State"], &case["Pre"]["StartValue"]);
         let accepted = &state["ProposalAcceptedForCurrentRound"]["SignedMessage"];
         let led = items(&case["InputMessages"])
-            .filter_map(ballot)
-            .filter(|ballot| matches!(ballot.kind, 0 | 3))
+            .filter_map(qbft_message)
+            .filter(|qbft_message| matches!(qbft_message.kind, 0 | 3))
             .last();
-        let round = led.or_else(|| ballot(accepted)).map_or(1, |ballot| ballot.round);
+        let round = led.or_else(|| qbft_message(accepted)).map_or(1, |qbft_message| qbft_message.round);
         let mut instance = Self::start(
             &state["CommitteeMember"],
             &state["ID"],
@@ -106,10 +108,10 @@ impl Instance {
         instance
     }
 
-    fn receive(&mut self, message: Option<Envelope>) {
+    fn receive(&mut self, message: Option<SignedSsvMessage>) {
         let message = message
             .and_then(|message| decode(message, self.seats.quorum()))
-            .and_then(|read| Authentic::verify(read, |id| self.seats.key(id)));
+            .and_then(|read| VerifiedMessage::verify(read, |id| self.seats.key(id)));
         let mut steps =
             message.map(|message| self.consensus.receive(&self.seats, &message)).unwrap_or_default();
         steps
@@ -121,7 +123,7 @@ impl Instance {
         for step in steps {
             match step {
                 Step::Send(draft) => {
-                    let Envelope { content, value, .. } = draft.signed(Vec::new()).envelope().clone();
+                    let SignedSsvMessage { content, value, .. } = draft.signed(Vec::new()).envelope().clone();
                     self.sent.push((content, value));
                 }
                 Step::Decided(_, value) => self.decided.push(value.to_vec()),
@@ -140,7 +142,8 @@ impl Instance {
 fn answers(case: &Value) -> bool {
     let mut instance = Instance::before(case);
     for message in items(&case["InputMessages"]) {
-        let is_first_proposal = ballot(message).is_some_and(|ballot| ballot.kind == 0 && ballot.round == 1);
+        let is_first_proposal =
+            qbft_message(message).is_some_and(|qbft_message| qbft_message.kind == 0 && qbft_message.round == 1);
         let mut message = envelope(message);
         // No operator leads two rounds in a row. So the real leader signs a valid proposal of the first round.
         let leader = instance.seats.operators().ids()[instance.consensus.leader(Round::FIRST).position()];
@@ -163,18 +166,18 @@ fn decides(case: &Value) -> bool {
     let (controller, mut instances) = (&case["Controller"], BTreeMap::new());
     items(&case["RunInstanceData"]).all(|run| {
         // Each duty has its own instance, which gets the messages that came before it.
-        for (message, ballot) in
-            items(&run["InputMessages"]).filter_map(|message| Some((message, ballot(message)?)))
+        for (message, qbft_message) in
+            items(&run["InputMessages"]).filter_map(|message| Some((message, qbft_message(message)?)))
         {
             let start = || {
                 Instance::start(
                     &controller["CommitteeMember"],
                     &controller["Identifier"],
-                    (ballot.slot.get(), 1),
+                    (qbft_message.slot.get(), 1),
                     &run["InputValue"],
                 )
             };
-            instances.entry(ballot.slot).or_insert_with(start).receive(envelope(message));
+            instances.entry(qbft_message.slot).or_insert_with(start).receive(envelope(message));
         }
         let decided: Vec<_> =
             instances.values_mut().flat_map(|instance| std::mem::take(&mut instance.decided)).collect();
@@ -194,7 +197,7 @@ fn has_leaders(case: &Value) -> bool {
 }
 
 /// Leads the round of the case until the own commit. A case without round changes gets those of another one.
-fn created(case: &Value) -> Vec<Envelope> {
+fn created(case: &Value) -> Vec<SignedSsvMessage> {
     let other = cases("qbft/tests.CreateMsgSpecTest_qbft_create_message_create_proposal_not").remove(0);
     let (round, changes) = (number(&case["Round"]), "RoundChangeJustifications");
     let mut instance =
@@ -212,6 +215,6 @@ fn created(case: &Value) -> Vec<Envelope> {
     sent(&instance)
 }
 
-fn has_root(case: &Value, message: &Envelope) -> bool {
+fn has_root(case: &Value, message: &SignedSsvMessage) -> bool {
     roots::of_envelope(message) == Root::new(bytes(&case["ExpectedRoot"]))
 }

@@ -7,7 +7,8 @@ use hearth_crypto::{SecretKey, Signature};
 use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{
-    Ballot, CONSENSUS, Content, Decode, DutyValue, Encode, Envelope, Partial, Partials, ValidatorDuty, few,
+    CONSENSUS, Decode, DutyValue, Encode, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage,
+    ValidatorDuty, bounded_list,
 };
 use hearth_ssv_duties::{Agreed, Role, Task};
 use hearth_testkit::bytes;
@@ -16,7 +17,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use super::json::{
-    ballot, base64, envelope, items, number, operator_key, partial, share, share_in, signed, signed_with,
+    base64, envelope, items, number, operator_key, partial, qbft_message, share, share_in, signed, signed_with,
 };
 use super::node::{Node, Setup, decided_value};
 use super::values::{chain, fitted};
@@ -148,15 +149,14 @@ fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
         setup.expected = setup.expected.into_iter().map(moved).collect();
         (setup.slot, setup.validators[0].1, setup.duties) = (slot, index, vec![value.duty]);
         let (mut node, root) = (Node::start(setup, chain(1)), Root::new(Sha256::digest(&encoded).into()));
-        for Envelope { signers, content, value, .. } in messages(case) {
+        for SignedSsvMessage { signers, content, value, .. } in messages(case) {
             let data = match content.kind {
-                CONSENSUS => {
-                    Ballot { slot, root, ..Ballot::from_ssz_bytes(&content.data).unwrap() }.as_ssz_bytes()
-                }
+                CONSENSUS => QbftMessage { slot, root, ..QbftMessage::from_ssz_bytes(&content.data).unwrap() }
+                    .as_ssz_bytes(),
                 _ => moved(Partials::from_ssz_bytes(&content.data).unwrap()).as_ssz_bytes(),
             };
             let value = if value.is_empty() { value } else { encoded.clone() };
-            node.receive(&signed(signers[0], Content { data, ..content }, value));
+            node.receive(&signed(signers[0], SsvMessage { data, ..content }, value));
         }
         assert!(!node.has_refused && has_results(&node, case), "{}", case["Name"]);
     }
@@ -188,7 +188,7 @@ fn inputs(case: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Messages of a case, without the repetitions that gossip drops.
-fn messages(case: &Value) -> Vec<Envelope> {
+fn messages(case: &Value) -> Vec<SignedSsvMessage> {
     let mut seen = BTreeSet::new();
     inputs(case).filter_map(envelope).filter(|message| seen.insert(message.as_ssz_bytes())).collect()
 }
@@ -242,13 +242,15 @@ fn performs(case: &Value) -> bool {
     for input in inputs(case).filter(|input| seen.insert(input.to_string())) {
         if let Some(slot) = input.get("Slot") {
             node.await_vote(Slot::new(number(slot)));
-        } else if let Some(later) = ballot(input).filter(|one| one.kind == 0 && one.slot > node.setup.slot) {
+        } else if let Some(later) =
+            qbft_message(input).filter(|one| one.kind == 0 && one.slot > node.setup.slot)
+        {
             // In the cases, the first operator leads in every slot. The rules for gossip demand the real leader.
-            let Envelope { content, value, .. } = envelope(input).unwrap();
+            let SignedSsvMessage { content, value, .. } = envelope(input).unwrap();
             node.receive(&signed(later.slot.get() % 4 + 1, content, value));
         } else {
             // SSZ cannot leave out the content of a message, so it is empty instead.
-            let empty = Content { kind: CONSENSUS, address: [0; 56], data: Vec::new() };
+            let empty = SsvMessage { kind: CONSENSUS, address: [0; 56], data: Vec::new() };
             node.receive(&envelope(input).unwrap_or_else(|| signed(1, empty, Vec::new())));
         }
     }
@@ -287,19 +289,20 @@ fn completes(case: &Value, value: Vec<u8>) -> bool {
     let published = messages(case).remove(0);
     let address = published.content.address;
 
-    let commit = Ballot {
+    let commit = QbftMessage {
         kind: 2,
         slot: node.setup.slot,
         round: 1,
         address: address.to_vec(),
         root: Root::new(Sha256::digest(&value).into()),
         prepared_round: 0,
-        round_change_justification: few([]),
-        prepare_justification: few([]),
+        round_change_justification: bounded_list([]),
+        prepare_justification: bounded_list([]),
     };
-    let content = Content { kind: CONSENSUS, address, data: commit.as_ssz_bytes() };
-    let signatures = few(quorum.clone().map(|signer| sign(signer, content.clone()).signatures[0].clone()));
-    node.receive(&Envelope { signatures, signers: few(quorum.clone()), content, value });
+    let content = SsvMessage { kind: CONSENSUS, address, data: commit.as_ssz_bytes() };
+    let signatures =
+        bounded_list(quorum.clone().map(|signer| sign(signer, content.clone()).signatures[0].clone()));
+    node.receive(&SignedSsvMessage { signatures, signers: bounded_list(quorum.clone()), content, value });
     node.receive(&published);
     assert!(!node.has_refused, "{}", case["Name"]);
 
@@ -307,7 +310,7 @@ fn completes(case: &Value, value: Vec<u8>) -> bool {
     for signer in quorum.skip(1) {
         assert!(node.submitted.is_empty(), "{}", case["Name"]);
         let data = signed_by(partials.clone(), signer, &share_in(keys, signer));
-        node.receive(&sign(signer, Content { data, ..published.content.clone() }));
+        node.receive(&sign(signer, SsvMessage { data, ..published.content.clone() }));
     }
     !node.has_refused && node.submitted.len() == partials.items.len()
 }
@@ -322,13 +325,13 @@ fn signed_by(mut partials: Partials, signer: u64, key: &SecretKey) -> Vec<u8> {
 }
 
 /// Lets an operator sign the first roots of the duty with this key.
-fn add_signature(node: &mut Node, like: &Content, signer: u64, key: &SecretKey) {
+fn add_signature(node: &mut Node, like: &SsvMessage, signer: u64, key: &SecretKey) {
     let data = signed_by(node.setup.expected[0].clone(), signer, key);
-    node.receive(&signed(signer, Content { data, ..like.clone() }, Vec::new()));
+    node.receive(&signed(signer, SsvMessage { data, ..like.clone() }, Vec::new()));
 }
 
 /// Hearth stores signatures of unknown roots. They must not count: the duty needs all three other operators.
-fn lacks_own_signature(node: &mut Node, like: &Content) -> bool {
+fn lacks_own_signature(node: &mut Node, like: &SsvMessage) -> bool {
     let continues = [2, 3, 4].map(|signer| {
         add_signature(node, like, signer, &share(signer));
         node.has_continued

@@ -4,7 +4,9 @@ use std::sync::LazyLock;
 
 use hearth_crypto::SecretKey;
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
-use hearth_ssv_duties::wire::{Ballot, Content, Decode, Encode, Envelope, Partial, Partials, few};
+use hearth_ssv_duties::wire::{
+    Decode, Encode, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
+};
 use hearth_ssv_duties::{Address, Body, Seats};
 use hearth_testkit::bytes;
 use hearth_types::{SignatureBytes, SigningRoot, Slot, ValidatorIndex};
@@ -43,12 +45,12 @@ pub(super) fn seats(member: &Value) -> Seats {
     Seats::new(OperatorSet::new(items(&member["Committee"]).map(id).collect()).unwrap(), key_of)
 }
 
-pub(super) fn envelope(message: &Value) -> Option<Envelope> {
+pub(super) fn envelope(message: &Value) -> Option<SignedSsvMessage> {
     let content = message.get("SSVMessage").filter(|content| !content.is_null())?;
-    Some(Envelope {
-        signatures: few(items(&message["Signatures"]).map(base64)),
-        signers: few(items(&message["OperatorIDs"]).map(|id| id.as_u64().unwrap())),
-        content: Content {
+    Some(SignedSsvMessage {
+        signatures: bounded_list(items(&message["Signatures"]).map(base64)),
+        signers: bounded_list(items(&message["OperatorIDs"]).map(|id| id.as_u64().unwrap())),
+        content: SsvMessage {
             kind: content["MsgType"].as_u64()?,
             address: bytes(&content["MsgID"]),
             data: base64(&content["Data"]),
@@ -57,12 +59,12 @@ pub(super) fn envelope(message: &Value) -> Option<Envelope> {
     })
 }
 
-pub(super) fn ballot(message: &Value) -> Option<Ballot> {
-    Ballot::from_ssz_bytes(&envelope(message)?.content.data).ok()
+pub(super) fn qbft_message(message: &Value) -> Option<QbftMessage> {
+    QbftMessage::from_ssz_bytes(&envelope(message)?.content.data).ok()
 }
 
-pub(super) fn decode(envelope: Envelope, quorum: usize) -> Option<(Envelope, Address, Body)> {
-    let envelope = Envelope::read(&envelope.as_ssz_bytes()).ok()?;
+pub(super) fn decode(envelope: SignedSsvMessage, quorum: usize) -> Option<(SignedSsvMessage, Address, Body)> {
+    let envelope = SignedSsvMessage::read(&envelope.as_ssz_bytes()).ok()?;
     let address = Address::read(&envelope.content.address)?;
     Body::read(&envelope, &address, quorum).ok().map(|body| (envelope, address, body))
 }
@@ -92,7 +94,7 @@ pub(super) fn share_in(keys: &Value, signer: u64) -> SecretKey {
 }
 
 /// Message with the signature of an operator of the usual committee.
-pub(super) fn signed(signer: u64, content: Content, value: Vec<u8>) -> Envelope {
+pub(super) fn signed(signer: u64, content: SsvMessage, value: Vec<u8>) -> SignedSsvMessage {
     static OPERATORS: LazyLock<[OperatorPrivateKey; 4]> =
         LazyLock::new(|| [1, 2, 3, 4].map(|id| operator_key(&KEYS, id)));
     signed_with(&OPERATORS[usize::try_from(signer).unwrap() - 1], signer, content, value)
@@ -103,7 +105,17 @@ pub(super) fn operator_key(keys: &Value, id: u64) -> OperatorPrivateKey {
     OperatorPrivateKey::parse(str::from_utf8(&pem).unwrap()).unwrap()
 }
 
-pub(super) fn signed_with(key: &OperatorPrivateKey, signer: u64, content: Content, value: Vec<u8>) -> Envelope {
+pub(super) fn signed_with(
+    key: &OperatorPrivateKey,
+    signer: u64,
+    content: SsvMessage,
+    value: Vec<u8>,
+) -> SignedSsvMessage {
     let signature = key.sign_gossip(&content.as_ssz_bytes(), &mut ChaCha8Rng::seed_from_u64(0)).unwrap();
-    Envelope { signatures: few([signature.to_vec()]), signers: few([signer]), content, value }
+    SignedSsvMessage {
+        signatures: bounded_list([signature.to_vec()]),
+        signers: bounded_list([signer]),
+        content,
+        value,
+    }
 }

@@ -1,7 +1,9 @@
 //! Cases about the form of messages, and about keys.
 
 use hearth_ssv::{OperatorPrivateKey, OperatorPublicKey};
-use hearth_ssv_duties::wire::{Ballot, Content, Decode, DutyValue, Encode, Envelope, PARTIALS, Partials, few};
+use hearth_ssv_duties::wire::{
+    Decode, DutyValue, Encode, PARTIALS, Partials, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
+};
 use hearth_ssv_duties::{Address, Agreed, Executor, Role, Task};
 use hearth_testkit::bytes;
 use hearth_types::{DepositMessage, ForkVersion, Gwei, LockHash, Root, SigningRoot, Slot, ValidatorPubkey};
@@ -35,10 +37,10 @@ pub(super) const KINDS: &[Kind] = &[
     Kind { name: "types/partialsigmessage.MsgSpecTest", passes: judges_partials, differing: &[] },
     Kind { name: "types/committeemember.CommitteeMemberTest", passes: counts_signers, differing: &[] },
     Kind { name: "types/ssvmsg.SSVMessageTest", passes: finds_validator, differing: &[] },
-    Kind { name: "types/ssvmsg.EncodingTest", passes: is_kept::<Content>, differing: &[] },
+    Kind { name: "types/ssvmsg.EncodingTest", passes: is_kept::<SsvMessage>, differing: &[] },
     Kind { name: "types/partialsigmessage.EncodingTest", passes: is_kept::<Partials>, differing: &[] },
     Kind { name: "types/validatorconsensusdata.EncodingTest", passes: is_kept::<DutyValue>, differing: &[] },
-    Kind { name: "types/signedssvmsg.EncodingTest", passes: is_kept::<Envelope>, differing: &[] },
+    Kind { name: "types/signedssvmsg.EncodingTest", passes: is_kept::<SignedSsvMessage>, differing: &[] },
     Kind { name: "types/beaconvote.EncodingTest", passes: keeps_vote, differing: &[] },
     Kind {
         name: "types/share.EncodingTest",
@@ -67,7 +69,8 @@ fn judges_ballots(case: &Value) -> bool {
 }
 
 fn judges_envelopes(case: &Value) -> bool {
-    let is_read = |message| envelope(message).is_some_and(|one| Envelope::read(&one.as_ssz_bytes()).is_ok());
+    let is_read =
+        |message| envelope(message).is_some_and(|one| SignedSsvMessage::read(&one.as_ssz_bytes()).is_ok());
     items(&case["Messages"]).all(is_read) == is_valid(case)
 }
 
@@ -77,9 +80,13 @@ fn judges_partials(case: &Value) -> bool {
     let is_read = |message: Partials| {
         let role = if message.kind == CONTRIBUTION_PROOFS { Role::Contribution } else { Role::Proposer };
         let address = Address { domain: [0; 4], role, executor }.to_bytes();
-        let signers = few([message.items.first().map_or(1, |item| item.signer)]);
-        let content = Content { kind: PARTIALS, address, data: message.as_ssz_bytes() };
-        decode(Envelope { signatures: few([vec![0; 256]]), signers, content, value: Vec::new() }, 3).is_some()
+        let signers = bounded_list([message.items.first().map_or(1, |item| item.signer)]);
+        let content = SsvMessage { kind: PARTIALS, address, data: message.as_ssz_bytes() };
+        decode(
+            SignedSsvMessage { signatures: bounded_list([vec![0; 256]]), signers, content, value: Vec::new() },
+            3,
+        )
+        .is_some()
     };
     items(&case["Messages"]).map(partials).all(is_read) == is_valid(case)
 }
@@ -120,15 +127,15 @@ fn has_length(case: &Value) -> bool {
             let vote = Agreed::Vote(vote(slot, &object["Source"], &object["Target"]));
             vote.write(&chain(32), slot, &Task::Votes(Vec::new(), Vec::new())).unwrap()
         }
-        _ => Ballot {
+        _ => QbftMessage {
             kind: number(&object["MsgType"]),
             slot: Slot::new(number(&object["Height"])),
             round: number(&object["Round"]),
             address: base64(&object["Identifier"]),
             root: Root::new(bytes(&object["Root"])),
             prepared_round: number(&object["DataRound"]),
-            round_change_justification: few(items(&object["RoundChangeJustification"]).map(base64)),
-            prepare_justification: few(items(&object["PrepareJustification"]).map(base64)),
+            round_change_justification: bounded_list(items(&object["RoundChangeJustification"]).map(base64)),
+            prepare_justification: bounded_list(items(&object["PrepareJustification"]).map(base64)),
         }
         .as_ssz_bytes(),
     };

@@ -1,4 +1,4 @@
-//! First operator of a case, with the real gate, workflow and signing history. Its signer returns the published signatures.
+//! First operator of a case, with the real message validation, workflow and signing history. Its signer returns the published signatures.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -8,10 +8,10 @@ use hearth_duties::{
 };
 use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
-use hearth_ssv_duties::wire::{Encode, Envelope, Partials, ValidatorDuty};
+use hearth_ssv_duties::wire::{Encode, Partials, SignedSsvMessage, ValidatorDuty};
 use hearth_ssv_duties::{
-    Address, Body, ChainFacts, Committee, Directory, Gate, Input, Member, Output, OwnerEvent, Role, Terms,
-    Verdict, Workflow,
+    Address, Body, ChainFacts, Committee, Directory, Input, Member, MessageValidator, OperatorConfig, Output,
+    OwnerEvent, Role, Verdict, Workflow,
 };
 use hearth_testkit::bytes;
 use hearth_types::{
@@ -24,7 +24,7 @@ use super::json::{SEATS, base64, items, number, partials, seats};
 use super::roots;
 use super::values::{attester, duty, task};
 
-const TERMS: Terms = Terms { domain: [0, 0, 3, 1], gas_limit: 30_000_000, builders: false };
+const CONFIG: OperatorConfig = OperatorConfig { domain: [0, 0, 3, 1], gas_limit: 30_000_000, builders: false };
 
 /// Start and expected signatures of a case.
 pub(super) struct Setup {
@@ -89,7 +89,7 @@ pub(super) struct Node {
     pub(super) setup: Setup,
     spec: Arc<ChainSpec>,
     now: UnixMillis,
-    gate: Gate,
+    message_validator: MessageValidator,
     workflow: Workflow,
     /// Signing history, if the case has one.
     pub(super) history: Option<SlashingDb>,
@@ -108,16 +108,16 @@ impl Node {
     pub(super) fn start(setup: Setup, spec: ChainSpec) -> Self {
         let (spec, slot, committee) = (Arc::new(spec), setup.slot, setup.committee.clone());
         let now = spec.slot_start(slot.saturating_sub(1));
-        let mut gate = Gate::new(Arc::clone(&spec), TERMS.domain);
+        let mut message_validator = MessageValidator::new(Arc::clone(&spec), CONFIG.domain);
         let listed = (committee.seats.clone(), committee.validators.keys().copied().collect());
-        gate.directory = Arc::new(Directory::with(Some(committee.me), [listed]));
-        gate.facts = Arc::new(ChainFacts {
+        message_validator.directory = Arc::new(Directory::with(Some(committee.me), [listed]));
+        message_validator.facts = Arc::new(ChainFacts {
             active: setup.validators.iter().copied().collect(),
             ..ChainFacts::default()
         });
         let mut inputs = vec![Input::SendsFrom(slot), Input::Committees(vec![committee])];
         let (request, validator) = (slot.saturating_sub(4), setup.validators[0].0);
-        gate.expect_exit(validator, request);
+        message_validator.expect_exit(validator, request);
         let after_ms = match setup.role {
             Role::Proposer => 0,
             Role::Committee => 4_000,
@@ -129,13 +129,13 @@ impl Node {
             }
         };
         let (due, workflow) =
-            (spec.slot_start(slot).saturating_add(after_ms), Workflow::new(Arc::clone(&spec), TERMS, now));
+            (spec.slot_start(slot).saturating_add(after_ms), Workflow::new(Arc::clone(&spec), CONFIG, now));
         let (has_begun, has_refused, has_continued, sent, submitted) = Default::default();
         let mut node = Self {
             setup,
             spec,
             now,
-            gate,
+            message_validator,
             workflow,
             history: None,
             has_begun,
@@ -162,9 +162,9 @@ impl Node {
     }
 
     /// Takes a message from the network. The own ones come only this way too, as in the cases.
-    pub(super) fn receive(&mut self, message: &Envelope) {
+    pub(super) fn receive(&mut self, message: &SignedSsvMessage) {
         let subnet = self.setup.committee.seats.id().subnet();
-        let (verdict, read) = self.gate.judge(self.now, 0, subnet, &message.as_ssz_bytes());
+        let (verdict, read) = self.message_validator.validate(self.now, 0, subnet, &message.as_ssz_bytes());
         self.has_refused |= verdict != Verdict::Accept;
         let input = if *message.signers == [1] { Input::Sent } else { Input::Received };
         read.map(input).into_iter().chain([Input::Tick]).for_each(|input| self.step(input));

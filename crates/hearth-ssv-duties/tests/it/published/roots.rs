@@ -1,7 +1,7 @@
 //! Hash-tree-roots by which the cases name their results.
 
 use hearth_duties::SignedDuty;
-use hearth_ssv_duties::wire::{Encode, Envelope};
+use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
 use hearth_types::Shape::{ByteList, Bytes, Container, List, Number};
 use hearth_types::Size::Is;
 use hearth_types::{
@@ -48,7 +48,7 @@ fn of_block(block: &Proposal, signature: SignatureBytes) -> Root {
     if block.blinded { alone } else { root(&CONTENTS, &(alone, part("proofs"), part("blobs"))) }
 }
 
-pub(super) fn of_envelope(envelope: &Envelope) -> Root {
+pub(super) fn of_envelope(envelope: &SignedSsvMessage) -> Root {
     root(&ENVELOPE, envelope)
 }
 

@@ -1,6 +1,6 @@
 //! Cases about duties and the values that a committee agrees on.
 
-use hearth_ssv_duties::wire::{Decode, DutyValue, Encode, ValidatorDuty, few};
+use hearth_ssv_duties::wire::{Decode, DutyValue, Encode, ValidatorDuty, bounded_list};
 use hearth_ssv_duties::{Agreed, Task};
 use hearth_testkit::bytes;
 use hearth_types::{
@@ -109,7 +109,7 @@ pub(super) fn duty(duty: &Value) -> ValidatorDuty {
         committee_length: number(&duty["CommitteeLength"]),
         committees_at_slot: number(&duty["CommitteesAtSlot"]),
         position_in_committee: number(&duty["ValidatorCommitteeIndex"]),
-        places: few(items(&duty["ValidatorSyncCommitteeIndices"]).map(number)),
+        places: bounded_list(items(&duty["ValidatorSyncCommitteeIndices"]).map(number)),
     }
 }
 

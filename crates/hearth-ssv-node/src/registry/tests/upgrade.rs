@@ -8,7 +8,7 @@ use axum::routing::post;
 use hearth_beacon::ExecutionClient;
 use hearth_home::clock;
 use hearth_ssv::contract::LeftOutBecause::{BoundTo, Mismatched, Unread};
-use hearth_ssv_duties::Gate;
+use hearth_ssv_duties::MessageValidator;
 use hearth_testkit::chain_spec;
 use hearth_types::{ContractLog, Epoch, ForkName, ValidatorPubkey};
 use serde_json::{Value, json};
@@ -67,7 +67,7 @@ async fn registry(folder: &Folder, logs: Vec<ContractLog>) -> Registry {
         network,
         key: key(1).public_key().clone(),
         client: ExecutionClient::new(url.parse().unwrap()).unwrap(),
-        gate: Arc::new(Mutex::new(Gate::new(Arc::clone(&spec), network.domain))),
+        message_validator: Arc::new(Mutex::new(MessageValidator::new(Arc::clone(&spec), network.domain))),
         spec,
         directory: watch::channel(Arc::default()).0,
         events: queue().0,
