@@ -58,7 +58,8 @@ impl Coin {
 
     /// Amount with all its decimals, such as `1.5 ETH`, for deposits.
     pub fn exact(&self, gwei: u64) -> String {
-        let (gwei, one) = (u128::from(gwei), u128::from(self.gwei.max(1)));
+        let gwei = u128::from(gwei);
+        let one = u128::from(self.gwei.max(1));
         let decimals = format!(".{:014}", gwei % one * EXACT / one);
         format!("{}{} {}", gwei / one, decimals.trim_end_matches('0').trim_end_matches('.'), self.symbol)
     }
@@ -75,7 +76,8 @@ impl Coin {
         let nano = u128::from(gwei) * one / u128::from(self.gwei.max(1));
         let unit = unit(nano);
         let rounded = (nano + unit / 2) / unit * unit;
-        let (whole, rest) = (rounded / one, format!("{:09}", rounded % one));
+        let whole = rounded / one;
+        let rest = format!("{:09}", rounded % one);
         match rest.trim_end_matches('0') {
             "" => whole.to_string(),
             decimals => format!("{whole}.{decimals}"),

@@ -131,7 +131,9 @@ pub fn apply(view: &mut NodeView, update: Update) -> Result<(), Gap> {
     if update.after != view.seq {
         return Err(Gap { after: update.after, have: view.seq });
     }
-    (view.seq, view.at_ms, view.slot) = (update.seq, update.at_ms, update.slot);
+    view.seq = update.seq;
+    view.at_ms = update.at_ms;
+    view.slot = update.slot;
     for change in update.changes {
         match change {
             Change::Node(now) => view.node = *now,

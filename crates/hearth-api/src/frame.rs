@@ -166,7 +166,8 @@ mod tests {
             piece in 1_usize..50,
         ) {
             let stream = messages.iter().flat_map(|message| encode(message).unwrap()).collect::<Vec<_>>();
-            let (mut decoder, mut arrived) = (Decoder::default(), Vec::new());
+            let mut decoder = Decoder::default();
+            let mut arrived = Vec::new();
             for bytes in stream.chunks(piece) {
                 decoder.push(bytes);
                 while let Some(message) = decoder.take::<String>().unwrap() {

@@ -179,7 +179,8 @@ mod tests {
 
     #[test]
     fn pipe_needs_the_owner_an_administrator_or_the_system() {
-        let (sam, guest) = ("S-1-5-21-1-2-3-1001", "S-1-5-21-1-2-3-1002");
+        let sam = "S-1-5-21-1-2-3-1001";
+        let guest = "S-1-5-21-1-2-3-1002";
         for (name, other, owner, allowed) in [
             ("the owner", sam, sam, true),
             ("an elevated node", "S-1-5-32-544", sam, true),

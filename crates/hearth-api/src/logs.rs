@@ -145,7 +145,9 @@ impl LogsRequest {
         let limit = self.limit.map_or(DEFAULT_LINES, |limit| usize::try_from(limit).unwrap_or(MAX_LINES));
         let filter = Filter::of(self);
         let each = || lines.iter().map(<L as Borrow<LogLine>>::borrow);
-        let (mut found, mut bytes, mut more) = (Vec::new(), 0_usize, false);
+        let mut found = Vec::new();
+        let mut bytes = 0_usize;
+        let mut more = false;
         for line in each().rev().filter(|line| filter.wants(line)) {
             bytes = bytes.saturating_add(line.bytes());
             if found.len() >= limit.min(MAX_LINES) || bytes > MAX_BYTES {

@@ -44,7 +44,8 @@ impl ViewSender {
             if young && view.is_as_good_as(place) {
                 return false;
             }
-            (view.seq, view.at_ms) = (place.seq.saturating_add(1), at_ms);
+            view.seq = place.seq.saturating_add(1);
+            view.at_ms = at_ms;
             *place = Arc::new(view);
             true
         });

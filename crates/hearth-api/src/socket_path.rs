@@ -77,7 +77,8 @@ mod tests {
             socket_of(Path::new("/home/sam/.charon"), runtime),
             Path::new("/home/sam/.charon/run/hearth.sock")
         );
-        let (one, other) = (socket_of(&long("one"), runtime), socket_of(&long("other"), runtime));
+        let one = socket_of(&long("one"), runtime);
+        let other = socket_of(&long("other"), runtime);
         assert_ne!(one, other);
         for path in [one, other] {
             assert!(path.starts_with(runtime) && path.as_os_str().len() <= LONGEST_SOCKET_PATH, "{path:?}");

@@ -48,7 +48,8 @@ impl TypeScriptList for Bindings {
     fn command<Request: TS + 'static, Reply: TS + 'static>(&mut self, name: &str, acts: bool) {
         self.visit::<Request>();
         self.visit::<Reply>();
-        let (request, reply) = (Request::name(&self.config), Reply::name(&self.config));
+        let request = Request::name(&self.config);
+        let reply = Reply::name(&self.config);
         writeln!(self.commands, "  {name}: {{ request: {request}; reply: {reply}; acts: {acts} }};").unwrap();
     }
 }

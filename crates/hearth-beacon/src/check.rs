@@ -26,7 +26,8 @@ pub(crate) fn attestation_data(
     asked: Slot,
     data: AttestationData,
 ) -> Result<AttestationData, WrongAnswer> {
-    let (source, target) = (data.source.epoch, data.target.epoch);
+    let source = data.source.epoch;
+    let target = data.target.epoch;
     let expected = spec.epoch_of(asked);
     if data.slot != asked {
         return Err(WrongAnswer::Slot { asked, answered: data.slot });
@@ -164,7 +165,8 @@ pub(crate) fn validators(
     records: Vec<ValidatorRecord>,
 ) -> Result<Vec<ValidatorRecord>, WrongAnswer> {
     let asked: BTreeSet<_> = asked.iter().collect();
-    let (mut keys, mut indexes) = (BTreeSet::new(), BTreeSet::new());
+    let mut keys = BTreeSet::new();
+    let mut indexes = BTreeSet::new();
     for record in &records {
         if !asked.contains(&record.pubkey) {
             return Err(WrongAnswer::StrangeValidator(record.pubkey));

@@ -58,12 +58,17 @@ impl QueuePace {
 
     /// Epochs until the chain has processed all these deposits, which are the front of the queue.
     pub fn epochs_for(&self, deposits: impl IntoIterator<Item = Gwei>) -> u64 {
-        let (per_epoch, most) = (self.gwei_per_epoch.get(), self.deposits_per_epoch.get());
-        let (mut epochs, mut left, mut processed) = (1_u64, per_epoch, 0_u64);
+        let per_epoch = self.gwei_per_epoch.get();
+        let most = self.deposits_per_epoch.get();
+        let mut epochs = 1_u64;
+        let mut left = per_epoch;
+        let mut processed = 0_u64;
         for amount in deposits {
             if processed == most {
                 // The rest of the total amount is lost.
-                (epochs, left, processed) = (epochs.saturating_add(1), per_epoch, 0);
+                epochs = epochs.saturating_add(1);
+                left = per_epoch;
+                processed = 0;
             }
             // A deposit that does not fit waits, and the rest of the total amount is added to the next epochs.
             let more = amount.get().saturating_sub(left).div_ceil(per_epoch);

@@ -131,7 +131,8 @@ impl ExecutionClient {
     /// Returns the logs of a contract as the client reports them. Their order and range are not checked.
     pub async fn logs(&self, filter: &LogFilter) -> Result<Vec<ContractLog>, BeaconError> {
         let LogFilter { contract, topics, first_values, from, to } = filter;
-        let (from, to) = (tag(Some(*from)), tag(Some(*to)));
+        let from = tag(Some(*from));
+        let to = tag(Some(*to));
         // An empty list would match any value as well, but some clients refuse it.
         let topics: Vec<_> = [topics, first_values].into_iter().filter(|values| !values.is_empty()).collect();
         let params = json!([{ "address": contract, "topics": topics, "fromBlock": from, "toBlock": to }]);
@@ -148,7 +149,8 @@ impl ExecutionClient {
         params: &Value,
         timeout: Duration,
     ) -> Result<Option<T>, BeaconError> {
-        let (deadline, mut next_delay) = (Instant::now() + CONNECT, retry_delays());
+        let deadline = Instant::now() + CONNECT;
+        let mut next_delay = retry_delays();
         loop {
             let answer = self.exchange(route, params, timeout).await;
             let delay = next_delay();

@@ -58,7 +58,9 @@ impl BeaconNodes {
             async move { (index, answer.await) }
         };
         let mut asked: FuturesUnordered<_> = nodes.map(ask_one).collect();
-        let (mut errors, mut views, mut until) = (RequestErrors::default(), Views::default(), None);
+        let mut errors = RequestErrors::default();
+        let mut views = Views::default();
+        let mut until = None;
         let mut answered = BTreeSet::new();
         loop {
             let answer = match until {
@@ -198,7 +200,8 @@ impl BeaconNodes {
         Answer: Future<Output = Result<T, BeaconError>>,
     {
         let mut others = nodes.into_iter();
-        let (mut asked, mut silent) = (FuturesUnordered::new(), Vec::new());
+        let mut asked = FuturesUnordered::new();
+        let mut silent = Vec::new();
         loop {
             let next = others.next().and_then(|index| Some((index, self.nodes.get(index)?)));
             if let Some((index, node)) = next {
@@ -369,8 +372,11 @@ mod tests {
         let nodes = BeaconNodes::new((1..=count).map(node).collect(), spec);
         for index in 0..usize::from(count) {
             nodes.record(index, |status| {
-                (status.reachable, status.synced, status.network_ok) = (true, true, true);
-                (status.agrees_until, status.execution_online) = (Epoch::FAR_FUTURE, true);
+                status.reachable = true;
+                status.synced = true;
+                status.network_ok = true;
+                status.agrees_until = Epoch::FAR_FUTURE;
+                status.execution_online = true;
             });
         }
         nodes
@@ -457,7 +463,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn node_that_waits_for_builders_is_not_replaced_early() {
         for (name, alone_ms, answered_by) in [("builders are wanted", 1_200, 1), ("its own block is", 400, 2)] {
-            let (nodes, started) = (nodes_marked_healthy(2), Instant::now());
+            let nodes = nodes_marked_healthy(2);
+            let started = Instant::now();
             let make = |node: Arc<BeaconNode>| async move {
                 let first = node.name().to_string().ends_with(":1");
                 sleep(Duration::from_millis(if first { 900 } else { 100 })).await;
@@ -513,8 +520,8 @@ mod tests {
             ("two of three are", &[FROZEN, 100, FROZEN], 600),
             ("one of three is, and the others agree", &[100, FROZEN, 200], 200),
         ] {
-            let (nodes, started) =
-                (nodes_marked_healthy(u16::try_from(answers_ms.len()).unwrap()), Instant::now());
+            let nodes = nodes_marked_healthy(u16::try_from(answers_ms.len()).unwrap());
+            let started = Instant::now();
             let ask = |node: Arc<BeaconNode>| async move {
                 let name = node.name().to_string();
                 let at = (0..answers_ms.len()).find(|at| name.ends_with(&format!(":{}", at + 1))).unwrap();
@@ -534,7 +541,8 @@ mod tests {
             ("silent", 60_000, 100, 2, 500),
             ("slow, and the others slower", 900, 10_000, 1, 900),
         ] {
-            let (nodes, started) = (nodes_marked_healthy(3), Instant::now());
+            let nodes = nodes_marked_healthy(3);
+            let started = Instant::now();
             let ask = |node: Arc<BeaconNode>| async move {
                 let number =
                     (1..=3).find(|port| node.name().to_string().ends_with(&format!(":{port}"))).unwrap();

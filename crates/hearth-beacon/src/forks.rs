@@ -65,7 +65,9 @@ mod tests {
 
     #[test]
     fn future_fork_has_the_date_of_most_usable_nodes_and_is_withdrawn_once_none_has_it() {
-        let (gloas, unknown, none) = (|epoch| (epoch, NEVER), |epoch| (NEVER, epoch), (NEVER, NEVER));
+        let gloas = |epoch| (epoch, NEVER);
+        let unknown = |epoch| (NEVER, epoch);
+        let none = (NEVER, NEVER);
         let syncing = NodeStatus { synced: false, ..node(gloas(100)) };
         for (name, ours, nodes, expected) in [
             ("unchanged", gloas(100), vec![node(gloas(100))], None),

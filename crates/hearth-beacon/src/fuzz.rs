@@ -109,7 +109,8 @@ fn about_the_chain(body: &[u8], chain: &Chain, errors: &mut ReadErrors) {
 }
 
 fn about_duties(body: &[u8], spec: &ChainSpec, errors: &mut ReadErrors) {
-    let (epoch, asked) = (Epoch::new(4), [7, 12].map(ValidatorIndex::new));
+    let epoch = Epoch::new(4);
+    let asked = [7, 12].map(ValidatorIndex::new);
     if let Some(duties) = errors.data::<Vec<AttesterDuty>>(body) {
         errors.note(check::attester_duties(spec, epoch, &asked, duties));
     }

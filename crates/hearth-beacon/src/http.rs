@@ -343,7 +343,8 @@ impl Http {
         let exchange = async {
             self.plugged()?;
             let response = request.send().await.map_err(broken)?;
-            let (status, headers) = (response.status().as_u16(), response.headers().clone());
+            let status = response.status().as_u16();
+            let headers = response.headers().clone();
             let success = response.status().is_success();
             match read(response, if success { route.limit_bytes } else { REFUSAL_LIMIT_BYTES }).await {
                 Ok(body) => Ok(Reply { status, headers, body }),

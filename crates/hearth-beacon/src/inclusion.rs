@@ -106,7 +106,8 @@ impl BlockAttestation {
 
     /// Committees of the attestation, if its bits fit them.
     fn committees<'a>(&self, places: &'a Places) -> Result<Vec<Chosen<'a>>, NotCounted> {
-        let (mut members, mut chosen) = (0, Vec::new());
+        let mut members = 0;
+        let mut chosen = Vec::new();
         for committee in set_bits(&self.committee_bits).map(|bit| CommitteeIndex::new(bit as u64)) {
             let slot = self.data.slot;
             let positions = places.committees.get(&(slot, committee));
@@ -199,7 +200,8 @@ mod tests {
     fn each_member_is_counted_once_in_a_block() {
         let places = Places::of(&[committee(0, 9, 10..13), committee(1, 9, 20..29)], |_| false);
         assert_eq!(places.members(), 12);
-        let (first, other) = (attestation(&[0b1101], &[1]), attestation(&[0b1, 0b11], &[2]));
+        let first = attestation(&[0b1101], &[1]);
+        let other = attestation(&[0b1, 0b11], &[2]);
         // Both have member 2 of the first committee.
         let overlapping = attestation(&[0b1110], &[1]);
         let mut other_slot = attestation(&[0b1], &[0b100]);

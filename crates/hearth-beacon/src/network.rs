@@ -232,7 +232,8 @@ pub(crate) fn optional<T: std::str::FromStr>(config: &Config, key: &str) -> Resu
 /// Errors: the difference that makes them two networks.
 pub(crate) fn agree_until(ours: &ChainSpec, theirs: &ChainSpec, reached: Epoch) -> Result<Epoch, Difference> {
     if ours.genesis_validators_root != theirs.genesis_validators_root {
-        let (ours, theirs) = (ours.genesis_validators_root, theirs.genesis_validators_root);
+        let ours = ours.genesis_validators_root;
+        let theirs = theirs.genesis_validators_root;
         return Err(Difference::GenesisValidatorsRoot { ours, theirs });
     }
     if ours.genesis_time != theirs.genesis_time {
@@ -242,7 +243,8 @@ pub(crate) fn agree_until(ours: &ChainSpec, theirs: &ChainSpec, reached: Epoch) 
         return Err(Difference::SlotLength { ours: ours.slot_ms(), theirs: theirs.slot_ms() });
     }
     if ours.slots_per_epoch() != theirs.slots_per_epoch() {
-        let (ours, theirs) = (ours.slots_per_epoch(), theirs.slots_per_epoch());
+        let ours = ours.slots_per_epoch();
+        let theirs = theirs.slots_per_epoch();
         return Err(Difference::EpochLength { ours, theirs });
     }
     for name in ForkName::ALL {
@@ -474,7 +476,8 @@ mod tests {
             ("gloas is moved after it began", gloas("9"), gloas("6"), None),
             ("longer slots", vec![], vec![("SLOT_DURATION_MS", Some(json!("12000")))], None),
         ] {
-            let (ours, theirs) = (chain(&ours).unwrap(), chain(&theirs).unwrap());
+            let ours = chain(&ours).unwrap();
+            let theirs = chain(&theirs).unwrap();
             assert_eq!(agree_until(&ours, &theirs, reached).ok(), expected, "{name}");
             assert_eq!(agree_until(&theirs, &ours, reached).ok(), expected, "{name}, the other way round");
             let Ok(both) = merge(&ours, &theirs, reached) else {

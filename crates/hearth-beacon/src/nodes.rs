@@ -167,11 +167,14 @@ impl BeaconNodes {
     /// that duties need. Never returns; drop it to stop.
     pub async fn keep_listening(&self, now: fn() -> UnixMillis, report: impl Fn(ChainEvent)) {
         let listen = |(index, node): (usize, &Arc<BeaconNode>)| {
-            let (node, spec, report) = (Arc::clone(node), &self.spec, &report);
+            let node = Arc::clone(node);
+            let spec = &self.spec;
+            let report = &report;
             async move {
                 let mut delays = HeadDelays::default();
                 loop {
-                    let (mut has_news, mut latest) = (false, None);
+                    let mut has_news = false;
+                    let mut latest = None;
                     let on_event = |news: HeadEvent| {
                         has_news = true;
                         if let HeadEvent::Head(slot, root) = news {
@@ -182,7 +185,8 @@ impl BeaconNodes {
                             }
                             let p95 = delays.take(spec, slot, now());
                             self.record(index, |status| {
-                                (status.head_delay_ms, status.head_slot) = (p95, Some(slot));
+                                status.head_delay_ms = p95;
+                                status.head_slot = Some(slot);
                             });
                             if self.all_have(slot) {
                                 report(ChainEvent::BlockCame(slot));

@@ -33,7 +33,8 @@ impl BeaconNode {
         let duties = duties.map_err(|wrong| self.wrong(DUTIES, wrong))?;
         let Some(slot) = duties.first().map(|duty| duty.slot) else { return Ok(None) };
 
-        let (path, query) = (format!("/eth/v1/beacon/states/{slot}/committees"), format!("slot={slot}"));
+        let path = format!("/eth/v1/beacon/states/{slot}/committees");
+        let query = format!("slot={slot}");
         let body = self.http().get(COMMITTEES, &path, Some(&query), TIMEOUT).await?;
         let committees: Vec<Committee> =
             wire::verified_data(&body).map_err(|problem| self.http().error(COMMITTEES, problem))?;

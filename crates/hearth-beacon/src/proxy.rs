@@ -50,7 +50,8 @@ impl BeaconNode {
             let value = answer.headers().get(name)?.to_str().ok()?;
             Some((name, value.to_owned()))
         };
-        let (status, headers) = (answer.status().as_u16(), HEADERS.into_iter().filter_map(header).collect());
+        let status = answer.status().as_u16();
+        let headers = HEADERS.into_iter().filter_map(header).collect();
         let body = answer.bytes_stream().map_ok(|bytes| bytes.to_vec());
         let body = body.map_err(|error| std::io::Error::other(error.without_url())).boxed();
         Ok(ProxyResponse { status, headers, body })

@@ -176,8 +176,10 @@ impl BeaconNodes {
         let (made, mut blocks) = mpsc::channel(1);
         let ask = |node: Arc<BeaconNode>| {
             let within = node.timeouts().submit;
-            let (maker, spec, made, order) =
-                (Arc::clone(&node), self.spec.clone(), made.clone(), order.clone());
+            let maker = Arc::clone(&node);
+            let spec = self.spec.clone();
+            let made = made.clone();
+            let order = order.clone();
             let request = tokio::spawn(ended.clone().run_until_cancelled_owned(async move {
                 let answer = maker.produce_block(&spec, order).await;
                 if let Ok(block) = &answer {
@@ -271,7 +273,8 @@ impl BeaconNodes {
 async fn those_found<K: Ord, V>(
     mut requests: FuturesUnordered<impl Future<Output = Result<(K, V), BeaconFailure>>>,
 ) -> Result<BTreeMap<K, V>, BeaconFailure> {
-    let (mut found, mut failure) = (BTreeMap::new(), None);
+    let mut found = BTreeMap::new();
+    let mut failure = None;
     let patience = |found: &BTreeMap<K, V>| if found.is_empty() { LONGEST_WAIT } else { 2 * ASK_ANOTHER };
     while let Ok(Some(one)) = timeout(patience(&found), requests.next()).await {
         match one {
@@ -289,7 +292,8 @@ async fn of_builders_or_own<T, E>(
     own: impl Future<Output = Result<T, E>>,
     time: Duration,
 ) -> Result<T, E> {
-    let (end, builders_failed) = (Instant::now() + time, CancellationToken::new());
+    let end = Instant::now() + time;
+    let builders_failed = CancellationToken::new();
     let own = async {
         let _given_up = timeout(time / 2, builders_failed.cancelled()).await;
         let block = own.await;
@@ -331,7 +335,8 @@ mod tests {
                 sleep(Duration::from_millis(after_ms)).await;
                 if there { Ok(whose) } else { Err(()) }
             };
-            let (started, time) = (Instant::now(), Duration::from_millis(900));
+            let started = Instant::now();
+            let time = Duration::from_millis(900);
             let block = of_builders_or_own(answer(builders, "theirs"), answer(own, "own"), time).await;
             assert_eq!((block, started.elapsed().as_millis()), (expected, after_ms), "{name}");
         }

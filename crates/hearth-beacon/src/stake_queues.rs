@@ -126,7 +126,8 @@ pub struct PendingConsolidation {
 
 /// Checks that each entry was requested and appears once.
 fn requested(names: &[ValidatorName], entries: Vec<Entry>) -> Result<Vec<ChainValidator>, WrongAnswer> {
-    let (names, mut seen) = (BTreeSet::from_iter(names), BTreeSet::new());
+    let names = BTreeSet::from_iter(names);
+    let mut seen = BTreeSet::new();
     let check = |Entry { index, balance, validator }| {
         let both = [ValidatorName::Index(index), ValidatorName::Key(validator.pubkey)];
         if !both.iter().any(|name| names.contains(name)) {
@@ -148,9 +149,11 @@ impl BeaconNode {
         names: &[ValidatorName],
         is_finalized: bool,
     ) -> Result<Vec<ChainValidator>, BeaconError> {
-        let (path, mut entries) = (if is_finalized { FINALIZED } else { VALIDATORS }, Vec::new());
+        let path = if is_finalized { FINALIZED } else { VALIDATORS };
+        let mut entries = Vec::new();
         for ids in names.chunks(KEYS_PER_POST) {
-            let (route, body) = (per_validator(path, ids.len()), json(&serde_json::json!({ "ids": ids })));
+            let route = per_validator(path, ids.len());
+            let body = json(&serde_json::json!({ "ids": ids }));
             let body = self.http().post(route, path, body, None, TIMEOUT).await?;
             let batch = wire::verified_data::<Vec<Entry>>(&body);
             entries.extend(batch.map_err(|problem| self.http().error(route, problem))?);

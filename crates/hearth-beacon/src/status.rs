@@ -125,7 +125,8 @@ impl NodeStatus {
     /// Adds what a node does to what it reports. `slots`: time without a new head. `failure`: last error of a route
     /// that it keeps failing.
     pub(crate) fn with_conduct(self, slots: u64, failure: Option<String>) -> Self {
-        let (stalled, refusing) = (self.synced && slots >= STALLED_SLOTS, failure.is_some());
+        let stalled = self.synced && slots >= STALLED_SLOTS;
+        let refusing = failure.is_some();
         let stall = stalled.then(|| format!("{}: no new block for {slots} slots", self.url));
         Self { stalled, refusing, last_error: self.last_error.or(stall).or(failure), ..self }
     }
@@ -199,7 +200,8 @@ pub(crate) fn choices(statuses: &[NodeStatus], epoch: Option<Epoch>) -> [Vec<usi
         let behind = |head: Slot| reached.is_some_and(|reached| head.saturating_add(BEHIND) < *reached);
         status.head_slot.is_some_and(behind) || status.slow || status.stalled || !status.execution_online
     };
-    let (mut first, mut second) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut second = Vec::new();
     for (index, status) in statuses.iter().enumerate().filter(|(_, status)| usable(status)) {
         if second_choice(status) { &mut second } else { &mut first }.push(index);
     }
@@ -254,7 +256,8 @@ mod tests {
 
     #[test]
     fn node_that_is_behind_half_of_the_others_is_asked_later_about_the_head() {
-        let (epoch, slot) = (Epoch::new(5), Slot::new(101));
+        let epoch = Epoch::new(5);
+        let slot = Slot::new(101);
         let offline = NodeStatus { execution_online: false, ..healthy(100) };
         let dissenting = NodeStatus { dissents: true, ..healthy(100) };
         for (name, first, expected) in [

@@ -112,7 +112,8 @@ impl BeaconNodes {
     {
         let taken = CancellationToken::new();
         let submit = |node: Arc<BeaconNode>, _: Arc<[()]>| {
-            let (within, taken) = (within(&node), taken.clone());
+            let within = within(&node);
+            let taken = taken.clone();
             let request = send(Arc::clone(&node));
             let request = self.stragglers.spawn(async move {
                 let answer = request.await;
@@ -202,7 +203,8 @@ impl BeaconNodes {
             mpsc::channel::<(usize, Result<Vec<Rejection>, BeaconError>)>(self.nodes.len().max(1));
         for index in targets {
             let Some(node) = self.nodes.get(index).cloned() else { continue };
-            let (answer, answers) = (submit(node, Arc::clone(&batch)), answers.clone());
+            let answer = submit(node, Arc::clone(&batch));
+            let answers = answers.clone();
             self.stragglers.spawn(async move {
                 let answer = answer.await;
                 // The receiver is gone once other nodes have accepted the batch.
@@ -210,7 +212,8 @@ impl BeaconNodes {
             });
         }
         drop(answers);
-        let (mut pending, mut errors) = (Pending::all(batch.len()), RequestErrors::default());
+        let mut pending = Pending::all(batch.len());
+        let mut errors = RequestErrors::default();
         while let Some((index, answer)) = incoming.recv().await {
             match answer {
                 Ok(rejections) => pending.apply(&rejections),

@@ -79,7 +79,8 @@ fn before_routes(path: &str) -> Option<&str> {
 impl NodeUrl {
     /// Returns the part that may be shown.
     pub fn redacted(&self) -> RedactedUrl {
-        let (scheme, host) = (self.0.scheme(), self.0.host_str().unwrap_or_default());
+        let scheme = self.0.scheme();
+        let host = self.0.host_str().unwrap_or_default();
         let port = self.0.port().map(|port| format!(":{port}")).unwrap_or_default();
         let login = if self.0.username().is_empty() && self.0.password().is_none() { "" } else { "…@" };
         let path = if self.0.path() == "/" { "" } else { "/…" };

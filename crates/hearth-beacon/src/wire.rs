@@ -230,7 +230,8 @@ impl ValidatorEntry {
 impl From<ValidatorEntry> for ValidatorRecord {
     fn from(entry: ValidatorEntry) -> Self {
         let ValidatorFields { pubkey, slashed, activation_epoch, exit_epoch } = entry.validator;
-        let (active, pending) = (entry.status.starts_with("active_"), entry.status.starts_with("pending_"));
+        let active = entry.status.starts_with("active_");
+        let pending = entry.status.starts_with("pending_");
         let waiting = pending.then(|| match activation_epoch {
             Some(epoch) if epoch != Epoch::FAR_FUTURE => Waiting::Until(epoch),
             _ => Waiting::Queued,

@@ -39,7 +39,8 @@ impl Contact {
                 let has_more = url.query().is_some() || url.fragment().is_some();
                 let is_bare = url.username().is_empty() && url.password().is_none() && !has_more;
                 let topic = url.path().strip_prefix('/').filter(|_| is_bare)?;
-                let (host, port) = (url.host_str()?.to_owned(), url.port_or_known_default()?);
+                let host = url.host_str()?.to_owned();
+                let port = url.port_or_known_default()?;
                 Self::Ntfy { host, port, topic: topic.to_owned() }
             }
             None => Self::Email(text.to_owned()),

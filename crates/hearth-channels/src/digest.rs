@@ -98,7 +98,8 @@ impl Digest {
         }
         let line = |entry: &AlertEntry| {
             let end = entry.over_ms.unwrap_or(now_ms);
-            let (title, time) = (&entry.title, lasting(end.saturating_sub(entry.since_ms)));
+            let title = &entry.title;
+            let time = lasting(end.saturating_sub(entry.since_ms));
             match entry.over_ms {
                 Some(_) => text!("digest.ended", title, time),
                 None => text!("digest.ongoing", title, time),
@@ -131,7 +132,8 @@ fn week(view: &NodeView) -> Vec<String> {
 
 /// Duties of a day and health of a cluster.
 fn duties(cluster: &ClusterView) -> String {
-    let (name, health) = (&cluster.name, &cluster.health.sentence);
+    let name = &cluster.name;
+    let health = &cluster.health.sentence;
     match cluster.effectiveness.day {
         Some(day) => text!("digest.duties", name, percent = format!("{}.{}", day / 10, day % 10), health),
         None => text!("digest.noDuty", name, health),
@@ -173,7 +175,8 @@ mod tests {
 
     #[test]
     fn digest_repeats_ongoing_alerts_but_not_ended_ones() {
-        let (mut digest, view) = (Digest::default(), NodeView::default());
+        let mut digest = Digest::default();
+        let view = NodeView::default();
         let with = |alert: Alert| NodeView { alerts: vec![alert], ..NodeView::default() };
         assert_eq!(digest.message(0, THURSDAY, &view), None);
         digest.update(0, &with(alert(0)));
@@ -200,7 +203,8 @@ mod tests {
         let week = "This week the four of you earned 0.016 ETH. No block was missed.";
         let known = json!({"since_ms": 1, "at_ms": 2, "sentence": week});
         let first = json!({"since_ms": 1, "at_ms": 1, "sentence": "Earnings are known after the next epoch."});
-        let (one, new) = (cluster("Family", known.clone()), cluster("Family", first));
+        let one = cluster("Family", known.clone());
+        let new = cluster("Family", first);
         let two = vec![one.clone(), cluster("Office", known)];
         for (name, day, clusters, expected) in [
             ("Monday", 4, vec![one.clone()], Some(week.to_owned())),

@@ -160,7 +160,8 @@ mod tests {
 
     #[test]
     fn calls_follow_every_five_minutes_and_sooner_after_a_failure() {
-        let (mut heartbeat, view) = (Heartbeat::default(), signing());
+        let mut heartbeat = Heartbeat::default();
+        let view = signing();
         assert!(heartbeat.take(0, &view));
         assert!(!heartbeat.take(EVERY_MS, &view), "one at a time");
         heartbeat.done(1_000, true);

@@ -107,7 +107,9 @@ impl Outbox {
         let untouched = usize::from(self.in_progress);
         match self.waiting.iter_mut().skip(untouched).find(|waiting| waiting.key == key) {
             Some(waiting) => {
-                (waiting.message, waiting.is_urgent, waiting.refused) = (message, is_urgent, None);
+                waiting.message = message;
+                waiting.is_urgent = is_urgent;
+                waiting.refused = None;
             }
             None => {
                 if self.waiting.len() == MAX_MESSAGES {
@@ -165,7 +167,8 @@ impl Outbox {
             self.failed = self.failed.saturating_add(1);
             return None;
         }
-        (self.failed, self.due_ms) = (0, now_ms);
+        self.failed = 0;
+        self.due_ms = now_ms;
         let mut current = self.waiting.pop_front()?;
         if outcome == Try::Arrived {
             self.arrived = self.arrived.saturating_add(1);
@@ -189,7 +192,8 @@ impl Outbox {
 
     /// Tries all waiting messages at once, because the channel was changed or is known to work.
     pub fn retry_now(&mut self) {
-        (self.failed, self.due_ms) = (0, 0);
+        self.failed = 0;
+        self.due_ms = 0;
         self.waiting.iter_mut().for_each(|waiting| waiting.refused = None);
     }
 }

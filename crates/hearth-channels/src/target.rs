@@ -129,7 +129,8 @@ mod tests {
             chat: chat.into(),
             token: token.into(),
         };
-        let (tls, none) = (MailSecurity::Tls, MailSecurity::None);
+        let tls = MailSecurity::Tls;
+        let none = MailSecurity::None;
         for (target, is_valid) in [
             (webhook("https://hooks.example/hunter2"), true),
             (webhook("http://192.168.1.5:8123/hunter2"), true),

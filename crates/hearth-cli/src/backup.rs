@@ -118,8 +118,10 @@ fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
         bail!("{}", no_cluster(data_dir));
     }
     warn_after_sudo(data_dir);
-    let (verify, installation) = (verify.for_own(data_dir)?, installation());
-    let (passphrase, now_ms) = (passphrase.get(true)?, now_ms());
+    let verify = verify.for_own(data_dir)?;
+    let installation = installation();
+    let passphrase = passphrase.get(true)?;
+    let now_ms = now_ms();
     let made = work("Opening the key shares", |progress| {
         back_up(data_dir, file, &passphrase, &verify, &installation, now_ms, progress)
             .map_err(anyhow::Error::from)
@@ -176,7 +178,8 @@ fn run_restore(arguments: &RestoreArguments) -> anyhow::Result<ExitCode> {
         )?;
     }
     warn_after_sudo(data_dir);
-    let (verify, installation) = (verify.for_foreign(Path::new("")), installation());
+    let verify = verify.for_foreign(Path::new(""));
+    let installation = installation();
     let passphrase = passphrase.get(false)?;
     let facts = work("Opening the key shares", |progress| {
         restore(file, data_dir, &passphrase, &verify, &installation, progress).map_err(anyhow::Error::from)

@@ -73,7 +73,8 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
     let ImportCommand::Charon(arguments) = command;
     let ImportArguments { folder, data_dir, slashing_protection, earlier_lock, verify } = *arguments;
     warn_after_sudo(&data_dir);
-    let (verify, installation) = (verify.for_foreign(&folder), installation());
+    let verify = verify.for_foreign(&folder);
+    let installation = installation();
     let history =
         slashing_protection.as_deref().map(|file| ClientHistory { file, earlier_locks: &earlier_lock });
     let imported = work("Opening the key shares", |progress| {
@@ -122,7 +123,8 @@ pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
     let ExportCommand::Charon(arguments) = command;
     let ExportArguments { folder, data_dir, yes, verify } = *arguments;
     let data_dir = cluster_folder(imported_folder(data_dir.as_deref()))?;
-    let (verify, installation) = (verify.for_own(&data_dir)?, installation());
+    let verify = verify.for_own(&data_dir)?;
+    let installation = installation();
     hearth_monitor::lifetime::check_export(&data_dir).map_err(RunError::Unreadable)?;
     if !yes {
         confirm(&format!(

@@ -48,7 +48,8 @@ pub(crate) fn translate(
     }
     let mut given = given.into_iter().peekable();
     let mut arguments: Vec<OsString> = given.next().into_iter().collect();
-    let (mut command, mut first) = (program, "");
+    let mut command = program;
+    let mut first = "";
     while let Some(inner) = given.peek().and_then(|word| command.find_subcommand(word)) {
         if first.is_empty() {
             first = inner.get_name();
@@ -132,7 +133,8 @@ impl<'a> Translation<'a> {
             let value = unquoted(&variable(&name)?.into_string().ok()?).to_owned();
             (!value.is_empty()).then_some((name, value))
         };
-        let (mut arguments, mut used) = (Vec::new(), Vec::new());
+        let mut arguments = Vec::new();
+        let mut used = Vec::new();
         for option in self.command.get_arguments() {
             let names = names(option);
             let own = option.get_env().and_then(OsStr::to_str);

@@ -71,7 +71,8 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
 }
 
 fn verify(arguments: &FileArguments) -> anyhow::Result<ExitCode> {
-    let (file, verify_options) = (arguments.chosen("verify")?, &arguments.verify_options);
+    let file = arguments.chosen("verify")?;
+    let verify_options = &arguments.verify_options;
     let (kind, checks) = if file.is_dir() {
         (FileKind::Lock, verify_folder(&file, &verify_options.for_foreign(&file))?)
     } else {

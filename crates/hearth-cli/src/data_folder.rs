@@ -229,7 +229,8 @@ mod tests {
     #[test]
     fn command_uses_the_only_cluster_or_names_all() {
         let [family, office] = ["clusters/family/cluster-lock.json", "clusters/office/cluster-lock.json"];
-        let (key, replaced) = ("charon-enr-private-key", "replaced-cluster-lock.json");
+        let key = "charon-enr-private-key";
+        let replaced = "replaced-cluster-lock.json";
         for (name, files, expected) in [
             ("no cluster", &[][..], Some("")),
             ("a node key without a cluster", &[key], Some("")),

@@ -76,7 +76,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let operators = config.definition.operators.len();
     runtime.block_on(find_way(&config.folder, &mut config.options, operators, asks))?;
-    let (stop, installation) = (StopSignals::default(), installation());
+    let stop = StopSignals::default();
+    let installation = installation();
     let (sender, events) = mpsc::unbounded_channel();
     let ceremony = run_ceremony(config.clone(), &installation, sender, stop.clone());
     let printer = ProgressPrinter::new(operators, Steps { count: 7, words: step_words });
@@ -191,7 +192,8 @@ fn conclude(config: &DkgConfig, result: &DkgResult) {
 
 /// Commands after the ceremony. They name the folder, because another one can be the default.
 fn next_steps(folder: &Path) -> String {
-    let (shown, folder) = (folder.display(), output::argument(folder));
+    let shown = folder.display();
+    let folder = output::argument(folder);
     format!(
         "The key shares, the lock and the deposit data are in {shown}.\n\
          Before the first deposit, create a backup, test it, and check that every operator has the same cluster words:\n\n  \

@@ -186,9 +186,11 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let mut options = ceremony.options(&folder, settings, timeout)?;
     let asks = !ceremony.yes && std::io::stdin().is_terminal();
     show_operators(&plan);
-    let (network, plan) = (options.verify.networks().of(plan.definition()).cloned(), Arc::new(plan));
+    let network = options.verify.networks().of(plan.definition()).cloned();
+    let plan = Arc::new(plan);
     let approved = Approved::asked(Planned::change(Arc::clone(&plan), network.as_ref()), |view| {
-        let (facts, words) = (plan_text(&view.cluster, &view.effect), output::words(&view.words));
+        let facts = plan_text(&view.cluster, &view.effect);
+        let words = output::words(&view.words);
         output::line(format!("{facts}\n\n{words}\n\nOperators with the same six words start the same change."));
         output::warnings(&warnings);
         if asks {
@@ -218,7 +220,8 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
         connections: None,
         options,
     };
-    let (stop, installation) = (StopSignals::default(), installation());
+    let stop = StopSignals::default();
+    let installation = installation();
     let (sender, events) = mpsc::unbounded_channel();
     let ceremony = run_change(config, &installation, sender, stop.clone());
     let printer = ProgressPrinter::new(operators, steps);
@@ -358,7 +361,8 @@ mod tests {
 
     #[test]
     fn changed_cluster_of_the_app_starts_with_its_node() {
-        let (node, new) = (Path::new("/maya/hearth"), Path::new("distributed_validator"));
+        let node = Path::new("/maya/hearth");
+        let new = Path::new("distributed_validator");
         let alone = how_to_start(node, new);
         assert_eq!(alone, "Start the new node: hearth run --data-dir distributed_validator");
         let of_the_app = how_to_start(&node.join("clusters/family"), new);
@@ -367,7 +371,8 @@ mod tests {
 
     #[test]
     fn backup_after_a_change_has_the_new_key_shares() {
-        let (node, new) = (Path::new("/maya/hearth"), Path::new("distributed_validator"));
+        let node = Path::new("/maya/hearth");
+        let new = Path::new("distributed_validator");
         let alone = how_to_back_up(node, new);
         assert_eq!(alone, "hearth backup create FILE --data-dir distributed_validator");
         let of_the_app = how_to_back_up(&node.join("clusters/family"), new);

@@ -58,7 +58,8 @@ mod tests {
 
     #[test]
     fn every_command_is_in_one_group() {
-        let (program, mut grouped) = (Cli::command(), GROUPS.map(|(_, names)| names).concat());
+        let program = Cli::command();
+        let mut grouped = GROUPS.map(|(_, names)| names).concat();
         grouped.sort_unstable();
         assert_eq!(grouped, Vec::from_iter(visible(&program).map(Command::get_name).collect::<BTreeSet<_>>()));
         let help = in_groups(program.clone()).render_help().to_string();
@@ -74,8 +75,8 @@ mod tests {
 
     #[test]
     fn manual_lists_every_command() {
-        let (program, mut page) =
-            (Cli::command(), String::from("# Commands\n\nAdd `--help` for the options of a command.\n"));
+        let program = Cli::command();
+        let mut page = String::from("# Commands\n\nAdd `--help` for the options of a command.\n");
         for (title, names) in GROUPS {
             page += &format!("\n## {title}\n\n| Command | What it does |\n| --- | --- |\n");
             page.extend(names.iter().map(|name| rows("hearth", program.find_subcommand(name).unwrap())));

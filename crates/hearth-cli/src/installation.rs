@@ -49,7 +49,8 @@ pub(crate) fn after_sudo(folder: &Path) -> Option<String> {
     let variable = |name: &str| std::env::var(name).ok();
     is_by_mistake(rustix::process::geteuid().as_raw(), variable("SUDO_UID").as_deref(), owner).then(|| {
         let user = variable("SUDO_USER").unwrap_or_else(|| owner.to_string());
-        let (user, folder) = (output::plain(&user), output::argument(&path));
+        let user = output::plain(&user);
+        let folder = output::argument(&path);
         format!(
             "this command runs as root, and {folder} belongs to {user}. Its files will belong to root, and {user}'s node and app \
              cannot use them. Run the same command without sudo. If files there belong to root already, first run: \

@@ -133,8 +133,8 @@ fn is_open() -> bool {
         if !zbus::fdo::DBusProxy::new(&bus).await?.name_has_owner(NAME.try_into()?).await? {
             return Ok(false);
         }
-        let (path, interface) =
-            ("/org/freedesktop/secrets/aliases/default", "org.freedesktop.Secret.Collection");
+        let path = "/org/freedesktop/secrets/aliases/default";
+        let interface = "org.freedesktop.Secret.Collection";
         let collection = zbus::Proxy::new(&bus, NAME, path, interface).await?;
         Ok::<_, zbus::Error>(!collection.get_property::<bool>("Locked").await?)
     };

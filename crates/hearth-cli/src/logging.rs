@@ -213,7 +213,8 @@ mod tests {
     #[test]
     fn log_uses_at_most_two_files_of_ten_megabytes() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, old) = (folder.path().join("hearth.log"), folder.path().join("hearth.log.old"));
+        let path = folder.path().join("hearth.log");
+        let old = folder.path().join("hearth.log.old");
         let size = |path: &Path| std::fs::metadata(path).map(|file| file.len()).ok();
         File::create(&path).unwrap().set_len(LARGE_BYTES - 5).unwrap();
         let mut log = LogFile::open(&path).unwrap();

@@ -84,7 +84,8 @@ mod tests {
     #[tokio::test]
     async fn relays_of_obol_are_used_and_stored_only_after_a_yes() {
         for is_yes in [false, true] {
-            let (folder, mut relays) = (tempfile::tempdir().unwrap(), Vec::new());
+            let folder = tempfile::tempdir().unwrap();
+            let mut relays = Vec::new();
             let answer = |question: &str| {
                 assert!(question.contains(&relay_learns()), "{question}");
                 is_yes

@@ -43,7 +43,8 @@ pub(crate) fn survive_hangups() {
 /// Unfinished files are hidden, and the next command in the same folder removes them.
 pub(crate) fn until_stopped<T: Send>(work: impl FnOnce(&AtomicBool) -> T + Send) -> anyhow::Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (stopped, (done, mut finished)) = (AtomicBool::new(false), tokio::sync::oneshot::channel());
+    let stopped = AtomicBool::new(false);
+    let (done, mut finished) = tokio::sync::oneshot::channel();
     std::thread::scope(|scope| {
         let worker = scope.spawn(|| {
             let outcome = work(&stopped);

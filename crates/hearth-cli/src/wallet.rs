@@ -92,7 +92,8 @@ async fn in_browser(transaction: &Transaction) -> anyhow::Result<WalletResult> {
     };
     let opens = may_open_browser(std::env::consts::OS, |name| std::env::var_os(name));
     let page = if opens { page } else { page.for_any_user() };
-    let (url, port) = (page.url(), page.port());
+    let url = page.url();
+    let port = page.port();
     let announce = async {
         output::stderr_line(format!("\nOpen this page in the browser that has your wallet:\n\n  {url}\n"));
         let is_opened = opens && open::that_detached(&url).is_ok();

@@ -81,7 +81,8 @@ impl Catalogue {
         now_ms: u64,
     ) -> Result<(Self, Seen), Rejection> {
         let signed: SignedText = serde_json::from_slice(signed).map_err(|_| Rejection::Unreadable)?;
-        let (roots, known) = (publisher.roots(), seen.certificate.as_deref());
+        let roots = publisher.roots();
+        let known = seen.certificate.as_deref();
         signed.check_as(TextKind::Catalogue, roots, known, now_ms)?;
         let certificate = Some(signed.certificates.check(roots, known, now_ms)?);
         let mut catalogue: Self = serde_json::from_str(&signed.manifest).map_err(|_| Rejection::Unreadable)?;

@@ -80,7 +80,8 @@ impl Checkpoint {
 
     /// Loads the state from the next provider.
     pub(crate) fn begin_again(&mut self) {
-        (self.stage, self.attempt) = (CheckpointStage::Loading, self.attempt.wrapping_add(1));
+        self.stage = CheckpointStage::Loading;
+        self.attempt = self.attempt.wrapping_add(1);
         self.contradicted.clear();
     }
 
@@ -242,7 +243,8 @@ mod tests {
         checkpoint.distrust(&network);
         for _ in 0..10 {
             checkpoint.begin_again();
-            let (source, witnesses) = (checkpoint.source(&network).unwrap(), checkpoint.witnesses(&network));
+            let source = checkpoint.source(&network).unwrap();
+            let witnesses = checkpoint.witnesses(&network);
             assert!(source != liar && !witnesses.contains(&source) && !witnesses.contains(&liar.as_str()));
         }
     }

@@ -31,7 +31,8 @@ pub(crate) struct Downloading {
 impl Downloading {
     /// `folder`: that of the clients.
     pub(crate) fn start(client: Client, folder: PathBuf, piece: Piece) -> Self {
-        let (arrived, stop) = (Arc::<AtomicU64>::default(), CancellationToken::new());
+        let arrived = Arc::<AtomicU64>::default();
+        let stop = CancellationToken::new();
         let transfer =
             Transfer { client, arrived: Arc::clone(&arrived), stop: stop.clone(), runtime: Handle::current() };
         let wanted = piece.clone();
@@ -68,8 +69,10 @@ struct Transfer {
 impl Transfer {
     /// The target gets its name last, when all its files are durable.
     fn install(&self, folder: &Path, piece: &Piece) -> io::Result<()> {
-        let (workplace, target) = (folder.join(piece.workplace()), folder.join(&piece.target));
-        let (file, unpacked) = (workplace.join("file"), workplace.join("unpacked"));
+        let workplace = folder.join(piece.workplace());
+        let target = folder.join(&piece.target);
+        let file = workplace.join("file");
+        let unpacked = workplace.join("unpacked");
         [&workplace, parent(&target)].into_iter().try_for_each(fs::create_dir_all)?;
         self.fetch(&piece.download, &file)?;
         if !piece.download.is_at(&file) {

@@ -39,7 +39,8 @@ pub(crate) fn can_confine() -> bool {
 ///
 /// Errors: it does not start, or it ends by itself.
 pub fn keep() -> io::Result<()> {
-    let (stop, mut line) = (begin_process()?, String::new());
+    let stop = begin_process()?;
+    let mut line = String::new();
     io::stdin().lock().read_line(&mut line)?;
     let launch: Launch = serde_json::from_str(&line)?;
     // A killed client leaves temporary files.
@@ -79,7 +80,8 @@ fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<O
     let client = command.args(arguments).current_dir(&launch.home).stdin(Stdio::null()).spawn();
     let named =
         |error: io::Error| io::Error::other(format!("{} does not start: {error}", launch.program.display()));
-    let (mut client, mut stopping_since) = (client.map_err(named)?, None::<Instant>);
+    let mut client = client.map_err(named)?;
+    let mut stopping_since = None::<Instant>;
     loop {
         if let Some(status) = client.try_wait()? {
             return Ok((!stop.load(Ordering::Relaxed)).then_some(status));

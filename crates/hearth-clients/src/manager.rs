@@ -135,7 +135,8 @@ impl ClientsHandle {
     pub fn open<H: Host>() -> (Self, impl FnOnce(H, Places) -> Manager<H>) {
         let (sender, commands) = mpsc::channel(COMMANDS_WAITING);
         let create = |host, places: Places| {
-            let (record, catalogue_cache) = (Record::load(&places.data_folder), CatalogueCache::new(&places));
+            let record = Record::load(&places.data_folder);
+            let catalogue_cache = CatalogueCache::new(&places);
             Manager { host, places, commands, catalogue_cache, record, run: Run::default(), shown: None }
         };
         (Self(sender), create)
@@ -185,7 +186,8 @@ impl<H: Host> Manager<H> {
     }
 
     async fn advance(&mut self, Record { orders, mut setup }: Record) -> io::Result<()> {
-        let (folder, of_clients) = (self.places.data_folder.clone(), setup.folder.clone());
+        let folder = self.places.data_folder.clone();
+        let of_clients = setup.folder.clone();
         (self.run.report, self.run.exiting) = blocking(move || {
             let report = Report::read(&folder);
             let processes = report.iter().flat_map(|report| &report.clients);
@@ -195,7 +197,8 @@ impl<H: Host> Manager<H> {
             (report, lines)
         })
         .await?;
-        let (web, now_ms) = (self.catalogue_cache.web().await.map_err(io::Error::other)?, now_ms());
+        let web = self.catalogue_cache.web().await.map_err(io::Error::other)?;
+        let now_ms = now_ms();
         setup.expire(now_ms);
         setup.checkpoint.expire(now_ms);
 

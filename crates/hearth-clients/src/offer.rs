@@ -173,7 +173,8 @@ fn of_place(folder: &Path, volume: &Volume, needed_gib: u64) -> impl Iterator<It
 }
 
 fn doubts(pair: Pair<'_>, volume: &Volume) -> Vec<String> {
-    let (needed_gib, memory_gib) = (pair.memory_gib(), volume.computer.memory_gib);
+    let needed_gib = pair.memory_gib();
+    let memory_gib = volume.computer.memory_gib;
     let memory = (memory_gib < needed_gib).then(|| text!("clients.noMemory", needed_gib, memory_gib));
     // Virtual machines report most disks as spinning.
     memory.into_iter().chain(volume.spins.then(|| text!("clients.spins"))).collect()
@@ -220,7 +221,8 @@ mod tests {
     #[test]
     #[cfg(target_os = "linux")]
     fn offer_names_the_runtime_of_a_recipe() {
-        let (mut catalogue, folder) = (Catalogue::built_in(), tempfile::tempdir().unwrap());
+        let mut catalogue = Catalogue::built_in();
+        let folder = tempfile::tempdir().unwrap();
         catalogue.clients.iter_mut().find(|it| it.name == "Geth").unwrap().runtime = Some("Java".into());
         let options = ClientsOptions { clients: vec!["geth".into(), "prysm".into()], ..Default::default() };
         let node = Circumstances { default_folder: folder.path().into(), ..Circumstances::default() };

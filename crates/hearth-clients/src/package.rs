@@ -68,7 +68,8 @@ impl<'a> OwnPrograms<'a> {
     /// Package of a client. Errors: a sentence with the download that is missing.
     pub(crate) fn package(&self, recipe: &Recipe, catalogue: &Catalogue) -> Result<Package, String> {
         let program = |recipe: &Recipe| {
-            let (name, url) = (&recipe.name, recipe.sources.get(&this_system()));
+            let name = &recipe.name;
+            let url = recipe.sources.get(&this_system());
             self.program(recipe).ok_or_else(|| match url {
                 Some(url) => text!("clients.needsProgram", name, url),
                 None => text!("clients.otherSystem", name),

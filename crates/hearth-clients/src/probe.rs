@@ -107,7 +107,8 @@ impl Web {
             self.execution(setup, "net_peerCount"),
         );
         let syncing = syncing.unwrap_or_default();
-        let (head, distance) = (number(&syncing, "/head_slot"), number(&syncing, "/sync_distance"));
+        let head = number(&syncing, "/head_slot");
+        let distance = number(&syncing, "/sync_distance");
         let is_set = |flag: &&str| syncing.get(*flag).and_then(Value::as_bool) == Some(true);
         let hex_number = |value: Value| u32::from_str_radix(value.as_str()?.strip_prefix("0x")?, 16).ok();
         Seen {
@@ -134,10 +135,8 @@ impl Web {
     /// Asks all these providers for their block of a slot.
     pub(crate) async fn roots(&self, providers: &[&str], slot: u64) -> Vec<Answer> {
         let ask = |provider: &&str| {
-            let (request, provider) = (
-                self.remote.get(format!("{provider}/eth/v1/beacon/blocks/{slot}/root")),
-                (*provider).to_owned(),
-            );
+            let request = self.remote.get(format!("{provider}/eth/v1/beacon/blocks/{slot}/root"));
+            let provider = (*provider).to_owned();
             async move {
                 (provider, field(request.timeout(REMOTE), "data").await.and_then(|data| root(&data, "root")))
             }

@@ -162,7 +162,8 @@ impl Templates {
 
 /// Replaces the placeholders of a template in one pass, so that no value is read as a template. `None`: one is unknown.
 pub(crate) fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> Option<String> {
-    let (mut filled, mut rest) = (String::new(), template);
+    let mut filled = String::new();
+    let mut rest = template;
     while let Some((before, after)) = rest.split_once('{') {
         let (name, after) = after.split_once('}')?;
         filled.extend([before, &value(name)?]);

@@ -43,7 +43,8 @@ pub fn remove_without_node(data_folder: &Path) -> io::Result<()> {
     {
         return Err(io::Error::other(text!("clients.startedAgain")));
     }
-    let (file, folder) = (StateFile::new(data_folder, CLIENTS), stored.setup.folder.clone());
+    let file = StateFile::new(data_folder, CLIENTS);
+    let folder = stored.setup.folder.clone();
     if !stored.setup.created.is_empty() && !folder.join(DATA).is_dir() {
         return Err(io::Error::other(text!("clients.nothingToDelete", path = folder.display())));
     }
@@ -94,7 +95,8 @@ mod tests {
 
     #[test]
     fn nothing_is_deleted_while_a_client_may_run() {
-        let (node, layer) = (tempfile::tempdir().unwrap(), ClientLayer::Execution);
+        let node = tempfile::tempdir().unwrap();
+        let layer = ClientLayer::Execution;
         let ordered = Orders { launches: [(layer, Launch::default())].into(), ..Orders::default() };
         let data = store(node.path(), &ordered);
         fs::create_dir_all(&data).unwrap();

@@ -39,7 +39,8 @@ mod tests {
 
     #[test]
     fn pauses_grow_and_the_alert_lasts_as_long_as_the_exits() {
-        let (mut process, mut starts) = (Process::default(), Vec::new());
+        let mut process = Process::default();
+        let mut starts = Vec::new();
         for second in 0..7_200 {
             if process.may_start(second * 1_000) {
                 starts.push(second);

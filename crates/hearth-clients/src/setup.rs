@@ -184,8 +184,11 @@ impl Setup {
         let client = self.client_mut(layer);
         let Some(Next { package, .. }) = client.next.take() else { return };
         let old = std::mem::replace(&mut client.package, package);
-        let (until_ms, name) = (now_ms.saturating_add(KEPT_MS), client.package.name().to_owned());
-        (client.failed, client.tried, client.former) = (None, None, None);
+        let until_ms = now_ms.saturating_add(KEPT_MS);
+        let name = client.package.name().to_owned();
+        client.failed = None;
+        client.tried = None;
+        client.former = None;
         if old.name() == name {
             client.former = Some(Former { package: old, until_ms });
             return;

@@ -39,7 +39,8 @@ pub enum Lifetime {
 ///
 /// Errors: the folder cannot be locked.
 pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::Result<()> {
-    let (stop, lock) = (begin_process()?, lock_file(data_folder)?);
+    let stop = begin_process()?;
+    let lock = lock_file(data_folder)?;
     loop {
         match lock.try_lock() {
             Ok(()) => break,
@@ -50,7 +51,8 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
     }
     let mut supervisor =
         Supervisor { hearth, orders: Orders::default(), keepers: BTreeMap::new(), report: Report::default() };
-    let (mut read, mut written) = (None, None);
+    let mut read = None;
+    let mut written = None;
     loop {
         let file = StateFile::<Orders>::new(data_folder, CLIENTS);
         let changed = stamp(file.path());
@@ -58,7 +60,8 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
         if read != Some(changed)
             && let Ok(orders) = file.read()
         {
-            (supervisor.orders, read) = (orders.unwrap_or_default(), Some(changed));
+            supervisor.orders = orders.unwrap_or_default();
+            read = Some(changed);
         }
         let is_ending = stop.load(Ordering::Relaxed);
         supervisor.step(is_ending);
@@ -129,8 +132,8 @@ impl Supervisor<'_> {
         // The consensus client stops first, so that it does not see its execution client fail.
         let mut may_stop = true;
         for layer in ClientLayer::ALL.into_iter().rev() {
-            let (wanted, process) =
-                (orders.launches.get(&layer).filter(|_| runs), report.clients.entry(layer).or_default());
+            let wanted = orders.launches.get(&layer).filter(|_| runs);
+            let process = report.clients.entry(layer).or_default();
             if let Some(keeper) = keepers.get_mut(&layer) {
                 let _next_time = keeper.log.bound();
                 if may_stop && wanted.is_none_or(|launch| launch.id != process.id) {
@@ -146,7 +149,8 @@ impl Supervisor<'_> {
                 }
             } else if let Some(launch) = wanted.filter(|_| process.may_start(now_ms())) {
                 if process.id != launch.id {
-                    (process.id, process.exits) = (launch.id.clone(), 0);
+                    process.id = launch.id.clone();
+                    process.exits = 0;
                 }
                 match Keeper::start(hearth, launch, Log::of(&orders.folder, layer)) {
                     Ok(keeper) => drop(keepers.insert(layer, keeper)),
@@ -160,7 +164,8 @@ impl Supervisor<'_> {
 
 impl Keeper {
     fn start(hearth: &Path, launch: &Launch, log: Log) -> io::Result<Self> {
-        let (mut file, line) = (log.open()?, serde_json::to_string(launch)? + "\n");
+        let mut file = log.open()?;
+        let line = serde_json::to_string(launch)? + "\n";
         let mut command = apart(hearth, "keep");
         let process = command.stdin(Stdio::piped()).stdout(file.try_clone()?).stderr(file.try_clone()?).spawn();
         let mut process = process.inspect_err(|error| drop(writeln!(file, "hearth: {error}")))?;

@@ -104,7 +104,8 @@ mod tests {
     #[test]
     fn others_follow_after_a_day_or_four_epochs() {
         for (urgency, trial_ms) in [(Urgency::Usual, DAY_MS), (Urgency::Urgent, 4_000)] {
-            let (peers, mut seen) = ([report(true, false, true)], None);
+            let peers = [report(true, false, true)];
+            let mut seen = None;
             let later = Turn::Later("Maya".into(), Some(7 + trial_ms));
             let turns = [7, 6 + trial_ms, 7 + trial_ms].map(|now_ms| turn(urgency, &peers, &mut seen, now_ms));
             assert_eq!(turns, [later.clone(), later, Turn::Own]);
@@ -126,7 +127,8 @@ mod tests {
             reaction in prop::sample::select(vec![(false, true, true), (true, true, false), (true, false, false)]),
             hours in prop::collection::vec((0..6_usize, any::<(bool, bool, bool)>()), 100),
         ) {
-            let (mut honest, mut seen) = (vec![report(false, false, true); 6], vec![None; 6]);
+            let mut honest = vec![report(false, false, true); 6];
+            let mut seen = vec![None; 6];
             let mut reached = 0;
             for (hour, (operator, (runs_new, has_failed, signs))) in (0..).zip(hours) {
                 let mut peers = honest.clone();

@@ -19,11 +19,13 @@ const MAX_BYTES: u64 = 4 * GIB;
 /// program of the recipe. Links are left out, because one could lead out of the folder.
 pub fn unpack(file: &Path, name: &str, recipe: &Recipe, into: &Path) -> io::Result<PathBuf> {
     let mut unpacked = Unpacked { folder: into, files: Vec::new(), left: MAX_BYTES };
-    let (mut content, program) = (BufReader::new(File::open(file)?), file_of(recipe));
+    let mut content = BufReader::new(File::open(file)?);
+    let program = file_of(recipe);
     if name.ends_with(".tar.gz") {
         for entry in tar::Archive::new(GzDecoder::new(content)).entries()? {
             let mut entry = entry?;
-            let (path, header) = (inside(&String::from_utf8_lossy(&entry.path_bytes()))?, entry.header());
+            let path = inside(&String::from_utf8_lossy(&entry.path_bytes()))?;
+            let header = entry.header();
             if header.entry_type().is_file() {
                 unpacked.add(&path, &mut entry)?;
             }
@@ -97,8 +99,8 @@ mod tests {
     /// Archive with these files. A name with `->` is a link.
     fn archive(kind: &str, names: &[&str]) -> Vec<u8> {
         if kind == ".zip" {
-            let (mut zip, options) =
-                (zip::ZipWriter::new(io::Cursor::new(Vec::new())), zip::write::SimpleFileOptions::default());
+            let mut zip = zip::ZipWriter::new(io::Cursor::new(Vec::new()));
+            let options = zip::write::SimpleFileOptions::default();
             for name in names {
                 match name.split_once(" -> ") {
                     Some((name, target)) => zip.add_symlink(name, target, options).unwrap(),
@@ -141,7 +143,8 @@ mod tests {
                 ("Geth", &["geth -> /bin/sh"], Err("has no")),
             ] {
                 let folder = tempfile::tempdir().unwrap();
-                let (file, into) = (folder.path().join("file"), folder.path().join("into"));
+                let file = folder.path().join("file");
+                let into = folder.path().join("into");
                 fs::write(&file, archive(kind, names)).unwrap();
                 match (unpack(&file, kind, catalogue.named(client).unwrap(), &into), home) {
                     (Ok(found), Ok(home)) => assert_eq!(found, into.join(home)),

@@ -102,7 +102,8 @@ pub(crate) fn remove(path: &Path) -> io::Result<()> {
 
 /// Bytes of all files in a folder. Follows no link.
 pub(crate) fn used_bytes(folder: &Path) -> u64 {
-    let (mut folders, mut bytes) = (vec![folder.to_owned()], 0_u64);
+    let mut folders = vec![folder.to_owned()];
+    let mut bytes = 0_u64;
     while let Some(folder) = folders.pop() {
         for entry in folder.read_dir().into_iter().flatten().flatten() {
             match entry.metadata() {

@@ -139,11 +139,15 @@ mod tests {
             pace: QueuePace::of(&Config::new(), 1_000_000).unwrap(),
             now: NOW,
         };
-        let (small, whole, late) = (pending(80, 1), pending(1_204, 32), pending(9_600, 32));
+        let small = pending(80, 1);
+        let whole = pending(1_204, 32);
+        let late = pending(9_600, 32);
         let (none, one): ([ValidatorStake; 0], _) = ([], [known(1, None, None)]);
         let eligible = [known(33, Some(999), None), known(33, Some(1_001), None)];
-        let (fresh, decided) = ([known(32, None, None)], [known(32, Some(990), Some(1_003))]);
-        let (active, old) = ([known(32, Some(5), Some(9))], [known(32, Some(900), None)]);
+        let fresh = [known(32, None, None)];
+        let decided = [known(32, Some(990), Some(1_003))];
+        let active = [known(32, Some(5), Some(9))];
+        let old = [known(32, Some(900), None)];
         for (name, validators, waiting, expected) in [
             ("nothing", &none[..], vec![], None),
             ("a small first deposit", &none, vec![&small], start(Some(80), None)),

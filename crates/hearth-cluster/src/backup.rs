@@ -381,7 +381,8 @@ mod tests {
         }
 
         fn back_up(&self, passphrase: &str) -> Result<BackupFacts, BackupError> {
-            let (to, state) = (self.path("b.hearthbackup"), self.installation("state"));
+            let to = self.path("b.hearthbackup");
+            let state = self.installation("state");
             back_up(&self.node, &to, &passphrase.into(), &self.options, &state, 7, &mut |_, _| true)
         }
 
@@ -391,8 +392,9 @@ mod tests {
 
         /// Restores the backup to a new folder, and deletes the backup.
         fn restore(&self, name: &str) -> PathBuf {
-            let (file, to, elsewhere) =
-                (self.path("b.hearthbackup"), self.path(name), self.installation("new"));
+            let file = self.path("b.hearthbackup");
+            let to = self.path(name);
+            let elsewhere = self.installation("new");
             restore(&file, &to, &PASSPHRASE.into(), &self.options, &elsewhere, &mut |_, _| true).unwrap();
             fs::remove_file(file).unwrap();
             to
@@ -425,7 +427,8 @@ mod tests {
             fs::read_dir(world.home.path()).unwrap().map(|entry| entry.unwrap().path()).collect();
         assert_eq!(before, after, "a test writes nothing");
 
-        let (to, elsewhere) = (world.path("new"), world.installation("another computer"));
+        let to = world.path("new");
+        let elsewhere = world.installation("another computer");
         let file = world.path("b.hearthbackup");
         let restored =
             restore(&file, &to, &PASSPHRASE.into(), &world.options, &elsewhere, &mut |_, _| true).unwrap();

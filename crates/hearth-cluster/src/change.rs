@@ -138,7 +138,8 @@ mod tests {
         let record = |folder: &Path| crate::read_identity(folder).unwrap().enr;
         let change = Change::ReplaceOperator { old: record(&folders[1]), new };
         let (plan, _warnings) = plan_change(&folders[0], &change, &options).unwrap();
-        let (plan, installation) = (Arc::new(plan), Installation::at(home.path().join("state")));
+        let plan = Arc::new(plan);
+        let installation = Installation::at(home.path().join("state"));
         let join = |folder: &Path| join_change(folder, &plan, &installation).map(|(_, member)| member.me());
 
         assert_eq!(join(&folders[2]).unwrap().share().get(), 3);
@@ -160,8 +161,8 @@ mod tests {
         let folders = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders;
         let options = Settings::load(&folders[0]).unwrap().verify_options();
         let renew = |folder: &Path| plan_change(folder, &Change::RenewShares, &options);
-        let (plan, installation) =
-            (Arc::new(renew(&folders[0]).unwrap().0), Installation::at(home.path().join("state")));
+        let plan = Arc::new(renew(&folders[0]).unwrap().0);
+        let installation = Installation::at(home.path().join("state"));
         let join = |folder: &Path| join_change(folder, &plan, &installation).map(drop);
 
         // New key shares wait for the operators, who then agree on the epoch.
@@ -185,8 +186,10 @@ mod tests {
             assert!(is_refused, "{step:?}: {refused}");
         }
 
-        let (old, lock) = (&folders[1], std::fs::read(folders[1].join(LOCK)).unwrap());
-        let (cluster, share) = (plan.lock().lock_hash(), ShareIndex::new(2).unwrap());
+        let old = &folders[1];
+        let lock = std::fs::read(folders[1].join(LOCK)).unwrap();
+        let cluster = plan.lock().lock_hash();
+        let share = ShareIndex::new(2).unwrap();
         let replacement =
             Replacement { cluster, share, by: previous.next, from: Epoch::new(20), destroyed: false };
         replacement.store(old, &installation).unwrap();

@@ -211,7 +211,8 @@ mod tests {
     fn failed_copy_leaves_no_new_folder() {
         let home = tempfile::tempdir().unwrap();
         let (formed, network) = formed();
-        let (old, new) = (home.path().join("old"), home.path().join("new"));
+        let old = home.path().join("old");
+        let new = home.path().join("new");
         fs::create_dir(&old).unwrap();
         let folder = ChangedFolder::new(&old, &new, Some(Vec::new()));
         assert!(matches!(folder.check(&network, 2), Err(SaveError::Identity(_))), "known before the change");

@@ -194,7 +194,8 @@ fn common_lock(
                 (first, known, warnings)
             }
             Some((first, ..)) => {
-                let (first, second) = (first.clone(), folder.clone());
+                let first = first.clone();
+                let second = folder.clone();
                 return Err(CombineError::OtherCluster { first, second });
             }
         });
@@ -214,7 +215,8 @@ fn recombine(
     lock: &UsableLock,
     shares: &BTreeMap<ValidatorPubkey, BTreeMap<ShareIndex, SecretKey>>,
 ) -> Result<Vec<SecretKey>, CombineError> {
-    let (need, none) = (lock.threshold(), BTreeMap::new());
+    let need = lock.threshold();
+    let none = BTreeMap::new();
     let combined = |(number, keys): (usize, &hearth_duties::ClusterValidator)| {
         let shares = shares.get(&ValidatorPubkey::new(keys.group.to_bytes())).unwrap_or(&none);
         if shares.len() < need.count() {
@@ -341,7 +343,8 @@ mod tests {
     #[test]
     fn mixed_and_damaged_folders_are_named_in_the_error() {
         let home = tempfile::tempdir().unwrap();
-        let (folders, others) = (cluster(&home.path().join("c")), cluster(&home.path().join("d")));
+        let folders = cluster(&home.path().join("c"));
+        let others = cluster(&home.path().join("d"));
         fs::rename(&others[0], home.path().join("c/other")).unwrap();
         let mixed = combine(&combination(home.path()), &mut |_, _| true).unwrap_err();
         assert!(matches!(&mixed, CombineError::OtherCluster { second, .. } if second.ends_with("other")));

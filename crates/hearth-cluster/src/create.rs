@@ -125,7 +125,9 @@ pub enum CreateError {
 impl Creation {
     /// A cluster for a test chain with this genesis fork version, weak passwords and burn addresses.
     pub fn for_tests(folder: &Path, operators: u8, fork_version: ForkVersion) -> Self {
-        let (name, chain_id, genesis_time_s) = ("hearth-test".to_owned(), 0xde30, 1);
+        let name = "hearth-test".to_owned();
+        let chain_id = 0xde30;
+        let genesis_time_s = 1;
         let network = Network { name, fork_version, chain_id, genesis_time_s, capella_fork_version: None };
         let options = ClusterOptions {
             name: "demo".into(),

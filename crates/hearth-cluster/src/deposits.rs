@@ -144,7 +144,8 @@ pub fn leave_out_funded(
             .and_then(|()| replace_private(&path, json.as_bytes()))
             .map_err(unwritable)?;
         file.deposits.retain(is_needed);
-        (file.path, file.hash) = (path.display().to_string(), hex::encode(Sha256::digest(&json)));
+        file.path = path.display().to_string();
+        file.hash = hex::encode(Sha256::digest(&json));
     }
     Ok(())
 }
@@ -158,7 +159,8 @@ pub fn add_deposits(
     new: Vec<Deposit>,
 ) -> Result<Vec<PathBuf>, UiError> {
     let refused = |error: &dyn std::error::Error| UiError::because(ErrorCode::FileRefused, error);
-    let (networks, credentials) = (options.networks(), plan.credentials());
+    let networks = options.networks();
+    let credentials = plan.credentials();
     let unknown = || UiError::because(ErrorCode::FileRefused, text!("deposit.unknownNetwork"));
     let network = networks.by_fork_version(plan.genesis()).ok_or_else(unknown)?;
     let mut sheets = Vec::new();

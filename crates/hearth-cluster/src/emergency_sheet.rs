@@ -10,7 +10,8 @@ pub fn emergency_sheet(chain_id: Option<u64>, validators: &[(ValidatorPubkey, Op
     let unknown = || text!("emergencySheet.unknown");
     let chain = chain_id.map_or_else(unknown, |id| id.to_string());
     let one = |(key, address): &(ValidatorPubkey, Option<String>)| {
-        let (address, data) = (address.clone().unwrap_or_else(unknown), format!("{key}{:016x}", 0));
+        let address = address.clone().unwrap_or_else(unknown);
+        let data = format!("{key}{:016x}", 0);
         text!("emergencySheet.validator", key, address, data)
     };
     let head = text!("emergencySheet.head", chain, contract = checksum_address(&WITHDRAWAL_CONTRACT));

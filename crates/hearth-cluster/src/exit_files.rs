@@ -144,7 +144,8 @@ impl ExitSigner {
     ) -> Result<Self, ExitFileError> {
         let home = home_of(folder);
         let all = [vec![home.to_owned()], folders_in(&home.join(CLUSTERS)), folders_in(&home.join(CHANGES))];
-        let (mut generations, mut skipped) = (Vec::new(), Vec::new());
+        let mut generations = Vec::new();
+        let mut skipped = Vec::new();
         for path in all.into_iter().flatten().filter(|path| path.join(FOLDER_NAME).exists()) {
             let lock = if path.join(LOCK).exists() { LOCK } else { REPLACED_LOCK };
             match ClusterFolder::open_with(&path, lock, options) {
@@ -191,7 +192,8 @@ impl ExitSigner {
         installation: &Installation,
         path: &Path,
     ) -> Result<Vec<PathBuf>, ExitFileError> {
-        let (mut file, mut folders) = (ExitFile::default(), Vec::new());
+        let mut file = ExitFile::default();
+        let mut folders = Vec::new();
         for (folder, cluster) in &self.generations {
             let share = folder.me.share();
             if !validators.iter().any(|validator| cluster.validators.contains_key(&validator.pubkey)) {

@@ -102,7 +102,8 @@ pub fn export_charon(
     copy_open_files(from, &folder)?;
     let shares = cluster.key_shares(installation)?;
     let ClusterFolder { lock, me, mut warnings, .. } = cluster;
-    let (there, locked) = (folder.join(FOLDER_NAME), locked_validators(&lock));
+    let there = folder.join(FOLDER_NAME);
+    let locked = locked_validators(&lock);
     let mut proceed = true;
     let opened = |keys: Progress| proceed &= progress(keys.done as u64, keys.total as u64);
     let target = KeystoreFolder::from(&there);
@@ -206,7 +207,8 @@ mod tests {
         }
 
         fn import(&self, history: Option<&Path>) -> Result<crate::Imported, ImportError> {
-            let (from, to) = (self.path("charon"), self.path("hearth"));
+            let from = self.path("charon");
+            let to = self.path("hearth");
             let history = history.map(ClientHistory::from);
             import_charon(&from, &to, history, &self.options, &self.installation, &mut |_, _| true)
         }
@@ -239,7 +241,8 @@ mod tests {
     fn files(folder: &Path) -> Vec<(String, Vec<u8>)> {
         let mut files = Vec::new();
         for entry in fs::read_dir(folder).unwrap() {
-            let (name, path) = (entry.as_ref().unwrap().file_name(), entry.unwrap().path());
+            let name = entry.as_ref().unwrap().file_name();
+            let path = entry.unwrap().path();
             let name = name.into_string().unwrap();
             if path.is_dir() {
                 let below = super::tests::files(&path);
@@ -287,7 +290,8 @@ mod tests {
         let world = world();
         world.import(None).unwrap();
         let elsewhere = Installation::at(world.path("elsewhere"));
-        let (from, to) = (world.path("hearth"), world.path("back"));
+        let from = world.path("hearth");
+        let to = world.path("back");
         let export = |installation| export_charon(&from, &to, &world.options, installation, &mut |_, _| true);
         let no_key = export(&elsewhere).unwrap_err();
         assert!(matches!(
@@ -469,7 +473,8 @@ mod tests {
         let path = home.path().join("history.json");
         Interchange::new(CHAIN, vec![history]).write(fs::File::create(&path).unwrap()).unwrap();
 
-        let (to, installation) = (home.path().join("hearth"), Installation::at(home.path().join("state")));
+        let to = home.path().join("hearth");
+        let installation = Installation::at(home.path().join("state"));
         let import = |earlier_locks: &[PathBuf]| {
             let history = Some(ClientHistory { file: &path, earlier_locks });
             import_charon(&now, &to, history, &options, &installation, &mut |_, _| true)
@@ -484,7 +489,8 @@ mod tests {
 
     #[test]
     fn cluster_is_not_exported_while_its_node_runs_without_it() {
-        let (world, cluster) = (world(), "home/clusters/family");
+        let world = world();
+        let cluster = "home/clusters/family";
         let home = world.path("home");
         fs::create_dir_all(home.join(CLUSTERS)).unwrap();
         fs::write(home.join(LIFETIME), "{}").unwrap();

@@ -257,7 +257,8 @@ impl PreviousCluster {
 
 /// Steps from the folder of the new cluster. Missing ones arrive from the other operators.
 pub(crate) fn stored_switch(cluster: &PreviousCluster, folder: &Path) -> Option<SignedSwitch> {
-    let (mut switch, file) = (cluster.switch()?, folder.join(SWITCH_STEPS));
+    let mut switch = cluster.switch()?;
+    let file = folder.join(SWITCH_STEPS);
     let stored = std::fs::read(&file).unwrap_or_default();
     if let Err(error) = switch.receive(&stored, Epoch::FAR_FUTURE) {
         tracing::warn!(path = %file.display(), %error, "steps of the switch unreadable, asking the other operators");
@@ -306,7 +307,8 @@ impl StoredChange {
     /// `is_wanted` decides before the signatures of the steps are checked.
     fn read(folder: PathBuf, is_wanted: impl FnOnce(&PreviousCluster) -> bool) -> Option<Self> {
         // In this order, a change that is set aside meanwhile is not missed.
-        let (has_lock, is_set_aside) = (folder.join(LOCK).exists(), folder.join(REPLACED_LOCK).exists());
+        let has_lock = folder.join(LOCK).exists();
+        let is_set_aside = folder.join(REPLACED_LOCK).exists();
         let previous = PreviousCluster::read(&folder).filter(|_| has_lock || is_set_aside).filter(is_wanted)?;
         let switch = stored_switch(&previous, &folder)?;
         Some(Self { folder, previous, switch, is_set_aside })
@@ -443,7 +445,8 @@ pub(crate) fn copy_decisions(old: &Path, change: &Path, numbers: &[Option<u8>]) 
     for name in FileKind::with_role(FileRole::Carried) {
         copy_existing(&old.join(name), &change.join(name))?;
     }
-    let (from, to) = (StateFile::raw(old, DESCRIPTIONS), StateFile::raw(change, DESCRIPTIONS));
+    let from = StateFile::raw(old, DESCRIPTIONS);
+    let to = StateFile::raw(change, DESCRIPTIONS);
     // They stay in the old folder, and no duty needs them.
     let described = from.read_bytes().ok().flatten();
     let Some(described) = described.and_then(|described| renumber(&described, numbers)) else { return Ok(()) };

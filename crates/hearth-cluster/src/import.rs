@@ -157,7 +157,8 @@ pub fn import_charon(
         return Err(ImportError::Ours(from.to_owned()));
     }
     let mut cluster = ClusterFolder::open(from, options)?;
-    let (lock, mut warnings) = (&cluster.lock, std::mem::take(&mut cluster.warnings));
+    let lock = &cluster.lock;
+    let mut warnings = std::mem::take(&mut cluster.warnings);
     // Its lock keeps a node from starting meanwhile.
     let earlier = match earlier {
         Some((seat, occupied)) if seat != (lock.lock_hash(), cluster.me) => return Err(occupied.into()),
@@ -302,7 +303,8 @@ fn import_history(
     let Some((first, _)) = told.first() else { return Ok(None) };
     let new = DataFolder::open(folder).map_err(OpenClusterError::from)?;
     let mut db = SlashingDb::open(&earlier.unwrap_or(&new).slashing(), first.metadata.genesis_validators_root)?;
-    let (mut known, mut slashable) = (BTreeSet::new(), BTreeSet::new());
+    let mut known = BTreeSet::new();
+    let mut slashable = BTreeSet::new();
     for (interchange, form) in &told {
         let summary = db.import(interchange, ImportOptions { form: *form, implausible_from: None })?;
         for (validator, history) in summary.validators {

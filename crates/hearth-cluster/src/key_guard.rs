@@ -127,7 +127,8 @@ fn watch(
     let Some(first) = read(path)? else { return Ok(()) };
     match judge(&first) {
         Err(reason @ (KeyInUse::Unreadable | KeyInUse::Running { .. } | KeyInUse::Future { .. })) => {
-            let (file, wait_s) = (path.display(), SILENCE.as_secs());
+            let file = path.display();
+            let wait_s = SILENCE.as_secs();
             tracing::info!(%file, %reason, wait_s, "checking whether another program uses the node key");
         }
         // While it is overwritten, its time can be a mixture of two, and seem old.
@@ -135,7 +136,8 @@ fn watch(
         decided => return decided.map_err(in_use),
     }
     waiting();
-    let (refresh, mut unchanged) = (Duration::from_millis(KEY_LOCK_REFRESH_MS), Duration::ZERO);
+    let refresh = Duration::from_millis(KEY_LOCK_REFRESH_MS);
+    let mut unchanged = Duration::ZERO;
     while unchanged < SILENCE {
         pause(refresh);
         unchanged += refresh;
@@ -250,7 +252,8 @@ mod tests {
         let path = folder.path().join(KEY_LOCK_FILE);
         let lock = |second: i64| KeyLock::from_json(&written("hearth run", -second, 1)).unwrap();
         write(&path, &lock(0)).unwrap();
-        let (mut on_disk, mut json) = (fs::File::open(&path).unwrap(), String::new());
+        let mut on_disk = fs::File::open(&path).unwrap();
+        let mut json = String::new();
         renew(&path, &lock(1)).unwrap();
         on_disk.read_to_string(&mut json).unwrap();
         assert_eq!(json, lock(1).to_json(), "it is the same file");

@@ -136,7 +136,8 @@ pub fn read_keys_with(
     if keystores.is_empty() {
         return Err(KeysError::None(folder.to_owned()));
     }
-    let (total, heard) = (keystores.len() as u64, Mutex::new((0, progress)));
+    let total = keystores.len() as u64;
+    let heard = Mutex::new((0, progress));
     let open_one = |(file, keystore): &(File, Encrypted)| {
         let key = match passwords.open(folder, &file.path, keystore) {
             Err(_) if file.is_copy => None,

@@ -141,7 +141,8 @@ pub fn discard_changes(home: &Path, cluster: LockHash) -> io::Result<()> {
 /// backup.
 pub fn destroy_unused_changes(cluster: &Path) -> io::Result<()> {
     let home = home_of(cluster);
-    let (replaced, started) = (replaced_clusters(home), previous_clusters(home));
+    let replaced = replaced_clusters(home);
+    let started = previous_clusters(home);
     let is_followed = |other: &PreviousCluster| {
         let is_own = PreviousCluster::read(cluster).as_ref() == Some(other);
         (is_own && !other.was_member) || replaced.iter().any(|(_, replacement)| replacement.by == other.next)
@@ -222,7 +223,8 @@ mod tests {
             destroyed: false,
         };
         replacement.store(&folder, &installation).unwrap();
-        let (places, aside) = (folder.join(BACKUP_PLACES), folder.join("aside"));
+        let places = folder.join(BACKUP_PLACES);
+        let aside = folder.join("aside");
         fs::rename(&places, &aside).and_then(|()| fs::create_dir(&places)).unwrap();
         assert!(destroy_key_shares(&folder, &installation, &mut destroyed).is_err(), "the list is unreadable");
         fs::remove_dir(&places).and_then(|()| fs::rename(&aside, &places)).unwrap();
@@ -266,7 +268,8 @@ mod tests {
     #[test]
     fn change_is_kept_until_this_node_has_followed_another_one() {
         let home = tempfile::tempdir().unwrap();
-        let (cluster, other) = (LockHash::new([1; 32]), LockHash::new([2; 32]));
+        let cluster = LockHash::new([1; 32]);
+        let other = LockHash::new([2; 32]);
         let change = |name: &str, of: Option<LockHash>| {
             let folder = home.path().join(CHANGES).join(name);
             fs::create_dir_all(folder.join(FOLDER_NAME)).unwrap();
@@ -303,7 +306,8 @@ mod tests {
         later.write(&followed).unwrap();
         destroy_unused_changes(home.path()).unwrap();
         assert!(folders[0].exists(), "the other cluster was restored from a backup");
-        let (share, from) = (ShareIndex::new(1).unwrap(), Epoch::new(9));
+        let share = ShareIndex::new(1).unwrap();
+        let from = Epoch::new(9);
         let replacement = Replacement { cluster, share, by, from, destroyed: false };
         replacement.store(&old, &Installation::at(home.path().join("state"))).unwrap();
         destroy_unused_changes(home.path()).unwrap();

@@ -108,7 +108,9 @@ pub fn read_any(json: &[u8], keys: Vec<NodePublicKey>) -> Result<ReportFile, Rep
     let file: ReportFile = serde_json::from_slice(json).map_err(malformed)?;
     let operators = u8::try_from(keys.len()).unwrap_or(u8::MAX);
     let needed = operators_needed(operators, operators);
-    let (id, genesis, epoch_ms) = (file.cluster, UnixMillis::new(0), 384_000);
+    let id = file.cluster;
+    let genesis = UnixMillis::new(0);
+    let epoch_ms = 384_000;
     check_report(&ClusterSize { id, operators, needed, genesis, epoch_ms }, keys, &file)?;
     Ok(file)
 }
@@ -309,7 +311,8 @@ mod tests {
 
     #[test]
     fn report_that_differs_lacks_a_note() {
-        let (complete, mut other) = (november(), november());
+        let complete = november();
+        let mut other = november();
         other.notes.remove(3);
         let all = [complete, other];
         assert_eq!(missing_notes(&all[0], &all), Vec::<String>::new());

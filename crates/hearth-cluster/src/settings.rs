@@ -258,7 +258,8 @@ impl Settings {
 
     /// Copies the file at a start. [`Self::load`] uses the copy if a power cut has emptied the file.
     pub fn keep_copy(folder: &Path) {
-        let (text, copy) = (read_text(folder).unwrap_or_default(), folder.join(COPY_NAME));
+        let text = read_text(folder).unwrap_or_default();
+        let copy = folder.join(COPY_NAME);
         if text.is_empty() || std::fs::read(&copy).is_ok_and(|kept| kept == text.as_bytes()) {
             return;
         }

@@ -158,7 +158,8 @@ impl StakePlan {
         if stakes.len() < self.credentials.len() || stakes.iter().any(|stake| stake.waiting) {
             return None;
         }
-        let (stakes, pending) = (stakes.to_vec(), Some(Vec::new()));
+        let stakes = stakes.to_vec();
+        let pending = Some(Vec::new());
         let state = self.judge(&ChainStake { stakes, pending, ..ChainStake::default() });
         // The rest of a compounding validator's stake may be in the queue.
         Some(state).filter(|state| !matches!(state.step, DepositStep::Rest { .. }))
@@ -198,7 +199,8 @@ impl StakePlan {
             }
         } else if nothing > 0 {
             let amount = self.amounts.first().copied().unwrap_or_default();
-            let (whole, blind) = (amount >= self.planned, chain.pending.is_none());
+            let whole = amount >= self.planned;
+            let blind = chain.pending.is_none();
             DepositStep::First { validators: nothing, amount, whole, blind }
         } else if unsettled > 0 {
             DepositStep::Settling { validators: unsettled }
@@ -460,7 +462,8 @@ mod tests {
     // Shows: two-step-deposit
     #[test]
     fn rest_of_the_stake_is_due_once_first_deposit_is_final() {
-        let (ours, friends) = (to(1, 0xaa), plan(1, &[1, 32], 32, false));
+        let ours = to(1, 0xaa);
+        let friends = plan(1, &[1, 32], 32, false);
         let chain = |stakes, pending| ChainStake {
             stakes,
             pending: Some(pending),
@@ -496,7 +499,9 @@ mod tests {
     // Shows: two-step-deposit
     #[test]
     fn wrong_credentials_count_only_with_a_valid_signature() {
-        let (ours, theirs, friends) = (to(1, 0xaa), to(1, 0xbb), plan(1, &[1, 32], 32, false));
+        let ours = to(1, 0xaa);
+        let theirs = to(1, 0xbb);
+        let friends = plan(1, &[1, 32], 32, false);
         let waiting = |pending| ChainStake {
             pending: Some(pending),
             finalized: Some(Slot::new(9)),
@@ -506,7 +511,8 @@ mod tests {
             stakes: vec![validator(1, credentials, 32, true)],
             ..Default::default()
         };
-        let (own, stolen) = (deposit(1, 1, ours, 1, 5), deposit(1, 1, theirs, 1, 5));
+        let own = deposit(1, 1, ours, 1, 5);
+        let stolen = deposit(1, 1, theirs, 1, 5);
         for (name, chain, expected) in [
             ("a validator", known(theirs), elsewhere(&theirs)),
             ("no address at all", known(to(0, 0xaa)), elsewhere(&to(0, 0xaa))),
@@ -537,8 +543,9 @@ mod tests {
             }
         };
         let nothing = || ChainStake { pending: Some(vec![]), ..Default::default() };
-        let (only, halves, large) =
-            (plan(1, &[32], 32, false), plan(1, &[16], 32, false), plan(1, &[1, 8, 32, 256], 32, true));
+        let only = plan(1, &[32], 32, false);
+        let halves = plan(1, &[16], 32, false);
+        let large = plan(1, &[1, 8, 32, 256], 32, true);
         let planned = plan(1, &[8, 32], 40, true);
         for (name, plan, chain, expected) in [
             ("only 32", &only, nothing(), first(1, 32, true)),
@@ -558,7 +565,8 @@ mod tests {
 
     #[test]
     fn rest_of_an_active_validator_can_be_in_the_queue() {
-        let (credentials, friends) = (to(2, 0xaa), plan(1, &[32, 224], 256, true));
+        let credentials = to(2, 0xaa);
+        let friends = plan(1, &[32, 224], 256, true);
         for (balance, waiting, expected) in
             [(32, true, None), (32, false, None), (256, false, Some(DepositStep::Complete))]
         {
@@ -590,7 +598,8 @@ mod tests {
 
     #[test]
     fn validator_with_the_lowest_stake_decides_the_step() {
-        let (ours, two) = (to(1, 0xaa), plan(2, &[1, 32], 32, false));
+        let ours = to(1, 0xaa);
+        let two = plan(2, &[1, 32], 32, false);
         let chain = |one: u64, other: u64| {
             let stakes = [(1, one), (2, other)].into_iter().filter(|(_, balance)| *balance > 0);
             let stakes = stakes.map(|(number, balance)| validator(number, ours, balance, true)).collect();

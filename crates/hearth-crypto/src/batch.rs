@@ -33,8 +33,10 @@ pub struct Claims {
 pub fn all_hold(claims: &[Claims]) -> bool {
     const BITS: usize = 128;
     let seed = digest(claims);
-    let (mut keys, mut messages) = (Vec::new(), Vec::new());
-    let (mut signatures, mut all_factors) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut messages = Vec::new();
+    let mut signatures = Vec::new();
+    let mut all_factors = Vec::new();
     for (number, Claims { key, signed }) in (0_u64..).zip(claims) {
         let mut factors = Vec::new();
         for (position, (_, signature)) in (0_u64..).zip(signed) {
@@ -62,7 +64,8 @@ pub fn all_hold(claims: &[Claims]) -> bool {
 pub fn all_interpolate(keys: &[(PublicKey, &[PublicKey])], threshold: Threshold) -> bool {
     const BITS: usize = 128;
     let Some((_, first)) = keys.first() else { return true };
-    let (shares, least) = (first.len(), threshold.count());
+    let shares = first.len();
+    let least = threshold.count();
     if shares < least || keys.iter().any(|(_, own)| own.len() != shares) {
         return false;
     }
@@ -127,7 +130,8 @@ pub(crate) fn find_invalid_over(
     claims: &[(PublicKey, Signature)],
     rng: &mut impl CryptoRng,
 ) -> Vec<usize> {
-    let (mut invalid, mut factors) = (Vec::new(), vec![0; claims.len() * FACTOR_BYTES]);
+    let mut invalid = Vec::new();
+    let mut factors = vec![0; claims.len() * FACTOR_BYTES];
     rng.fill_bytes(&mut factors);
     Batch::new(message, claims, factors, FACTOR_BYTES).search(0..claims.len(), Known::Nothing, &mut invalid);
     invalid

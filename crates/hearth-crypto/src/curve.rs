@@ -22,7 +22,8 @@ pub(crate) fn hash_to_g2(root: &SigningRoot) -> blst_p2_affine {
 /// Like [`hash_to_g2`], for a hash and a ciphersuite.
 #[allow(unsafe_code)]
 pub(crate) fn hash_to_g2_in(message: &[u8; 32], ciphersuite: &[u8]) -> blst_p2_affine {
-    let (mut hashed, mut point) = (blst_p2::default(), blst_p2_affine::default());
+    let mut hashed = blst_p2::default();
+    let mut point = blst_p2_affine::default();
     // SAFETY: each pointer is paired with the length of the slice it came from; an empty augmentation may be null.
     unsafe {
         blst::blst_hash_to_g2(
@@ -42,7 +43,8 @@ pub(crate) fn hash_to_g2_in(message: &[u8; 32], ciphersuite: &[u8]) -> blst_p2_a
 /// `message * secret` in G2, in constant time.
 #[allow(unsafe_code)]
 pub(crate) fn sign_hashed(message: &blst_p2_affine, secret: &Scalar) -> blst_p2_affine {
-    let (mut hashed, mut signature) = (blst_p2::default(), blst_p2_affine::default());
+    let mut hashed = blst_p2::default();
+    let mut signature = blst_p2_affine::default();
     // SAFETY: see the module; the compressed output may be null.
     unsafe {
         blst::blst_p2_from_affine(&mut hashed, message);
@@ -226,7 +228,8 @@ pub(crate) fn g2_multiply_sum_small(terms: &[(i128, blst_p2_affine)]) -> blst_p2
 
 #[allow(unsafe_code)]
 fn g2_negated(point: &blst_p2_affine) -> blst_p2_affine {
-    let (mut full, mut negated) = (blst_p2::default(), blst_p2_affine::default());
+    let mut full = blst_p2::default();
+    let mut negated = blst_p2_affine::default();
     // SAFETY: see the module.
     unsafe {
         blst::blst_p2_from_affine(&mut full, point);
@@ -239,7 +242,8 @@ fn g2_negated(point: &blst_p2_affine) -> blst_p2_affine {
 /// `point * factor` in G1. Constant time.
 #[allow(unsafe_code)]
 pub(crate) fn g1_multiply(point: &blst_p1_affine, factor: &Scalar) -> blst_p1 {
-    let (mut whole, mut product) = (blst_p1::default(), blst_p1::default());
+    let mut whole = blst_p1::default();
+    let mut product = blst_p1::default();
     // SAFETY: see the module; 255 bits are read from a buffer of 32 bytes.
     unsafe {
         blst::blst_p1_from_affine(&mut whole, point);

@@ -52,9 +52,11 @@ fn fraction(share: NonZeroU64, shares: &[NonZeroU64]) -> Option<(i128, i128)> {
     let x = i128::from(share.get());
     let others = shares.iter().map(|other| i128::from(other.get())).filter(|other| *other != x);
     others.into_iter().try_fold((1i128, 1i128), |(numerator, denominator), other| {
-        let (factor, divisor) = (other * (other - x).signum(), (other - x).abs());
+        let factor = other * (other - x).signum();
+        let divisor = (other - x).abs();
         // Reducing at every step keeps the numbers short enough for clusters of normal size.
-        let (across, along) = (gcd(factor, denominator), gcd(numerator, divisor));
+        let across = gcd(factor, denominator);
+        let along = gcd(numerator, divisor);
         let common = gcd(factor / across, divisor / along);
         Some((
             product(numerator / along, factor / across / common)?,
@@ -109,7 +111,8 @@ fn signed(number: i128) -> Scalar {
 
 /// Greatest common divisor; positive unless both are zero.
 fn gcd(a: i128, b: i128) -> i128 {
-    let (mut a, mut b) = (a.abs(), b.abs());
+    let mut a = a.abs();
+    let mut b = b.abs();
     while b != 0 {
         (a, b) = (b, a % b);
     }

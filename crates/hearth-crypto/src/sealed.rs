@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn message_signature_is_no_validator_signature() {
-        let (hash, author) = ([7; 32], key(1));
+        let hash = [7; 32];
+        let author = key(1);
         let signature = author.sign_message(&hash);
         assert!(signature.verify_message(&author.public_key(), &hash));
         assert!(!signature.verify_message(&key(2).public_key(), &hash));

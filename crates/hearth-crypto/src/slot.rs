@@ -130,7 +130,9 @@ struct Read {
 
 /// Decodes the first partial signature of every share and reports those that cannot be decoded.
 fn read(job: &SlotJob) -> (Vec<Read>, BTreeSet<(usize, ShareIndex)>) {
-    let (mut read, mut seen, mut invalid) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+    let mut read = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut invalid = BTreeSet::new();
     for (validator, entry) in job.validators.iter().enumerate() {
         for partial in &entry.partials {
             let Partial { share, key, origin, .. } = *partial;

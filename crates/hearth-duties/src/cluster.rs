@@ -140,7 +140,8 @@ impl ClusterValidator {
         if Some(Decision { at_s: timestamp_s, source, fee_recipient }) <= self.registered() {
             return false;
         }
-        (self.registration, self.is_registered_later) = (Some(later.clone()), true);
+        self.registration = Some(later.clone());
+        self.is_registered_later = true;
         self.gas_limit = Some(gas_limit);
         let changes = self.apply_latest();
         if changes {
@@ -192,7 +193,8 @@ impl ClusterValidator {
 
     /// The registration to sign, without its timestamp. `None`: the cluster set no fee recipient or gas limit.
     pub(crate) fn builder_registration(&self) -> Option<ValidatorRegistration> {
-        let (fee_recipient, gas_limit) = (self.fee_recipient?, self.gas_limit?);
+        let fee_recipient = self.fee_recipient?;
+        let gas_limit = self.gas_limit?;
         let pubkey = ValidatorPubkey::new(self.group.to_bytes());
         Some(ValidatorRegistration { fee_recipient, gas_limit, timestamp_s: 0, pubkey })
     }
@@ -333,7 +335,8 @@ mod tests {
     fn paid_by(changes: impl Iterator<Item = (Change, u16)>) -> Option<ExecutionAddress> {
         let mut learned: Vec<_> = changes.enumerate().collect();
         learned.sort_by_key(|(_, (_, time_of_learning))| *time_of_learning);
-        let (mut validator, mut last_agreement) = (validator(), None);
+        let mut validator = validator();
+        let mut last_agreement = None;
         for (number, (change, _)) in learned {
             if matches!(change, Change::Agreed(..)) {
                 if last_agreement > Some(number) {

@@ -87,7 +87,8 @@ impl ConsensusGuard {
     ///
     /// Errors: [`SendDenied`].
     pub fn check(&mut self, draft: ConsensusDraft) -> Result<CheckedDraft, SendDenied> {
-        let (duty, vote) = (draft.duty, draft.draft.vote);
+        let duty = draft.duty;
+        let vote = draft.draft.vote;
         if vote.kind != MessageKind::Decided {
             if Some(duty.slot) <= self.previous_run {
                 return Err(SendDenied(duty));

@@ -46,7 +46,9 @@ pub struct Drill {
 impl Drill {
     /// Drill of `me` that begins now.
     pub fn new(me: OperatorIndex, now: UnixMillis) -> Self {
-        let (signers, absent, me) = (Vec::new(), Vec::new(), me.share());
+        let signers = Vec::new();
+        let absent = Vec::new();
+        let me = me.share();
         Self { me, began: now, duties: 0, missed_in_a_row: 0, signers, absent, stopped: None }
     }
 
@@ -142,7 +144,8 @@ mod tests {
 
     #[test]
     fn known_block_and_lost_connection_end_the_drill_at_once() {
-        let (drill, other) = (Drill::new(ME, BEGAN), OperatorIndex::new(2));
+        let drill = Drill::new(ME, BEGAN);
+        let other = OperatorIndex::new(2);
         assert_eq!(drill.end(BEGAN, true, other), Some(DrillEnd::BlockAhead));
         assert_eq!(drill.end(BEGAN, false, other), other.map(DrillEnd::OperatorOffline));
         assert_eq!(drill.end(BEGAN.saturating_add(DRILL_MS), false, None), Some(DrillEnd::TimeOver));

@@ -240,7 +240,8 @@ impl Schedule {
             Part::Proposers => BeaconRequest::ProposerDuties { epoch },
             Part::Payloads => BeaconRequest::PayloadDuties { epoch, validators: validators() },
         };
-        let (resolved, asked) = (&self.resolved, &mut self.asked);
+        let resolved = &self.resolved;
+        let asked = &mut self.asked;
         let is_whole = |part| part != Part::Attesters || !self.incomplete.contains(&epoch);
         let missing = |part: &Part| {
             !(resolved.contains(&(epoch, *part)) && is_whole(*part)) && asked.insert((epoch, *part))

@@ -192,7 +192,8 @@ pub(crate) fn violation(
     if proposal.blinded && !rules.builders {
         return Some("the block is from a builder, and this operator accepts none".into());
     }
-    let (keys, slot) = (cluster.validators.get(validator)?, proposal.header.slot);
+    let keys = cluster.validators.get(validator)?;
+    let slot = proposal.header.slot;
     let previous = keys.recently_paid(spec.slot_start(slot).get() / 1_000);
     let previous = previous.filter(|_| rules.previous_recipient);
     // From Gloas on, a builder's block names its fee recipient.
@@ -233,7 +234,8 @@ pub(crate) fn vote(
         return Err(format!("the attestation names committee {} where all name 0", data.index));
     }
     if data.target.epoch != spec.epoch_of(slot) || data.source.epoch > data.target.epoch {
-        let (source, target) = (data.source.epoch, data.target.epoch);
+        let source = data.source.epoch;
+        let target = data.target.epoch;
         return Err(format!("source epoch {source} and target epoch {target} do not fit slot {slot}"));
     }
     unsigned_attestation(spec, data).map_err(|unknown| unknown.to_string())
@@ -310,7 +312,8 @@ mod tests {
             AggregateAndProof { aggregator_index: VALIDATOR, aggregate, selection_proof: SIGNATURE };
         let contribution =
             ContributionAndProof { aggregator_index: VALIDATOR, contribution, selection_proof: SIGNATURE };
-        let (committee_index, validator_index) = (CommitteeIndex::new(0), VALIDATOR);
+        let committee_index = CommitteeIndex::new(0);
+        let validator_index = VALIDATOR;
         vec![
             (DutyKind::Attester, DutyMessage::Attestation { data, committee_index, validator_index }),
             (DutyKind::Proposer, DutyMessage::Block(block.into())),

@@ -533,7 +533,8 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// Plans the duties of the current slot. Repeated calls do no harm.
     fn plan(&mut self, now: UnixMillis, out: &mut Vec<Output>) {
-        let (slot, next) = (self.now, self.now.next());
+        let slot = self.now;
+        let next = self.now.next();
         if self.spec.ends_epoch(slot) && self.schedule.is_resolved(self.spec.epoch_of(slot)) {
             out.push(Output::StartInfosync(slot));
         }

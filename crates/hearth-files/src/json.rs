@@ -5,7 +5,10 @@ use std::borrow::Cow;
 /// Replaces trailing commas in lists and objects by blanks. JSON forbids them, but JavaScript editors add them.
 /// Lines and columns stay the same. Other errors are left to the parser.
 pub fn without_final_commas(json: &[u8]) -> Cow<'_, [u8]> {
-    let (mut in_text, mut escaped, mut last, mut comma) = (false, false, b'[', None);
+    let mut in_text = false;
+    let mut escaped = false;
+    let mut last = b'[';
+    let mut comma = None;
     let mut final_commas = Vec::new();
     for (position, byte) in json.iter().enumerate() {
         match byte {

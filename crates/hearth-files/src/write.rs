@@ -108,7 +108,8 @@ mod tests {
         type Publish = fn(&Path, &Path) -> io::Result<()>;
         for (name, publish) in [("with links", publish as Publish), ("without links", rename_new)] {
             let folder = tempfile::tempdir().unwrap();
-            let (draft, path) = (folder.path().join("draft"), folder.path().join("file"));
+            let draft = folder.path().join("draft");
+            let path = folder.path().join("file");
             create(&draft, b"new", 0o600).unwrap();
             publish(&draft, &path).unwrap();
             assert_eq!(fs::read(&path).unwrap(), b"new", "{name}");

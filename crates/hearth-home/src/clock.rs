@@ -22,7 +22,8 @@ pub fn day(at: UnixMillis) -> String {
 
 /// Local time, such as `14:22`, with the date if `now` is on another day.
 pub fn time_of_day(at: UnixMillis, now: UnixMillis) -> String {
-    let (at, now) = (zoned(at), zoned(now));
+    let at = zoned(at);
+    let now = zoned(now);
     let format = if at.date() == now.date() { "%H:%M" } else { "%-d %B, %H:%M" };
     at.strftime(format).to_string()
 }

@@ -76,7 +76,8 @@ impl Draft {
         let failed = Unwritable::at(&path);
         create_folder(&path).map_err(&failed)?;
         // The file gets its name after it is locked, so that no other command sees an abandoned draft.
-        let (unnamed, named) = (path.join("busy.new"), path.join(BUSY));
+        let unnamed = path.join("busy.new");
+        let named = path.join(BUSY);
         let locked = File::create(&unnamed).and_then(|busy| {
             busy.lock()?;
             fs::rename(&unnamed, &named)?;

@@ -11,7 +11,8 @@ pub fn resolve_path(text: &str) -> PathBuf {
 }
 
 fn meant(text: &str, home: Option<&Path>) -> PathBuf {
-    let (exact, meant) = (PathBuf::from(text), parse_path(text, home, cfg!(windows)));
+    let exact = PathBuf::from(text);
+    let meant = parse_path(text, home, cfg!(windows));
     if exact != meant && !meant.exists() && exact.exists() { exact } else { meant }
 }
 

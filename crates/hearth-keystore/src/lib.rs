@@ -218,7 +218,8 @@ mod tests {
         let folder = "obol-cluster/node-folders/solo/node0/validator_keys";
         let read = |file: &str| hearth_testkit::vector(&format!("{folder}/{file}"));
         let (Some(text), Some(password)) = (read("keystore-0.json"), read("keystore-0.txt")) else { return };
-        let (text, password) = (String::from_utf8(text).unwrap(), String::from_utf8(password).unwrap());
+        let text = String::from_utf8(text).unwrap();
+        let password = String::from_utf8(password).unwrap();
         let password = Password::new(&password);
         let json: serde_json::Value = serde_json::from_str(&text).unwrap();
         let member = |pointer: &str| json.pointer(pointer).unwrap().as_str().unwrap().replace('-', "");

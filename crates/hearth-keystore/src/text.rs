@@ -57,7 +57,8 @@ pub fn seal_text(
     if !password.is_portable() {
         return Err(UnportablePassword);
     }
-    let (rounds, random) = (cost.rounds(), Randomness::draw(rng));
+    let rounds = cost.rounds();
+    let random = Randomness::draw(rng);
     let derived = Kdf::Pbkdf2 { rounds, salt: random.salt.to_vec() }.derive(password.normalized());
     let mut ciphertext = text.to_vec();
     apply_keystream(&derived, &random.iv, &mut ciphertext);

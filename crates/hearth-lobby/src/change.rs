@@ -124,7 +124,8 @@ mod tests {
     fn change_follows_from_who_leaves_and_who_joins() {
         let change = |leaving: &[&str], joining: &[&str]| {
             let records = |records: &[&str]| records.iter().map(ToString::to_string).collect::<Vec<_>>();
-            let (leaving, joining) = (records(leaving), records(joining));
+            let leaving = records(leaving);
+            let joining = records(joining);
             ClusterChange { leaving, joining, ..ClusterChange::default() }.kind()
         };
         assert!(matches!(change(&[], &[]), Some(Change::RenewShares)));

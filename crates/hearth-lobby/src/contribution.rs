@@ -126,7 +126,8 @@ impl Contributions {
         let seats = self.commitments.iter().zip(&self.revealed).zip(&draft.operators);
         for ((committed, revealed), operator) in seats {
             let Some(committed) = committed else { continue };
-            let (bytes, enr) = (revealed.as_ref()?, Enr::parse(&operator.enr).ok()?);
+            let bytes = revealed.as_ref()?;
+            let enr = Enr::parse(&operator.enr).ok()?;
             if commitment(bytes, enr.public_key()) != *committed {
                 return None;
             }

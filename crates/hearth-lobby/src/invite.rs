@@ -134,7 +134,8 @@ impl Invite {
         (seat, secret): (u8, SeatSecret),
         expires: UnixMillis,
     ) -> Self {
-        let (organizer, expires_s) = (organizer.to_bytes(), expires.get() / 1_000);
+        let organizer = organizer.to_bytes();
+        let expires_s = expires.get() / 1_000;
         Self {
             terms,
             organizer,

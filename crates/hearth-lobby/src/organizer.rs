@@ -209,7 +209,8 @@ impl Organizer {
     pub fn invite(&self, seat: u8, organizer: &NodePublicKey, rendezvous: Vec<String>) -> Option<Invite> {
         let SeatAccess::Invited { secret, expires_ms } = &self.seat(seat)?.seating else { return None };
         let nickname = self.seats.first().map(|seat| seat.status.nickname.clone()).unwrap_or_default();
-        let (terms, expires) = (self.terms.clone(), UnixMillis::new(*expires_ms));
+        let terms = self.terms.clone();
+        let expires = UnixMillis::new(*expires_ms);
         let mut invite = Invite::new(terms, (organizer, nickname), rendezvous, (seat, secret.clone()), expires);
         invite.numbering.clone_from(&self.numbering);
         Some(match self.changed() {

@@ -185,7 +185,8 @@ impl Participant {
 
     /// Creates the next report. `key` is the key of this node, which belongs to its record.
     pub fn report(&self, key: &NodeKey, leaving: bool, now: UnixMillis) -> Option<Report> {
-        let (organizer, seat_key) = (self.invite.organizer()?, self.invite.seat_key()?);
+        let organizer = self.invite.organizer()?;
+        let seat_key = self.invite.seat_key()?;
         Some(Report {
             record: self.record.clone(),
             proof: prove(key, &organizer, &seat_key.public()),
@@ -238,7 +239,8 @@ impl Participant {
         self.seats = seats;
         self.history = history;
         // The reply was written at some time in between, so a slow connection does not count as a wrong clock.
-        let (earliest, latest) = (asked.get(), now.get());
+        let earliest = asked.get();
+        let latest = now.get();
         self.clock_offset_ms = Some(earliest.saturating_sub(now_ms).max(now_ms.saturating_sub(latest)));
         self.outdated = version.is_none_or(|version| version < OLDEST);
         if self.outdated {
@@ -278,7 +280,8 @@ impl Participant {
 
     /// Removes the definition and its confirmation, after a change.
     fn reset_agreement(&mut self) {
-        (self.change, self.planned) = (None, None);
+        self.change = None;
+        self.planned = None;
         self.definition = None;
         self.contributions = None;
         self.status.agreed = None;
@@ -296,7 +299,8 @@ impl Participant {
     ) -> Result<(), JoinError> {
         let is_current = |draft: &Draft| contributions.basis(&draft.definition) == Some(draft.basis);
         if self.draft.as_ref().is_some_and(|draft| !is_current(draft)) {
-            (self.draft, self.own) = (None, None);
+            self.draft = None;
+            self.own = None;
         }
         let own = self.own.get_or_insert_with(|| Contribution::generate(rng)).commitment(key);
         // The organizer may not have received these bytes yet.
@@ -318,7 +322,8 @@ impl Participant {
         let whole = contributions.complete(definition).filter(|whole| hash_of(whole) == hash);
         self.definition = Some(whole.ok_or(JoinError::Unreadable)?);
         self.contributions = Some(contributions);
-        (self.draft, self.own) = (None, None);
+        self.draft = None;
+        self.own = None;
         Ok(())
     }
 
@@ -352,8 +357,8 @@ impl Participant {
         if seated {
             return Ok(());
         }
-        let (invited, found) =
-            (text!("difference.ownSeat", seat = self.invite.seat), text!("difference.otherNode"));
+        let invited = text!("difference.ownSeat", seat = self.invite.seat);
+        let found = text!("difference.otherNode");
         Err(Difference { field: Field::Seats, invited, found })
     }
 }

@@ -72,7 +72,8 @@ pub enum SeatAccess {
 
 impl Seat {
     pub(crate) fn open(now: UnixMillis, rng: &mut impl CryptoRng) -> Self {
-        let (secret, expires_ms) = (SeatSecret::generate(rng), now.saturating_add(EXPIRES_MS).get());
+        let secret = SeatSecret::generate(rng);
+        let expires_ms = now.saturating_add(EXPIRES_MS).get();
         Self::empty(SeatAccess::Invited { secret, expires_ms })
     }
 
@@ -95,7 +96,8 @@ impl Seat {
     pub(crate) fn vacate(&mut self, empty: Self) {
         let Self { expected, status, .. } = std::mem::replace(self, empty);
         if expected.is_some() {
-            (self.expected, self.status.nickname) = (expected, status.nickname);
+            self.expected = expected;
+            self.status.nickname = status.nickname;
         }
     }
 

@@ -272,7 +272,8 @@ impl ClusterTerms {
             let account = text!("difference.account", address = format!("{:?}", creator.address));
             return differs(Field::Creator, text!("difference.none"), account);
         }
-        let (withdrawal, fee_recipient) = (address(&self.withdrawal), address(&self.fee_recipient));
+        let withdrawal = address(&self.withdrawal);
+        let fee_recipient = address(&self.fee_recipient);
         for validator in 0..usize::try_from(self.validators).unwrap_or(usize::MAX) {
             let Some(found) = definition.addresses_of(validator) else { break };
             differs(Field::Withdrawal, withdrawal.clone(), found.withdrawal.clone())?;

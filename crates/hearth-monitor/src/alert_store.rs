@@ -136,7 +136,8 @@ mod tests {
     #[tokio::test]
     async fn alerts_survive_a_restart_and_unknown_ones_do_no_harm() {
         let folder = tempfile::tempdir().unwrap();
-        let (chain, ssv) = (alert("other_chain", 1), alert("ssv_unread", 2));
+        let chain = alert("other_chain", 1);
+        let ssv = alert("ssv_unread", 2);
         let store = AlertStore::of(folder.path());
         store.set_open(&[chain.clone(), ssv.clone()]);
         store.set_delivered([(1, vec![chain.clone()]), (2, Vec::new())].into_iter());

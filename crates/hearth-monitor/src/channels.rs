@@ -96,7 +96,8 @@ impl Channel {
     /// Updates the delivered alerts. One with an undelivered message stays as it is, because a restart loses the
     /// message. Returns all of them.
     fn settle(&mut self) -> Vec<Alert> {
-        let (told, outbox) = (self.diff.told(), &self.outbox);
+        let told = self.diff.told();
+        let outbox = &self.outbox;
         self.delivered.retain(|key, _| told.contains_key(key) || outbox.has(key));
         for (key, (severity, alert)) in told.iter().filter(|(key, _)| !outbox.has(key)) {
             let is_new = self.delivered.get(key).is_none_or(|known| known.severity != *severity);
@@ -224,7 +225,8 @@ impl AlertDispatcher {
                 let outbox = &mut channel.outbox;
                 let next = if quiet { outbox.take_urgent(now_ms) } else { outbox.take(now_ms) };
                 if let Some(message) = next {
-                    let (id, delivery) = (channel.kept.id, deliver(&self.sender, &channel.kept, message));
+                    let id = channel.kept.id;
+                    let delivery = deliver(&self.sender, &channel.kept, message);
                     self.pending.spawn(async move {
                         DeliveryResult { channel: id, outcome: delivery.await, asked: None }
                     });
@@ -361,7 +363,8 @@ impl AlertDispatcher {
                 Err(error) => (reply, Err(error)),
                 Ok(at) => {
                     let Some(Channel { kept, .. }) = self.channels.get(at) else { return };
-                    let (id, delivery) = (kept.id, deliver(&self.sender, kept, AlertMessage::test()));
+                    let id = kept.id;
+                    let delivery = deliver(&self.sender, kept, AlertMessage::test());
                     self.pending.spawn(async move {
                         DeliveryResult { channel: id, outcome: delivery.await, asked: Some(reply) }
                     });
@@ -478,7 +481,8 @@ impl AlertDispatcher {
 
     /// Stores the settings, then applies them.
     async fn keep(&mut self, choices: Choices) -> Result<ChannelsReply, UiError> {
-        let (store, written) = (Arc::clone(&self.store), choices.clone());
+        let store = Arc::clone(&self.store);
+        let written = choices.clone();
         run_blocking(move || store.write(&written)).await?;
         let Choices { telling, channels, heartbeat } = choices;
         self.telling = telling;
@@ -531,7 +535,8 @@ fn deliver(
     kept: &Kept,
     message: AlertMessage,
 ) -> impl Future<Output = Result<(), DeliveryError>> + Send + use<> {
-    let (sender, target) = (sender.clone(), kept.target.clone());
+    let sender = sender.clone();
+    let target = kept.target.clone();
     let delivery = tokio::spawn(async move { sender?.deliver(&target, &message).await });
     async { delivery.await.unwrap_or_else(|_| Err(DeliveryError::Failed(text!("delivery.bug")))) }
 }

@@ -78,7 +78,8 @@ async fn replay(
     gone: BTreeSet<u8>,
 ) -> Result<WhatIfReply, UiError> {
     let coin = view.network.as_ref().map(|network| network.coin.clone()).unwrap_or_default();
-    let (id, cluster) = (cluster.id, cluster.clone());
+    let id = cluster.id;
+    let cluster = cluster.clone();
     let date = |at_ms| day(UnixMillis::new(at_ms));
     let Some(history) = history else { return Ok(what_if(&cluster, &coin, &gone, [], date)) };
     let drills = drills.to_vec();
@@ -94,7 +95,9 @@ async fn together(
     cluster: &ClusterView,
 ) -> Result<Vec<OfflineTogether>, UiError> {
     let (Some(history), Some(network)) = (history, &view.network) else { return Ok(Vec::new()) };
-    let (id, cluster, slots_per_epoch) = (cluster.id, cluster.clone(), network.slots_per_epoch);
+    let id = cluster.id;
+    let cluster = cluster.clone();
+    let slots_per_epoch = network.slots_per_epoch;
     let drills = drills.to_vec();
     history
         .read_duties(id, since(view), move |duties| {
@@ -147,7 +150,8 @@ mod tests {
     async fn one_of_several_new_parts_fails() {
         let on = Dependency::ConsensusClient;
         let seat = |(number, client): (u8, &str)| {
-            let (values, source) = (vec![Some(client.to_owned())], DependencySource::Reported);
+            let values = vec![Some(client.to_owned())];
+            let source = DependencySource::Reported;
             let dependencies = vec![KnownDependency { on, values, source }];
             OperatorStatus { number, me: number == 1, dependencies, ..OperatorStatus::default() }
         };

@@ -151,10 +151,13 @@ pub async fn run_searches(
     watched: watch::Receiver<Vec<ValidatorIndex>>,
     finds: &ResultReceivers,
 ) {
-    let (mut search, mut epochs) = (Search::new(Arc::clone(&spec)), EpochSearch::default());
+    let mut search = Search::new(Arc::clone(&spec));
+    let mut epochs = EpochSearch::default();
     let mut balances = BalanceSearch::new(Arc::clone(&spec));
     let mut rewards = RewardSearch::new(Arc::clone(&spec), spec.slot_at(clock::now()).unwrap_or_default());
-    let (mut watches, mut past, mut searched) = (WatchSearch::default(), PastSearch::default(), None);
+    let mut watches = WatchSearch::default();
+    let mut past = PastSearch::default();
+    let mut searched = None;
     let mut reviewed = None;
     loop {
         let now = clock::now();
@@ -225,7 +228,8 @@ async fn search_chain(
 ) {
     search.begin_round(now);
     let newest = newest_block(now, beacon.status().borrow().iter().filter_map(|status| status.head_slot));
-    let (mut blocks, mut errors) = (0, 0);
+    let mut blocks = 0;
+    let mut errors = 0;
     while let Some(question) =
         search.question(newest).or_else(|| balances.missing_block(newest).map(Question::Block))
     {
@@ -300,8 +304,8 @@ async fn review(search: &mut Search, balances: &BalanceSearch, beacon: &BeaconNo
 /// Searches for the blocks of our validators in a past epoch.
 async fn add_proposals(search: &mut Search, balances: &BalanceSearch, beacon: &BeaconNodes, epoch: Epoch) {
     for proposer in beacon.proposer_duties(epoch).await.unwrap_or_default() {
-        let (duty, validator) =
-            (Duty { slot: proposer.slot, kind: DutyKind::Proposer }, proposer.validator_index);
+        let duty = Duty { slot: proposer.slot, kind: DutyKind::Proposer };
+        let validator = proposer.validator_index;
         // The genesis has no block.
         if let Some(cluster) = balances.cluster_of(validator).filter(|_| duty.slot.get() > 0) {
             search.add_unseen(unseen(cluster, duty, vec![validator]));
@@ -350,7 +354,8 @@ async fn search_epoch(
         }
         let members = beacon.sync_committee(epoch, validators).await.unwrap_or_default();
         let members = BTreeSet::from_iter(members.iter().map(|member| member.validator_index));
-        let (spec, members) = (balances.spec(), Vec::from_iter(members));
+        let spec = balances.spec();
+        let members = Vec::from_iter(members);
         // The messages of the last slot belong to the committee of the next epoch.
         for slot in spec.first_slot(epoch).get()..spec.first_slot(epoch.next()).get() {
             let duty = Duty { slot: Slot::new(slot).saturating_sub(1), kind: DutyKind::SyncMessage };

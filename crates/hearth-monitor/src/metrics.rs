@@ -83,7 +83,8 @@ mod tests {
     #[test]
     fn withheld_proposals_are_counted_by_their_leader() {
         let mut registered = Registered::default();
-        let (duty, leader) = (Duty { slot: Slot::new(5), kind: DutyKind::Proposer }, operator(1));
+        let duty = Duty { slot: Slot::new(5), kind: DutyKind::Proposer };
+        let leader = operator(1);
         let event = DutyEvent::PrepareWithheld { duty, leader, reason: "another chain".into() };
         registered.cluster(LockHash::new([1; 32]), "office").duty(&event);
         let text = registered.text();

@@ -243,11 +243,15 @@ impl StatusTask {
                 }
             }
             StatusEvent::NoChain => {
-                (self.view.network, self.view.slot, self.followed) = (None, None, None);
+                self.view.network = None;
+                self.view.slot = None;
+                self.followed = None;
                 self.view.beacons.clear();
             }
             StatusEvent::OtherNetwork(waiting_for) => {
-                (self.view.network, self.view.slot, self.followed) = (None, None, None);
+                self.view.network = None;
+                self.view.slot = None;
+                self.followed = None;
                 let responding =
                     self.view.beacons.iter_mut().filter(|beacon| beacon.state != BeaconState::Silent);
                 responding.for_each(|beacon| beacon.state = BeaconState::OtherNetwork);
@@ -261,8 +265,9 @@ impl StatusTask {
                 if let Some(own) = self.test_network.as_ref().filter(|own| Some(own.fork_version) == genesis) {
                     network.name.clone_from(&own.name);
                 }
-                (self.view.network, self.followed, self.followed_ms) =
-                    (Some(network), Some(followed), now.get());
+                self.view.network = Some(network);
+                self.followed = Some(followed);
+                self.followed_ms = now.get();
                 self.states.values().for_each(|state| self.search_duties(state.duty_log().newest_first(), now));
             }
             StatusEvent::Machine(machine) => self.machine = machine,
@@ -294,7 +299,8 @@ impl StatusTask {
         let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);
         let (Some(state), Some(cluster)) = (self.states.get_mut(&id), cluster) else { return };
         if let (ClusterEvent::Program(operator, program), Some(history)) = (&event, &self.history) {
-            let (number, nickname) = (operator.share().get(), &program.nickname);
+            let number = operator.share().get();
+            let nickname = &program.nickname;
             let known = cluster.seats.iter().find(|seat| seat.number == number);
             let is_new = known.is_some_and(|seat| seat.nickname.as_ref() != Some(nickname));
             if is_new && !nickname.is_empty() {
@@ -318,8 +324,8 @@ impl StatusTask {
         };
         let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);
         let (Some(state), Some(cluster)) = (self.states.get_mut(&id), cluster) else { return };
-        let (has_duties, has_balances) =
-            (matches!(finding, Finding::Past(_)), matches!(finding, Finding::Balances(_)));
+        let has_duties = matches!(finding, Finding::Past(_));
+        let has_balances = matches!(finding, Finding::Balances(_));
         let result = state.add(cluster, finding, self.followed.as_ref().map(|followed| &*followed.spec));
         if has_balances {
             self.search_balances(id);
@@ -370,7 +376,8 @@ impl StatusTask {
         for DutyRecord { cluster, slot, kind, validators, signers, .. } in
             young.filter(|record| is_unsettled(record, unfinalized))
         {
-            let (duty, validators) = (Duty { slot: *slot, kind: *kind }, validators.clone());
+            let duty = Duty { slot: *slot, kind: *kind };
+            let validators = validators.clone();
             let is_ours = self.states.get(cluster).is_some_and(|state| signers.contains(&state.number()));
             chain_search.search_duty(DutyQuery { whose: Whose::Cluster(*cluster), duty, validators, is_ours });
         }
@@ -460,7 +467,8 @@ impl StatusTask {
         }
         // The clock may have been ahead at the start.
         let started_ms = self.view.node.started_ms.min(now.get());
-        (self.view.node.started_ms, self.followed_ms) = (started_ms, self.followed_ms.min(now.get()));
+        self.view.node.started_ms = started_ms;
+        self.followed_ms = self.followed_ms.min(now.get());
         let spec = self.followed.as_ref().map(|followed| &*followed.spec);
         let own_chain = ChainCheck::of(self.view.beacons.iter().map(|beacon| beacon.state));
         for cluster in &mut self.view.clusters {
@@ -488,7 +496,9 @@ impl StatusTask {
         let signer_in_node = self.states.values().find_map(|state| state.signer_in_node.clone());
         self.view.node.incidents =
             NodeIncidents { socket_failed: self.socket_failed.clone(), signer_in_node, ..incidents };
-        (self.view.channels, self.view.telling, self.view.node.quiet) = (channels, telling, quiet);
+        self.view.channels = channels;
+        self.view.telling = telling;
+        self.view.node.quiet = quiet;
         self.alerts.update(now.get(), &mut self.view);
         let ended = self.alerts.take_unsaved();
         if let Some(history) = &self.history {

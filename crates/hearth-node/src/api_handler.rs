@@ -200,7 +200,8 @@ impl Handler for ApiHandler {
     }
 
     async fn performance(&self, request: PerformanceRequest) -> Result<PerformanceReply, UiError> {
-        let (history, times) = (self.past_duties()?, (request.since_ms, clock::now().get()));
+        let history = self.past_duties()?;
+        let times = (request.since_ms, clock::now().get());
         let mut reply = match self.clusters.id(request.cluster)? {
             Some(cluster) => history.performance(cluster, times).await?,
             None => PerformanceReply::default(),
@@ -335,7 +336,8 @@ impl Handler for ApiHandler {
     }
 
     async fn disclose(&self, request: DiscloseRequest) -> Result<DisclosureReply, UiError> {
-        let (handles, view) = (self.clusters.running(request.cluster)?, self.publisher.current());
+        let handles = self.clusters.running(request.cluster)?;
+        let view = self.publisher.current();
         handles.disclosure.change(request, &handles.descriptions, &view).await
     }
 
@@ -486,7 +488,8 @@ impl Handler for ApiHandler {
 
     async fn find_keystores(&self, _: FindKeystoresRequest) -> Result<FindKeystoresReply, UiError> {
         let network = self.publisher.current().network.as_ref().map(|network| network.name.clone());
-        let (home, network) = (std::env::home_dir(), network.unwrap_or_else(|| "mainnet".into()));
+        let home = std::env::home_dir();
+        let network = network.unwrap_or_else(|| "mainnet".into());
         let find =
             move || home.map(|home| hearth_cluster::keystore_places(&home, &network)).unwrap_or_default();
         hearth_runtime::run_blocking(move || Ok::<_, UiError>(FindKeystoresReply { places: find() })).await

@@ -69,11 +69,15 @@ pub(crate) async fn keep<L, F>(mut need: Need, events: StatusSender, lock: impl 
 where
     F: Future<Output = Result<L, String>>,
 {
-    let (mut held, mut taken_at, mut shown) = (None, None::<Instant>, KeepAwake::default());
+    let mut held = None;
+    let mut taken_at = None::<Instant>;
+    let mut shown = KeepAwake::default();
     loop {
-        let (view, wanted) = (need.view.current(), need.settings.in_effect().keep_awake);
+        let view = need.view.current();
+        let wanted = need.settings.in_effect().keep_awake;
         let state = if let Some(state) = without_lock(&view, wanted, need.battery.is_low()) {
-            (held, taken_at) = (None, None);
+            held = None;
+            taken_at = None;
             state
         } else if taken_at.is_some_and(|at| at.elapsed() < RENEWAL) {
             shown.clone()

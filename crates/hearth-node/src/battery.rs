@@ -143,7 +143,8 @@ mod tests {
 
     #[test]
     fn clusters_stop_on_an_empty_battery_until_the_power_is_back() {
-        let (mains, unknown) = (from(PowerSource::Mains), from(PowerSource::Unknown));
+        let mains = from(PowerSource::Mains);
+        let unknown = from(PowerSource::Unknown);
         for (name, limit, measured, expected) in [
             ("mains", 10, vec![mains, mains], false),
             ("half full", 10, vec![battery(50, Some(90)), battery(49, Some(88))], false),
@@ -181,8 +182,10 @@ mod tests {
             ("the view has the alert", Some("The battery is nearly empty".to_owned()), true),
             ("the view hangs", None, false),
         ] {
-            let (publisher, (events, mut received)) = (Publisher::new(view(None)), StatusSender::new());
-            let (stop, began) = (CancellationToken::new(), Instant::now());
+            let publisher = Publisher::new(view(None));
+            let (events, mut received) = StatusSender::new();
+            let stop = CancellationToken::new();
+            let began = Instant::now();
             let shown = (events, publisher.watch());
             let stopping = tokio::spawn(watch.clone().stop_clusters(move || vec![id], shown, stop.clone()));
             while !watch.is_low() {

@@ -51,7 +51,8 @@ impl Host for ClientsHost {
 
     async fn learn_chain(&self, url: &str) -> bool {
         let (Ok(url), false) = (url.parse::<NodeUrl>(), self.view().clusters.is_empty()) else { return false };
-        let (known, urls) = (KnownChain::read(&self.folder, |_| true), [url]);
+        let known = KnownChain::read(&self.folder, |_| true);
+        let urls = [url];
         if known.spec().is_none() {
             let Ok(Some((_, spec))) = connect_within(&urls, DESCRIBING).await else { return false };
             known.replace(&spec).await;

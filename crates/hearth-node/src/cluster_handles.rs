@@ -97,7 +97,8 @@ impl ClusterHandles {
     /// Accepts requests about the files of a cluster.
     pub(crate) fn set_opened(&self, id: LockHash, keys: KeysHandle, settings: SettingsHandle) {
         if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
-            (handle.keys, handle.settings) = (Some(keys), Some(settings));
+            handle.keys = Some(keys);
+            handle.settings = Some(settings);
         }
     }
 
@@ -206,7 +207,8 @@ mod tests {
         let installation = Arc::new(Installation::at(folder.path().to_owned()));
         let keys = || KeysHandle::new(Path::new(""), None, VerifyOptions::default(), Arc::clone(&installation));
         let settings = || SettingsHandle::new(Path::new(""), Settings::default());
-        let (handles, id) = (ClusterHandles::new(keys()), |id| LockHash::new([id; 32]));
+        let handles = ClusterHandles::new(keys());
+        let id = |id| LockHash::new([id; 32]);
         let code = |wanted| handles.keys(wanted).err().map(|error| error.code);
         assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
         handles.add(id(1), "one");

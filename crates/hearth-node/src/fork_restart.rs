@@ -77,7 +77,8 @@ mod tests {
     async fn moved_or_withdrawn_fork_restarts_in_turn_unless_a_beacon_node_returns_with_ours() {
         const DAY: Duration = Duration::from_hours(24);
         let mut spec = chain_spec(ForkName::Fulu, 32);
-        let (fulu, now) = (spec.forks.forks()[0], spec.epoch_of(spec.slot_at(clock::now()).unwrap()));
+        let fulu = spec.forks.forks()[0];
+        let now = spec.epoch_of(spec.slot_at(clock::now()).unwrap());
         let with_gloas_in = |epochs: Option<u64>| {
             let gloas =
                 |epochs| ScheduledFork { name: ForkName::Gloas, epoch: now.saturating_add(epochs), ..fulu };
@@ -119,7 +120,8 @@ mod tests {
             ("the fork is active: restart at once", 0, [0, 0]),
         ] {
             let wait = |position| {
-                let (fork, me) = (Epoch::new(epochs_left), OperatorIndex::new(position).unwrap());
+                let fork = Epoch::new(epochs_left);
+                let me = OperatorIndex::new(position).unwrap();
                 turn(&spec, fork, UnixMillis::new(0), PlaceInLine { me, operators: 4 }).as_secs()
             };
             assert_eq!([wait(0), wait(3)], [first, last], "{name}");

@@ -134,7 +134,9 @@ mod tests {
             head_delay_ms: None,
             last_error: None,
         };
-        let (silent, other, ours) = (node(None, false), node(Some("v1"), false), node(Some("v1"), true));
+        let silent = node(None, false);
+        let other = node(Some("v1"), false);
+        let ours = node(Some("v1"), true);
         for (name, statuses, expected) in [
             ("no response", vec![silent.clone()], None),
             ("one follows another chain", vec![silent.clone(), other.clone()], Some(false)),

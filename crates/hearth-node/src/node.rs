@@ -125,7 +125,8 @@ async fn run_with(
     let (dispatcher, channels) =
         AlertDispatcher::new(folder.path(), Arc::clone(&installation), lifetime.clone());
     // Tells a stop by the owner over the socket from one by the process that started this node.
-    let (ending, by_owner) = (stop.child_token(), CancellationToken::new());
+    let ending = stop.child_token();
+    let by_owner = CancellationToken::new();
     let lobby_stop = ending.child_token();
     let resources = LobbyResources {
         home: folder.path().to_owned(),

@@ -60,7 +60,8 @@ impl Host for StakeHost {
     }
 
     async fn clusters(&self) -> Vec<ClusterReply> {
-        let (view, mut all) = (self.view(), Vec::new());
+        let view = self.view();
+        let mut all = Vec::new();
         for cluster in view.own_clusters() {
             let request = ClusterRequest { cluster: Some(cluster.id) };
             all.extend(self.questions.request(|reply| Question::Cluster(request, reply)).await.ok().flatten());

@@ -112,7 +112,8 @@ impl StatusService {
         let delivering = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
         let installation = keys.installation();
         let ssv = SsvTasks::new(folder, settings.clone(), Arc::clone(&installation), program);
-        let (clusters, watch_list) = (ClusterHandles::new(keys), WatchList::load(view.history()));
+        let clusters = ClusterHandles::new(keys);
+        let watch_list = WatchList::load(view.history());
         let contacts = Contacts::open(folder, channels.clone());
         let beacons = watch::Sender::new(Weak::new());
         let copies = Arc::new(CopyWatch::new(
@@ -264,7 +265,9 @@ impl StatusService {
         forming: FormingHandle,
         restart: Option<RestartHandle>,
     ) -> ClientsHost {
-        let (node, publisher, folder) = (self.update_handles(forming), self.publisher(), folder.to_owned());
+        let node = self.update_handles(forming);
+        let publisher = self.publisher();
+        let folder = folder.to_owned();
         ClientsHost {
             node,
             clusters: self.clusters.clone(),

@@ -110,7 +110,8 @@ pub(crate) struct UpdateTask {
 impl UpdateTask {
     pub(crate) fn new(updates: Updates, node: NodeHandles, orders: mpsc::Receiver<Order>) -> Self {
         let now_ms = clock::now().get();
-        let (publisher, memory) = (updates.publisher.clone(), updates.files.load());
+        let publisher = updates.publisher.clone();
+        let memory = updates.files.load();
         let replaces = updates.manager.is_none();
         Self {
             updater: Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms),
@@ -212,7 +213,8 @@ impl UpdateTask {
     /// Whether a restart disturbs nothing, it is this node's turn, and the other operators agree. They are not
     /// asked before.
     async fn is_good_time(&mut self) -> bool {
-        let (view, phase) = (self.node.view.current(), self.updater.phase());
+        let view = self.node.view.current();
+        let phase = self.updater.phase();
         let is_ready = phase == Phase::Waiting
             && can_spare_this_node(&view)
             && turn::of(&self.updater, &view) == UpdateTurn::Own
@@ -245,7 +247,8 @@ impl UpdateTask {
 
     /// Starts a piece of work.
     fn start(&self, output: Output) -> JoinHandle<Option<Input>> {
-        let (worker, progress) = (self.worker.clone(), self.progress.clone());
+        let worker = self.worker.clone();
+        let progress = self.progress.clone();
         tokio::spawn(async move {
             let arrived = |percent: u8| {
                 progress.send_replace(percent);

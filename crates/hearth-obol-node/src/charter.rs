@@ -77,7 +77,8 @@ impl CharterHandle {
             genesis: spec.slot_start(Slot::new(0)),
             epoch_ms: spec.slot_ms().saturating_mul(spec.slots_per_epoch()),
         };
-        let (me, reports) = (cluster.me, ReportFolder::of(folder));
+        let me = cluster.me;
+        let reports = ReportFolder::of(folder);
         Self { cluster: size, me, reports, peers, history, changed: Notify::new() }
     }
 
@@ -94,7 +95,8 @@ impl CharterHandle {
 
     /// Proposes, signs or leaves a charter.
     pub async fn change(&self, change: CharterChange, view: &NodeView) -> Result<CharterReply, UiError> {
-        let (notes, now) = (self.peers.notes(KINDS).await?, clock::now());
+        let notes = self.peers.notes(KINDS).await?;
+        let now = clock::now();
         let charters = Charters::read(&self.cluster, by_author(&notes));
         let cluster = self.cluster.id;
         let signed = match change {
@@ -189,7 +191,8 @@ impl CharterHandle {
 
     /// Report of a month, from the notes or from the file of an earlier month.
     pub async fn report(&self, request: ReportRequest) -> Result<ReportReply, UiError> {
-        let (notes, now) = (self.peers.notes(KINDS).await?, clock::now());
+        let notes = self.peers.notes(KINDS).await?;
+        let now = clock::now();
         self.reports.reply(self.cluster, notes, request, now).await
     }
 

@@ -52,8 +52,11 @@ impl OpenCluster {
         signer: &SignerPlace,
         events: &StatusSender,
     ) -> Result<Self, ObolError> {
-        let (home, path, events) = (Arc::clone(home), path.to_owned(), events.clone());
-        let (of_node, place) = (of_node.clone(), signer.clone());
+        let home = Arc::clone(home);
+        let path = path.to_owned();
+        let events = events.clone();
+        let of_node = of_node.clone();
+        let place = signer.clone();
         let opened = run_blocking(move || {
             let installation = Arc::clone(&place.installation);
             check_needed(&path).map_err(ObolError::Unreadable)?;
@@ -89,7 +92,8 @@ impl OpenCluster {
             }
             let waiting = || events.send(StatusEvent::Starting(StartStep::NodeKey));
             let acquire = || {
-                let (cluster, machine) = (Some(member.lock_hash), installation.computer_mark());
+                let cluster = Some(member.lock_hash);
+                let machine = installation.computer_mark();
                 KeyGuard::acquire(&path, "hearth run", cluster, machine, waiting)
             };
             let guard = settings.private_key_file_lock.then(acquire).transpose()?;
@@ -145,7 +149,8 @@ impl OpenCluster {
     /// Its operators and validators.
     pub fn membership(&self) -> Membership {
         let Cluster { me, operators, .. } = self.member.cluster;
-        let (nickname, signer_in_node) = (self.settings.nickname.clone(), self.signing.in_node.get().cloned());
+        let nickname = self.settings.nickname.clone();
+        let signer_in_node = self.signing.in_node.get().cloned();
         Membership { me, operators, nickname, facts: self.member.facts.clone(), signer_in_node }
     }
 
@@ -209,7 +214,8 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 }
 
 fn peers(member: &ClusterMember, settings: &Settings) -> Result<Vec<PeerConfig>, ObolError> {
-    let (me, operators) = (member.cluster.me, member.operators.len());
+    let me = member.cluster.me;
+    let operators = member.operators.len();
     let unknown = |number: &u8| usize::from(*number) > operators || *number == me.share().get();
     if let Some(number) = settings.peers.keys().copied().find(unknown) {
         return Err(ObolError::NoSuchPeer { number, operators, me: me.share().get() });

@@ -88,7 +88,8 @@ pub(crate) struct ContactTask {
 impl ContactTask {
     /// Runs until it is dropped.
     pub(crate) async fn run(mut self) {
-        let (mut outages, mut shown) = (Outages::default(), (Vec::new(), Vec::new()));
+        let mut outages = Outages::default();
+        let mut shown = (Vec::new(), Vec::new());
         loop {
             sleep(POLL_INTERVAL).await;
             let view = self.view.current();
@@ -200,7 +201,8 @@ fn offline_message(
     let names: Vec<String> = missed_by.iter().map(name).collect();
     let others = cluster.seats.iter().filter(|other| other.number != seat.number && is_online(other));
     let here = others.count();
-    let (needed, is_enough) = (cluster.needed, here >= usize::from(cluster.needed));
+    let needed = cluster.needed;
+    let is_enough = here >= usize::from(cluster.needed);
     let effect = if is_enough {
         text!("contact.offline.continues", cluster = cluster.name, here, needed)
     } else {

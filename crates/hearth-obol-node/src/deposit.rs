@@ -105,7 +105,8 @@ impl DepositHandle {
             let remedy = text!("deposit.operator", most = self.operators);
             return Err(UiError::value_refused(remedy));
         }
-        let (file, kept) = (self.file.clone(), Arc::clone(&self.confirmed));
+        let file = self.file.clone();
+        let kept = Arc::clone(&self.confirmed);
         let stored = run_blocking(move || {
             let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
             let mut changed = kept.clone();

@@ -48,7 +48,9 @@ impl DescriptionsHandle {
         if !on.is_typed() {
             return Err(UiError::value_refused(text!("dependency.measured")));
         }
-        let (file, kept, names) = (self.file.clone(), Arc::clone(&self.kept), typed_parts(on, &value));
+        let file = self.file.clone();
+        let kept = Arc::clone(&self.kept);
+        let names = typed_parts(on, &value);
         let changed = run_blocking(move || {
             let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
             let mut changed = kept.clone();

@@ -77,7 +77,8 @@ impl DisclosureHandle {
     ) -> Self {
         let settings = DisclosureSettings::load(folder);
         status.show(ViewPart::DisclosureDecided(settings.decided));
-        let (settings, changed) = (Arc::new(Mutex::new(settings)), Arc::default());
+        let settings = Arc::new(Mutex::new(settings));
+        let changed = Arc::default();
         Self { folder: folder.to_owned(), cluster, me, status, destroyed, settings, changed }
     }
 
@@ -119,7 +120,8 @@ impl DisclosureHandle {
                 && let Some(value) = change.value.take()
             {
                 described.insert(change.fact, value.clone());
-                let (cluster, operator) = (Some(self.cluster), self.me);
+                let cluster = Some(self.cluster);
+                let operator = self.me;
                 descriptions.describe(DescribeOperatorRequest { cluster, operator, on, value }).await?;
             }
         }
@@ -135,7 +137,8 @@ impl DisclosureHandle {
     }
 
     async fn store(&self, changes: Vec<DisclosureChange>, abstains: Option<bool>) -> Result<(), UiError> {
-        let (folder, settings) = (self.folder.clone(), Arc::clone(&self.settings));
+        let folder = self.folder.clone();
+        let settings = Arc::clone(&self.settings);
         run_blocking(move || {
             let mut settings = settings.lock().unwrap_or_else(PoisonError::into_inner);
             let mut changed = settings.clone();

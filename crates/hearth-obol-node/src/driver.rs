@@ -376,7 +376,8 @@ impl Driver {
     }
 
     fn ask(&self, question: Deadlined, tasks: &TaskTracker) {
-        let (beacon, results) = (Arc::clone(&self.beacon), self.results.sender.clone());
+        let beacon = Arc::clone(&self.beacon);
+        let results = self.results.sender.clone();
         tasks.spawn(async move {
             let reply = beacon.answer(question, clock::now()).await;
             // Fails only if the event loop has ended.
@@ -470,7 +471,8 @@ impl Driver {
                 self.reply_with_history(from, &bytes, reply, tasks);
             }
             Event::Request { from, protocol: PRIORITY_PROTOCOL, bytes, reply } => {
-                let (spec, now) = (Arc::clone(&self.spec), clock::now());
+                let spec = Arc::clone(&self.spec);
+                let now = clock::now();
                 let heard = self.infosync.asked(from, &bytes, reply, &spec, now);
                 self.take_preferences(from, heard);
             }

@@ -98,7 +98,8 @@ impl EvidenceFolder {
             Equivocation::Partials { validator, share, first, second } => {
                 let of = self.cluster.validators.get(validator);
                 let key = of.and_then(|of| of.share_key(*share)).ok_or(NotKept::NoProof)?;
-                let (first, second) = (checked(&key, first)?, checked(&key, second)?);
+                let first = checked(&key, first)?;
+                let second = checked(&key, second)?;
                 Statements::PartialSignatures { validator: *validator, share: *share, first, second }
             }
         };
@@ -204,7 +205,8 @@ mod tests {
     }
 
     fn partials(first: SignedData, second: SignedData) -> Equivocation {
-        let (first, second) = (Box::new(first), Box::new(second));
+        let first = Box::new(first);
+        let second = Box::new(second);
         Equivocation::Partials { validator: VALIDATOR, share: ShareIndex::new(2).unwrap(), first, second }
     }
 
@@ -255,7 +257,8 @@ mod tests {
     #[test]
     fn contradicting_notes_are_stored_as_received() {
         let data = tempfile::tempdir().unwrap();
-        let (author, at) = (operator(2), hearth_types::UnixMillis::new(1_700));
+        let author = operator(2);
+        let at = hearth_types::UnixMillis::new(1_700);
         let contradiction = NoteContradiction { author, at, notes: [vec![1], vec![2, 3]] };
         let path = folder(data.path()).keep_notes(&contradiction).unwrap();
         assert!(path.ends_with("operator-2-notes-1700.json"));

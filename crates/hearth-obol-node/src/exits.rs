@@ -95,7 +95,9 @@ impl ExitHandle {
 
     async fn begin(&self, approved: Approved<Vec<ValidatorPubkey>>) -> Result<ExitReply, UiError> {
         let validators = approved.to_vec();
-        let (file, writing, new) = (self.file.clone(), Arc::clone(&self.writing), validators.clone());
+        let file = self.file.clone();
+        let writing = Arc::clone(&self.writing);
+        let new = validators.clone();
         let written = run_blocking(move || {
             let _turn = writing.lock().unwrap_or_else(PoisonError::into_inner);
             // A damaged file is replaced. The log told the owner to repeat pending exits.

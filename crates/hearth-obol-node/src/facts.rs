@@ -171,7 +171,8 @@ mod tests {
         let mut registered = Registered::default();
         let metrics = registered.cluster(id, "four");
         let mut report = monthly_report(&cluster, "2026-11".parse().unwrap(), []);
-        (report.operators[2].duties, report.operators[2].signed) = (6_750, 6_480);
+        report.operators[2].duties = 6_750;
+        report.operators[2].signed = 6_480;
         let ratios = |report: &MonthlyReport| {
             show_month(report, &metrics);
             let page = registered.text();

@@ -44,7 +44,8 @@ impl ValidatorApi {
         let (driver, _driver) = mpsc::channel(1_000);
         let nodes = Arc::new(hearth_beacon::fuzz::no_nodes(spec.clone()));
         let handle = ClientHandle::new(&cluster, nodes, Arc::new(spec), driver);
-        let (active, slashed) = (true, false);
+        let active = true;
+        let slashed = false;
         let index = ValidatorIndex::new(7);
         handle.set_validators(&[ValidatorRecord {
             pubkey,

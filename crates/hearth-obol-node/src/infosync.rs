@@ -97,7 +97,9 @@ impl InfosyncHandle {
         let own = self.codec.sign(self.me, (duty(slot), own_topics(self.builders)), key);
         let question = Bytes::from(own.bytes.clone());
         for peer in self.peers.iter().copied() {
-            let (host, question, results) = (host.clone(), question.clone(), results.clone());
+            let host = host.clone();
+            let question = question.clone();
+            let results = results.clone();
             tasks.spawn(async move {
                 match host.request(peer, PRIORITY_PROTOCOL, question).await {
                     Ok(answer) => drop(results.send(TaskResult::Preferences(peer, answer)).await),

@@ -111,7 +111,8 @@ pub fn read_answer(bytes: &[u8], witnesses: HistoryVerifier<'_>) -> Option<Verif
     let memory = SigningHistoryReply::read(bytes)?;
     let mut worthless = 0;
     let mut valid = |read: Result<Vec<_>, _>| read.inspect_err(|_| worthless += 1).unwrap_or_default();
-    let (mut signed, mut agreed) = (BTreeMap::new(), Agreements::default());
+    let mut signed = BTreeMap::new();
+    let mut agreed = Agreements::default();
     let own = (spec, cluster, cluster.me.share());
     for (pubkey, message) in distinct(&memory.seen).flat_map(|proof| valid(read_peer_signatures(proof, own))) {
         let new = || SigningHistory { pubkey, signed_blocks: Vec::new(), signed_attestations: Vec::new() };
@@ -130,7 +131,8 @@ pub fn read_answer(bytes: &[u8], witnesses: HistoryVerifier<'_>) -> Option<Verif
             RecalledMessage::Block(slot, _) => agreed.blocks.push((validator, slot)),
         }
     }
-    let (watching, certain) = (Epoch::new(memory.watching), memory.certain);
+    let watching = Epoch::new(memory.watching);
+    let certain = memory.certain;
     Some(VerifiedReply { watching, certain, signed: signed.into_values().collect(), agreed, worthless })
 }
 

@@ -126,7 +126,8 @@ mod tests {
     #[test]
     fn endless_flood_costs_less_than_one_message_a_second() {
         let mut penalties = PeerPenalties::default();
-        let (mut read, mut longest) = (0, 0);
+        let mut read = 0;
+        let mut longest = 0;
         for ms in (0..3_600_000).step_by(5) {
             if penalties.is_ignored(peer(1), at(ms)) {
                 continue;

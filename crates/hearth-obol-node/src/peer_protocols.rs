@@ -127,7 +127,8 @@ impl NodeContext<'_> {
         protocol: &'static str,
         question: Bytes,
     ) -> impl Future<Output = ()> + Send + use<> {
-        let (host, results) = (self.host.clone(), self.results.clone());
+        let host = self.host.clone();
+        let results = self.results.clone();
         async move {
             let asked = Instant::now();
             if let Ok(answer) = host.request(peer, protocol, question).await {
@@ -229,7 +230,8 @@ impl PeerProtocols {
         spec: &ChainSpec,
         status: &ClusterStatusSender,
     ) -> Self {
-        let (nickname, builders) = (settings.nickname.clone(), settings.builders);
+        let nickname = settings.nickname.clone();
+        let builders = settings.builders;
         let profile = peer_info::OwnProfile {
             lock_hash: id,
             me: cluster.me,
@@ -239,7 +241,8 @@ impl PeerProtocols {
         };
         let instance = InstanceId { started: clock::now(), number: rand::random() };
         let votes = FeeRecipientVotes::new(id, operators.to_vec(), cluster.threshold);
-        let (has_client, threshold) = (settings.validator_api.is_some(), cluster.threshold);
+        let has_client = settings.validator_api.is_some();
+        let threshold = cluster.threshold;
         let old = OldCluster { lock: id, operators: operators.to_vec(), threshold };
         let mut notes = Notes::new(id, operators.to_vec());
         notes.set_abstains(DisclosureSettings::load(folder).abstains);

@@ -21,13 +21,16 @@ pub(crate) struct RegistrationWatch {
 impl RegistrationWatch {
     /// Runs until it is dropped.
     pub(crate) async fn run(self) {
-        let (mut known, mut reported) = (None, None);
+        let mut known = None;
+        let mut reported = None;
         loop {
-            let (file, before) = (self.file.clone(), known);
+            let file = self.file.clone();
+            let before = known;
             match tokio::task::spawn_blocking(move || changed_content(&file, before)).await {
                 Ok(Ok(None)) => {}
                 Ok(Ok(Some((state, registrations)))) => {
-                    (known, reported) = (Some(state), None);
+                    known = Some(state);
+                    reported = None;
                     let registered = TaskResult::Input(Input::Registered(registrations));
                     if self.driver.send(registered).await.is_err() {
                         return;

@@ -143,7 +143,8 @@ pub(crate) struct SigningThread {
 impl SigningThread {
     /// Starts the thread, and the signer of the cluster in `folder`.
     pub(crate) fn start(place: &SignerPlace, folder: &Path) -> std::io::Result<Self> {
-        let (place, folder) = (place.clone(), folder.to_owned());
+        let place = place.clone();
+        let folder = folder.to_owned();
         let in_node = Arc::new(OnceLock::new());
         let noted = Arc::clone(&in_node);
         let thread = Self::run(move |ended| {

@@ -49,7 +49,8 @@ impl SigningHistoryHandle {
     }
 
     pub async fn slashing(&self) -> Result<SlashingReply, UiError> {
-        let (validators, path) = (self.ask(Summarize {}).await?, self.path.clone());
+        let validators = self.ask(Summarize {}).await?;
+        let path = self.path.clone();
         run_blocking(move || Ok::<_, UiError>(summarize(validators, &path))).await
     }
 
@@ -74,14 +75,16 @@ impl SigningHistoryHandle {
 
     pub async fn export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
         let SlashingExportRequest { cluster: _, path, keys, complete } = request;
-        let (path, cluster) = (absolute(&path)?, Arc::clone(&self.keys));
+        let path = absolute(&path)?;
+        let cluster = Arc::clone(&self.keys);
         let interchange = self.ask(Export { complete }).await?;
         run_blocking(move || write(&path, &rename(interchange, &cluster, keys))).await
     }
 
     pub async fn import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
         let SlashingImportRequest { cluster: _, path, confirmed } = request;
-        let (path, cluster) = (absolute(&path)?, Arc::clone(&self.keys));
+        let path = absolute(&path)?;
+        let cluster = Arc::clone(&self.keys);
         let chain = self.spec.genesis_validators_root;
         let foreign = run_blocking(move || read_for_chain(&path, &cluster, chain)).await?;
         let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
@@ -117,7 +120,8 @@ mod tests {
         use hearth_types::{Epoch, ForkName, ValidatorPubkey};
 
         let folder = tempfile::tempdir().unwrap();
-        let (validator, share_key) = (ValidatorPubkey::new([1; 48]), [3; 48]);
+        let validator = ValidatorPubkey::new([1; 48]);
+        let share_key = [3; 48];
         let keys = ClusterKeys::new([validator].into(), [(share_key, validator)].into());
         let spec = Arc::new(chain_spec(ForkName::Electra, 32));
         let record = SlashingDb::in_memory(spec.genesis_validators_root).unwrap();

@@ -67,7 +67,8 @@ pub(crate) fn recall_registered(folder: &Path) -> Registrations {
 impl SsvWatch {
     /// Runs until it is dropped.
     pub(crate) async fn run(self) {
-        let (mut has_failed, mut not_before) = (false, Instant::now());
+        let mut has_failed = false;
+        let mut not_before = Instant::now();
         loop {
             let began = Instant::now();
             let mut checked = self.check().await;
@@ -90,8 +91,9 @@ impl SsvWatch {
     }
 
     async fn read(&self, file: &str) -> Result<RegisteredValidators, ChainError> {
-        let (validators, file, (network, url)) =
-            (self.validators.clone(), self.folder.join(file), self.source.clone());
+        let validators = self.validators.clone();
+        let file = self.folder.join(file);
+        let (network, url) = self.source.clone();
         read_chain(move |progress: Progress<'_>| {
             registered_validators(&validators, &file, network, &url, progress)
         })
@@ -151,7 +153,8 @@ impl SsvWatch {
     }
 
     async fn report(&self, registered: BTreeSet<ValidatorPubkey>, is_complete: bool) {
-        let (driver, events) = (self.driver.clone(), self.events.clone());
+        let driver = self.driver.clone();
+        let events = self.events.clone();
         let stop = Work::new(SetRegistered(registered), move |stopped| match stopped {
             Ok(NewlyStopped { validators, all }) => {
                 for validator in &validators {

@@ -147,7 +147,8 @@ impl StartupCheckTask {
         }
         // A beacon node that does not respond shows no time.
         self.shown_elsewhere = self.shown_elsewhere.max(elsewhere);
-        let (genesis, now) = (self.spec.genesis_time, self.epoch());
+        let genesis = self.spec.genesis_time;
+        let now = self.epoch();
         if (genesis.saturating_sub(EVE_MS)..=genesis).contains(&moment.now) {
             let nothing = PeerStatement { watching: now, certain: true, forgotten: None };
             self.peers.iter().for_each(|peer| self.check.receive(*peer, nothing, now));
@@ -246,7 +247,8 @@ impl StartupCheckTask {
     /// While this node signs, it compares its history with all peers a slot after the start, and then once an epoch.
     /// This finds signatures of another program with our key shares, and losses of the disk, before the next start.
     pub fn queries(&mut self) -> Vec<(OperatorIndex, Vec<u8>)> {
-        let (now, passed_ms) = (self.epoch(), self.polled.passed_ms);
+        let now = self.epoch();
+        let passed_ms = self.polled.passed_ms;
         let (next_ms, last, missing) = &mut self.compared;
         if self.check.is_certain(now) {
             // Only between duties, because the signer stores the replies.
@@ -264,7 +266,8 @@ impl StartupCheckTask {
                 return Vec::new();
             }
         } else {
-            (*next_ms, *last) = (Some(passed_ms.saturating_add(self.spec.slot_ms())), now);
+            *next_ms = Some(passed_ms.saturating_add(self.spec.slot_ms()));
+            *last = now;
         }
         self.peers.clone().into_iter().filter_map(|peer| Some((peer, self.query(peer)?))).collect()
     }
@@ -281,7 +284,8 @@ impl StartupCheckTask {
             return None;
         }
         let (last, times) = self.asked.entry(peer).or_default();
-        (*last, *times) = (now, if is_wanted { times.saturating_add(1) } else { 0 });
+        *last = now;
+        *times = if is_wanted { times.saturating_add(1) } else { 0 };
         let recent = self.spec.first_slot(self.epoch().saturating_sub(COMPARED));
         Some(question_since(if is_wanted { self.complete_until } else { recent }))
     }

@@ -81,8 +81,8 @@ impl ClientHandle {
         };
         let shares: BTreeMap<_, _> = cluster.validators.iter().filter_map(share).collect();
         let names = shares.iter().flat_map(|(validator, share)| {
-            let (validator, share) =
-                (validator.to_string(), ValidatorPubkey::new(share.to_bytes()).to_string());
+            let validator = validator.to_string();
+            let share = ValidatorPubkey::new(share.to_bytes()).to_string();
             [(validator.clone(), share.clone()), (share, validator)]
         });
         let other_names = Arc::new(names.collect());
@@ -146,7 +146,8 @@ impl ClientHandle {
         duty: Duty,
         checked: Vec<(ValidatorPubkey, DutyMessage, Result<(), String>)>,
     ) -> Vec<ClientSigned> {
-        let (mut settled, mut wanted) = (Vec::new(), Vec::new());
+        let mut settled = Vec::new();
+        let mut wanted = Vec::new();
         for (validator, message, result) in checked {
             match (result, self.0.shares.get(&validator)) {
                 (Ok(()), Some(share)) => wanted.push(SignatureRequest { validator, share: *share, message }),
@@ -233,7 +234,8 @@ impl ClientHandle {
 
     /// Waits until `search` returns a value, at most until the end of `slot`.
     async fn find<T>(&self, slot: Slot, search: impl Fn(&ClientWork) -> Option<T>) -> Option<T> {
-        let (now, mut work) = (clock::now(), self.0.work.subscribe());
+        let now = clock::now();
+        let mut work = self.0.work.subscribe();
         // There is no agreement for later slots yet.
         if slot > self.0.spec.slot_at(now).unwrap_or_default().next() {
             return None;

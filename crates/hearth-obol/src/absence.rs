@@ -158,7 +158,8 @@ impl AbsencePlanner {
     /// Requests an absence, in place of an earlier request.
     pub fn request(&mut self, request: AbsenceRequest) {
         if self.request != Some(request) {
-            (self.request, self.pause_until) = (Some(request), UnixMillis::default());
+            self.request = Some(request);
+            self.pause_until = UnixMillis::default();
         }
     }
 
@@ -169,7 +170,8 @@ impl AbsencePlanner {
 
     /// Ends this operator's absence, or its request.
     pub const fn cancel(&mut self) {
-        (self.request, self.is_cancelled) = (None, true);
+        self.request = None;
+        self.is_cancelled = true;
     }
 
     /// Asks the owners of the other nodes whether they agree to a drill. `reason`: a proposal.

@@ -157,7 +157,8 @@ pub(crate) fn is_public(address: &Multiaddr) -> bool {
 
 /// Returns the ports of listen addresses to which other computers can connect.
 pub(crate) fn ports_of(listen: impl IntoIterator<Item = Multiaddr>) -> Ports {
-    let (mut ipv4, mut ipv6) = (BTreeSet::new(), BTreeSet::new());
+    let mut ipv4 = BTreeSet::new();
+    let mut ipv6 = BTreeSet::new();
     for address in listen.into_iter().filter(|address| !is_loopback(address)) {
         match parts(&address)[..] {
             [Part::Ip4(_), Part::Tcp(port @ 1..)] => ipv4.insert(Inside { port, udp: false }),

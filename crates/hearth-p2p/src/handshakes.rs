@@ -179,7 +179,8 @@ mod tests {
         let here: Multiaddr = "/ip4/192.168.1.2/tcp/3640".parse().unwrap();
         let mut handshakes = Handshakes::for_all(2, 2);
         let mut connects = |number, from: &str| {
-            let (number, from) = (ConnectionId::new_unchecked(number), from.parse().unwrap());
+            let number = ConnectionId::new_unchecked(number);
+            let from = from.parse().unwrap();
             handshakes.handle_established_inbound_connection(number, PeerId::random(), &here, &from).is_ok()
         };
         for (number, from, accepted) in [

@@ -115,7 +115,8 @@ pub async fn start_behind(
     let through_others = peers.values().flat_map(|peer| &peer.addresses).filter_map(relay_of);
     let known_relays = KnownRelays::new(relays.iter().map(|(id, _)| *id).chain(through_others));
     let limits_by_operator = peers.values().map(|peer| (peer.operator, peer.limits.clone())).collect();
-    let (unknown_peers, rejections) = (peer_limits(), RejectionCounter::default());
+    let unknown_peers = peer_limits();
+    let rejections = RejectionCounter::default();
     let ids = peers.iter().map(|(id, peer)| (peer.operator, *id)).collect();
     let ignored_peers = IgnoredPeers::default();
 
@@ -369,7 +370,8 @@ impl RequestStream {
     ///
     /// Dropping the future is safe. The peer may still receive the request, and its answer is lost.
     pub async fn ask(&mut self, bytes: impl Into<Bytes>) -> Result<Vec<u8>, SendError> {
-        let (bytes, limit) = (bytes.into(), self.limit);
+        let bytes = bytes.into();
+        let limit = self.limit;
         if bytes.is_empty() || bytes.len() > limit {
             return Err(SendError::TooLong { length: bytes.len(), limit });
         }
@@ -427,7 +429,8 @@ fn shared_addresses(peer: PeerId, addresses: &[String]) -> Vec<Multiaddr> {
 
 /// Returns the relay that a page names, and its addresses.
 fn on_page(addresses: &[String]) -> Result<(PeerId, Vec<Multiaddr>), InvalidAddress> {
-    let (mut relay, mut usable) = (None, BTreeSet::new());
+    let mut relay = None;
+    let mut usable = BTreeSet::new();
     let mut refused = address::of_relay("").map(|(id, _)| (id, Vec::new()));
     for text in addresses {
         match address::of_relay(text) {

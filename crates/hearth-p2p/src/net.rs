@@ -253,7 +253,8 @@ impl Net {
         match event {
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
                 if let Some(peer) = self.peers.get_mut(&peer_id) {
-                    let (opened_by_peer, since) = (endpoint.is_listener(), Instant::now());
+                    let opened_by_peer = endpoint.is_listener();
+                    let since = Instant::now();
                     let address = address_of(endpoint);
                     let connection = Connection { address, opened_by_peer, since, proven: false };
                     peer.connections.insert(connection_id, connection);
@@ -424,14 +425,16 @@ impl Net {
         }
         let operator = peer.operator;
         let address = peer.best().map(|connection| connection.address.to_string());
-        let (routes, is_gone) = (peer.proven_routes(), peer.connections.is_empty());
+        let routes = peer.proven_routes();
+        let is_gone = peer.connections.is_empty();
         let mut changed = false;
         self.snapshot.send_modify(|snapshot| {
             let link = snapshot.links.entry(operator).or_default();
             changed = link.address != address;
             link.rtt = link.rtt.filter(|_| address.is_some());
             if is_gone {
-                (link.program, link.addresses) = (None, Vec::new());
+                link.program = None;
+                link.addresses = Vec::new();
             }
             link.address.clone_from(&address);
             link.routes = routes;

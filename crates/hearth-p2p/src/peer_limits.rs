@@ -118,7 +118,8 @@ mod tests {
     fn memory_is_claimed_with_a_buffer_up_to_the_limit() {
         let limits = Limits { inbound_bytes_per_peer: 8 * KIB, ..Limits::default() };
         let peer_limits = PeerLimits::new(&limits, 0);
-        let (mut one, mut two) = (peer_limits.memory(), peer_limits.memory());
+        let mut one = peer_limits.memory();
+        let mut two = peer_limits.memory();
         assert!(one.grow_to(1));
         assert!(one.grow_to(5 * KIB));
         assert!(!two.grow_to(4 * KIB), "only three KiB are left");
@@ -131,7 +132,8 @@ mod tests {
     fn longest_frame_and_its_answer_always_fit() {
         let limits = Limits { inbound_bytes_per_peer: 0, ..Limits::default() };
         let peer_limits = PeerLimits::new(&limits, 10 * KIB);
-        let (mut request, mut answer) = (peer_limits.memory(), peer_limits.memory());
+        let mut request = peer_limits.memory();
+        let mut answer = peer_limits.memory();
         assert!(request.grow_to(10 * KIB) && answer.grow_to(10 * KIB));
     }
 }

@@ -90,7 +90,9 @@ pub(crate) struct Pace {
 
 impl Default for Pace {
     fn default() -> Self {
-        let (poll, renew, longest) = (30, 300, 600);
+        let poll = 30;
+        let renew = 300;
+        let longest = 600;
         Self {
             poll: Duration::from_secs(poll),
             renew: Duration::from_secs(renew),
@@ -132,7 +134,8 @@ pub(crate) async fn keep_open(
         let is_asked = !ports.is_empty();
         watch::channel(if is_asked { PortMappingState::Searching } else { PortMappingState::NotAsked })
     };
-    let ((sender_ipv4, mut ipv4), (sender_ipv6, mut ipv6)) = (begin(&ports.ipv4), begin(&ports.ipv6));
+    let (sender_ipv4, mut ipv4) = begin(&ports.ipv4);
+    let (sender_ipv6, mut ipv6) = begin(&ports.ipv6);
     view.send_replace(PortMappingState::Searching);
     let show = async {
         loop {
@@ -199,7 +202,8 @@ impl MappingTask {
         if ports.is_empty() {
             return;
         }
-        let (mut pause, mut was_mapped) = (self.pace.poll, false);
+        let mut pause = self.pace.poll;
+        let mut was_mapped = false;
         let mut client: Option<RouterClient> = None;
         loop {
             let found = tokio::select! {

@@ -185,7 +185,8 @@ pub async fn serve_relay(
             swarm.add_external_address(address);
         }
     }
-    let (mut dial_backs, mut listed_at) = (DialBacks::default(), None::<Instant>);
+    let mut dial_backs = DialBacks::default();
+    let mut listed_at = None::<Instant>;
     loop {
         let event = tokio::select! {
             () = stop.cancelled() => return Ok(()),
@@ -317,7 +318,8 @@ mod tests {
     async fn listen_address_is_announced_until_the_system_removes_it() {
         let keys = keypair(&[7; 32]).unwrap();
         let transport = transport::of_relay(&keys, &Timing::default()).unwrap();
-        let (id, config) = (keys.public().to_peer_id(), swarm::Config::with_tokio_executor());
+        let id = keys.public().to_peer_id();
+        let config = swarm::Config::with_tokio_executor();
         let mut swarm = Swarm::new(transport, swarm::dummy::Behaviour, id, config);
         let [server, container]: [Multiaddr; 2] =
             ["/ip4/192.0.2.9/tcp/3640", "/ip4/172.18.0.1/tcp/3640"].map(|address| address.parse().unwrap());

@@ -227,7 +227,8 @@ mod tests {
         let [of_ipv4, of_ipv6]: [Multiaddr; 2] =
             ["/ip4/203.0.113.1/tcp/1", "/ip6/2001:db8::1/tcp/1"].map(|address| address.parse().unwrap());
         let mut relay = Relay::new(id, vec![of_ipv4.clone(), of_ipv6.clone()], None, &Timing::default());
-        let (first, second) = (Some(through(id, &of_ipv4)), Some(through(id, &of_ipv6)));
+        let first = Some(through(id, &of_ipv4));
+        let second = Some(through(id, &of_ipv6));
         assert_eq!(relay.to_listen_on(|_| true), first);
         assert_eq!(relay.to_listen_on(|address| *address == of_ipv6), second);
         assert_eq!(relay.to_listen_on(|_| false), first, "the network may return");
@@ -277,9 +278,12 @@ mod tests {
     fn relays_with_the_fewest_failures_are_used() {
         let at = |port: u16| -> Multiaddr { format!("/ip4/10.0.0.1/tcp/{port}").parse().unwrap() };
         let [one, other] = [PeerId::random(), PeerId::random()];
-        let (direct, first, second) = (at(1), through(one, &at(2)), through(other, &at(3)));
+        let direct = at(1);
+        let first = through(one, &at(2));
+        let second = through(other, &at(3));
         let all = || vec![direct.clone(), first.clone(), second.clone()];
-        let (mut relay_failures, start) = (RelayFailures::default(), Instant::now());
+        let mut relay_failures = RelayFailures::default();
+        let start = Instant::now();
         assert_eq!(relay_failures.best(all(), start), all());
         relay_failures.broke(one, start);
         assert_eq!(relay_failures.best(all(), start), [direct.clone(), second.clone()]);
@@ -294,7 +298,8 @@ mod tests {
 
     #[test]
     fn old_failures_of_relays_take_no_memory() {
-        let (mut relay_failures, start) = (RelayFailures::default(), Instant::now());
+        let mut relay_failures = RelayFailures::default();
+        let start = Instant::now();
         for minute in 0..600 {
             relay_failures.broke(PeerId::random(), start + Duration::from_secs(60 * minute));
         }

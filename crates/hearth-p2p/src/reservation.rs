@@ -169,7 +169,9 @@ impl ReplyReader {
 /// Reads the stream of a relay that arrives in pieces of this length, for [`crate::connection_fuzz`]. Returns the
 /// bytes that libp2p reads.
 pub(crate) fn read_stream(relay: &Multiaddr, bytes: &[u8], piece: usize) -> Vec<u8> {
-    let (mut reader, mut ready, mut done) = (ReplyReader::new(relay), BytesMut::new(), false);
+    let mut reader = ReplyReader::new(relay);
+    let mut ready = BytesMut::new();
+    let mut done = false;
     for piece in bytes.chunks(piece.max(1)) {
         if done {
             ready.extend_from_slice(piece);
@@ -220,7 +222,8 @@ fn fields(mut message: &[u8]) -> Option<Vec<(u64, &[u8])>> {
 
 /// Encodes a field with a length.
 fn field(number: u64, content: &[u8]) -> Vec<u8> {
-    let (mut key, mut length) = (encode::u64_buffer(), encode::usize_buffer());
+    let mut key = encode::u64_buffer();
+    let mut length = encode::usize_buffer();
     [encode::u64((number << 3) | 2, &mut key), encode::usize(content.len(), &mut length), content].concat()
 }
 

@@ -76,7 +76,8 @@ mod tests {
     use crate::Vote;
 
     fn message(from: u8, round: u64, justification: Vec<VoteWithProof<u64, ()>>) -> Message<u64, ()> {
-        let (from, round) = (OperatorIndex::new(from).unwrap(), Round::new(round).unwrap());
+        let from = OperatorIndex::new(from).unwrap();
+        let round = Round::new(round).unwrap();
         let vote = Vote {
             kind: MessageKind::Prepare,
             from,

@@ -392,7 +392,8 @@ impl<V: Copy + Ord, P: Clone> Qbft<V, P> {
             return;
         }
         *answered = Answered { highest: Some(vote.round), answers: answered.answers + 1 };
-        let (value, commits) = (decision.value, decision.commits.clone());
+        let value = decision.value;
+        let commits = decision.commits.clone();
         self.broadcast(MessageKind::Decided, value, commits);
     }
 

@@ -72,7 +72,8 @@ fn quorum_allows<V: Copy + Ord, P>(
     let prepares = || votes.iter().map(|signed| &signed.vote).filter(|vote| vote.kind == MessageKind::Prepare);
     let Some(first) = prepares().next() else { return false };
     let authors: BTreeSet<OperatorIndex> = prepares().map(|vote| vote.from).collect();
-    let (prepared_round, prepared_value) = (Some(first.round), first.value);
+    let prepared_round = Some(first.round);
+    let prepared_value = first.value;
     authors.len() == prepares().count()
         && authors.len() >= config.quorum()
         && prepares().all(|vote| vote.round == first.round && vote.value == first.value)

@@ -182,7 +182,8 @@ async fn answer(
     if !matches!(timeout(FIRST_BYTE, stream.readable()).await, Ok(Ok(()))) {
         return;
     }
-    let (stream, server) = (TimedStream::new(stream, idle), server(idle));
+    let stream = TimedStream::new(stream, idle);
+    let server = server(idle);
     match tls {
         None => serve_stream(stream, router, &server, permit, stop).await,
         Some(tls) => {

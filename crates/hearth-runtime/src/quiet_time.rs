@@ -30,7 +30,8 @@ pub fn reply_delay(spec: &ChainSpec, now: UnixMillis) -> Duration {
 
 /// Attestations are due after a third of the slot, and from Gloas on after a quarter.
 fn reply_delay_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
-    let (from, to) = (slot_ms / 4, slot_ms / 2);
+    let from = slot_ms / 4;
+    let to = slot_ms / 2;
     Duration::from_millis(if (from..to).contains(&into_slot_ms) { to - into_slot_ms } else { 0 })
 }
 
@@ -43,7 +44,8 @@ fn quiet_from(spec: &ChainSpec, now: UnixMillis) -> Duration {
 /// Time until the quiet part of a slot. It is the second half, after the attestation is signed, without the
 /// last twelfth, so that the work ends before the next duty.
 fn quiet_in(into_slot_ms: u64, slot_ms: u64) -> Duration {
-    let (from, to) = (slot_ms / 2, slot_ms - slot_ms / 12);
+    let from = slot_ms / 2;
+    let to = slot_ms - slot_ms / 12;
     Duration::from_millis(match into_slot_ms {
         early if early < from => from - early,
         quiet if quiet < to => 0,

@@ -32,7 +32,8 @@ impl StoredFile {
     /// Returns the next content, for the caller to write in a task.
     pub fn next_content(&mut self, bytes: Vec<u8>) -> UnwrittenContent {
         self.latest = self.latest.saturating_add(1);
-        let (file, written) = (self.file.clone(), Arc::clone(&self.written));
+        let file = self.file.clone();
+        let written = Arc::clone(&self.written);
         UnwrittenContent { file, bytes, number: self.latest, written }
     }
 }

@@ -106,8 +106,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn hanging_loop_is_noticed_until_it_is_dropped() {
-        let (task_monitor, limit) = (TaskMonitor::default(), Duration::from_secs(30));
-        let (turns, hangs) = (task_monitor.monitor_loop(), task_monitor.monitor_loop());
+        let task_monitor = TaskMonitor::default();
+        let limit = Duration::from_secs(30);
+        let turns = task_monitor.monitor_loop();
+        let hangs = task_monitor.monitor_loop();
         tokio::time::advance(limit).await;
         assert!(task_monitor.all_progressed_within(limit));
         tokio::time::advance(Duration::from_millis(1)).await;

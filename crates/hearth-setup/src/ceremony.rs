@@ -165,7 +165,8 @@ async fn run(
         blocking(move || check(&config)).await??
     };
     let draw = |seed: &[u8; 32], release: Release| {
-        let (definition, rng) = (Definition::clone(&config.definition), &mut StdRng::from_seed(*seed));
+        let definition = Definition::clone(&config.definition);
+        let rng = &mut StdRng::from_seed(*seed);
         match &config.split {
             Some(split) => Ceremony::split(definition, &networks, split, &key, rng),
             None => Ceremony::new(definition, &networks, release, &key, rng),
@@ -198,7 +199,8 @@ async fn run(
             Ok(driver) => match connections.run(driver, &key, &stop).await {
                 Err(CeremonyError::OlderRelease) => {
                     tracing::info!("using the key ceremony of Charon 1.10");
-                    (release, seed) = (Some(Release::V1_10), fresh_seed());
+                    release = Some(Release::V1_10);
+                    seed = fresh_seed();
                     continue;
                 }
                 Err(CeremonyError::NotResumed) => {}
@@ -211,7 +213,8 @@ async fn run(
         if let Err(error) = check_room(&config.folder) {
             break Err(CeremonyError::NoRoom(error));
         }
-        (release, seed) = (None, fresh_seed());
+        release = None;
+        seed = fresh_seed();
     };
     connections.host.shutdown().await;
     saved(outcome?)
@@ -229,7 +232,8 @@ async fn guard_key(
     cluster: Option<LockHash>,
     installation: &Installation,
 ) -> Result<KeyGuard, CeremonyError> {
-    let (folder, machine) = (folder.to_owned(), installation.computer_mark());
+    let folder = folder.to_owned();
+    let machine = installation.computer_mark();
     Ok(blocking(move || KeyGuard::acquire(&folder, command, cluster, machine, || {})).await??)
 }
 

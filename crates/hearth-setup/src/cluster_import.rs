@@ -36,7 +36,8 @@ struct Inner {
 impl ClusterImporter {
     /// Importer for a data folder.
     pub fn new(home: &Path, options: VerifyOptions, installation: Arc<Installation>) -> Self {
-        let (arrived, turn) = (Notify::new(), Mutex::const_new(()));
+        let arrived = Notify::new();
+        let turn = Mutex::const_new(());
         Self(Arc::new(Inner {
             home: home.to_owned(),
             options,
@@ -108,7 +109,8 @@ impl ClusterImporter {
         &self,
         work: impl FnOnce(&Inner) -> Result<ImportedCluster, UiError> + Send + 'static,
     ) -> Result<NewClusterReply, UiError> {
-        let (inner, _turn) = (Arc::clone(&self.0), self.0.turn.lock().await);
+        let inner = Arc::clone(&self.0);
+        let _turn = self.0.turn.lock().await;
         let imported = run_blocking(move || work(&inner)).await.map_err(|error| match error.code {
             // The owner has not chosen the folder.
             ErrorCode::Unwritable => UiError { remedy: text!("settings.notStored"), ..error },
@@ -227,7 +229,8 @@ mod tests {
     #[tokio::test]
     async fn backup_replaces_a_cluster_whose_key_shares_do_not_open() {
         let place = tempfile::tempdir().unwrap();
-        let (home, file) = (place.path().join("node"), place.path().join("a.hearthbackup"));
+        let home = place.path().join("node");
+        let file = place.path().join("a.hearthbackup");
         let installation = |name: &str| Arc::new(Installation::at(place.path().join(name)));
         let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let folder = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
@@ -256,7 +259,8 @@ mod tests {
     #[test]
     fn usable_key_shares_are_found_next_to_lost_ones() {
         let home = tempfile::tempdir().unwrap();
-        let (cluster, clusters) = (LockHash::new([1; 32]), home.path().join(CLUSTERS));
+        let cluster = LockHash::new([1; 32]);
+        let clusters = home.path().join(CLUSTERS);
         for name in ["01010101", "01010101-2"] {
             std::fs::create_dir_all(clusters.join(name)).unwrap();
             std::fs::write(clusters.join(name).join(LOCK), format!(r#"{{"lock_hash": "{cluster}"}}"#)).unwrap();

@@ -79,7 +79,8 @@ fn changed_text(text: &str, request: &ChangeDisplayRequest) -> Result<String, Ui
     let labels = file.entry("labels").or_insert_with(|| Item::Table(Table::new()));
     let labels = labels.as_table_like_mut().ok_or_else(|| unreadable(&"labels is not a table"))?;
     for ValidatorLabel { pubkey, label } in &request.labels {
-        let (key, label) = (pubkey.to_string(), plain(label.trim(), usize::MAX));
+        let key = pubkey.to_string();
+        let label = plain(label.trim(), usize::MAX);
         if label.len() > LABEL_BYTES {
             return Err(UiError::value_refused(text!("display.label")));
         }

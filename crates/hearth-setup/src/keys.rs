@@ -45,7 +45,8 @@ impl KeysHandle {
         verify: VerifyOptions,
         installation: Arc<Installation>,
     ) -> Self {
-        let (folder, turn) = (folder.to_owned(), Mutex::const_new(()));
+        let folder = folder.to_owned();
+        let turn = Mutex::const_new(());
         Self(Arc::new(Inner { folder, cluster, verify, installation, turn }))
     }
 
@@ -111,7 +112,8 @@ impl KeysHandle {
         if !request.confirmed {
             return Err(UiError::value_refused(text!("oldKeys.confirm")));
         }
-        let (inner, _turn) = (Arc::clone(&self.0), self.0.turn.lock().await);
+        let inner = Arc::clone(&self.0);
+        let _turn = self.0.turn.lock().await;
         run_blocking(move || old_keys::destroy(&inner.folder, &inner.installation)).await
     }
 
@@ -126,7 +128,8 @@ impl KeysHandle {
 
     /// Creates a backup.
     pub async fn back_up(&self, request: BackUpRequest) -> Result<BackupReply, UiError> {
-        let (inner, _turn) = (Arc::clone(&self.0), self.0.turn.lock().await);
+        let inner = Arc::clone(&self.0);
+        let _turn = self.0.turn.lock().await;
         let path = absolute(&request.path)?;
         let now_ms = clock::now().get();
         run_blocking(move || {
@@ -141,7 +144,8 @@ impl KeysHandle {
 
     /// Opens a backup without writing anything.
     pub async fn test_backup(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
-        let (inner, _turn) = (Arc::clone(&self.0), self.0.turn.lock().await);
+        let inner = Arc::clone(&self.0);
+        let _turn = self.0.turn.lock().await;
         let path = absolute(&request.path)?;
         let now_ms = clock::now().get();
         run_blocking(move || {

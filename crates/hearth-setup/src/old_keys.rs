@@ -78,7 +78,8 @@ fn unstopped(old: &OldGeneration, switch: &SignedSwitch, now: UnixMillis) -> Vec
 
 /// Notes that the old key share of the operator with this number is lost. The new ones do not wait for it.
 pub(crate) fn confirm_lost(folder: &Path, operator: u8) -> Result<(), UiError> {
-    let (now, mut is_awaited) = (clock::now(), false);
+    let now = clock::now();
+    let mut is_awaited = false;
     for (mut old, members) in generations(folder) {
         let Some(switch) = old.switch() else { continue };
         let mut unstopped = unstopped(&old, &switch, now).into_iter();
@@ -179,8 +180,10 @@ mod tests {
 
     #[test]
     fn operator_that_is_ready_but_does_not_agree_is_named() {
-        let (home, cluster) = (tempfile::tempdir().unwrap(), cluster());
-        let (change, mut switch) = (change(home.path(), &cluster), cluster.switch().unwrap());
+        let home = tempfile::tempdir().unwrap();
+        let cluster = cluster();
+        let change = change(home.path(), &cluster);
+        let mut switch = cluster.switch().unwrap();
         let agreed = |epoch| SwitchStep::Agreed(Epoch::new(epoch));
         for (numbers, step, awaited) in [
             (&[1_u8, 2][..], SwitchStep::Ready, &[3_u8][..]),
@@ -201,8 +204,10 @@ mod tests {
 
     #[test]
     fn switch_stays_agreed_while_the_old_key_shares_stop() {
-        let (home, cluster) = (tempfile::tempdir().unwrap(), cluster());
-        let (change, mut switch) = (change(home.path(), &cluster), cluster.switch().unwrap());
+        let home = tempfile::tempdir().unwrap();
+        let cluster = cluster();
+        let change = change(home.path(), &cluster);
+        let mut switch = cluster.switch().unwrap();
         let epoch = Epoch::new(9);
         for (step, agreed) in
             [(SwitchStep::Ready, false), (SwitchStep::Agreed(epoch), true), (SwitchStep::Stopped(epoch), true)]
@@ -269,11 +274,14 @@ mod tests {
     #[test]
     fn old_backups_are_deleted_only_after_a_backup_of_the_new_key_shares() {
         let home = tempfile::tempdir().unwrap();
-        let (new, backup) = (home.path().join("clusters/new"), home.path().join("old.hearthbackup"));
-        let (cluster, installation) = (cluster(), Installation::at(home.path().join("state")));
+        let new = home.path().join("clusters/new");
+        let backup = home.path().join("old.hearthbackup");
+        let cluster = cluster();
+        let installation = Installation::at(home.path().join("state"));
         std::fs::create_dir_all(&new).unwrap();
         cluster.write(&new).unwrap();
-        let (share, from) = (ShareIndex::new(1).unwrap(), Epoch::new(9));
+        let share = ShareIndex::new(1).unwrap();
+        let from = Epoch::new(9);
         let replacement =
             Replacement { cluster: cluster.lock, share, by: cluster.next, from, destroyed: false };
         replacement.store(home.path(), &installation).unwrap();
@@ -292,7 +300,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let cluster = cluster();
         cluster.write(folder.path()).unwrap();
-        let (mut switch, mut counted) = (cluster.switch().unwrap(), Vec::new());
+        let mut switch = cluster.switch().unwrap();
+        let mut counted = Vec::new();
         for destroys in [None, Some(1), Some(2), Some(3)] {
             if let Some(number) = destroys {
                 let me = OperatorIndex::new(number - 1).unwrap();

@@ -37,7 +37,8 @@ pub struct PlanView {
 impl Planned<Definition> {
     /// New cluster. `None`: the definition cannot be hashed.
     pub fn cluster(definition: Definition, network: Option<&Network>) -> Option<Self> {
-        let ((hash, words), cluster) = (words_of(&definition)?, summary(&definition, network));
+        let (hash, words) = words_of(&definition)?;
+        let cluster = summary(&definition, network);
         Some(Self {
             value: definition,
             view: PlanView { cluster, effect: Vec::new(), hash, words: words.to_vec() },
@@ -50,7 +51,9 @@ impl Planned<Arc<ChangePlan>> {
     pub fn change(plan: Arc<ChangePlan>, network: Option<&Network>) -> Self {
         // It is too late for a typing error in an address.
         let cluster = ClusterPlan { address_warning: None, ..summary(plan.definition(), network) };
-        let (effect, hash, words) = (plan.effect().sentences(), plan.hash(), plan.words().to_vec());
+        let effect = plan.effect().sentences();
+        let hash = plan.hash();
+        let words = plan.words().to_vec();
         Self { value: plan, view: PlanView { cluster, effect, hash, words } }
     }
 }

@@ -56,7 +56,8 @@ impl SettingsHandle {
     fn with(folder: &Path, of_node: Option<Settings>, in_effect: Settings) -> Self {
         let given =
             read_of(folder, of_node.as_ref()).map(|file| differences(&in_effect, &file)).unwrap_or_default();
-        let (folder, state) = (folder.to_owned(), Mutex::new(State { in_effect, unused: None }));
+        let folder = folder.to_owned();
+        let state = Mutex::new(State { in_effect, unused: None });
         Self(Arc::new(Inner {
             folder,
             of_node,
@@ -155,8 +156,8 @@ impl SettingsHandle {
         let settings = self.0.change(&request)?;
         let mut state = self.state();
         // These disturb no duty.
-        (state.in_effect.keep_awake, state.in_effect.battery_limit) =
-            (settings.keep_awake, settings.battery_limit);
+        state.in_effect.keep_awake = settings.keep_awake;
+        state.in_effect.battery_limit = settings.battery_limit;
         if request.obol_api.is_some() {
             state.in_effect.obol_api.clone_from(&settings.obol_api);
         }
@@ -380,7 +381,8 @@ mod tests {
     fn builders_and_gas_limit_are_stored_as_typed_or_refused_with_the_reason() {
         let folder = tempfile::tempdir().unwrap();
         let change = |urls: &str, limit: &str| {
-            let (builder_urls, gas_limit) = (Some(vec![urls.to_owned()]), Some(limit.to_owned()));
+            let builder_urls = Some(vec![urls.to_owned()]);
+            let gas_limit = Some(limit.to_owned());
             change(
                 folder.path(),
                 &ChangeSettingsRequest { builder_urls, gas_limit, ..ChangeSettingsRequest::default() },

@@ -115,7 +115,8 @@ impl Perform for OpenHistory {
 /// one, which is safe because the node then waits before it signs.
 fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, HistoryAtStart), OpenError> {
     let OpenHistory { chain, marker, epoch, now, registered, knows_previous } = request;
-    let (chain, marker) = (chain.genesis_validators_root, marker.as_ref());
+    let chain = chain.genesis_validators_root;
+    let marker = marker.as_ref();
     let path = &folder.join(SIGNING_HISTORY);
     let mut damaged = None;
     let mut record = match after_last_signer(|| SlashingDb::open(path, chain)) {
@@ -143,7 +144,8 @@ fn open_history(folder: &Path, request: OpenHistory) -> Result<(SlashingDb, Hist
         Registrations::Unread => record.await_registered(),
         Registrations::Known(validators) => drop(record.set_registered(validators)?),
     }
-    let (last_agreed, stopped) = (record.last_agreed()?, record.stopped().clone());
+    let last_agreed = record.last_agreed()?;
+    let stopped = record.stopped().clone();
     let knows_registered = record.knows_registered();
     Ok((record, HistoryAtStart { history, last_agreed, stopped, knows_registered, damaged, restored }))
 }
@@ -158,7 +160,8 @@ fn rename_damaged(path: &Path, now: UnixMillis) -> Result<PathBuf, OpenError> {
     };
     let renamed = with(path, &format!(".damaged-{}", now.get() / 1_000));
     for suffix in ["", "-wal", "-journal"] {
-        let (from, to) = (with(path, suffix), with(&renamed, suffix));
+        let from = with(path, suffix);
+        let to = with(&renamed, suffix);
         if from.exists() {
             std::fs::rename(&from, to).map_err(|source| OpenError::Io { path: from, source })?;
         }
@@ -201,7 +204,8 @@ mod tests {
         /// Starts, attests once if permitted, and stops. Returns the gap found at this start.
         fn start(&mut self, computer: &'static str) -> Option<(HistoryGap, u64)> {
             let moment = (Epoch::new(self.epoch), UnixMillis::new(self.epoch));
-            let (folder, marker) = (self.place.path().join("cluster"), self.markers.get(computer));
+            let folder = self.place.path().join("cluster");
+            let marker = self.markers.get(computer);
             let (mut record, opened) = open_history(
                 &folder,
                 OpenHistory {

@@ -40,7 +40,8 @@ impl SignerProcess {
         folder: &Path,
         ended: impl FnOnce() + Send + 'static,
     ) -> Result<Self, SignerError> {
-        let (folder, mut command) = (std::path::absolute(folder)?, Command::new(program));
+        let folder = std::path::absolute(folder)?;
+        let mut command = Command::new(program);
         command.args(["signer", "--data-dir"]).arg(&folder).stdin(Stdio::piped()).stdout(Stdio::piped());
         separate(&mut command);
         let mut process = Running(command.spawn()?);

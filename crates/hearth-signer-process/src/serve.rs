@@ -224,7 +224,8 @@ mod tests {
     // Shows: signer-pipe
     #[test]
     fn deposit_is_signed_only_for_the_withdrawal_address_of_the_lock() {
-        let (place, spec) = (tempfile::tempdir().unwrap(), chain_spec(ForkName::Phase0, 32));
+        let place = tempfile::tempdir().unwrap();
+        let spec = chain_spec(ForkName::Phase0, 32);
         let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let folder = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
         let file: serde_json::Value =
@@ -252,7 +253,8 @@ mod tests {
         use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 
         let flushes = [libc::SYS_fsync, libc::SYS_fdatasync].map(|call| (call, Vec::new())).into();
-        let (fail, system) = (SeccompAction::Errno(libc::EIO.unsigned_abs()), std::env::consts::ARCH);
+        let fail = SeccompAction::Errno(libc::EIO.unsigned_abs());
+        let system = std::env::consts::ARCH;
         let filter = SeccompFilter::new(flushes, SeccompAction::Allow, fail, system.try_into().unwrap());
         let filter: BpfProgram = filter.unwrap().try_into().unwrap();
         for (first, second) in [(attestation(1, 2, 3), attestation(2, 3, 3)), (block(64, 3), block(65, 3))] {
@@ -273,7 +275,8 @@ mod tests {
 
     #[test]
     fn signer_replies_the_same_through_a_pipe() {
-        let ((requests, to_signer), (from_signer, replies)) = (pipe().unwrap(), pipe().unwrap());
+        let (requests, to_signer) = pipe().unwrap();
+        let (from_signer, replies) = pipe().unwrap();
         let serving = thread::spawn(move || {
             serve(&mut signer(), Confinement::default(), (requests, replies), || {}).unwrap();
         });
@@ -297,7 +300,8 @@ mod tests {
 
     #[test]
     fn node_does_not_wait_for_a_signer_without_greeting() {
-        let ((_requests, to_signer), (from_signer, _replies)) = (pipe().unwrap(), pipe().unwrap());
+        let (_requests, to_signer) = pipe().unwrap();
+        let (from_signer, _replies) = pipe().unwrap();
         let connected = SignerClient::connect((to_signer, from_signer), Duration::ZERO, || {});
         assert!(matches!(connected, Err(SignerError::Silent)), "{connected:?}");
     }

@@ -331,7 +331,8 @@ impl Chain {
         validator: ValidatorIndex,
         slots: std::ops::RangeInclusive<Slot>,
     ) -> Vec<Inclusion> {
-        let (first, last) = (self.spec.epoch_of(*slots.start()), self.spec.epoch_of(*slots.end()));
+        let first = self.spec.epoch_of(*slots.start());
+        let last = self.spec.epoch_of(*slots.end());
         (first.get()..=last.get())
             .filter_map(|epoch| self.duty(validator, Epoch::new(epoch)))
             .filter(|duty| slots.contains(&duty.slot))

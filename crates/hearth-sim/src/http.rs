@@ -173,7 +173,9 @@ pub fn now() -> UnixMillis {
 async fn advance(chain: SharedChain, stop: CancellationToken) {
     loop {
         let next = {
-            let (now, balances, deposits) = (chain.now(), chain.balances(), chain.deposits());
+            let now = chain.now();
+            let balances = chain.balances();
+            let deposits = chain.deposits();
             let mut chain = chain.lock();
             if let Some(slot) = chain.spec().slot_at(now) {
                 chain.advance(slot);
@@ -232,7 +234,8 @@ async fn events(State(chain): State<SharedChain>) -> Sse<impl Stream<Item = Resu
                 let (head, wait, event) = {
                     let now = chain.now();
                     let chain = chain.lock();
-                    let (head, spec) = (chain.head(), chain.spec());
+                    let head = chain.head();
+                    let spec = chain.spec();
                     let next = if head > last { head } else { head.next() };
                     let comes = spec.slot_start(next).saturating_add(spec.slot_ms() / 6);
                     (head, comes.millis_since(now), head_event(&chain))
@@ -378,7 +381,9 @@ async fn validators_by_query(
 
 /// Validators in the state of a slot. `None`: at the head.
 fn validators(shared: &SharedChain, ids: &[String], slot: Option<Slot>) -> Response {
-    let (chain, deposits, balances) = (shared.lock(), shared.deposits(), shared.balances());
+    let chain = shared.lock();
+    let deposits = shared.deposits();
+    let balances = shared.balances();
     balances.advance(&chain, &deposits);
     if slot.is_some_and(|slot| balances.at(slot).is_none()) {
         return refuse(StatusCode::NOT_FOUND, "the simulated beacon node has only the first state of an epoch");
@@ -482,7 +487,9 @@ async fn attestation_data(State(chain): State<SharedChain>, Query(asked): Query<
 
 /// Block of a slot, with only its votes and withdrawals.
 async fn block(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
-    let (balances, deposits, head) = (chain.balances(), chain.deposits(), chain.own_head());
+    let balances = chain.balances();
+    let deposits = chain.deposits();
+    let head = chain.own_head();
     let chain = chain.lock();
     balances.advance(&chain, &deposits);
     if slot > head {
@@ -528,7 +535,8 @@ fn aggregate(data: AttestationData, committee_bits: &str, attested: impl Iterato
 
 async fn committees(State(chain): State<SharedChain>, Query(SlotQuery { slot }): Query<SlotQuery>) -> Response {
     let chain = chain.lock();
-    let (ours, others) = (chain.committee(slot), chain.others_in(slot));
+    let ours = chain.committee(slot);
+    let others = chain.others_in(slot);
     let mut committees = vec![json!({ "index": "0", "slot": slot, "validators": ours })];
     if !others.is_empty() {
         committees.push(json!({ "index": "1", "slot": slot, "validators": others }));

@@ -241,8 +241,9 @@ impl State {
     ) -> Option<Effect> {
         let (index, validator) = self.active(key)?;
         require(validator.belongs_to(sender) && self.is_old_enough(&validator))?;
-        let (pending, first, (churn, _)) =
-            (self.pending_balance(index), self.first_exit(), self.churn_limits());
+        let pending = self.pending_balance(index);
+        let first = self.first_exit();
+        let (churn, _) = self.churn_limits();
         if amount == 0 {
             require(pending == 0)?;
             let epoch = self.exit_churn.consume(validator.effective_balance.get(), first, churn);
@@ -282,10 +283,12 @@ impl State {
         source: ValidatorPubkey,
         target: ValidatorPubkey,
     ) -> Option<Effect> {
-        let (first, (_, churn)) = (self.first_exit(), self.churn_limits());
+        let first = self.first_exit();
+        let (_, churn) = self.churn_limits();
         require((self.consolidations.len() as u64) < self.constants.consolidations_limit)?;
         require(churn > MIN_ACTIVATION_BALANCE)?;
-        let ((source_index, source), (target_index, target)) = (self.active(source)?, self.active(target)?);
+        let (source_index, source) = self.active(source)?;
+        let (target_index, target) = self.active(target)?;
         require(source.belongs_to(sender) && target.has_prefix(2))?;
         require(self.is_old_enough(&source) && self.pending_balance(source_index) == 0)?;
         let epoch = self.consolidation_churn.consume(source.effective_balance.get(), first, churn);
@@ -314,7 +317,8 @@ impl State {
 
     pub(crate) fn process_effective_balance_updates(&mut self) {
         for validator in self.validators.values_mut() {
-            let (balance, effective) = (validator.balance, validator.effective_balance.get());
+            let balance = validator.balance;
+            let effective = validator.effective_balance.get();
             if balance.saturating_add(ETH / 4) < effective || effective.saturating_add(5 * ETH / 4) < balance {
                 validator.round_effective_balance();
             }

@@ -297,7 +297,8 @@ impl SlashingDb {
     ) -> Result<(), StorageError> {
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
         for (share, proof) in seen {
-            let (slot, kind) = (integer(duty.slot.get()), duty.kind.number());
+            let slot = integer(duty.slot.get());
+            let kind = duty.kind.number();
             tx.prepare_cached(KEEP_SEEN)?.execute(params![share.get(), kind, slot, proof])?;
             tx.prepare_cached(DROP_SEEN)?.execute(params![share.get(), kind, SLOTS_KEPT])?;
         }

@@ -123,7 +123,8 @@ mod tests {
     const OTHER: ValidatorPubkey = ValidatorPubkey::new([2; 48]);
 
     fn vote(target: u64, root: u8) -> UnsignedAttestation {
-        let (source, target) = (Epoch::new(target - 1), Epoch::new(target));
+        let source = Epoch::new(target - 1);
+        let target = Epoch::new(target);
         UnsignedAttestation {
             slot: Slot::new(target.get() * 32),
             source,
@@ -192,8 +193,8 @@ mod tests {
             let mut old = SlashingDb::in_memory(CHAIN).unwrap();
             old.set_registered([VALIDATOR].into()).unwrap();
             let mut new = SlashingDb::in_memory(CHAIN).unwrap();
-            let (history, options) =
-                (old.export(form).unwrap(), ImportOptions { form, implausible_from: None });
+            let history = old.export(form).unwrap();
+            let options = ImportOptions { form, implausible_from: None };
             new.rehearse_import(&history, options).unwrap();
             assert!(new.stopped().is_empty(), "a rehearsal changes nothing");
             new.import(&history, options).unwrap();
@@ -223,7 +224,8 @@ mod tests {
         let permits = db.permit_attestations(&votes).unwrap();
         assert_eq!(permits[0].as_ref().unwrap_err(), &SigningRefusal::SignsElsewhere);
         assert!(permits[1].is_ok());
-        let (slot, root) = (Slot::new(100), SigningRoot::new([1; 32]));
+        let slot = Slot::new(100);
+        let root = SigningRoot::new([1; 32]);
         assert_eq!(db.refusal_of_block(&VALIDATOR, slot, root).unwrap(), Some(SigningRefusal::SignsElsewhere));
         assert_eq!(
             db.permit_block(VALIDATOR, slot, root).unwrap().unwrap_err(),

@@ -224,7 +224,8 @@ impl Import<'_> {
     }
 
     fn finish(mut self) -> Result<(ProgressCache, ImportSummary), StorageError> {
-        let (mut summary, blocks) = (ImportSummary::default(), blocks(self.pending.records.0)?);
+        let mut summary = ImportSummary::default();
+        let blocks = blocks(self.pending.records.0)?;
         for (validator, ImportEntry { before, now, summary: mut history }) in self.validators {
             self.pending.records.save(&validator, &now)?;
             self.pending.set(&validator, now);

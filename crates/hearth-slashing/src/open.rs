@@ -96,7 +96,9 @@ impl SlashingDb {
         let conn = Connection::open_in_memory().map_err(StorageError::from)?;
         lay_out(&conn, genesis_validators_root).map_err(StorageError::from)?;
         conn.set_prepared_statement_cache_capacity(32);
-        let (chain, progress_cache, stopped) = (genesis_validators_root, ProgressCache::new(), BTreeSet::new());
+        let chain = genesis_validators_root;
+        let progress_cache = ProgressCache::new();
+        let stopped = BTreeSet::new();
         Ok(Self {
             conn,
             chain,
@@ -425,7 +427,8 @@ mod tests {
                 let mut db = SlashingDb::open(&path, CHAIN).unwrap();
                 let validator = ValidatorPubkey::new([1; 48]);
                 let mut ask = |source, target, root| {
-                    let (source, target) = (Epoch::new(source), Epoch::new(target));
+                    let source = Epoch::new(source);
+                    let target = Epoch::new(target);
                     let vote = UnsignedAttestation {
                         slot: Slot::new(0),
                         source,

@@ -46,7 +46,8 @@ impl SlashingDb {
     /// Errors: [`StorageError`] if nothing was removed.
     pub fn prune(&mut self, before: EpochStart) -> Result<usize, StorageError> {
         let tx = self.conn.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        let (target, slot) = (integer(before.epoch.get()), integer(before.slot.get()));
+        let target = integer(before.epoch.get());
+        let slot = integer(before.slot.get());
         tx.execute(
             "UPDATE validators SET floor_source = max(floor_source, gone.source),
                                    floor_target = max(floor_target, gone.target)
@@ -67,7 +68,8 @@ impl SlashingDb {
         tx.commit()?;
         for (validator, pruned) in watermarks {
             self.progress_cache.entry(validator).and_modify(|progress| {
-                (progress.watermark, progress.slot_watermark) = (pruned.watermark, pruned.slot_watermark);
+                progress.watermark = pruned.watermark;
+                progress.slot_watermark = pruned.slot_watermark;
             });
         }
         Ok(votes + blocks)

@@ -532,7 +532,8 @@ mod tests {
 
     #[test]
     fn block_is_judged_by_its_slot_and_the_watermark() {
-        let (ours, other) = (SigningRoot::new([1; 32]), SigningRoot::new([2; 32]));
+        let ours = SigningRoot::new([1; 32]);
+        let other = SigningRoot::new([2; 32]);
         let slot = Slot::new(9);
         let signed = |root| Some(BlockRow { root, origin: Origin::SignedHere });
         let reported = Some(BlockRow { root: Some(ours), origin: Origin::Decided });

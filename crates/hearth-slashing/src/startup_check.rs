@@ -208,7 +208,8 @@ impl StartupCheck {
             return SigningReadiness::Waiting { gap: gap.reason, last: gap.first_epoch().saturating_sub(1) };
         }
         if let Some(gap) = self.open {
-            let (heard, last) = (self.answered(StoredGap::Open(gap)).1, gap.first_epoch().saturating_sub(1));
+            let heard = self.answered(StoredGap::Open(gap)).1;
+            let last = gap.first_epoch().saturating_sub(1);
             return SigningReadiness::Asking { heard, needed: self.needed(gap), last };
         }
         let is_bound_stored = self.stored.fenced.is_none_or(|gap| self.up_to_silence(gap, now) == gap);

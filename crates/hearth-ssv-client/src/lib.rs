@@ -78,7 +78,8 @@ impl Connections {
             let (operator, version) = answer?;
             match &common {
                 Some((first, same)) if *same != version => {
-                    let (first, first_version) = (*first, same.clone());
+                    let first = *first;
+                    let first_version = same.clone();
                     return Err(ClientError::Versions { first, first_version, operator, version });
                 }
                 Some(_) => {}
@@ -170,7 +171,8 @@ impl Connections {
         (mut initiator, request): (Initiator, Request),
         answered: Answered<'_>,
     ) -> Result<FinishedCeremony, ClientError> {
-        let (mut pending, mut validators) = (FuturesUnordered::new(), Vec::new());
+        let mut pending = FuturesUnordered::new();
+        let mut validators = Vec::new();
         let mut requests = vec![request];
         loop {
             for Request { operators, route, body } in requests.drain(..) {

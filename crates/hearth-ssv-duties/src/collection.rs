@@ -70,7 +70,8 @@ impl Collection {
                 by_root.entry(item.root).or_default().push(item);
             }
         }
-        let (mut signatures, mut invalid) = (BTreeMap::new(), BTreeSet::new());
+        let mut signatures = BTreeMap::new();
+        let mut invalid = BTreeSet::new();
         for (root, items) in by_root {
             if let Some(all) = group_signatures(&root, &items, &self.received, quorum) {
                 signatures.extend(items.into_iter().map(place).zip(all));

@@ -109,7 +109,8 @@ impl CommitteeWork {
 
     /// Ends all duties without a result.
     pub(crate) fn stop(&mut self) {
-        (self.runs, self.outcomes) = (BTreeMap::new(), Outcomes::default());
+        self.runs = BTreeMap::new();
+        self.outcomes = Outcomes::default();
     }
 
     /// Stores the request of an owner.
@@ -215,7 +216,8 @@ impl CommitteeWork {
         out: &mut Vec<Output>,
         input: impl FnOnce(&mut Run, &mut Context<'_>),
     ) {
-        let (Moment { spec, config, now, .. }, before) = (moment, out.len());
+        let Moment { spec, config, now, .. } = moment;
+        let before = out.len();
         let Some(run) = self.runs.get_mut(&id) else { return };
         input(
             run,
@@ -260,7 +262,8 @@ impl CommitteeWork {
 
     /// Duties that begin in the current slot, with their own slots. A block is the most urgent.
     fn tasks(&self, Moment { spec, config, slot, .. }: Moment<'_>) -> Vec<(Slot, Task)> {
-        let (schedule, validators) = (&self.schedule, &self.committee.validators);
+        let schedule = &self.schedule;
+        let validators = &self.committee.validators;
         let runs_in = |slot, key: &ValidatorPubkey| {
             validators.get(key).is_some_and(|member| member.first <= spec.epoch_of(slot))
         };
@@ -320,7 +323,8 @@ impl CommitteeWork {
 
     /// Reports the operators that have sent nothing for the vote of two slots ago.
     fn report_absent(&self, Moment { spec, slot, .. }: Moment<'_>, out: &mut Vec<Output>) {
-        let (past, Committee { seats, me, validators }) = (slot.saturating_sub(2), &self.committee);
+        let past = slot.saturating_sub(2);
+        let Committee { seats, me, validators } = &self.committee;
         let runs = |key: &ValidatorPubkey| {
             validators.get(key).is_some_and(|member| member.first <= spec.epoch_of(past))
         };

@@ -178,7 +178,9 @@ impl Consensus {
         {
             steps.extend(self.decision(&value).filter(|_| !self.is_published).map(Step::Publish));
             steps.push(Step::Decided(round, value));
-            (self.is_over, self.values, self.early) = (true, BTreeMap::new(), Vec::new());
+            self.is_over = true;
+            self.values = BTreeMap::new();
+            self.early = Vec::new();
         }
         steps
     }
@@ -227,7 +229,8 @@ impl Consensus {
                 prepared_round,
                 prepared_value: prepared_round.map(|_| qbft_message.root),
             };
-            let (signatures, signers) = (bounded_list([signature.clone()]), bounded_list([signer.get()]));
+            let signatures = bounded_list([signature.clone()]);
+            let signers = bounded_list([signer.get()]);
             let proof = Arc::new(SignedSsvMessage {
                 signatures,
                 signers,

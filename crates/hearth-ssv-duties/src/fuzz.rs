@@ -9,7 +9,8 @@ use crate::{Address, Agreed, Body, Consensus, Seats, Task, VerifiedMessage};
 
 /// Reads bytes as a message, and as the value of each role.
 pub fn gossip(spec: &ChainSpec, bytes: &[u8]) {
-    let (pubkey, validator_index) = (ValidatorPubkey::new([0; 48]), ValidatorIndex::new(0));
+    let pubkey = ValidatorPubkey::new([0; 48]);
+    let validator_index = ValidatorIndex::new(0);
     let duty = hearth_types::AttesterDuty {
         pubkey,
         slot: Slot::new(0),

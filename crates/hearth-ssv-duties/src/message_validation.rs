@@ -46,7 +46,8 @@ struct Subject<'a> {
 impl MessageValidator {
     /// Message validation of a network that knows no committee yet.
     pub fn new(spec: Arc<ChainSpec>, domain: [u8; 4]) -> Self {
-        let (directory, facts) = (Arc::default(), Arc::default());
+        let directory = Arc::default();
+        let facts = Arc::default();
         Self { spec, domain, directory, facts, exits: BTreeSet::new(), sent: Sent::default() }
     }
 
@@ -120,7 +121,9 @@ impl MessageValidator {
     /// Rules that depend on the chain, on the clock, and on earlier messages.
     fn check(&self, now: UnixMillis, peer: u64, subject: &Subject<'_>) -> Judged {
         let Subject { envelope, address, body, listed } = *subject;
-        let (spec, role, slot) = (&*self.spec, address.role, body.slot());
+        let spec = &*self.spec;
+        let role = address.role;
+        let slot = body.slot();
 
         reject_if(!role.exists_in(spec, slot), "role of another fork")?;
         match body {

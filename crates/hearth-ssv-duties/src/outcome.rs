@@ -35,7 +35,8 @@ impl Outcome {
         // Without an own value, the proposal of a leader may still succeed.
         let keeps_cause = stage == Stage::Agree && self.error.is_some();
         if stage >= self.stage && !keeps_cause {
-            (self.stage, self.error) = (stage, error);
+            self.stage = stage;
+            self.error = error;
         }
     }
 

@@ -179,7 +179,9 @@ impl Run {
         signatures: Vec<Result<SignatureBytes, String>>,
         context: &mut Context<'_>,
     ) {
-        let (signer, mut items, mut counts) = (context.committee.me, Vec::new(), BTreeMap::new());
+        let signer = context.committee.me;
+        let mut items = Vec::new();
+        let mut counts = BTreeMap::new();
         for (Item { who: (validator, index), duty, root, .. }, signature) in
             job.items.into_iter().zip(signatures)
         {
@@ -288,7 +290,8 @@ impl Run {
     }
 
     fn decide(&mut self, round: Round, value: &[u8], context: &mut Context<'_>) {
-        (self.round_ends, self.fetch_at) = (None, None);
+        self.round_ends = None;
+        self.fetch_at = None;
         let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
         self.expect(context);
         let checked = self.check_value(context.spec, value, false);

@@ -215,8 +215,8 @@ fn read_block(spec: &ChainSpec, fork: ForkName, data: Vec<u8>) -> Result<(Propos
 fn read_contributions(aggregator_index: ValidatorIndex, data: &[u8]) -> Option<Vec<Arc<ContributionAndProof>>> {
     let read = |item: &Vec<u8>| {
         let (proof, contribution) = item.split_first_chunk()?;
-        let (selection_proof, contribution) =
-            (SignatureBytes::new(*proof), SyncContribution::from_ssz(contribution).ok()?);
+        let selection_proof = SignatureBytes::new(*proof);
+        let contribution = SyncContribution::from_ssz(contribution).ok()?;
         Some(Arc::new(ContributionAndProof { aggregator_index, contribution, selection_proof }))
     };
     BoundedList::<Vec<u8>>::from_ssz_bytes(data).ok()?.iter().map(read).collect()

@@ -86,11 +86,13 @@ impl Workflow {
 
     /// Applies one input, and returns what to do for each committee, in order.
     pub fn step(&mut self, now: UnixMillis, input: Input) -> Vec<(CommitteeId, Output)> {
-        let (spec, mut all) = (Arc::clone(&self.spec), Vec::new());
+        let spec = Arc::clone(&self.spec);
+        let mut all = Vec::new();
         let slot = spec.slot_at(now).unwrap_or_default();
         // After a small step back of the clock, no slot begins twice. After a large one, peers have ignored all.
         if slot.saturating_add(2 * spec.slots_per_epoch()) < self.slot {
-            (self.slot, self.started) = (slot, slot);
+            self.slot = slot;
+            self.started = slot;
             self.committees
                 .values_mut()
                 .for_each(|work| *work = CommitteeWork::new(work.committee.clone(), slot));
@@ -113,7 +115,8 @@ impl Workflow {
             Input::Received(message) => match self.committee_of(&message) {
                 Some(id) if self.is_of_copy(id, &message) => {
                     // Its messages may contradict ours in any duty that has begun.
-                    (self.sends_from, self.started) = (NEVER, self.slot);
+                    self.sends_from = NEVER;
+                    self.started = self.slot;
                     self.committees.values_mut().for_each(CommitteeWork::stop);
                     all.push((id, Output::Copy));
                 }
@@ -174,7 +177,8 @@ impl Workflow {
 
     /// Whether this operator has signed a recent message that this program has not sent.
     fn is_of_copy(&self, id: CommitteeId, message: &VerifiedMessage) -> bool {
-        let (slot, me) = (message.body.slot(), self.committees.get(&id).map(|work| work.committee.me));
+        let slot = message.body.slot();
+        let me = self.committees.get(&id).map(|work| work.committee.me);
         // The slots of the other roles do not show when their messages were signed.
         message.address.role.last_round().is_some()
             && me.is_some_and(|me| message.author() == Some(me))

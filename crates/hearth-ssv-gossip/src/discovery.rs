@@ -61,7 +61,9 @@ impl Search {
         let boot_nodes =
             discovery.boot_nodes.iter().map(|text| read_boot_node(text)).collect::<Result<_, _>>()?;
         let key = CombinedKey::secp256k1_from_bytes(&mut config.secret_key.clone()).map_err(system)?;
-        let (ip, udp, mut record) = (config.listen.ip(), discovery.port, Enr::builder());
+        let ip = config.listen.ip();
+        let udp = discovery.port;
+        let mut record = Enr::builder();
         // Peers keep the record with the highest number, also that of an earlier start.
         record.seq(SystemTime::now().duration_since(UNIX_EPOCH).map_or(1, |since| since.as_secs() * 1_000));
         record.add_value("ssv", &true).add_value("subnets", &Subnets::default().to_bytes());

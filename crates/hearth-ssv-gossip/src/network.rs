@@ -326,7 +326,8 @@ impl Network {
 
     /// Removes unusable peers, and looks for missing ones.
     fn review(&mut self) {
-        let (now, shared) = (Instant::now(), self.shared());
+        let now = Instant::now();
+        let shared = self.shared();
         self.waste = Waste::new();
         for (peer, _) in &shared {
             if self.swarm.behaviour().gossip.inner.peer_score(peer).is_some_and(is_graylisted) {

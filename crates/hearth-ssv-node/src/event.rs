@@ -43,7 +43,8 @@ pub(crate) struct Queue {
 }
 
 pub(crate) fn queue() -> (Events, Queue) {
-    let ((sender, receiver), waiting_bytes) = (mpsc::channel(), Arc::default());
+    let (sender, receiver) = mpsc::channel();
+    let waiting_bytes = Arc::default();
     (Events { sender, waiting_bytes: Arc::clone(&waiting_bytes) }, Queue { receiver, waiting_bytes })
 }
 

@@ -47,7 +47,8 @@ impl EventLoop {
     }
 
     fn serve(&mut self, operator: &mut Operator, queue: &Queue) -> Result<(), DriverError> {
-        let (mut peers, mut shown) = (self.gossip.status(), None);
+        let mut peers = self.gossip.status();
+        let mut shown = None;
         loop {
             let until = operator.next_tick().millis_since(clock::now());
             // Deadlines come first, however long the queue is.
@@ -121,8 +122,10 @@ impl Environment for EventLoop {
     fn perform(&mut self, committee: CommitteeId, output: &Output) -> Option<Input> {
         match output {
             Output::Ask(run, request) => {
-                let (beacon, events, run, request) =
-                    (Arc::clone(&self.beacon), self.events.clone(), *run, request.clone());
+                let beacon = Arc::clone(&self.beacon);
+                let events = self.events.clone();
+                let run = *run;
+                let request = request.clone();
                 self.runtime.spawn(async move {
                     let response = beacon.answer(request, clock::now()).await;
                     events.send(Event::Input(Input::Answer(committee, run, response)));

@@ -94,7 +94,8 @@ mod tests {
     #[test]
     fn only_the_same_key_repairs_a_folder_and_the_node_gets_another_name_among_its_peers() {
         let home = tempfile::tempdir().unwrap();
-        let (folder, installation) = (home.path().join(FOLDER), Installation::at(home.path().join("state")));
+        let folder = home.path().join(FOLDER);
+        let installation = Installation::at(home.path().join("state"));
         let [key, other] = [(); 2].map(|()| OperatorPrivateKey::generate(&mut rand::rng()).unwrap());
         let add = |key| add_operator(home.path(), &installation, key);
         add(&key).unwrap();

@@ -117,7 +117,8 @@ impl NodeConfig {
 
     /// A path may be one inside of a container, so a file of that name next to the settings counts too.
     fn file(&self, name: &str) -> Option<PathBuf> {
-        let (given, folder) = (Path::new(self.list(name).next()?), self.path.parent()?);
+        let given = Path::new(self.list(name).next()?);
+        let folder = self.path.parent()?;
         let nearby = folder.join(given.file_name()?);
         Some(if folder.join(given).exists() || !nearby.exists() { folder.join(given) } else { nearby })
     }
@@ -135,7 +136,8 @@ fn flatten(text: &str) -> Result<BTreeMap<String, Vec<String>>, usize> {
         List,
         Map(Option<String>),
     }
-    let (mut parser, mut levels) = (Parser::new_from_str(text), Vec::new());
+    let mut parser = Parser::new_from_str(text);
+    let mut levels = Vec::new();
     let mut values: BTreeMap<String, Vec<String>> = BTreeMap::new();
     loop {
         let (event, at) = parser.next_token().map_err(|error| error.marker().line())?;
@@ -219,7 +221,8 @@ Graffiti: one; two
 
     #[test]
     fn key_is_in_the_file_or_sealed_next_to_it() {
-        let (folder, rng) = (tempfile::tempdir().unwrap(), &mut rand::rng());
+        let folder = tempfile::tempdir().unwrap();
+        let rng = &mut rand::rng();
         let key = OperatorPrivateKey::generate(rng).unwrap();
         let sealed = key.seal(&Password::new("a long password"), Cost::Insecure, rng).unwrap();
         std::fs::write(folder.path().join("encrypted_private_key.json"), sealed).unwrap();

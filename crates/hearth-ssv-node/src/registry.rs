@@ -117,7 +117,8 @@ impl Registry {
     /// Reads until the database fails.
     async fn follow(&self, mut followed: Followed, pause: Duration) -> rusqlite::Error {
         loop {
-            let (began, mut pause) = (Instant::now(), pause);
+            let began = Instant::now();
+            let mut pause = pause;
             let reading = match self.read(&mut followed).await {
                 // The blocks that came during a long read are missing.
                 Ok(()) if began.elapsed() > LONG_READ => continue,
@@ -130,7 +131,8 @@ impl Registry {
                     if let Err(error) = followed.store.save(None, &[]) {
                         return error;
                     }
-                    (followed.state, followed.has_changed) = (NetworkState::of_operator(&self.key), true);
+                    followed.state = NetworkState::of_operator(&self.key);
+                    followed.has_changed = true;
                     pause = pause.max(began.elapsed() * PATIENCE);
                     Reading::Gap(error.to_string())
                 }
@@ -147,7 +149,8 @@ impl Registry {
 
     /// Reads all new events.
     async fn read(&self, followed: &mut Followed) -> Result<(), Stop> {
-        let (expected, found) = (self.network.chain_id, self.client.chain_id().await?);
+        let expected = self.network.chain_id;
+        let found = self.client.chain_id().await?;
         if found != expected {
             return Err(ChainError::ClusterChain { expected, found }.into());
         }
@@ -190,7 +193,8 @@ impl Registry {
     async fn catch_up(&self, follower: &mut Follower, followed: &mut Followed) -> Result<(), Stop> {
         let mut received = Vec::new();
         while let Some(request) = follower.request() {
-            let (before, began) = (follower.state().position(), Instant::now());
+            let before = follower.state().position();
+            let began = Instant::now();
             let logs = advance(&self.client, follower, request).await?;
             if matches!(request, hearth_ssv::contract::Request::Logs { .. }) {
                 received = logs;
@@ -205,7 +209,8 @@ impl Registry {
                 followed.store.save_newest_time(time).map_err(Stop::Store)?;
             }
             followed.has_changed |= !rows.is_empty() || position.is_none();
-            let (number, (done, all)) = (position.map_or(0, |block| block.number), follower.progress());
+            let number = position.map_or(0, |block| block.number);
+            let (done, all) = follower.progress();
             followed.logs.append(&mut received);
             followed
                 .logs

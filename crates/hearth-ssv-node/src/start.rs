@@ -127,13 +127,12 @@ impl OpenOperator {
             None => None,
         };
         let message_validator = Arc::new(Mutex::new(MessageValidator::new(Arc::clone(&spec), network.domain)));
-        let (config, judge) = (
-            gossip_config(&folder, &settings, &network, &spec)?,
-            judge(Arc::clone(&message_validator), events.clone()),
-        );
+        let config = gossip_config(&folder, &settings, &network, &spec)?;
+        let judge = judge(Arc::clone(&message_validator), events.clone());
         let now = clock::now();
         let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
-        let (chain, registered) = ((&*spec).into(), Registrations::Unwatched);
+        let chain = (&*spec).into();
+        let registered = Registrations::Unwatched;
         let request = OpenHistory {
             chain,
             marker: marker.mark().cloned(),
@@ -161,8 +160,8 @@ impl OpenOperator {
             "running an operator of SSV Network"
         );
 
-        let ((directory, directories), (number, numbers)) =
-            (watch::channel(Arc::default()), watch::channel(None));
+        let (directory, directories) = watch::channel(Arc::default());
+        let (number, numbers) = watch::channel(None);
         let mut tasks = JoinSet::new();
         tasks.spawn(chain_facts::keep(
             Arc::clone(&spec),
@@ -203,7 +202,8 @@ impl OpenOperator {
             ),
             number,
         };
-        let (listen, ports) = (settings.ssv.listen, [settings.ssv.listen.port(), settings.ssv.discovery_port]);
+        let listen = settings.ssv.listen;
+        let ports = [settings.ssv.listen.port(), settings.ssv.discovery_port];
         let ports: Vec<u16> = ports
             .into_iter()
             .chain(settings.ssv.ceremonies.map(|address| address.port()))

@@ -89,11 +89,13 @@ impl StatusReporter {
             |id: &CommitteeId, _: &mut Open| committees.iter().all(|committee| committee.seats.id() != *id);
         self.committees.extract_if(.., is_gone).for_each(|(id, _)| self.host.close(id.cluster()));
         for committee in committees {
-            let (id, seats) = (committee.seats.id(), &committee.seats);
+            let id = committee.seats.id();
+            let seats = &committee.seats;
             if let Some(open) = self.committees.get(&id) {
                 open.events.send(ClusterEvent::Members(details(committee)));
             } else if let Some(membership) = self.membership(committee) {
-                let (starting, present) = (Some((membership.me, committee.validators.len())), BTreeSet::new());
+                let starting = Some((membership.me, committee.validators.len()));
+                let present = BTreeSet::new();
                 let (events, metrics) = self.host.open(membership);
                 let name = |number| text!("ssvOperator.seat", number);
                 events.send(ClusterEvent::Names(seats.operators().ids().iter().map(name).collect()));

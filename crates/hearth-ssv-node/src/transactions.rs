@@ -47,7 +47,8 @@ pub(crate) async fn prepare(
     let contract = Contract { client, network };
     let (title, call) = match (change, number) {
         (OperatorChange::Register { owner, yearly_fee, is_public }, None) => {
-            let (owner, fee) = (account(owner)?, contract.fee(yearly_fee.get()).await?);
+            let owner = account(owner)?;
+            let fee = contract.fee(yearly_fee.get()).await?;
             if *is_public && fee == 0 {
                 return Err(refused(text!("ssvOperator.change.publicForNothing")));
             }
@@ -147,13 +148,14 @@ impl Contract {
 
     /// Fee of the contract for a yearly amount. Errors: the contract allows no such fee.
     async fn fee(&self, yearly_gwei: u64) -> Result<u128, OperatorError> {
-        let (fee, FeeLimits { least, most }) =
-            (fee_of_yearly(u128::from(yearly_gwei) * WEI_PER_GWEI), self.network.fee_limits());
+        let fee = fee_of_yearly(u128::from(yearly_gwei) * WEI_PER_GWEI);
+        let FeeLimits { least, most } = self.network.fee_limits();
         if yearly_gwei == 0 {
             return Ok(0);
         }
         // An amount that is rounded down to 0 could never be raised.
-        let (least, most) = (self.answer(&least).await?.max(1), self.answer(&most).await?);
+        let least = self.answer(&least).await?.max(1);
+        let most = self.answer(&most).await?;
         let outside =
             || refused(text!("ssvOperator.change.feeLimits", least = shown(least), most = shown(most)));
         (least..=most).contains(&fee).then_some(fee).ok_or_else(outside)

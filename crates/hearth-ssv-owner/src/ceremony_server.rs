@@ -116,7 +116,8 @@ mod tests {
 
     /// Server with the key at this position.
     async fn start(id: u64, position: usize, stop: &CancellationToken) -> (Operator, ServerUrl) {
-        let (id, key) = (OperatorId::new(id).unwrap(), private_key(position));
+        let id = OperatorId::new(id).unwrap();
+        let key = private_key(position);
         let operator = Operator { id, key: key.public_key().clone() };
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("https://{}", listener.local_addr().unwrap()).parse().unwrap();
@@ -150,7 +151,8 @@ mod tests {
     #[tokio::test(flavor = "multi_thread")]
     async fn operators_create_a_validator_over_https() {
         let stop = CancellationToken::new();
-        let (mut operators, mut servers) = (Vec::new(), BTreeMap::new());
+        let mut operators = Vec::new();
+        let mut servers = BTreeMap::new();
         for (id, position) in (1..).zip(0..4) {
             let (operator, url) = start(id, position, &stop).await;
             servers.insert(operator.id, url);
@@ -160,7 +162,8 @@ mod tests {
         let connections = Connections::new(servers.clone()).unwrap();
         let version = connections.greet(operators.iter()).await.unwrap();
         let owner = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".parse().unwrap();
-        let (amount, genesis) = (Gwei::new(32_000_000_000), ForkVersion::new([0x10, 0, 9, 0x10]));
+        let amount = Gwei::new(32_000_000_000);
+        let genesis = ForkVersion::new([0x10, 0, 9, 0x10]);
         let terms = Terms::new(owner, OwnerNonce::after(3), [1; 32], amount, genesis).unwrap();
         let mut answers = 0;
         let mut answered = |_: OperatorId| {

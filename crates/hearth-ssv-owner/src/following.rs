@@ -59,8 +59,8 @@ impl SsvFollow {
     async fn poll(&self, before: SsvStatus) -> SsvStatus {
         // Only the clusters need a restart for another execution client.
         let execution_client = self.settings.execution_client();
-        let (folder, settings) =
-            (self.folder.clone(), Settings { execution_client, ..self.settings.in_effect() });
+        let folder = self.folder.clone();
+        let settings = Settings { execution_client, ..self.settings.in_effect() };
         let read = tokio::task::spawn_blocking(move || accounts(&folder, &settings)).await;
         let Ok((owners, execution_client)) = read else { return before };
         if owners.is_empty() {

@@ -32,7 +32,8 @@ pub async fn read_chain<T: Send + 'static>(
     let stop = StopFlag(Arc::default());
     let is_stopped = Arc::clone(&stop.0);
     let work = move || {
-        let (mut resumed, mut shown) = (Instant::now(), ShownProgress::default());
+        let mut resumed = Instant::now();
+        let mut shown = ShownProgress::default();
         let mut progress = |done: u64, all: u64| {
             if let Some(percent) = shown.next(done, all) {
                 tracing::info!(percent, "reading events of SSV Network");

@@ -116,7 +116,8 @@ impl KeySplitter {
             separate(&mut command);
             Some(Running(command.spawn()?))
         } else {
-            let (keystores, output) = (keystores.to_owned(), output.to_owned());
+            let keystores = keystores.to_owned();
+            let output = output.to_owned();
             std::thread::Builder::new()
                 .spawn(move || serve(&keystores, &output, child_orders, child_reports))?;
             None

@@ -99,7 +99,8 @@ impl SsvTasks {
         let network = network.ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))?;
         let mut state = lock(&self.state);
         if state.reply.running.is_some() {
-            let (message, remedy) = (text!("ssv.busy.message"), text!("ssv.busy.remedy"));
+            let message = text!("ssv.busy.message");
+            let remedy = text!("ssv.busy.remedy");
             return Err(UiError { message, remedy, ..UiError::new(ErrorCode::Busy, None) });
         }
         let stop = state.begin(&task);
@@ -199,7 +200,8 @@ mod tests {
     #[test]
     fn one_task_runs_at_a_time_and_a_stopped_one_leaves_no_failure() {
         let home = tempfile::tempdir().unwrap();
-        let (tasks, list) = (tasks(home.path()), SsvTask::Operators { numbers: Vec::new() });
+        let tasks = tasks(home.path());
+        let list = SsvTask::Operators { numbers: Vec::new() };
         let (worker, task) = tasks.prepare(request(list.clone())).unwrap();
         assert_eq!(tasks.show().running.map(|running| running.task), Some(SsvTaskKind::Operators));
         assert_eq!(tasks.prepare(request(list.clone())).err().map(|error| error.code), Some(ErrorCode::Busy));
@@ -216,7 +218,8 @@ mod tests {
     #[test]
     fn keys_are_not_split_while_another_program_may_sign() {
         let home = tempfile::tempdir().unwrap();
-        let (keystores, file) = (home.path().join("keys"), home.path().join("keyshares.json"));
+        let keystores = home.path().join("keys");
+        let file = home.path().join("keyshares.json");
         std::fs::create_dir(&keystores).unwrap();
         let key = SecretKey::generate(&mut rand::rng());
         let json = encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
@@ -254,7 +257,8 @@ mod tests {
 
     #[test]
     fn window_gets_the_transaction_and_the_runway_for_the_stake_on_the_beacon_chain() {
-        let (home, contract) = (tempfile::tempdir().unwrap(), Arc::new(Mutex::new(Contract::new())));
+        let home = tempfile::tempdir().unwrap();
+        let contract = Arc::new(Mutex::new(Contract::new()));
         let validator = ssv_world::split(home.path(), "keyshares.json", (1, 0)).validators()[0].validator();
         let file = home.path().join("keyshares.json").display().to_string();
         let check =
@@ -293,7 +297,8 @@ mod tests {
         let json = encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
         std::fs::write(home.path().join("keystore-0.json"), json).unwrap();
         let tasks = tasks_on(&Arc::new(Mutex::new(Contract::new())), Vec::new(), home.path());
-        let (folder, operators) = (home.path().display().to_string(), IDS.map(|id| id.to_string()).to_vec());
+        let folder = home.path().display().to_string();
+        let operators = IDS.map(|id| id.to_string()).to_vec();
         let registration = SsvTerms { operators, owner: OWNER.into(), nonce: Some(5) };
         let keys = SsvKeys {
             keystores: folder.clone(),

@@ -146,7 +146,8 @@ impl Value {
 
 /// Encodes values in their order.
 pub(crate) fn encode(values: &[Value]) -> Vec<u8> {
-    let (mut words, mut contents) = (Vec::new(), Vec::new());
+    let mut words = Vec::new();
+    let mut contents = Vec::new();
     for value in values {
         match value {
             Value::Fixed(word) => words.extend_from_slice(word),

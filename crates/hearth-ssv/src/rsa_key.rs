@@ -98,7 +98,8 @@ impl GossipKey {
     /// As [`sign_pkcs1`].
     pub(crate) fn sign(&self, message: &[u8]) -> Option<[u8; SIGNATURE_BYTES]> {
         // This padding draws no random bytes.
-        let (mut signature, unused) = ([0; SIGNATURE_BYTES], ring::rand::SystemRandom::new());
+        let mut signature = [0; SIGNATURE_BYTES];
+        let unused = ring::rand::SystemRandom::new();
         self.0.sign(&RSA_PKCS1_SHA256, &unused, message, &mut signature).ok().map(|()| signature)
     }
 }

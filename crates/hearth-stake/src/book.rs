@@ -80,7 +80,8 @@ impl Book {
         match result {
             WalletResult::Unknown => {}
             WalletResult::Sent { hash } => {
-                (request.stage, request.hash) = (request.stage.max(RequestStage::Sent), hash.or(request.hash));
+                request.stage = request.stage.max(RequestStage::Sent);
+                request.hash = hash.or(request.hash);
                 request.changed_ms = now_ms;
             }
             WalletResult::NotSent if request.stage.is_unseen() => self.requests.retain(|it| it.id != id),

@@ -118,7 +118,9 @@ pub(crate) fn check(
     accepts(state, validator.pubkey, action).map_err(|rule| rule.words(state))?;
     require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
     let call = action.request(validator.pubkey).ok_or_else(|| text!("stake.refusal.noAmount"))?;
-    let (chain_id, index, sender) = (state.limits.chain_id, Some(validator.index), validator.address());
+    let chain_id = state.limits.chain_id;
+    let index = Some(validator.index);
+    let sender = validator.address();
     Ok(Checked { chain_id, validator: validator.pubkey, index, action, sender, call })
 }
 
@@ -220,7 +222,8 @@ fn paying(
     require(address.and_then(Lido::of_vault).is_none(), || text!("stake.refusal.lido"))?;
     let contract = state.limits.deposit_contract.ok_or_else(|| text!("stake.refusal.noDeposits"))?;
     let call = Call::deposit(contract, deposit).ok_or_else(|| text!("stake.refusal.unsigned"))?;
-    let (chain_id, index) = (state.limits.chain_id, state.validator(key).map(|validator| validator.index));
+    let chain_id = state.limits.chain_id;
+    let index = state.validator(key).map(|validator| validator.index);
     Ok(Checked { chain_id, validator: key, index, action, sender: None, call })
 }
 

@@ -60,7 +60,9 @@ impl Contracts {
         mut from: u64,
         spec: &ChainSpec,
     ) -> Option<(Option<Logged>, u64)> {
-        let (data, first, mut found) = (call.data(), from, Vec::new());
+        let data = call.data();
+        let first = from;
+        let mut found = Vec::new();
         while from <= self.head {
             let to = self.head.min(from.saturating_add(BLOCKS - 1));
             let filter =

@@ -28,11 +28,14 @@ fn called(state: &ChainState, key: ValidatorPubkey) -> String {
 }
 
 pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
-    let (key, limits) = (checked.validator, &state.limits);
-    let (validator, known) = (called(state, key), state.validator(key));
+    let key = checked.validator;
+    let limits = &state.limits;
+    let validator = called(state, key);
+    let known = state.validator(key);
     let balance = state.coin().amount(known.map_or(0, |validator| validator.balance.get()));
     let address = known.and_then(ChainValidator::address).as_ref().map(checksum_address).unwrap_or_default();
-    let (exits, delay) = (state.about(limits.exit_delay), state.about(limits.payout_delay));
+    let exits = state.about(limits.exit_delay);
+    let delay = state.about(limits.payout_delay);
     let queue = || {
         let epoch = state.processes(usize::MAX)?;
         Some(text!(
@@ -40,7 +43,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
             wait = state.about(epoch.get().saturating_sub(state.epoch().get()))
         ))
     };
-    let (mut effects, mut warnings) = (Vec::new(), Vec::new());
+    let mut effects = Vec::new();
+    let mut warnings = Vec::new();
     let mut grows = |key, gwei: u64| {
         let after = state.stake_of(key).saturating_add(gwei);
         warnings.extend((after > MORE_CUSTODY).then(|| text!("stake.warning.custody")));
@@ -52,7 +56,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
     let title = match checked.action {
         Action::Deposit(gwei) | Action::Add(gwei) => {
             grows(key, gwei.get());
-            let (amount, waiting) = (state.money(gwei.get()), state.deposits_of(key).count());
+            let amount = state.money(gwei.get());
+            let waiting = state.deposits_of(key).count();
             effects.push(text!("stake.effect.deposit", amount, validator));
             effects.extend(queue());
             if let Action::Deposit(_) = checked.action {
@@ -70,7 +75,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
             }
         }
         Action::Compound => {
-            let (least, most) = (state.money(limits.least_balance), state.money(limits.most_balance));
+            let least = state.money(limits.least_balance);
+            let most = state.money(limits.most_balance);
             effects.extend([
                 text!("stake.effect.compound", most),
                 text!("stake.effect.surplus", least),
@@ -79,7 +85,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
             text!("stake.title.compound", validator)
         }
         Action::Withdraw(gwei) => {
-            let (amount, spare) = (state.money(gwei.get()), known.map_or(0, |it| state.spare_of(it)));
+            let amount = state.money(gwei.get());
+            let spare = known.map_or(0, |it| state.spare_of(it));
             warnings
                 .extend((gwei.get() > spare).then(|| text!("stake.warning.cut", spare = state.money(spare))));
             effects.extend([
@@ -145,8 +152,8 @@ fn sender(checked: &Checked) -> String {
 
 /// Balance and kind of a validator.
 pub(crate) fn summary(validator: &ChainValidator, state: &ChainState) -> String {
-    let (balance, least) =
-        (state.coin().amount(validator.balance.get()), state.money(state.limits.least_balance));
+    let balance = state.coin().amount(validator.balance.get());
+    let least = state.money(state.limits.least_balance);
     match validator.address() {
         _ if validator.exit_epoch <= state.epoch() => text!("stake.summary.exited", balance),
         None => text!("stake.summary.noAddress", balance),

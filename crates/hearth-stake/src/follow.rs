@@ -147,7 +147,8 @@ impl Request {
         logged: Option<Logged>,
     ) -> Option<Self> {
         let each = Vec::from_iter(states.iter().map(|state| self.next(state, logged)));
-        let (mut next, is_deposit) = (each.first()?.clone(), self.action.deposited().is_some());
+        let mut next = each.first()?.clone();
+        let is_deposit = self.action.deposited().is_some();
         if each.iter().all(|it| it.stage == next.stage) && (are_all || !is_deposit) {
             next.before.stake = each.iter().map(|it| it.before.stake).max()?;
             return Some(next);
@@ -161,7 +162,8 @@ impl Request {
     /// The request after a look at the chain. `logged`: its event, if an execution client has one.
     fn next(&self, state: &ChainState, logged: Option<Logged>) -> Self {
         use RequestStage::{Accepted, Done, Ignored, InBlock, Prepared, Queued, Sent};
-        let (mut next, validator) = (self.clone(), state.validator(self.validator));
+        let mut next = self.clone();
+        let validator = state.validator(self.validator);
         let is_final = self.seen.is_some_and(|seen| seen < state.finalized);
         let effect = self.effect(state);
         // Between two looks, a deposit can leave the chain or move to a later block.
@@ -188,7 +190,8 @@ impl Request {
             }
             _ if is_certain => Done,
             _ => {
-                (next.before.looked, next.before.stake) = (state.now, state.stake_of(self.validator));
+                next.before.looked = state.now;
+                next.before.stake = state.stake_of(self.validator);
                 let is_passed = self.stage == InBlock && logged.is_some();
                 next.seen = self.seen.filter(|_| is_passed).or(logged.and_then(|logged| logged.passed));
                 match logged {

@@ -59,14 +59,16 @@ impl ExitWatch {
     ) {
         let keys = BTreeSet::from_iter(running.iter().map(|it| it.pubkey));
         if !keys.is_subset(&self.watched) {
-            (self.watched, self.next) = (keys, 0);
+            self.watched = keys;
+            self.next = 0;
         }
         self.failures = self.failures.saturating_add(1);
         let Some((reader, contract)) = reader.zip(lido.exit_bus.parse().ok()) else { return };
         let head = reader.head();
         self.next = self.next.clamp(head.saturating_sub(PAST), head.saturating_sub(UNSETTLED));
         loop {
-            let (from, topics) = (self.next, vec![LogTopic::new(keccak256(EVENT.as_bytes()))]);
+            let from = self.next;
+            let topics = vec![LogTopic::new(keccak256(EVENT.as_bytes()))];
             let to = head.min(from.saturating_add(BLOCKS - 1));
             let filter = LogFilter { contract, topics, first_values: Vec::new(), from, to };
             let Some(logs) = reader.logs(filter).await else { return };
@@ -112,7 +114,8 @@ mod tests {
             data: [&[0; 96][..], &[*validator; 48], &[0; 16]].concat(),
         };
         let mut script = Script::default();
-        (script.logs, script.most_blocks) = (all.iter().map(log).collect(), Some(BLOCKS));
+        script.logs = all.iter().map(log).collect();
+        script.most_blocks = Some(BLOCKS);
         script
     }
 
@@ -124,7 +127,8 @@ mod tests {
 
     #[test]
     fn one_beacon_node_cannot_hide_a_validator() {
-        let (truth, mut lie) = (chain(), chain());
+        let truth = chain();
+        let mut lie = chain();
         let address = LIDO[0].vault.parse().ok();
         let own = [OwnValidator { pubkey: truth.validators[0].pubkey, index: None, address, is_served: true }];
         lie.validators[0].exit_epoch = lie.epoch();
@@ -134,7 +138,8 @@ mod tests {
 
     #[tokio::test]
     async fn request_raises_the_alert_until_its_validator_exits() {
-        let (state, mut watch) = (chain(), ExitWatch::default());
+        let state = chain();
+        let mut watch = ExitWatch::default();
         let [plain, source, target] = [PLAIN, SOURCE, TARGET].map(|it| &state.validators[usize::from(it)]);
         let script = requests(&[(HEAD - PAST, SOURCE), (HEAD - 5_000, TARGET), (HEAD, 9)]);
         watch.search(LIDO[0], &[plain, source], Some(&script)).await;
@@ -148,11 +153,13 @@ mod tests {
 
     #[tokio::test]
     async fn missing_or_refusing_execution_client_raises_a_warning() {
-        let (state, mut refusing) = (chain(), requests(&[]));
+        let state = chain();
+        let mut refusing = requests(&[]);
         refusing.most_blocks = Some(1);
         let running = [&state.validators[0]];
         for client in [None, Some(&refusing)] {
-            let (mut watch, mut alerts) = (ExitWatch::default(), Vec::new());
+            let mut watch = ExitWatch::default();
+            let mut alerts = Vec::new();
             for client in [client, client, client, Some(&requests(&[]))] {
                 watch.search(LIDO[0], &running, client).await;
                 alerts.push(watch.alert(&running).map(|it| it.severity));

@@ -83,8 +83,8 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
     let limits = genesis.and_then(|genesis| Limits::of(&config, genesis));
     let limits = limits.ok_or_else(|| Unread(text!("stake.unread.constants")))?;
 
-    let (mut validators, mut deposits) =
-        (validators_of(node, &wanted.names).await?, PendingDeposits::default());
+    let mut validators = validators_of(node, &wanted.names).await?;
+    let mut deposits = PendingDeposits::default();
     if wanted.deposits {
         let named = wanted
             .names
@@ -95,7 +95,8 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
         validators = validators_of(node, &wanted.names).await?;
     }
-    let (mut withdrawals, mut consolidations) = (Vec::new(), Vec::new());
+    let mut withdrawals = Vec::new();
+    let mut consolidations = Vec::new();
     if wanted.checks || validators.iter().any(ChainValidator::compounds) {
         withdrawals = node.pending_withdrawals().await?;
     }
@@ -109,7 +110,8 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
     validators
         .extend(validators_of(node, &leaving.map(|it| ValidatorName::Index(it.target_index)).collect()).await?);
 
-    let (mut settled, mut size) = (Vec::new(), None);
+    let mut settled = Vec::new();
+    let mut size = None;
     if wanted.checks {
         settled = node
             .chain_validators(&Vec::from_iter(validators.iter().map(|it| ValidatorName::Key(it.pubkey))), true)

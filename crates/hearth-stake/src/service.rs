@@ -118,7 +118,8 @@ fn parse(typed: &str) -> Result<ValidatorName, UiError> {
 }
 
 fn refused(remedy: Refusal) -> UiError {
-    let (message, stake) = (text!("stake.refusal.message"), text!("stake.refusal.stake"));
+    let message = text!("stake.refusal.message");
+    let stake = text!("stake.refusal.stake");
     UiError { code: ErrorCode::ValueRefused, message, stake, remedy, details: None }
 }
 
@@ -153,7 +154,8 @@ impl<H: Host> StakeService<H> {
     }
 
     async fn clusters(&self) -> Clusters {
-        let (details, view) = (self.host.clusters().await, self.host.view());
+        let details = self.host.clusters().await;
+        let view = self.host.view();
         let of_cluster = |cluster: &ClusterReply| {
             let shown = view.clusters.iter().find(|it| it.id == cluster.cluster);
             let is_served =
@@ -200,7 +202,8 @@ impl<H: Host> StakeService<H> {
 
     async fn store(&self, memory: &mut Memory, book: Book) -> Result<(), UiError> {
         if memory.book.as_ref() != Some(&book) {
-            let (file, stored) = (self.file.clone(), book.clone());
+            let file = self.file.clone();
+            let stored = book.clone();
             run_blocking(move || file.write(&stored).map_err(not_stored)).await?;
             memory.book = Some(book);
             self.host.show(memory.view());

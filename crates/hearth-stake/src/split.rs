@@ -16,7 +16,8 @@ pub(crate) fn splittable(
     state: Result<&ChainState, &Refusal>,
     own: &[OwnValidator],
 ) -> OpenKeystoresReply {
-    let (mut taken, mut left_out) = (Vec::<&ChainValidator>::new(), Vec::new());
+    let mut taken = Vec::<&ChainValidator>::new();
+    let mut left_out = Vec::new();
     for key in keys {
         let check = || {
             let state = state.map_err(Clone::clone)?;

@@ -75,6 +75,7 @@ pub(crate) fn chain() -> ChainState {
 
 /// The same state some epochs later.
 pub(crate) fn later(state: &ChainState, epochs: u64) -> ChainState {
-    let (now, finalized) = (state.now.saturating_add(32 * epochs), state.finalized.saturating_add(32 * epochs));
+    let now = state.now.saturating_add(32 * epochs);
+    let finalized = state.finalized.saturating_add(32 * epochs);
     ChainState { now, finalized, ..state.clone() }
 }

@@ -163,8 +163,8 @@ mod tests {
 
     #[test]
     fn requests_have_the_contracts_and_the_data_of_their_eips() {
-        let (withdrawals, consolidations) =
-            ("0x00000961Ef480Eb55e80D19ad83579A64c007002", "0x0000BBdDc7CE488642fb579F8B00f3a590007251");
+        let withdrawals = "0x00000961Ef480Eb55e80D19ad83579A64c007002";
+        let consolidations = "0x0000BBdDc7CE488642fb579F8B00f3a590007251";
         for (action, contract, last) in [
             (withdraw(1_500_000_000), withdrawals, "0000000059682f00".to_owned()),
             (Action::ForceExit, withdrawals, "00".repeat(8)),

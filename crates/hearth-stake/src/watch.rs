@@ -60,7 +60,8 @@ fn in_state(
 ) -> Vec<UnannouncedRequest> {
     // The smallest withdrawal that fits comes first. The chain cuts an amount that is too large.
     announced.sort_unstable();
-    let (ours, mut found) = (of_clusters(state, own), Vec::new());
+    let ours = of_clusters(state, own);
+    let mut found = Vec::new();
     for source in &ours {
         let validator = source.index;
         let mut is_announced = |kind, fits: &dyn Fn(u64) -> bool| {
@@ -127,7 +128,8 @@ mod tests {
 
     #[test]
     fn consolidation_out_of_the_cluster_is_critical_and_no_note_excuses_another_address() {
-        let (mut state, notes) = (chain(), [note(SOURCE, StakeKind::Move, 2)]);
+        let mut state = chain();
+        let notes = [note(SOURCE, StakeKind::Move, 2)];
         state.consolidations.push(PendingConsolidation {
             source_index: ValidatorIndex::new(1),
             target_index: ValidatorIndex::new(2),
@@ -153,7 +155,9 @@ mod tests {
 
     #[test]
     fn switch_to_compounding_is_reported_for_a_day() {
-        let (mut state, own, mut kinds) = (chain(), own(&[PLAIN, SOURCE]), Kinds::default());
+        let mut state = chain();
+        let own = own(&[PLAIN, SOURCE]);
+        let mut kinds = Kinds::default();
         let mut look = |state: &ChainState, now_ms, notes: Vec<StakeAnnouncement>| {
             note_switches(&mut kinds, state, &own, now_ms);
             unannounced(&[state], &own, &kinds, &notes).len()

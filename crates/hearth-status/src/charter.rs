@@ -87,10 +87,12 @@ fn report_sentence(report: &MonthReport, month: &str) -> String {
         format!("{}.{}", share / 10, share % 10)
     };
     let all = votes.saturating_mul(1_000_000);
-    let (ours, network) = (tenths(*on_time, *votes), tenths(all.saturating_sub(*network_missed), all));
+    let ours = tenths(*on_time, *votes);
+    let network = tenths(all.saturating_sub(*network_missed), all);
     match budget {
         Some(VoteBudget { allowed, used }) => {
-            let (used, allowed) = (used.div_ceil(1_000), allowed / 1_000);
+            let used = used.div_ceil(1_000);
+            let allowed = allowed / 1_000;
             text!("monthly.budget", month, ours, network, used, allowed)
         }
         None => text!("monthly.votes", month, ours, network),

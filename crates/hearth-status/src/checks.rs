@@ -49,7 +49,8 @@ const CLOCKS: usize = 2;
 
 /// Row for a measurement.
 pub fn check(measured: Measured) -> Check {
-    let (grade, words) = (grade(&measured), words::of(&measured));
+    let grade = grade(&measured);
+    let words = words::of(&measured);
     let words::Words { title, found, why, remedy } = words;
     Check { grade, title, found, why, remedy, measured }
 }

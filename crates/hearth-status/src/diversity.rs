@@ -56,7 +56,8 @@ pub fn diversity(cluster: &ClusterView) -> DiversityView {
     if cluster.seats.is_empty() {
         return DiversityView::default();
     }
-    let (size, parts) = (ClusterSize::of(cluster), shared_parts(cluster));
+    let size = ClusterSize::of(cluster);
+    let parts = shared_parts(cluster);
     let mut risks: Vec<SharedRisk> = parts.iter().filter_map(|part| risk(cluster, size, part)).collect();
     // Parts are in the order of their dependencies and names already.
     risks.sort_by_key(|risk| (Reverse(risk.effect), risk.on, Reverse(risk.operators.len())));

@@ -60,7 +60,8 @@ impl Miss<'_> {
             "broadcast_bn_error" => (text!("miss.notAccepted"), Some(text!("miss.seeResponse"))),
             _ => (text!("miss.bug"), Some(text!("miss.report"))),
         };
-        let (code, detail) = (self.code.to_owned(), plain(self.detail, DETAIL_BYTES));
+        let code = self.code.to_owned();
+        let detail = plain(self.detail, DETAIL_BYTES);
         DutyOutcome::Missed { stage: self.stage, code, sentence, suggestion, detail }
     }
 }
@@ -112,7 +113,8 @@ mod tests {
 
     #[test]
     fn enough_signatures_are_not_called_too_few() {
-        let (stage, code) = (DutyStage::Collect, "insufficient_peer_signatures");
+        let stage = DutyStage::Collect;
+        let code = "insufficient_peer_signatures";
         let miss = Miss { stage, code, detail: "", needed: 3, arrived: 3, missing: &["Maya".to_owned()] };
         let DutyOutcome::Missed { sentence, suggestion, .. } = miss.outcome() else { panic!("not a miss") };
         assert_eq!((sentence, suggestion), (text!("miss.lateSignatures"), None));

@@ -211,7 +211,9 @@ fn largest_loss(before: Gwei, after: &Account, interval: Interval, gain: i64, lo
     }
     // A balance that falls to the stake was moved. The chain does that also when rewards begin to compound: it
     // turns everything above into a deposit.
-    let (before, now, stake) = (signed(before.get()), signed(after.balance.get()), signed(STAKE));
+    let before = signed(before.get());
+    let now = signed(after.balance.get());
+    let stake = signed(STAKE);
     let at_stake = (stake.saturating_sub(loss)..=stake.saturating_add(gain)).contains(&now);
     if at_stake && before > stake.saturating_add(gain) {
         return -loss;

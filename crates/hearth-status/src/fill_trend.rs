@@ -27,7 +27,8 @@ impl FillTrend {
             }
         }
         let (since_ms, before) = *self.0.front()?;
-        let (span, used) = (now_ms.checked_sub(since_ms)?, before.checked_sub(free_mib)?);
+        let span = now_ms.checked_sub(since_ms)?;
+        let used = before.checked_sub(free_mib)?;
         if span < SHORTEST_MS {
             return None;
         }

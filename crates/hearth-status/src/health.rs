@@ -165,7 +165,8 @@ fn set_health(view: &mut NodeView) {
         cluster.health = HealthInputs::of(&view.node.state, cluster, &view.alerts).health();
         // The other operators are connected then, and sign nothing either.
         if let (Some(pause), NodeState::Running) = (&cluster.pause, &view.node.state) {
-            (cluster.health.flame, cluster.health.sentence) = (HealthState::Working, pause.clone());
+            cluster.health.flame = HealthState::Working;
+            cluster.health.sentence = pause.clone();
         }
     }
     let several = view.clusters.len() > 1;
@@ -210,7 +211,8 @@ fn set_health(view: &mut NodeView) {
 pub fn without_this_node(view: &NodeView) -> String {
     let at_work = view.clusters.iter().filter(|cluster| cluster.stage != ClusterStage::Exited);
     let each = at_work.map(|cluster| {
-        let (name, needed) = (&cluster.name, usize::from(cluster.needed));
+        let name = &cluster.name;
+        let needed = usize::from(cluster.needed);
         let others = |wanted: fn(OperatorState) -> bool| {
             cluster.seats.iter().filter(|seat| !seat.me && wanted(seat.state)).count()
         };
@@ -260,7 +262,8 @@ mod tests {
     fn every_health_state_has_its_sentence() {
         let starting = NodeState::Starting { waiting_for: "waiting for the beacon node".into() };
         let refuses = Some("the signing history is damaged".to_owned());
-        let (clock, slow) = ("Clock is 240 ms off", "A beacon node is slow");
+        let clock = "Clock is 240 ms off";
+        let slow = "A beacon node is slow";
         for (facts, flame, sentence) in [
             (facts(4, 0), HealthState::Lit, "4 of 4 operators online."),
             (facts(3, 0), HealthState::Low, "3 of 4 operators online, none to spare."),
@@ -381,7 +384,9 @@ mod tests {
             waiting: String::new(),
             cause: None,
         };
-        let (warning, critical, act) = (Severity::Warning, Severity::Critical, Some("Do it."));
+        let warning = Severity::Warning;
+        let critical = Severity::Critical;
+        let act = Some("Do it.");
         for (name, alerts, expected) in [
             ("none", vec![], (None, None)),
             ("information", vec![alert("a", Severity::Info, act)], (None, None)),
@@ -407,7 +412,8 @@ mod tests {
         (state, (refuses, others_sign), 2_u8..10, 0_u8..10, 0_u8..10, 0_u8..10, title.clone(), title).prop_map(
             |(state, (refuses, others_sign), operators, needed, here, unknown, to_do, worst)| {
                 let here = here.min(operators);
-                let (needed, unknown) = (2.max(needed.min(operators)), unknown.min(operators - here));
+                let needed = 2.max(needed.min(operators));
+                let unknown = unknown.min(operators - here);
                 let worst = worst.or_else(|| to_do.clone());
                 HealthInputs { state, refuses, others_sign, operators, needed, here, unknown, worst, to_do }
             },

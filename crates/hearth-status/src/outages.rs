@@ -105,7 +105,8 @@ fn signers_by_slot(duties: impl IntoIterator<Item = DutyRecord>) -> impl Iterato
 /// Number of pairs that are at most this far apart. Both lists are sorted, and each entry is in one pair at
 /// most.
 fn matches(one: &[u64], other: &[u64], apart: u64) -> usize {
-    let (mut one, mut other) = (one.iter().peekable(), other.iter().peekable());
+    let mut one = one.iter().peekable();
+    let mut other = other.iter().peekable();
     let mut matches = 0;
     while let (Some(a), Some(b)) = (one.peek().copied(), other.peek().copied()) {
         let is_match = a.abs_diff(*b) <= apart;

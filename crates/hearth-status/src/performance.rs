@@ -48,7 +48,8 @@ pub fn vote_rewards(
 /// Adds all results and the sentence to the sums of a comparison. `coin` and `epoch_ms` are those of the
 /// network, if it is known.
 pub fn compare(reply: &mut PerformanceReply, coin: Option<&Coin>, epoch_ms: Option<u64>) {
-    let (before, after) = (reply.before, reply.after);
+    let before = reply.before;
+    let after = reply.after;
     reply.sentence = sentence(&after);
     reply.results = vec![
         against_network(&after),
@@ -167,9 +168,11 @@ impl Share {
     /// Source: E. B. Wilson, "Probable inference, the law of succession, and statistical inference" (1927).
     fn new(part: i64, whole: i64) -> Self {
         let count = f64::from(i32::try_from(whole).unwrap_or(i32::MAX));
-        let (part, square) = (ratio(part.into(), whole.into()), QUANTILE * QUANTILE);
+        let part = ratio(part.into(), whole.into());
+        let square = QUANTILE * QUANTILE;
         let spread = QUANTILE * (part * (1.0 - part) / count + square / (4.0 * count * count)).sqrt();
-        let (center, scale) = (part + square / (2.0 * count), 1.0 + square / count);
+        let center = part + square / (2.0 * count);
+        let scale = 1.0 + square / count;
         Self { part, low: (center - spread) / scale, high: (center + spread) / scale }
     }
 

@@ -34,7 +34,8 @@ pub fn what_if(
     duties: impl IntoIterator<Item = DutyRecord>,
     day: impl Fn(u64) -> String,
 ) -> WhatIfReply {
-    let (needed, cost) = (usize::from(cluster.needed), cluster.earnings.miss);
+    let needed = usize::from(cluster.needed);
+    let cost = cluster.earnings.miss;
     let mut reply = WhatIfReply { operators: gone.iter().copied().collect(), ..WhatIfReply::default() };
     let mut lost = Lost::default();
     for duty in duties {
@@ -73,7 +74,9 @@ fn done(duty: &DutyRecord) -> u32 {
 impl Lost {
     fn add(&mut self, duty: &DutyRecord, duties: u32, of_each: Gwei, absent: BTreeSet<u8>) {
         if self.duties == 0 {
-            (self.first_ms, self.last_ms, self.absent) = (duty.due_ms, duty.due_ms, absent);
+            self.first_ms = duty.due_ms;
+            self.last_ms = duty.due_ms;
+            self.absent = absent;
         } else {
             self.first_ms = self.first_ms.min(duty.due_ms);
             self.last_ms = self.last_ms.max(duty.due_ms);
@@ -106,7 +109,8 @@ fn sentence(
         (_, lost, None) => sentences.push(text!("replay.lost", n = lost)),
     }
     if lost.duties > 0 {
-        let (first, last) = (day(lost.first_ms), day(lost.last_ms));
+        let first = day(lost.first_ms);
+        let last = day(lost.last_ms);
         sentences.push(if first == last {
             text!("replay.sameDay", n = lost.duties, day = first)
         } else {

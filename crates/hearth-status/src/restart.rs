@@ -24,7 +24,8 @@ pub fn restart_time(view: &NodeView, local: impl Fn(u64) -> String) -> Option<Re
 
 /// Whether the time is good, and when that changes.
 fn next(view: &NodeView) -> Option<(bool, u64)> {
-    let (network, now_ms) = (view.network.as_ref()?, view.at_ms);
+    let network = view.network.as_ref()?;
+    let now_ms = view.at_ms;
     let active = || view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
     if view.node.state != NodeState::Running || active().next().is_none() {
         return None;
@@ -154,7 +155,8 @@ mod tests {
 
     #[test]
     fn restart_avoids_duties_that_need_this_node() {
-        let (at, end) = (|minutes: u64| NOW + minutes * MINUTE, NOW + EPOCH_MS);
+        let at = |minutes: u64| NOW + minutes * MINUTE;
+        let end = NOW + EPOCH_MS;
         let refusing = ClusterView { refuses: Some("r".into()), ..cluster(2, Some(1), Some(1)) };
         for (name, clusters, now_ms, expected) in [
             ("the others make the attestation", vec![cluster(3, Some(1), None)], NOW, (true, end)),

@@ -238,8 +238,8 @@ impl Situation<'_> {
     }
 
     fn no_beacon_node(&self, is_outdated: bool, state: BeaconState) -> Vec<RunbookStep> {
-        let (beacon_node, is_disk) =
-            (self.beacon_node(), |measured: &Measured| matches!(measured, Measured::Disk { .. }));
+        let beacon_node = self.beacon_node();
+        let is_disk = |measured: &Measured| matches!(measured, Measured::Disk { .. });
         // Only a program that does not answer may have ended.
         let runs = beacon_node.done.filter(|answers| *answers);
         let mut steps = Vec::new();

@@ -127,7 +127,8 @@ pub fn capitalized(text: &str) -> String {
 mod tests {
     #[test]
     fn values_with_braces_are_not_placeholders() {
-        let (found, reason) = ("{reason}", "{");
+        let found = "{reason}";
+        let reason = "{";
         let text = text!("check.router.refuses", found, reason);
         assert_eq!(text, "{reason} The router does not open a port: {.");
     }

@@ -317,7 +317,8 @@ fn sign(signature: &SignatureBytes, object: &[u8]) -> Vec<u8> {
 
 /// Joins objects of variable length, with an offset for each in front.
 fn join(objects: &[&[u8]]) -> Vec<u8> {
-    let (mut at, mut out) = (objects.len() * OFFSET_BYTES, Vec::new());
+    let mut at = objects.len() * OFFSET_BYTES;
+    let mut out = Vec::new();
     for object in objects {
         out.extend_from_slice(&u32::try_from(at).unwrap_or(u32::MAX).to_le_bytes());
         at += object.len();
@@ -516,7 +517,8 @@ mod tests {
 
     #[test]
     fn signed_blocks_round_trip_and_truncated_ones_fail() {
-        let (spec, paid) = (spec(ForkName::Electra, Preset::MAINNET), ExecutionAddress::new([9; 20]));
+        let spec = spec(ForkName::Electra, Preset::MAINNET);
+        let paid = ExecutionAddress::new([9; 20]);
         // The roots are computed like those in `tests/vectors/electra.json`.
         for (blinded, root) in [
             (false, "c4c5c97a9ed03b70b664025b49c69180681a5989cebe9dc4fd571e225c6883d4"),
@@ -554,7 +556,8 @@ mod tests {
 
     #[test]
     fn gloas_block_and_envelope_match_lodestar() {
-        let (spec, signature) = (spec(ForkName::Gloas, Preset::MINIMAL), SignatureBytes::new([50; 96]));
+        let spec = spec(ForkName::Gloas, Preset::MINIMAL);
+        let signature = SignatureBytes::new([50; 96]);
         let contents = of_gloas("contents");
         let proposal = Proposal::read(&spec, ForkName::Gloas, false, contents.clone().into()).unwrap();
         assert_eq!(proposal.header.body_root.as_bytes()[..], of_gloas("body_root"));
@@ -582,7 +585,8 @@ mod tests {
 
     #[test]
     fn envelope_that_the_chain_would_refuse_is_rejected() {
-        let (spec, contents) = (spec(ForkName::Gloas, Preset::MINIMAL), of_gloas("contents"));
+        let spec = spec(ForkName::Gloas, Preset::MINIMAL);
+        let contents = of_gloas("contents");
         let envelope = gloas::CONTENTS.part(&spec.preset, &contents, "execution_payload_envelope").unwrap();
         for path in [
             &["beacon_block_root"][..],

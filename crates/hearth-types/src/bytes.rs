@@ -160,7 +160,8 @@ impl LockHash {
     /// Short form such as `0x8d30…9a87`, enough to distinguish the clusters of an operator.
     pub fn abbreviated(&self) -> String {
         let text = self.to_string();
-        let (head, tail) = (text.get(..6).unwrap_or(&text), text.get(62..).unwrap_or(""));
+        let head = text.get(..6).unwrap_or(&text);
+        let tail = text.get(62..).unwrap_or("");
         format!("{head}…{tail}")
     }
 }
@@ -169,7 +170,8 @@ impl ValidatorPubkey {
     /// Short form such as `0x8d30…9a87`, enough to recognize a validator in a sentence.
     pub fn abbreviated(&self) -> String {
         let text = self.to_string();
-        let (head, tail) = (text.get(..6).unwrap_or(&text), text.get(94..).unwrap_or(""));
+        let head = text.get(..6).unwrap_or(&text);
+        let tail = text.get(94..).unwrap_or("");
         format!("{head}…{tail}")
     }
 }

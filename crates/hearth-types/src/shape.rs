@@ -233,7 +233,8 @@ impl<'a> Part<'a> {
 pub(crate) fn join(preset: &Preset, parts: &[(&'static Shape, Vec<u8>)]) -> Vec<u8> {
     let fixed = |(shape, bytes): &(&'static Shape, Vec<u8>)| shape.fixed_length(preset).map(|_| bytes.len());
     let mut end: usize = parts.iter().map(|part| fixed(part).unwrap_or(OFFSET_BYTES)).sum();
-    let (mut head, mut tail) = (Vec::new(), Vec::new());
+    let mut head = Vec::new();
+    let mut tail = Vec::new();
     for part in parts {
         if fixed(part).is_some() {
             head.extend_from_slice(&part.1);
@@ -256,7 +257,9 @@ fn split<'a>(
     what: &'static str,
 ) -> Result<Vec<Part<'a>>, ShapeError> {
     let refused = ShapeError { what };
-    let (mut at, mut places, mut offsets) = (0, Vec::with_capacity(fields.len()), Vec::new());
+    let mut at = 0;
+    let mut places = Vec::with_capacity(fields.len());
+    let mut offsets = Vec::new();
     for (_, shape) in fields {
         let length = shape.fixed_length(preset);
         let place = at..at + length.unwrap_or(OFFSET_BYTES);
@@ -333,11 +336,13 @@ fn leaves<'a>(
 ///
 /// Source: consensus-specs, ssz/simple-serialize.md, `merkleize_progressive`.
 fn progressive(mut leaves: &[u8]) -> Hash256 {
-    let (mut trees, mut room) = (Vec::new(), 1_usize);
+    let mut trees = Vec::new();
+    let mut room = 1_usize;
     while !leaves.is_empty() {
         let (of_tree, rest) = leaves.split_at(leaves.len().min(room.saturating_mul(CHUNK_BYTES as usize)));
         trees.push(merkle_root(of_tree, room));
-        (leaves, room) = (rest, room.saturating_mul(4));
+        leaves = rest;
+        room = room.saturating_mul(4);
     }
     trees.iter().rev().fold(Hash256::ZERO, |rest, tree| pair(tree, &rest))
 }

@@ -316,7 +316,8 @@ impl ChainSpec {
     /// Replaces the deadlines.
     #[must_use]
     pub const fn with_deadlines(mut self, before_gloas: Deadlines, gloas: GloasDeadlines) -> Self {
-        (self.deadlines, self.gloas_deadlines) = (before_gloas, gloas);
+        self.deadlines = before_gloas;
+        self.gloas_deadlines = gloas;
         self
     }
 
@@ -386,7 +387,8 @@ impl ChainSpec {
     /// Source: obol-duties.md 2.4, 5.9, 9; consensus-specs, `validator.md` of phase0, altair and gloas.
     pub fn due(&self, duty: Duty) -> UnixMillis {
         let slot_ms = self.slot_ms.get();
-        let (before, gloas) = (self.deadlines, self.gloas_deadlines);
+        let before = self.deadlines;
+        let gloas = self.gloas_deadlines;
         let part = |of_ten_thousand| match of_ten_thousand {
             // Thirds, which the chain's parameters only approximate.
             3_333 => slot_ms / 3,

@@ -66,7 +66,8 @@ impl Permission {
     fn root(&self, version: NonZeroU64) -> Option<Root> {
         let distinct: BTreeSet<_> = self.roots.iter().map(VerifyingKey::as_bytes).collect();
         let majority = u64::try_from(distinct.len() / 2 + 1).ok()?.max(FEWEST);
-        let (mut keys, mut roles) = (HashMap::new(), HashMap::new());
+        let mut keys = HashMap::new();
+        let mut roles = HashMap::new();
         for (role, of_role, threshold) in
             [(RoleType::Root, &self.roots, majority), (RoleType::Targets, &self.keys, self.threshold)]
         {
@@ -79,7 +80,8 @@ impl Permission {
             let threshold = NonZeroU64::new(threshold)?;
             roles.insert(role, RoleKeys { keyids, threshold, _extra: HashMap::new() });
         }
-        let (spec_version, expires) = (SPECIFICATION.to_owned(), self.until);
+        let spec_version = SPECIFICATION.to_owned();
+        let expires = self.until;
         Some(Root {
             spec_version,
             consistent_snapshot: false,

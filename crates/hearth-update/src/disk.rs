@@ -97,7 +97,9 @@ impl Disk {
 
 /// SHA-256 hash of a file, in hexadecimal digits.
 pub(crate) fn hash_of(path: &Path) -> io::Result<String> {
-    let (mut file, mut hash, mut part) = (File::open(path)?, Sha256::new(), vec![0; PART_BYTES]);
+    let mut file = File::open(path)?;
+    let mut hash = Sha256::new();
+    let mut part = vec![0; PART_BYTES];
     loop {
         match file.read(&mut part)? {
             0 => return Ok(hex::encode(hash.finalize())),

@@ -124,7 +124,8 @@ impl Fetcher {
     ) -> Result<(), FetchError> {
         let fetched = self.fetch_all(files, release, progress).await;
         if fetched.is_err() {
-            let (files, version) = (Arc::clone(files), release.version.clone());
+            let files = Arc::clone(files);
+            let version = release.version.clone();
             let _discarded = tokio::task::spawn_blocking(move || files.discard(&version)).await;
         }
         fetched
@@ -151,7 +152,8 @@ impl Fetcher {
             };
             let path = files.staged(&program.name, release.version);
             // An earlier run of the node may have fetched it.
-            let (known, expected) = (path.clone(), program.clone());
+            let known = path.clone();
+            let expected = program.clone();
             let is_there = tokio::task::spawn_blocking(move || expected.is_at(&known)).await;
             if !is_there.unwrap_or_default() {
                 download(&self.0, release.version, program, &path, &arrived).await?;

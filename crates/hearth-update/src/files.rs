@@ -97,7 +97,8 @@ impl ProgramFiles {
     /// Writes the record, unless the stored one is unreadable. It keeps the replacement of another installation until
     /// this one has its own. Counters never fall under one certificate, also if the record was unreadable before.
     pub fn save(&self, memory: &Memory) -> io::Result<()> {
-        let (mut memory, stored) = (memory.clone(), self.record.read_or_default()?);
+        let mut memory = memory.clone();
+        let stored = self.record.read_or_default()?;
         memory.replacement = memory.replacement.or(stored.replacement.filter(|it| it.program != self.node));
         memory.certificate = memory.certificate.or(stored.certificate.clone());
         if memory.certificate == stored.certificate {
@@ -118,7 +119,8 @@ impl ProgramFiles {
         (from, release): (&Version, Release<'_>),
         (before, now_ms): (Before, u64),
     ) -> io::Result<Memory> {
-        let (to, mut names) = (release.version, Vec::new());
+        let to = release.version;
+        let mut names = Vec::new();
         for name in self.installed() {
             let Some(program) = release.programs.iter().find(|program| program.name == name) else { continue };
             // They may have waited for days.
@@ -157,7 +159,8 @@ impl ProgramFiles {
     /// one must be renamed first. If the power fails at that moment, the app and the always-on task give the
     /// node's program its name back, and the node does the same for the app.
     fn exchange(&self, name: &str, from: &Version, to: &Version) -> io::Result<()> {
-        let (current, previous) = (self.path(name), self.previous(name, from));
+        let current = self.path(name);
+        let previous = self.previous(name, from);
         if self.disk.replaces_running {
             self.disk.link(&current, &previous)?;
         } else {
@@ -169,7 +172,8 @@ impl ProgramFiles {
     /// Puts the old programs back, as far as they were replaced. Can be repeated.
     fn put_back(&self, Replacement { from, to, programs, .. }: &Replacement) -> io::Result<()> {
         for name in programs {
-            let (current, previous) = (self.path(name), self.previous(name, from));
+            let current = self.path(name);
+            let previous = self.previous(name, from);
             if previous.exists() {
                 if !self.disk.replaces_running && current.exists() {
                     self.disk.rename(&current, &self.staged(name, to))?;
@@ -228,7 +232,9 @@ impl ProgramFiles {
     pub fn start(&self, own: &Version) -> io::Result<Next> {
         let mut memory = self.load();
         let Some(replacement) = &mut memory.replacement else { return Ok(Next::Continue) };
-        let (from, to, stage) = (replacement.from.clone(), replacement.to.clone(), replacement.stage);
+        let from = replacement.from.clone();
+        let to = replacement.to.clone();
+        let stage = replacement.stage;
         if stage == Stage::Trial && *own == to {
             if replacement.start() {
                 self.go_back(&memory, &text!("update.because.crashes"))?;

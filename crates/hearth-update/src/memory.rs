@@ -138,7 +138,8 @@ impl Memory {
     pub fn begin_return(&mut self, reason: &str) -> Option<&Replacement> {
         let replacement = self.replacement.as_mut()?;
         replacement.stage = Stage::GoingBack;
-        let (from, to) = (&replacement.from, &replacement.to);
+        let from = &replacement.from;
+        let to = &replacement.to;
         self.problem = Some(text!("update.wentBack", from, to, reason));
         self.failed = Some(replacement.to.clone());
         self.wanted = None;

@@ -19,7 +19,8 @@ pub fn minisign_key(key: &VerifyingKey) -> String {
 
 /// File with the signature of a text. It also covers the comment.
 pub fn minisign_signature(key: &SigningKey, text: &[u8], comment: &str) -> String {
-    let (public, signature) = (key.verifying_key(), key.sign(text).to_bytes());
+    let public = key.verifying_key();
+    let signature = key.sign(text).to_bytes();
     let of_all = key.sign(&[signature.as_slice(), comment.as_bytes()].concat()).to_bytes();
     format!(
         "untrusted comment: signature of the publisher\n{}\ntrusted comment: {comment}\n{}\n",

@@ -26,7 +26,8 @@ const fn is_complete(url: Option<&str>, keys: Option<&str>) -> bool {
 }
 
 const fn has_two_keys(mut text: &[u8]) -> bool {
-    let (mut digits, mut keys) = (0_usize, 0_usize);
+    let mut digits = 0_usize;
+    let mut keys = 0_usize;
     while let [first, rest @ ..] = text {
         if first.is_ascii_hexdigit() {
             digits += 1;
@@ -96,7 +97,8 @@ mod tests {
     #[test]
     fn address_needs_two_keys() {
         let key = "ab".repeat(32);
-        let (two, short) = (format!("{key},{key}"), format!("{key},{}", &key[..62]));
+        let two = format!("{key},{key}");
+        let short = format!("{key},{}", &key[..62]);
         for (name, url, keys, complete) in [
             ("no address", None, None, true),
             ("an empty address", Some(""), None, true),

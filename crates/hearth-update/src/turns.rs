@@ -129,7 +129,8 @@ impl KnownVersions {
                 && first.clone().count() >= (*spare).max(1)
                 && let Some(operator) = first.next()
             {
-                let (cluster, operator) = (cluster.clone(), operator.number);
+                let cluster = cluster.clone();
+                let operator = operator.number;
                 return UpdateTurn::Later { cluster, operator, since_ms, from_ms };
             }
         }
@@ -175,7 +176,8 @@ mod tests {
             ("all are always needed", 0, vec![1, 1, 1], false, 0, false),
             ("all needed, one has it", 0, vec![2, 1, 1], false, 0, true),
         ] {
-            let (clusters, mut known) = (cluster(spare, &versions), KnownVersions::default());
+            let clusters = cluster(spare, &versions);
+            let mut known = KnownVersions::default();
             known.see(&clusters, START_MS);
             let turn = known.turn(&clusters, (&version(2), security), (START_MS + after_ms, EPOCH_MS));
             assert_eq!(turn != UpdateTurn::Own, waits, "{name}: {turn:?}");
@@ -202,7 +204,8 @@ mod tests {
 
     #[test]
     fn version_that_an_operator_reported_before_its_release_is_neither_tried_nor_given_up() {
-        let (mut known, clusters) = (KnownVersions::default(), cluster(1, &[2, 1, 1]));
+        let mut known = KnownVersions::default();
+        let clusters = cluster(1, &[2, 1, 1]);
         known.see(&cluster(1, &[2, 2, 1]), START_MS);
         known.see(&clusters, START_MS);
         let released_ms = START_MS + 99 * HOUR_MS;
@@ -219,7 +222,8 @@ mod tests {
             known.see(&cluster(1, &[1, 1, minor]), START_MS);
         }
         let turn = |known: &KnownVersions, now| known.turn(now, (&version(2), false), (START_MS, EPOCH_MS));
-        let (invented, tried) = (cluster(1, &[1, 1, 907]), cluster(1, &[2, 1, 1]));
+        let invented = cluster(1, &[1, 1, 907]);
+        let tried = cluster(1, &[2, 1, 1]);
         assert_eq!(turn(&known, &invented), UpdateTurn::Own);
         known.see(&tried, START_MS);
         assert!(matches!(turn(&known, &tried), UpdateTurn::Later { operator: 2, .. }));

@@ -348,7 +348,9 @@ impl Updater {
         if newest.is_none() || newest == self.memory.certificate {
             return Vec::new();
         }
-        (self.memory.certificate, self.memory.counter, self.memory.preview_counter) = (newest, 0, 0);
+        self.memory.certificate = newest;
+        self.memory.counter = 0;
+        self.memory.preview_counter = 0;
         let Some(revoked) = self.release.take() else { return vec![self.save()] };
         self.phase = Phase::Idle;
         vec![self.save(), Output::Discard(revoked.version)]
@@ -358,7 +360,8 @@ impl Updater {
     fn read(&mut self, moment: &Moment, answer: Result<Vec<u8>, String>) -> Vec<Output> {
         self.is_checking = false;
         let Some(publisher) = &self.publisher else { return Vec::new() };
-        let (system, previews) = (this_system(), self.previews.unwrap_or_default());
+        let system = this_system();
+        let previews = self.previews.unwrap_or_default();
         let counter = *self.memory.counter_of(previews);
         let expected = Expected {
             now_ms: moment.now_ms,
@@ -380,7 +383,8 @@ impl Updater {
                 return Vec::new();
             }
         };
-        (self.checked_ms, self.problem) = (Some(moment.now_ms), None);
+        self.checked_ms = Some(moment.now_ms);
+        self.problem = None;
         self.signed_by = Some(signers.iter().map(minisign_key).collect::<Vec<_>>().join(", "));
         let remembered = self.memory.clone();
         *self.memory.counter_of(previews) = manifest.counter;
@@ -434,7 +438,8 @@ impl Updater {
         let version = self.release.as_ref().map(|release| release.version.clone());
         if skip {
             let failed = self.memory.failed.take();
-            (self.memory.skipped, self.memory.problem) = (version.clone().or(failed), None);
+            self.memory.skipped = version.clone().or(failed);
+            self.memory.problem = None;
         }
         std::iter::once(self.save()).chain(version.map(Output::Discard)).collect()
     }
@@ -451,7 +456,8 @@ impl Updater {
                 self.finish_if(moment, timing)
             }
             Err(problem) => {
-                (self.phase, self.problem) = (Phase::Idle, Some(problem));
+                self.phase = Phase::Idle;
+                self.problem = Some(problem);
                 Vec::new()
             }
         }
@@ -470,7 +476,8 @@ impl Updater {
         let Some(release) = &self.release else { return Vec::new() };
         if moment.now_ms >= release.expires_ms {
             // It may have been withdrawn.
-            (self.phase, self.problem) = (Phase::Idle, Some(text!("update.rejected.expired")));
+            self.phase = Phase::Idle;
+            self.problem = Some(text!("update.rejected.expired"));
             return Vec::new();
         }
         self.phase = Phase::Replacing;
@@ -486,11 +493,13 @@ impl Updater {
     fn on_replaced(&mut self, outcome: Result<Box<Memory>, String>) -> Vec<Output> {
         match outcome {
             Ok(memory) => {
-                (self.memory, self.phase) = (*memory, Phase::Restarting);
+                self.memory = *memory;
+                self.phase = Phase::Restarting;
                 vec![Output::Restart]
             }
             Err(problem) => {
-                (self.phase, self.problem) = (Phase::Idle, Some(problem));
+                self.phase = Phase::Idle;
+                self.problem = Some(problem);
                 // The response to a check was ignored meanwhile.
                 self.is_checking = false;
                 Vec::new()
@@ -505,7 +514,8 @@ impl Updater {
             Verdict::Open => Vec::new(),
             Verdict::Keep => {
                 let from = replacement.from.clone();
-                (self.memory.replacement, self.memory.wanted) = (None, None);
+                self.memory.replacement = None;
+                self.memory.wanted = None;
                 vec![self.save(), Output::RemovePrevious(from)]
             }
             Verdict::GoBack => {

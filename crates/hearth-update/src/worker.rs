@@ -75,7 +75,8 @@ impl Worker {
     /// Applies an event, and performs all work that follows from it. Returns whether the program must run
     /// again.
     pub async fn settle(&self, updater: &mut Updater, moment: &Moment, input: Input) -> bool {
-        let (mut inputs, mut restarts) = (vec![input], false);
+        let mut inputs = vec![input];
+        let mut restarts = false;
         while let Some(input) = inputs.pop() {
             for output in updater.step(moment, input) {
                 restarts |= output == Output::Restart;

@@ -79,7 +79,8 @@ impl WalletPage {
 
     /// Serves the page until the wallet has answered, `stop` completes, or ten minutes have passed.
     pub async fn result(self, stop: impl Future<Output = ()>) -> WalletResult {
-        let (mut stop, mut expired) = (pin!(stop), pin!(sleep(LIFETIME)));
+        let mut stop = pin!(stop);
+        let mut expired = pin!(sleep(LIFETIME));
         let mut connections = JoinSet::new();
         loop {
             tokio::select! {

@@ -172,7 +172,8 @@ fn own_account() -> io::Result<String> {
     // SAFETY: the handle was just opened and has no other owner.
     let token = unsafe { OwnedHandle::from_raw_handle(token) };
     let mut user = [0_u64; TOKEN_USER_WORDS];
-    let (mut length, room) = (0, u32::try_from(size_of_val(&user)).unwrap_or_default());
+    let mut length = 0;
+    let room = u32::try_from(size_of_val(&user)).unwrap_or_default();
     // SAFETY: `user` has `room` bytes, and is aligned for what is written there.
     let got = unsafe {
         GetTokenInformation(token.as_raw_handle(), TokenUser, user.as_mut_ptr().cast(), room, &raw mut length)
@@ -222,7 +223,8 @@ mod tests {
     /// Turns on the right of an administrator to create something that belongs to another user.
     #[allow(unsafe_code, reason = "the system has no other way to ask")]
     fn allow_other_owners() {
-        let (mut token, mut right) = (null_mut(), LUID::default());
+        let mut token = null_mut();
+        let mut right = LUID::default();
         // SAFETY: the handle of the own process needs no closing; `token` is a valid place for a handle, and
         // `right` for an identifier; the name ends with zero.
         let found = unsafe {

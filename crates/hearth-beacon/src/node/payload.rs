@@ -60,7 +60,8 @@ struct BuilderEntry<'a> {
 
 impl<'a> BuilderConfig<'a> {
     fn of(order: &'a Order) -> Self {
-        let (min_bid, boost) = (Gwei::new(0), order.builder_boost.to_string());
+        let min_bid = Gwei::new(0);
+        let boost = order.builder_boost.to_string();
         let entry = |builder: &'a BuilderPreferences| BuilderEntry {
             url: String::from_utf8_lossy(&builder.url).into_owned(),
             auth: &builder.auth,
@@ -185,7 +186,8 @@ impl BeaconNode {
         &self,
         builders: &[BuilderPreferences],
     ) -> Result<(), BeaconError> {
-        let (body, fork) = (json(&builders), Some(ForkName::Gloas));
+        let body = json(&builders);
+        let fork = Some(ForkName::Gloas);
         match self.http.post(BUILDERS, BUILDERS.name, body, fork, self.timeouts.submit).await {
             Ok(_) | Err(BeaconError { problem: Problem::Status { status: 404 | 405, .. }, .. }) => Ok(()),
             Err(error) => Err(error),

@@ -236,7 +236,8 @@ impl BeaconNode {
         data: &AttestationData,
         committee: CommitteeIndex,
     ) -> Result<AggregatedAttestation, BeaconError> {
-        let (root, slot) = (data.root(), data.slot);
+        let root = data.root();
+        let slot = data.slot;
         let query = format!("attestation_data_root={root}&slot={slot}&committee_index={committee}");
         let aggregate: AggregatedAttestation =
             self.get(AGGREGATE, AGGREGATE.name, Some(&query), wire::data).await?;
@@ -382,7 +383,8 @@ impl BeaconNode {
                 Err(self.http.error(route, Problem::Status { status: 400, message, failures: Vec::new() }))
             }
             Some(Rejection { message, .. }) => {
-                let (node, refused) = (self.name(), rejections.len() + 1);
+                let node = self.name();
+                let refused = rejections.len() + 1;
                 tracing::info!(%node, route = route.name, refused, reason = message, "beacon node refused entries");
                 Ok(())
             }
@@ -398,8 +400,10 @@ impl BeaconNode {
         entries: &[T],
         fork: Option<ForkName>,
     ) -> Result<Vec<Rejection>, BeaconError> {
-        let (mut parts, mut rejections) = (VecDeque::from([(0, entries)]), Vec::new());
-        let (mut requests, mut refusal) = (1, None);
+        let mut parts = VecDeque::from([(0, entries)]);
+        let mut rejections = Vec::new();
+        let mut requests = 1;
+        let mut refusal = None;
         while let Some((first, part)) = parts.pop_front() {
             let limit = self.limit(self.timeouts.submit);
             let Err(error) = self.http.post(route, route.name, json(&part), fork, limit).await else {

@@ -112,7 +112,8 @@ async fn connect(
 
 /// Does the steps of STARTTLS before the handshake (RFC 3207). Text that the server sends ahead is dropped.
 async fn ask_for_tls(stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
-    let (mut stream, hello) = (BufReader::new(stream), format!("EHLO {}\r\n", ClientId::default()));
+    let mut stream = BufReader::new(stream);
+    let hello = format!("EHLO {}\r\n", ClientId::default());
     for (command, code) in [("", "220"), (hello.as_str(), "250"), ("STARTTLS\r\n", "220")] {
         stream.write_all(command.as_bytes()).await?;
         loop {
@@ -151,7 +152,8 @@ impl<S: AsyncRead + Unpin> AsyncRead for Limited<S> {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(context, buffer);
-        let (new, (bytes, lines)) = (buffer.filled().get(before..).unwrap_or_default(), self.left);
+        let new = buffer.filled().get(before..).unwrap_or_default();
+        let (bytes, lines) = self.left;
         let new_lines = new.iter().filter(|byte| **byte == b'\n').count();
         match bytes.checked_sub(new.len()).zip(lines.checked_sub(new_lines)) {
             Some(left) => {

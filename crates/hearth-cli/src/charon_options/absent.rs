@@ -305,7 +305,8 @@ mod tests {
             let words: Vec<&str> = name.split(' ').collect();
             let command =
                 words.iter().fold(&program, |outer, word| outer.find_subcommand(word).expect("a subcommand"));
-            let (named, notices) = (BTreeSet::new(), Vec::new());
+            let named = BTreeSet::new();
+            let notices = Vec::new();
             let translation = Translation { command, first: words[0], named, folder: None, notices };
             for option in options.iter().flat_map(|options| options.split(' ')) {
                 let works = translation.declared(option).is_some();

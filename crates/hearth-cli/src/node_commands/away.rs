@@ -42,7 +42,8 @@ fn end(words: &[&str], now: &Zoned) -> Option<Option<Zoned>> {
         ["end"] => Some(None),
         ["until", time] => {
             let (hour, minute) = time.split_once(':')?;
-            let (hour, minute) = (hour.parse().ok()?, minute.parse().ok()?);
+            let hour = hour.parse().ok()?;
+            let minute = minute.parse().ok()?;
             let at =
                 |day: &Zoned| day.with().hour(hour).minute(minute).second(0).subsec_nanosecond(0).build().ok();
             let today = at(now)?;

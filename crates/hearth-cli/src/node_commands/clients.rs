@@ -206,8 +206,8 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
         None => return asking(async { Ok(show(view(&mut node.connect().await?).await?.as_ref(), node)) }),
         Some(Command::Keep) => return Ok(keep().map(|()| ExitCode::SUCCESS)?),
         Some(Command::Run { while_needed }) => {
-            let (folder, lifetime) =
-                (node.folder(), if *while_needed { Lifetime::WhileNeeded } else { Lifetime::Service });
+            let folder = node.folder();
+            let lifetime = if *while_needed { Lifetime::WhileNeeded } else { Lifetime::Service };
             supervise(&folder, &signer_program(), lifetime)
                 .with_context(|| format!("cannot use {}", folder.display()))?;
             return Ok(ExitCode::SUCCESS);

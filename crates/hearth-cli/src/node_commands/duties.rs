@@ -118,7 +118,8 @@ fn record_lines(record: &DutyRecord, cluster: &str, now_ms: u64) -> String {
 fn on_chain(record: &DutyRecord) -> String {
     const BEFORE: &str = "\n      ";
     let Some(on_chain) = &record.on_chain else { return String::new() };
-    let (found, all) = (on_chain.delays.iter().flatten().count(), on_chain.delays.len());
+    let found = on_chain.delays.iter().flatten().count();
+    let all = on_chain.delays.len();
     if record.kind == DutyKind::Proposer {
         let has =
             if found > 0 { "on the chain" } else { "NOT ON THE CHAIN: the slot has another block, or none" };

@@ -107,7 +107,8 @@ fn choose(all: &[ValidatorDetail], wanted: &[String]) -> anyhow::Result<Vec<Vali
 fn table(facts: &ClusterReply, labels: &Labels) -> String {
     let mut lines = vec![format!("  {:<12}{:<16}{}", "validator", "key", "state")];
     for validator in &facts.validators {
-        let (state, label) = (state(validator, facts.needed), labels.after(&validator.pubkey));
+        let state = state(validator, facts.needed);
+        let label = labels.after(&validator.pubkey);
         lines.push(format!("  {:<12}{:<16}{state}{label}", called(validator), validator.pubkey.abbreviated()));
     }
     lines.join("\n")
@@ -145,7 +146,8 @@ fn consequences(facts: &ClusterReply, chosen: &[ValidatorDetail]) -> String {
     let mut lines: Vec<String> = chosen
         .iter()
         .map(|validator| {
-            let (name, key) = (called(validator), validator.pubkey.abbreviated());
+            let name = called(validator);
+            let key = validator.pubkey.abbreviated();
             format!(
                 "Validator {name} ({key}): {}. Its balance goes to {}.",
                 state(validator, facts.needed),

@@ -74,14 +74,16 @@ fn print(view: &NodeView, alerts: &[Alert], node: &NodeArguments) {
 }
 
 fn page(alert: &Alert, title: &str, node: &NodeArguments, now_ms: u64) -> String {
-    let (kind, since) = (severity(alert.severity), moment(alert.since_ms, now_ms));
+    let kind = severity(alert.severity);
+    let since = moment(alert.since_ms, now_ms);
     let mut lines = vec![format!("{kind}: {title} (since {since})")];
     // Some alerts name the cost themselves.
     let waiting = if alert.text.contains(&alert.waiting) { "" } else { alert.waiting.as_str() };
     lines.push(format!("{} {waiting}", alert.text).trim_end().to_owned());
     let open = first_open(&alert.steps);
     for (position, step) in alert.steps.iter().enumerate() {
-        let (next, done) = (open == Some(position), step.done == Some(true));
+        let next = open == Some(position);
+        let done = step.done == Some(true);
         lines.push(format!("{} [{}] {}", if next { '>' } else { ' ' }, if done { 'x' } else { ' ' }, step.say));
         let help = step.then.as_ref().filter(|_| !done);
         lines.extend(help.map(|action| format!("        {}", shown(action, node))));

@@ -71,7 +71,9 @@ pub(super) async fn run(
         Change::Accept(link) => node.take_seat(TakeSeatRequest { link, seat }).await?,
         Change::Continue => node.forming(FormingRequest::default()).await?,
     };
-    let (mut current, mut shown, mut in_ceremony) = (reply.forming, String::new(), false);
+    let mut current = reply.forming;
+    let mut shown = String::new();
+    let mut in_ceremony = false;
     loop {
         let Some(forming) = current else {
             return Err(no_change().into());
@@ -371,7 +373,9 @@ mod tests {
     #[test]
     fn invitation_to_a_new_cluster_shows_that_cluster_before_the_question() {
         let withdrawals = vec![AddressShare { address: "0xAb".into(), validators: 2 }];
-        let (name, network, fee_recipient) = ("Family".into(), "mainnet".into(), "0xCd".into());
+        let name = "Family".into();
+        let network = "mainnet".into();
+        let fee_recipient = "0xCd".into();
         let usual = ClusterPlan { real_money: true, operators: 4, threshold: 3, ..ClusterPlan::default() };
         let plan = ClusterPlan { name, network, withdrawals, fee_recipient, ..usual };
         let shown = text(&Forming { stage: FormingStage::Agreeing, plan, ..inviting(2, ReachWay::Entered) });

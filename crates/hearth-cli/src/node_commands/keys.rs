@@ -256,7 +256,8 @@ mod tests {
     #[test]
     fn node_that_opens_its_clusters_has_no_list_yet() {
         let starting = NodeState::Starting { waiting_for: "opening the key shares".into() };
-        let (validator, share) = (ValidatorPubkey::new([1; 48]), ValidatorPubkey::new([2; 48]));
+        let validator = ValidatorPubkey::new([1; 48]);
+        let share = ValidatorPubkey::new([2; 48]);
         let known = KeysReply { shares: vec![KeyShare { validator, share }], ..KeysReply::default() };
         let text = starting_text(&KeysReply::default(), &starting).unwrap();
         assert!(text.contains("starting: opening the key shares."), "{text}");

@@ -110,7 +110,8 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
 }
 
 pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
-    let (options, json) = (&arguments.options, arguments.node.json);
+    let options = &arguments.options;
+    let json = arguments.node.json;
     asking(async {
         let mut node = connect(&arguments.node).await?;
         if arguments.leave {

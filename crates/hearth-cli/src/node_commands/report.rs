@@ -87,7 +87,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 async fn complete_report(node: &mut Client, request: ReportRequest) -> anyhow::Result<ReportFile> {
     let cluster = node.cluster(ClusterRequest { cluster: request.cluster }).await?.cluster;
     for _ in 0..ATTEMPTS {
-        let (mut notes, mut first) = (Vec::new(), None);
+        let mut notes = Vec::new();
+        let mut first = None;
         loop {
             let notes_from = Some(u32::try_from(notes.len())?);
             let page = node.monthly_report(ReportRequest { notes_from, ..request.clone() }).await?;

@@ -245,8 +245,8 @@ async fn send(
         // The node may have restarted while the wallet was open.
         let reported =
             async { node.connect().await?.report_stake(ReportStakeRequest { request, result }).await }.await;
-        let (follow, cancel) =
-            (node.command("hearth stake"), node.command(&format!("hearth stake cancel {request}")));
+        let follow = node.command("hearth stake");
+        let cancel = node.command(&format!("hearth stake cancel {request}"));
         match result {
             WalletResult::NotSent if reported.is_ok() => {}
             WalletResult::Sent { .. } => {

@@ -68,7 +68,8 @@ pub(super) async fn next_view(subscription: &mut Subscription) -> Result<&NodeVi
 /// Prints each change until the output is closed.
 async fn follow(node: Client, json: bool) -> Result<ExitCode, UiError> {
     let mut subscription = node.follow()?;
-    let (mut printed, mut is_open) = (String::new(), true);
+    let mut printed = String::new();
+    let mut is_open = true;
     while is_open {
         let view = next_view(&mut subscription).await?;
         if json {
@@ -160,7 +161,8 @@ fn conditions(view: &NodeView, now_ms: u64) -> String {
 
 fn cluster_lines(cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<String> {
     let validators = output::counted(usize::try_from(cluster.validators).unwrap_or(usize::MAX), "validator");
-    let (operators, name) = (cluster.seats.len(), &cluster.name);
+    let operators = cluster.seats.len();
+    let name = &cluster.name;
     let mut lines =
         vec![format!("Cluster {name:?}: {validators}, {} of {operators} operators sign", cluster.needed)];
     if has_several {
@@ -202,7 +204,8 @@ fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
     let request = request.iter().map(|request| format!("  Absence of this node: {}", request.sentence));
     let drills = drills.iter().map(|drill| format!("  Drill: {}   (hearth drill show)", drill.sentence));
     let contacts = contacts.iter().filter(|contact| contact.allowed.is_none()).map(|contact| {
-        let (name, goes_to) = (name(contact.operator), &contact.goes_to);
+        let name = name(contact.operator);
+        let goes_to = &contact.goes_to;
         format!("  {name} wants a message through {goes_to} while offline   (hearth channels allow {goes_to})")
     });
     absent.chain(request).chain(drills).chain(contacts).collect()

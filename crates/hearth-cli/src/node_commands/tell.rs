@@ -115,7 +115,8 @@ const fn takes_value(fact: NodeFact) -> bool {
 
 fn text(DisclosureReply { lines, abstains }: &DisclosureReply) -> String {
     let line = |DisclosureLine { fact, text, told, .. }: &DisclosureLine| {
-        let (told, name) = (if *told { "yes" } else { "no" }, name(*fact));
+        let told = if *told { "yes" } else { "no" };
+        let name = name(*fact);
         let text = match text.as_str() {
             "" if takes_value(*fact) => format!("nothing to tell. To add it: hearth tell {name} VALUE"),
             "" => "nothing to tell".to_owned(),

@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn validator_has_its_figures_and_unknown_ones_are_not_zero() {
-        let (pubkey, index) = (ValidatorPubkey::new([0xab; 48]), ValidatorIndex::new(7));
+        let pubkey = ValidatorPubkey::new([0xab; 48]);
+        let index = ValidatorIndex::new(7);
         let validator = ValidatorDetail {
             pubkey,
             index: Some(index),

@@ -57,10 +57,12 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         ));
         return Ok(ExitCode::SUCCESS);
     };
-    let (signature, connections) = (parse_signature(signature)?, Connections::new(servers)?);
+    let signature = parse_signature(signature)?;
+    let connections = Connections::new(servers)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let finished = work("Changing the validators", |progress| {
-        let (mut done, total) = (0, change.answers() as u64);
+        let mut done = 0;
+        let total = change.answers() as u64;
         let mut answered = |_: OperatorId| {
             done += 1;
             progress(done, total)

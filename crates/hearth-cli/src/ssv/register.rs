@@ -86,7 +86,8 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 /// Next transaction. `None`: all validators are registered.
 fn plan(arguments: &Arguments) -> anyhow::Result<Option<RegistrationPlan>> {
     let Arguments { file, days, stake, beacon, chain, .. } = arguments;
-    let (shares, beacon_nodes) = (read_keyshares(file)?, beacon.urls());
+    let shares = read_keyshares(file)?;
+    let beacon_nodes = beacon.urls();
     let stake = StakeSources { entered: *stake, beacon_nodes: &beacon_nodes, keyshares: Some(file) };
     let coverage = Coverage { days: *days, stake };
     let plan = chain.ask(|source, progress| plan_registration(&shares, coverage, source, progress));

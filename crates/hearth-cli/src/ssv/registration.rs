@@ -78,7 +78,8 @@ impl RegistrationArguments {
 
     /// Compares the operators of the new key shares and the nonce with the chain, if there is an execution client.
     pub(super) fn check_terms(&self, operators: &Operators) -> anyhow::Result<()> {
-        let (owner, first_nonce) = (self.owner_address, OwnerNonce::after(self.owner_nonce));
+        let owner = self.owner_address;
+        let first_nonce = OwnerNonce::after(self.owner_nonce);
         self.chain.check_terms(&Registration { operators: operators.clone(), owner, first_nonce }, &[])
     }
 

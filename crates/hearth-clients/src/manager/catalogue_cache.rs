@@ -65,8 +65,8 @@ impl CatalogueCache {
 
     async fn fetch(&mut self, now_ms: u64) -> Result<(), String> {
         let Some(publisher) = self.publisher.clone() else { return Ok(()) };
-        let (signed, file) =
-            (self.web().await?.file(&publisher.url(false), MAX_BYTES).await?, self.seen.clone());
+        let signed = self.web().await?.file(&publisher.url(false), MAX_BYTES).await?;
+        let file = self.seen.clone();
         let writes_seen = self.writes_seen;
         let read = move || {
             let before = file.read_or_default().map_err(|error| error.to_string())?;

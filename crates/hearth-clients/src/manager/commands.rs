@@ -236,7 +236,8 @@ impl<H: Host> Manager<H> {
         programs: Vec<String>,
     ) -> Result<String, String> {
         self.catalogue_cache.refresh(MINUTE_MS, now_ms()).await;
-        let (catalogue, before) = (self.catalogue_cache.recipes(now_ms()), setup.clone());
+        let catalogue = self.catalogue_cache.recipes(now_ms());
+        let before = setup.clone();
         let check = move || {
             let own = OwnPrograms::find(&programs, &catalogue)?;
             let [recipe] = wanted(&catalogue, &before.network.name, client.as_slice(), &own)?[..] else {
@@ -245,7 +246,8 @@ impl<H: Host> Manager<H> {
             let layer =
                 if recipe.layer == Layer::Execution { ClientLayer::Execution } else { ClientLayer::Consensus };
             let old = before.client(layer);
-            let (name, from) = (recipe.name.as_str(), old.package.name());
+            let name = recipe.name.as_str();
+            let from = old.package.name();
             if name == from && programs.is_empty() && old.next.as_ref().is_some_and(|next| !next.in_turn) {
                 return Ok((layer, None, text!("clients.effect.cancel", name)));
             }

@@ -43,9 +43,11 @@ pub(super) async fn begin_check(setup: &mut Setup, web: &Web) {
 impl<H: Host> Manager<H> {
     /// Asks about the final block of the beacon node, if a round is due.
     pub(super) async fn confirm(&mut self, setup: &mut Setup, web: &Web, now_ms: u64) {
-        let (following, view) = (&mut self.run.following, self.host.view());
+        let following = &mut self.run.following;
+        let view = self.host.view();
         if !setup.checkpoint.is_open() {
-            (following.checking_ms, following.connecting_ms) = (None, None);
+            following.checking_ms = None;
+            following.connecting_ms = None;
             return;
         }
         let checking_ms = now_ms.abs_diff(*following.checking_ms.get_or_insert(now_ms));
@@ -57,7 +59,8 @@ impl<H: Host> Manager<H> {
             return;
         }
         let Some((slot, block)) = following.seen.slot.zip(web.final_block(setup).await) else { return };
-        let (network, checkpoint) = (&setup.network, &mut setup.checkpoint);
+        let network = &setup.network;
+        let checkpoint = &mut setup.checkpoint;
         following.asked_ms = now_ms;
         let witnesses = checkpoint.witnesses(network);
         let (answers, operators) = tokio::join!(
@@ -68,7 +71,8 @@ impl<H: Host> Manager<H> {
             Verdict::Confirmed => {
                 let operators = operators.iter().filter(|root| **root == Some(block.root)).count();
                 tracing::info!(operators, "checkpoint is confirmed");
-                (checkpoint.stage, checkpoint.trusted_ms) = (CheckpointStage::Confirmed, now_ms);
+                checkpoint.stage = CheckpointStage::Confirmed;
+                checkpoint.trusted_ms = now_ms;
             }
             Verdict::Contradicted(named) => checkpoint.contradicted = named,
             Verdict::Open => {}
@@ -83,7 +87,8 @@ mod tests {
     #[test]
     fn genesis_of_a_public_network_needs_its_time_and_its_root() {
         let mainnet = Network::public().next().unwrap();
-        let (time_s, root) = (mainnet.genesis_time_s, mainnet.genesis_validators_root().unwrap());
+        let time_s = mainnet.genesis_time_s;
+        let root = mainnet.genesis_validators_root().unwrap();
         let other = Root::new([1; 32]);
         let all =
             [("mainnet", time_s, root), ("mainnet", 1, root), ("mainnet", time_s, other), ("own", 1, other)];

@@ -60,7 +60,8 @@ pub(super) fn remove_new(folder: &Path) {
 impl Files {
     /// Looks at the disk. Returns whether the folder is there.
     pub(super) async fn look(&mut self, setup: &Setup) -> io::Result<bool> {
-        let (folder, targets) = (setup.folder.clone(), setup.used());
+        let folder = setup.folder.clone();
+        let targets = setup.used();
         (self.is_missing, self.free_gib, self.present) = blocking(move || {
             let present = targets.into_iter().filter(|target| folder.join(target).exists()).collect();
             (!folder.join(DATA).is_dir(), free_gib(&folder), present)

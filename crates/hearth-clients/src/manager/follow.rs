@@ -112,14 +112,16 @@ impl Following {
     async fn measure(&mut self, setup: &Setup, free_gib: Option<u64>, now_ms: u64) {
         if self.is_ready {
             let room_mib = free_gib.map(|free| free.saturating_sub(RESERVE_GIB) << 10);
-            (self.growth, self.full_in_days) = (None, room_mib.and_then(|room| self.trend.take(now_ms, room)));
+            self.growth = None;
+            self.full_in_days = room_mib.and_then(|room| self.trend.take(now_ms, room));
         } else if self.growth.is_none_or(|[_, (at_ms, _)]| now_ms.abs_diff(at_ms) >= MEASURING_MS) {
             let data = setup.folder.join(&setup.client(ClientLayer::Execution).data);
             let latest = (now_ms, blocking(move || used_bytes(&data)).await.unwrap_or_default());
             let first = self.growth.map(|[first, _]| first).filter(|first| first.1 <= latest.1);
             // A sync says nothing about the usual growth.
             if self.growth.is_some_and(|[(first_ms, _), _]| now_ms.saturating_sub(first_ms) > HOUR_MS) {
-                (self.trend, self.full_in_days) = (FillTrend::default(), None);
+                self.trend = FillTrend::default();
+                self.full_in_days = None;
             }
             self.growth = Some([first.unwrap_or(latest), latest]);
         }

@@ -68,7 +68,8 @@ impl<H: Host> Manager<H> {
             // The time keeps it apart from that of an earlier installation.
             record.orders.revision = (revision + 1).max(crate::now_ms());
 
-            let (file, stored) = (StateFile::new(&self.places.data_folder, CLIENTS), record.clone());
+            let file = StateFile::new(&self.places.data_folder, CLIENTS);
+            let stored = record.clone();
             blocking(move || file.write(&stored)).await??;
         }
         let orders = record.orders.clone();
@@ -83,14 +84,16 @@ impl<H: Host> Manager<H> {
                 return Err(io::Error::other(text!("clients.settingsStay")));
             }
         }
-        let (folder, data_folder) = (setup.folder.clone(), self.places.data_folder.clone());
+        let folder = setup.folder.clone();
+        let data_folder = self.places.data_folder.clone();
         blocking(move || {
             files::remove_empty(&folder);
             [CLIENTS_STATE, CLIENTS].into_iter().try_for_each(|file| remove(&data_folder.join(file)))
         })
         .await??;
         tracing::info!("clients are removed");
-        (self.record, self.run) = (Ok(None), Run { supervisor: self.run.supervisor.take(), ..Run::default() });
+        self.record = Ok(None);
+        self.run = Run { supervisor: self.run.supervisor.take(), ..Run::default() };
         Ok(())
     }
 }

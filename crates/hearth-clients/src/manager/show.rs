@@ -37,7 +37,8 @@ pub(super) fn unknown(reason: &str) -> ClientsView {
 
 impl<H: Host> Manager<H> {
     pub(super) fn view_of(&self, Record { orders, setup }: &Record, now_ms: u64) -> ClientsView {
-        let (run, catalogue) = (&self.run, self.catalogue_cache.recipes(now_ms));
+        let run = &self.run;
+        let catalogue = self.catalogue_cache.recipes(now_ms);
         let client = |layer| {
             let Installed { package, failed, .. } = setup.client(layer);
             let process = run.report.as_ref().and_then(|report| report.clients.get(&layer));
@@ -148,7 +149,8 @@ impl<H: Host> Manager<H> {
         if setup.wanted != Wanted::Running {
             return problems;
         }
-        let (path, is_lost) = (setup.folder.display(), run.files.is_missing);
+        let path = setup.folder.display();
+        let is_lost = run.files.is_missing;
         add(ClientsTopic::Program, false, is_lost.then(|| text!("clients.problem.missing", path)));
         let is_unsupervised =
             run.unsupervised_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= UNSUPERVISED_MS);
@@ -157,7 +159,8 @@ impl<H: Host> Manager<H> {
         let failure = run.files.failure.as_ref().filter(|failure| failure.times > 1);
         add(ClientsTopic::Program, false, failure.map(|failure| failure.sentence.clone()));
 
-        let (free_gib, days) = (run.files.free_gib.unwrap_or_default(), run.following.full_in_days);
+        let free_gib = run.files.free_gib.unwrap_or_default();
+        let days = run.following.full_in_days;
         add(
             ClientsTopic::Disk,
             true,

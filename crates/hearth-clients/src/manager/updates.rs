@@ -112,7 +112,8 @@ fn peers(view: &NodeView, name: &str) -> Vec<PeerClient> {
 impl<H: Host> Manager<H> {
     pub(super) async fn update(&mut self, setup: &mut Setup, orders: &Orders, now_ms: u64) {
         self.catalogue_cache.refresh(REFRESH_MS, now_ms).await;
-        let (catalogue, view) = (self.catalogue_cache.signed(now_ms), self.host.view());
+        let catalogue = self.catalogue_cache.signed(now_ms);
+        let view = self.host.view();
         if let Some(network) = catalogue.as_ref().and_then(|catalogue| catalogue.network(&setup.network.name)) {
             setup.network.forks.clone_from(&network.forks);
             // The position of the source in this list must stay until it is confirmed.
@@ -180,7 +181,8 @@ impl<H: Host> Manager<H> {
                 setup.replace(*layer, now_ms);
                 tracing::info!(client = setup.client(*layer).package.name(), "updating client");
             }
-            (self.run.updating.changed_ms, self.run.following.is_ready) = (Some(now_ms), false);
+            self.run.updating.changed_ms = Some(now_ms);
+            self.run.following.is_ready = false;
             self.run.updating.turns.retain(|layer, _| !due.contains(layer));
         }
     }

@@ -25,7 +25,9 @@ impl Setup {
     /// Start of a client. `hidden`: folders that it must not read.
     pub(crate) fn launch(&self, layer: ClientLayer, hidden: &[PathBuf]) -> Launch {
         let Installed { package, data, .. } = self.client(layer);
-        let (recipe, ports, home) = (&package.client.recipe, self.ports.of(layer), self.folder.join(data));
+        let recipe = &package.client.recipe;
+        let ports = self.ports.of(layer);
+        let home = self.folder.join(data);
         let source =
             self.checkpoint.source(&self.network).filter(|_| self.checkpoint.stage == CheckpointStage::Loading);
         let hidden_port = self.hidden_port(layer);

@@ -11,7 +11,8 @@ use ClientLayer::{Consensus, Execution};
 pub(crate) fn package(name: &str, minor: u64) -> Package {
     let catalogue = Catalogue::built_in();
     let program = |name: &str| {
-        let (version, oldest_reader) = (Version::new(1, minor, 0), Some(Version::new(1, 1, 0)));
+        let version = Version::new(1, minor, 0);
+        let oldest_reader = Some(Version::new(1, 1, 0));
         let recipe = Recipe { version, oldest_reader, ..catalogue.named(name).unwrap().clone() };
         let sha256 = hex::encode(format!("{minor}{name:31}"));
         let download = Download { name: name.into(), url: "http://localhost".into(), bytes: 1, sha256 };
@@ -97,7 +98,8 @@ proptest! {
         let mut setup = setup(package("Geth", 1), package("Prysm", 1));
         for (step, is_execution, minor) in steps {
             let (layer, names) = if is_execution { (Execution, ["Geth", "Reth"]) } else { (Consensus, ["Prysm", "Teku"]) };
-            let (before, name) = (setup.client(layer).data.clone(), setup.client(layer).package.name().to_owned());
+            let before = setup.client(layer).data.clone();
+            let name = setup.client(layer).package.name().to_owned();
             match step {
                 0 => replace(&mut setup, layer, package(&name, minor)),
                 1 => setup.give_up(layer),

@@ -119,7 +119,8 @@ mod tests {
             let later = join(home, second, 2);
             assert_eq!([start(home), start(home)], [[second], [second]]);
 
-            let (mut won, mut known) = (earlier.switch().unwrap(), later.switch().unwrap());
+            let mut won = earlier.switch().unwrap();
+            let mut known = later.switch().unwrap();
             (0..3).for_each(|at| _ = won.report(operator(at), &key(at), SwitchStep::Stopped(Epoch::new(9))));
             known.receive(&won.write(), Epoch::new(9)).unwrap();
             std::fs::write(home.join(CLUSTERS).join(second).join(SWITCH_STEPS), known.write()).unwrap();

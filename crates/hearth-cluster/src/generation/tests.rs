@@ -29,7 +29,8 @@ fn node() -> Node {
     let (plan, _warnings) = plan_change(&folders[0], &Change::RenewShares, &options).unwrap();
     let me = plan.lock().operators()[0].key;
     let previous = PreviousCluster::of(&plan, LockHash::new([9; 32]), &me, 5);
-    let (old, new) = (home.path().join(CLUSTERS).join("old"), home.path().join(CHANGES).join("new"));
+    let old = home.path().join(CLUSTERS).join("old");
+    let new = home.path().join(CHANGES).join("new");
     std::fs::create_dir_all(home.path().join(CLUSTERS)).unwrap();
     std::fs::rename(&folders[0], &old).unwrap();
     std::fs::create_dir_all(&new).unwrap();
@@ -41,7 +42,8 @@ fn node() -> Node {
 
 /// Replacement of operator 1 by the new cluster.
 fn replacement(previous: &PreviousCluster) -> Replacement {
-    let (cluster, share) = (previous.lock, ShareIndex::new(1).unwrap());
+    let cluster = previous.lock;
+    let share = ShareIndex::new(1).unwrap();
     Replacement { cluster, share, by: previous.next, from: Epoch::new(20), destroyed: false }
 }
 
@@ -67,7 +69,8 @@ fn new_cluster_starts_only_after_the_old_one_has_stopped() {
     assert_eq!(waiting.map(|change| change.previous), Some(previous.clone()));
     assert!(waiting_change_of(&old, previous.next).is_none());
     assert_eq!(cluster_folders(home.path()).unwrap(), std::slice::from_ref(&old));
-    let (cluster, share) = (previous.lock, ShareIndex::new(1).unwrap());
+    let cluster = previous.lock;
+    let share = ShareIndex::new(1).unwrap();
     assert_eq!(Replacement::on_computer(&installation, cluster, share), None);
 
     std::fs::write(old.join(AGREED_FEES), "signed").unwrap();
@@ -211,7 +214,8 @@ fn operators_keep_their_place_in_the_switch() {
 #[test]
 fn unusable_description_of_the_old_cluster_is_not_a_missing_one() {
     let folder = tempfile::tempdir().unwrap();
-    let (read, path) = (|| PreviousCluster::of_running(folder.path()), folder.path().join(PREVIOUS));
+    let read = || PreviousCluster::of_running(folder.path());
+    let path = folder.path().join(PREVIOUS);
     assert_eq!(read().unwrap(), None);
     for damaged in ["", "{\"lock\":", "\0\0\0"] {
         std::fs::write(&path, damaged).unwrap();
@@ -223,7 +227,8 @@ fn unusable_description_of_the_old_cluster_is_not_a_missing_one() {
 
 #[test]
 fn unreadable_change_stops_the_start_unless_it_is_known_to_be_of_another_cluster() {
-    let (home, ours) = (tempfile::tempdir().unwrap(), LockHash::new([1; 32]));
+    let home = tempfile::tempdir().unwrap();
+    let ours = LockHash::new([1; 32]);
     check_changes(home.path(), ours).unwrap();
     let change = home.path().join(CHANGES).join("new");
     std::fs::create_dir_all(change.join(SWITCH_STEPS)).unwrap();

@@ -32,7 +32,8 @@ pub(super) struct Passwords {
 /// Names by which clients match a keystore and its password, the most exact first: folder and name without the
 /// ending, the name alone (Teku), and the folder alone (Lighthouse, Nimbus, Lodestar).
 fn labels(path: &Path) -> [String; 3] {
-    let (folder, name) = (path.parent().map(name_of).unwrap_or_default(), name_of(path));
+    let folder = path.parent().map(name_of).unwrap_or_default();
+    let name = name_of(path);
     let stem = name.rsplit_once('.').map_or(name.as_str(), |(stem, _)| stem);
     [format!("{folder}/{stem}"), stem.to_owned(), folder]
 }
@@ -86,7 +87,8 @@ impl Passwords {
 
     /// Adds the passwords in Lighthouse's list. Returns its keys that no file with one of these labels has.
     fn add_definitions(&mut self, text: &str, present: &BTreeSet<String>) -> Vec<String> {
-        let (mut remote, mut absent) = (0, Vec::new());
+        let mut remote = 0;
+        let mut absent = Vec::new();
         for entry in text.split("\n- ") {
             let value = |name: &str| {
                 let of_line = |line: &str| {

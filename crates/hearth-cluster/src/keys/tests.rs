@@ -17,7 +17,8 @@ fn keystores_open_with_any_password_in_the_folder() {
     let home = tempfile::tempdir().unwrap();
     let below = home.path().join("more");
     fs::create_dir(&below).unwrap();
-    let (first, second) = (SecretKey::generate(&mut rand::rng()), SecretKey::generate(&mut rand::rng()));
+    let first = SecretKey::generate(&mut rand::rng());
+    let second = SecretKey::generate(&mut rand::rng());
     put(home.path(), "keystore-0.json", &first, &Password::new("one"));
     put(&below, "keystore-1.json", &second, &Password::new("two"));
     fs::write(home.path().join("keystore-0.txt"), "one\n").unwrap();
@@ -265,7 +266,8 @@ fn damaged_keystore_of_any_client_is_an_error() {
 
 #[test]
 fn wallet_of_prysm_gives_all_its_keys() {
-    let (home, one) = (tempfile::tempdir().unwrap(), format!("{}AAE=", "A".repeat(40)));
+    let home = tempfile::tempdir().unwrap();
+    let one = format!("{}AAE=", "A".repeat(40));
     let content =
         serde_json::json!({ "private_keys": [one, one.replace("E=", "I=")], "public_keys": [] }).to_string();
     let crypto =

@@ -32,11 +32,13 @@ pub fn check_size(text: &str) -> Result<(), TooLarge> {
     let is_separator = |sign: char| matches!(sign, ';' | '\\') || sign.is_whitespace();
     within(text.matches(is_separator).count(), MAX_SEPARATORS, "parts")?;
     // A text with commas can be a list as well.
-    let (mut parts, mut tables) = (text.matches(',').count(), 0);
+    let mut parts = text.matches(',').count();
+    let mut tables = 0;
     for token in Source::new(text).lex() {
         let opens =
             matches!(token.kind(), TokenKind::Dot | TokenKind::LeftSquareBracket | TokenKind::LeftCurlyBracket);
-        (parts, tables) = (parts + 1, tables + usize::from(opens));
+        parts += 1;
+        tables = tables + usize::from(opens);
         within(parts, MAX_PARTS as u64, "parts")?;
         within(tables, MAX_TABLES as u64, "tables and lists")?;
     }

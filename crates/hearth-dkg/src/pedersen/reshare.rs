@@ -234,7 +234,8 @@ impl Run {
         if bundle.session != self.session {
             return Err(Fault::OtherRun);
         }
-        let (found, wanted) = (bundle.public.len(), params.new_threshold.count());
+        let found = bundle.public.len();
+        let wanted = params.new_threshold.count();
         let commitments = Commitments::new(bundle.public.clone()).filter(|_| found == wanted);
         let commitments = commitments.ok_or(Fault::Degree { found, wanted })?;
         let others = params.receivers.iter().filter(|receiver| **receiver != bundle.dealer);

@@ -222,7 +222,8 @@ impl Run {
         if bundle.session != self.session {
             return Err(Fault::DealsOfAnotherRun);
         }
-        let (found, wanted) = (bundle.public.len(), self.params.threshold.count());
+        let found = bundle.public.len();
+        let wanted = self.params.threshold.count();
         let commitments = Commitments::new(bundle.public.clone()).filter(|_| found == wanted);
         let commitments = commitments.ok_or(Fault::Degree { found, wanted })?;
         let mut receivers = BTreeSet::new();

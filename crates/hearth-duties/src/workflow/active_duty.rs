@@ -176,12 +176,14 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         self.mark_begun(duty);
         let early = self.inbox.take(&self.cluster, duty);
-        let (mut agreement, mut steps) = (None, Vec::new());
+        let mut agreement = None;
+        let mut steps = Vec::new();
         if is_agreed(duty.kind) {
             let Cluster { me, operators, .. } = self.cluster;
             let config = Config { me, operators, first_leader: self.protocol.first_leader(duty, operators) };
             let (begun, first) = Agreement::begin(duty, config, early.consensus);
-            (agreement, steps) = (Some(begun), first);
+            agreement = Some(begun);
+            steps = first;
         }
         let about_votes =
             matches!(duty.kind, DutyKind::Attester | DutyKind::Aggregator | DutyKind::PrepareAggregator);

@@ -97,7 +97,8 @@ impl<D: DutyProtocol> Workflow<D> {
                     if let Some((active, agreement)) =
                         active.and_then(|active| Some((active, active.agreement.as_ref()?)))
                     {
-                        let (leader, after_ms) = (agreement.leader(round), now.millis_since(active.due));
+                        let leader = agreement.leader(round);
+                        let after_ms = now.millis_since(active.due);
                         // Payload attestations also wait for the payload.
                         let proposed = active.proposed.filter(|_| duty.kind != DutyKind::PayloadAttestation);
                         proposed.into_iter().for_each(|since| self.pace.take(now.millis_since(since)));
@@ -203,7 +204,8 @@ impl<D: DutyProtocol> Workflow<D> {
         agreed: Option<DecisionProof>,
         out: &mut Vec<Output>,
     ) {
-        let (mut asked, mut to_sign) = (Vec::new(), Vec::new());
+        let mut asked = Vec::new();
+        let mut to_sign = Vec::new();
         for (validator, message) in messages {
             match sign::signable(&self.spec, duty, &message) {
                 Ok(signable) => {

@@ -315,7 +315,8 @@ impl<D: DutyProtocol> Workflow<D> {
         later: &[SignedObject<ValidatorRegistration>],
         out: &mut Vec<Output>,
     ) {
-        let (now, mut has_changed) = (self.epoch(), false);
+        let now = self.epoch();
+        let mut has_changed = false;
         for registration in later {
             if let Some(keys) = self.cluster.validators.get_mut(&registration.message.pubkey) {
                 has_changed |= keys.follow(registration, Some(now));

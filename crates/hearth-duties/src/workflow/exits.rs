@@ -99,7 +99,8 @@ impl<D: DutyProtocol> Workflow<D> {
                 let message = DutyMessage::Exit(exit);
                 Some((*key, sign::signable(&self.spec, *duty, &message).ok()?, message))
             };
-            let (mut asked, mut messages) = (Vec::new(), Vec::new());
+            let mut asked = Vec::new();
+            let mut messages = Vec::new();
             for (key, signable, message) in wanted.filter_map(exit) {
                 messages.push((key, signable));
                 asked.push((key, message));
@@ -112,7 +113,8 @@ impl<D: DutyProtocol> Workflow<D> {
     }
 
     pub(super) fn take_signed_exits(&mut self, reply: SignReply, out: &mut Vec<Output>) {
-        let (duty, share) = (reply.duty, self.cluster.me.share());
+        let duty = reply.duty;
+        let share = self.cluster.me.share();
         let Some(named) = self.exits.named.get_mut(&duty) else { return };
         let mut partials = Vec::new();
         let asked = std::mem::take(&mut named.asked);
@@ -287,7 +289,9 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         for (validator, (signers, stage)) in &known {
             if self.exits.last_report.get(validator) != Some(&(signers.clone(), *stage)) {
-                let (validator, signers, stage) = (*validator, signers.clone(), *stage);
+                let validator = *validator;
+                let signers = signers.clone();
+                let stage = *stage;
                 out.push(Output::Report(DutyEvent::Leaving { validator, signers, stage }));
             }
         }

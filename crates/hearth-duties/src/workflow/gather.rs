@@ -61,7 +61,8 @@ impl<D: DutyProtocol> Workflow<D> {
                 Err(reason) => refused.push((validator, reason)),
             }
         }
-        let (validators, after_ms) = (partials.values().map(Vec::len).sum(), now.millis_since(active.due));
+        let validators = partials.values().map(Vec::len).sum();
+        let after_ms = now.millis_since(active.due);
         // On the wire a set has one entry for each validator, so each subcommittee needs its own set.
         let sets: Vec<_> = partials.into_values().map(|partials| PartialSet { duty, partials }).collect();
         if duty.kind == DutyKind::ProposerPreferences && !sets.is_empty() {
@@ -210,7 +211,8 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// Stores new registrations. The first one after a change also goes to a file.
     fn settle_registrations(&mut self, slot: Slot, group_signatures: &[GroupSignature], out: &mut Vec<Output>) {
-        let (epoch, mut first) = (self.spec.epoch_of(slot), Vec::new());
+        let epoch = self.spec.epoch_of(slot);
+        let mut first = Vec::new();
         for GroupSignature { member, message, signature } in group_signatures {
             if let DutyMessage::Registration(message) = message
                 && let Some(validator) = self.cluster.validators.get_mut(&member.validator)

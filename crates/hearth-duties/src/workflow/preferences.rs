@@ -185,7 +185,8 @@ impl<D: DutyProtocol> Workflow<D> {
                     if let Some(active) =
                         self.active_duties.get_mut(&Duty { slot, kind: DutyKind::ProposerPreferences })
                     {
-                        (active.progress.complete, active.progress.accepted) = (1, 0);
+                        active.progress.complete = 1;
+                        active.progress.accepted = 0;
                     }
                 }
                 DutyMessage::BuilderAuth(auth) => {
@@ -226,7 +227,8 @@ impl<D: DutyProtocol> Workflow<D> {
             .and_then(Preferred::published)
             .is_some_and(|last| last.dependent_root != own.dependent_root)
         {
-            (active.progress.complete, active.progress.accepted) = (0, 0);
+            active.progress.complete = 0;
+            active.progress.accepted = 0;
         }
         let mut reasons = Vec::new();
         for signed in active.collection.of_others(self.cluster.me.share()) {

@@ -129,7 +129,8 @@ impl<D: DutyProtocol> Workflow<D> {
         }
         let compared = self.compared_votes(duty.slot, &proposed);
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
-        let (mut statuses, mut messages) = (BTreeSet::new(), Vec::new());
+        let mut statuses = BTreeSet::new();
+        let mut messages = Vec::new();
         match &proposed {
             AgreedValue::Attestations(_) => {
                 messages = sign::votes(&self.spec, duty.slot, &active.definitions, &proposed);

@@ -214,7 +214,8 @@ impl<D: DutyProtocol> Workflow<D> {
             detail: [vec![failure.detail], differences].concat().join("; "),
             ..failure
         });
-        let (fetched_ms, after_ms) = (active.progress.fetched_after_ms, active.progress.accepted_after_ms);
+        let fetched_ms = active.progress.fetched_after_ms;
+        let after_ms = active.progress.accepted_after_ms;
         let is_compared = self.mismatch_policy == LeaderMismatchPolicy::Refuse || active.is_disputed();
         let other_chain = is_compared && active.is_of_another_chain();
         out.push(Output::Report(DutyEvent::Finished {
@@ -235,13 +236,17 @@ impl ActiveDuty {
     /// Committees and indexes come from our own beacon node, which must accept them. No signature covers those
     /// that peers send.
     fn finished(&self, group_signatures: Vec<GroupSignature>) -> Option<SignedDuty> {
-        let (mut votes, mut heads, mut aggregates, mut contributions) = (vec![], vec![], vec![], vec![]);
+        let mut votes = vec![];
+        let mut heads = vec![];
+        let mut aggregates = vec![];
+        let mut contributions = vec![];
         let mut on_payloads = vec![];
         for GroupSignature { member, message, signature } in group_signatures {
             match message {
                 DutyMessage::Attestation { data, .. } => {
                     let Some(duty) = self.definitions.get(&member.validator) else { continue };
-                    let (committee_index, attester_index) = (duty.committee_index, duty.validator_index);
+                    let committee_index = duty.committee_index;
+                    let attester_index = duty.validator_index;
                     votes.push(SingleAttestation { committee_index, attester_index, data, signature });
                 }
                 DutyMessage::SyncVote { slot, beacon_block_root, .. } => {

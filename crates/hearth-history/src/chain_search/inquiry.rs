@@ -24,7 +24,8 @@ pub(super) struct Inquiry {
 
 impl Inquiry {
     pub(super) fn new(duty: Duty, validators: Vec<ValidatorIndex>) -> Self {
-        let (found, next) = (OnChain::default(), duty.slot);
+        let found = OnChain::default();
+        let next = duty.slot;
         let mut inquiry = Self { duty, validators, found, next, places: None, sync_places: None };
         inquiry.restart();
         inquiry

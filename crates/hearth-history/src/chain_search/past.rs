@@ -73,7 +73,8 @@ impl PastSearch {
     pub fn answer(&mut self, (validator, epoch): (ValidatorIndex, Epoch), is_known: bool) -> bool {
         let Some(progress) = self.validators.get_mut(&validator) else { return false };
         if is_known {
-            (progress.known, progress.errors) = (epoch, 0);
+            progress.known = epoch;
+            progress.errors = 0;
             return false;
         }
         progress.errors = progress.errors.saturating_add(1);

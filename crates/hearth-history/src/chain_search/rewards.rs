@@ -89,7 +89,8 @@ impl DueRewards {
         let mut sums = BTreeMap::<Whose, VoteSums>::new();
         for (validator, (whose, is_ours)) in &self.votes {
             let of_validator = || {
-                let (paid, stake) = (rewards.validators.get(validator)?, stake(*validator)?);
+                let paid = rewards.validators.get(validator)?;
+                let stake = stake(*validator)?;
                 vote_rewards(paid, rewards.ideal.get(&stake)?, stake, *is_ours)
             };
             if let Some(vote) = of_validator() {

@@ -69,7 +69,8 @@ struct Entry {
 impl Search {
     /// Search without duties.
     pub fn new(spec: Arc<ChainSpec>) -> Self {
-        let (duties, members) = (BTreeMap::new(), BTreeMap::new());
+        let duties = BTreeMap::new();
+        let members = BTreeMap::new();
         Self { spec, duties, members, finalized: [None; 2], unanswered: BTreeSet::new() }
     }
 
@@ -158,21 +159,25 @@ impl Search {
     }
 
     fn asking(&mut self, question: Question) -> impl Iterator<Item = &mut Inquiry> {
-        let (spec, inquiries) = (&self.spec, self.duties.values_mut().map(|entry| &mut entry.inquiry));
+        let spec = &self.spec;
+        let inquiries = self.duties.values_mut().map(|entry| &mut entry.inquiry);
         inquiries.filter(move |inquiry| inquiry.question(spec) == Some(question))
     }
 
     /// Handles the block of a slot. `None`: the slot is empty. Returns new results, and the attestations that
     /// belong to duties in which this node took part.
     pub fn block(&mut self, slot: Slot, block: Option<&Block>) -> (Vec<Found>, Vec<(Whose, FoundAttestation)>) {
-        let (mut results, mut attestations) = (Vec::new(), Vec::new());
-        let (spec, is_final) = (&self.spec, Some(slot) <= self.finalized[0]);
+        let mut results = Vec::new();
+        let mut attestations = Vec::new();
+        let spec = &self.spec;
+        let is_final = Some(slot) <= self.finalized[0];
         self.duties.retain(|(duty, whose), Entry { inquiry, settled, is_unseen, .. }| {
             // Without its committees, the block is requested again.
             if inquiry.question(spec) != Some(Question::Block(slot)) {
                 return true;
             }
-            let (before, is_first) = (inquiry.found.clone(), settled.is_none() && !*is_unseen);
+            let before = inquiry.found.clone();
+            let is_first = settled.is_none() && !*is_unseen;
             inquiry.read(spec, block, &mut |one| attestations.extend(is_first.then_some((*whose, one))));
             let found = &inquiry.found;
             // Only the next block can have a sync committee message, and without one it costs nothing.

@@ -160,7 +160,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("history.sqlite");
         let mut store = Store::open(&path).unwrap();
-        let (hour, now_ms) = (480_000, 480_003 * HOUR_MS);
+        let hour = 480_000;
+        let now_ms = 480_003 * HOUR_MS;
         let missing = Missing { duties: 9, attestations: 18 };
         store.add_absence((CLUSTER, 2), &BTreeMap::from([(hour, missing), (hour + 1, missing)])).unwrap();
         let day = |store: &Store| {

@@ -33,7 +33,8 @@ impl Store {
         let alerts = "UPDATE OR IGNORE alerts SET key = replace(key, ?1, ?2), alert = replace(alert, ?1, ?2)
                       WHERE instr(alert, ?1) > 0";
         transaction.execute(alerts, params![old.to_string(), new.to_string()])?;
-        let (old, new) = (old.as_bytes().as_slice(), new.as_bytes().as_slice());
+        let old = old.as_bytes().as_slice();
+        let new = new.as_bytes().as_slice();
         for table in
             ["validators", "hours", "checked", "unsearched", "earnings", "balances", "validator_earnings"]
         {
@@ -107,7 +108,9 @@ mod tests {
     fn history_continues_with_the_new_numbers_of_the_operators() {
         let folder = tempfile::tempdir().unwrap();
         let mut store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        let (old, new, other) = (LockHash::new([1; 32]), LockHash::new([2; 32]), LockHash::new([3; 32]));
+        let old = LockHash::new([1; 32]);
+        let new = LockHash::new([2; 32]);
+        let other = LockHash::new([3; 32]);
         let due_ms = 480_000 * HOUR_MS;
         let duty = |cluster, slot| DutyRecord {
             cluster,

@@ -67,7 +67,8 @@ pub(super) fn check_start((since_ms, now_ms): (Option<u64>, u64)) -> Result<(), 
 impl Store {
     /// Adds sums at this time.
     pub(crate) fn add_votes(&self, whose: Whose, at_ms: u64, change: &VoteSums) -> rusqlite::Result<()> {
-        let (key, hour) = (whose.key(), at_ms / HOUR_MS);
+        let key = whose.key();
+        let hour = at_ms / HOUR_MS;
         if let Whose::Watched(_) = whose {
             let old = "DELETE FROM compared WHERE whose = ?1 AND hour < ?2";
             self.connection.execute(old, params![key, number(hour.saturating_sub(KEPT_HOURS))])?;

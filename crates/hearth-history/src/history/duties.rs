@@ -22,8 +22,9 @@ impl Store {
         }
         let missed = record.mark() == Mark::Missed;
         let hour = record.due_ms / HOUR_MS;
-        let (cluster, slot, kind) =
-            (record.cluster.as_bytes().as_slice(), number(record.slot.get()), records::column(record.kind));
+        let cluster = record.cluster.as_bytes().as_slice();
+        let slot = number(record.slot.get());
+        let kind = records::column(record.kind);
         let text = records::text_of(record)
             .map_err(|error| rusqlite::Error::ToSqlConversionFailure(Box::new(error)))?;
         let transaction = self.connection.transaction()?;
@@ -96,7 +97,8 @@ fn parts_of(record: &DutyRecord) -> impl Iterator<Item = (i64, Sums)> + '_ {
         let delays = record.on_chain.as_ref().map(|on_chain| &on_chain.delays);
         // Zero means that no block was searched.
         let delay = delays.and_then(|delays| *delays.get(position)?).filter(|delay| *delay > 0);
-        let (done, sent) = (record.was_done(position), record.trace.sent_ms);
+        let done = record.was_done(position);
+        let sent = record.trace.sent_ms;
         let sums = Sums {
             done: i64::from(done == Some(true)),
             missed: i64::from(done == Some(false)),

@@ -80,7 +80,8 @@ impl Store {
         let BalanceUpdate { balances, from_ms, result, each } = update;
         let text = serde_json::to_string(balances)
             .map_err(|error| rusqlite::Error::ToSqlConversionFailure(Box::new(error)))?;
-        let (cluster, at_ms) = (cluster.as_bytes().as_slice(), balances.at_ms);
+        let cluster = cluster.as_bytes().as_slice();
+        let at_ms = balances.at_ms;
         let transaction = self.connection.transaction()?;
         let last: Option<i64> = transaction
             .query_row("SELECT last_ms FROM balances WHERE cluster = ?1", params![cluster], |row| row.get(0))
@@ -168,7 +169,8 @@ impl Store {
         let unknown_hours = self.connection.query_row(unknown, range, |row| row.get(0).map(clamp))?;
         let gwei = |amount: i64| Gwei::new(u64::try_from(amount).unwrap_or_default());
         self.connection.query_row(sums, range, |row| {
-            let (withdrawn, deposited) = (gwei(row.get(1)?), gwei(row.get(2)?));
+            let withdrawn = gwei(row.get(1)?);
+            let deposited = gwei(row.get(2)?);
             Ok(Earned { gwei: row.get(0)?, withdrawn, moved: gwei(row.get(3)?), deposited, unknown_hours })
         })
     }
@@ -193,7 +195,8 @@ mod tests {
     fn update(from_ms: u64, at_ms: u64, earned: Option<i64>) -> BalanceUpdate {
         let validators = [(7, 32_000_000_000), (8, 31_000_000_000)];
         let validators = validators.map(|(index, balance)| (ValidatorIndex::new(index), Gwei::new(balance)));
-        let (validators, miss) = (validators.into(), Some(MissCost::default()));
+        let validators = validators.into();
+        let miss = Some(MissCost::default());
         let balances = Balances { at_ms, validators, stakes: BTreeMap::new(), miss };
         let result = earned.map(|earned| Settlement {
             earned,
@@ -288,7 +291,8 @@ mod tests {
     fn missed_blocks_of_a_week_are_counted() {
         let (_folder, mut store) = store();
         store.store_balances(CLUSTER, &update(DAY, DAY, None)).unwrap();
-        let (block, attestation) = (DutyKind::Proposer.number(), DutyKind::Attester.number());
+        let block = DutyKind::Proposer.number();
+        let attestation = DutyKind::Attester.number();
         let hour = DAY / HOUR_MS;
         for (slot, kind, hour, missed) in [
             (1, block, hour, true),

@@ -21,7 +21,8 @@ pub(super) fn create(connection: &Connection) -> rusqlite::Result<()> {
              ON CONFLICT DO UPDATE SET validators = validators + excluded.validators, {increased};"
         )
     };
-    let (add, subtract) = (change("+", "new"), change("-", "old"));
+    let add = change("+", "new");
+    let subtract = change("-", "old");
     let forget = "DELETE FROM hour_totals WHERE hour = old.hour AND cluster = old.cluster AND validators = 0;";
     connection.execute_batch(&format!(
         "CREATE TEMP TABLE hour_totals (

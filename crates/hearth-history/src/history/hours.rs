@@ -73,7 +73,8 @@ mod tests {
     fn hour_has_its_duties_signatures_and_votes() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        let (cluster, other) = (LockHash::new([1; 32]), LockHash::new([2; 32]));
+        let cluster = LockHash::new([1; 32]);
+        let other = LockHash::new([2; 32]);
         for (cluster, hour, duties) in [(cluster, 10, 9), (cluster, 12, 8), (other, 10, 7), (cluster, 20, 6)] {
             let key = cluster.as_bytes().as_slice();
             let run =

@@ -40,7 +40,8 @@ mod tests {
     fn last_nickname_survives_a_restart() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("history.sqlite");
-        let (cluster, other) = (LockHash::new([1; 32]), LockHash::new([2; 32]));
+        let cluster = LockHash::new([1; 32]);
+        let other = LockHash::new([2; 32]);
         let store = Store::open(&path).unwrap();
         for (of, number, nickname) in [(cluster, 2, "Ana"), (cluster, 2, "Maya"), (other, 3, "Sam")] {
             store.set_nickname(of, number, nickname).unwrap();

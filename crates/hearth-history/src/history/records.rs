@@ -42,7 +42,8 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Option<DutyRecord>> {
     if !text.starts_with('[') {
         return Ok(serde_json::from_str(&text).ok());
     }
-    let (cluster, slot) = (LockHash::new(row.get(0)?), u64::try_from(row.get::<_, i64>(1)?));
+    let cluster = LockHash::new(row.get(0)?);
+    let slot = u64::try_from(row.get::<_, i64>(1)?);
     let kind = row.get(2).map(|stored: u8| DutyKind::ALL.into_iter().find(|kind| column(*kind) == stored));
     let kind = kind.ok().flatten();
     Ok(match (serde_json::from_str::<Short>(&text), slot, kind) {
@@ -234,7 +235,8 @@ mod tests {
                 sizes.push(size(&store));
             }
         }
-        let (plain, with_member) = (sizes[1] - sizes[0], sizes[2] - sizes[1]);
+        let plain = sizes[1] - sizes[0];
+        let with_member = sizes[2] - sizes[1];
         // Of a million validators, a thousand have a member in two of five sync committees.
         let month = KEPT_HOURS * (3 * plain + 2 * with_member) / 5;
         assert!(month < 200_000_000, "{month} bytes a month, {sizes:?}");

@@ -171,7 +171,10 @@ impl Span {
 /// Reads a tally from the columns [`SUMS`]. Each is null if there are no rows.
 fn tally(row: &rusqlite::Row<'_>, first: usize) -> rusqlite::Result<Tally> {
     let sum = |column| row.get::<_, Option<i64>>(first + column).map(Option::unwrap_or_default);
-    let (sent, sent_ms, included, delay) = (sum(2)?, sum(3)?, sum(4)?, sum(5)?);
+    let sent = sum(2)?;
+    let sent_ms = sum(3)?;
+    let included = sum(4)?;
+    let delay = sum(5)?;
     let mean = |total: i64, count: i64| (count > 0).then(|| clamp(total / count));
     Ok(Tally {
         done: clamp(sum(0)?),

@@ -105,7 +105,9 @@ impl Store {
              FROM earnings WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1 ORDER BY 1";
         self.rows(days, cluster, 0, |row| {
             let gwei = |column| row.get(column).map(unsigned).map(Gwei::new);
-            let (withdrawn, deposited, moved) = (gwei(2)?, gwei(3)?, gwei(4)?);
+            let withdrawn = gwei(2)?;
+            let deposited = gwei(3)?;
+            let moved = gwei(4)?;
             let earned =
                 Earned { gwei: row.get(1)?, withdrawn, deposited, moved, unknown_hours: clamp(row.get(5)?) };
             let since_ms = unsigned(row.get(6)?).saturating_mul(DAY_MS / 24);
@@ -206,8 +208,10 @@ mod tests {
     #[test]
     fn operator_has_its_signatures_and_its_mean_latency_on_each_day() {
         let (_folder, store) = store();
-        let (hour, cluster) = (DAY / HOUR_MS, format!("x'{}'", "01".repeat(32)));
-        let (next, old) = (hour + 24, hour - 29 * 24);
+        let hour = DAY / HOUR_MS;
+        let cluster = format!("x'{}'", "01".repeat(32));
+        let next = hour + 24;
+        let old = hour - 29 * 24;
         let rows = format!(
             "INSERT INTO hours VALUES ({cluster}, {old}, 9), ({cluster}, {hour}, 10), ({cluster}, {hour} + 1, 10), ({cluster}, {next}, 10);
              INSERT INTO operators VALUES ({cluster}, {old}, 1, 9), ({cluster}, {hour}, 1, 10), ({cluster}, {hour} + 1, 1, 10),

@@ -340,7 +340,8 @@ mod tests {
         fn start(&self, folder: &str, is_signed_in: bool, day: u64) {
             let data_folder = self.place.path().join(folder);
             fs::create_dir_all(&data_folder).unwrap();
-            let (now_ms, boot) = (day * DAY_MS, format!("boot {day}"));
+            let now_ms = day * DAY_MS;
+            let boot = format!("boot {day}");
             let start = NodeStart { data_folder: &data_folder, is_signed_in, now_ms, boot };
             self.installation().place_secret(&self.keychain, &start).unwrap();
         }
@@ -486,7 +487,8 @@ mod tests {
         other.sealing_key().unwrap();
         fs::copy(other.secret_file(), setup.installation().secret_file()).unwrap();
         for is_signed_in in [true, false] {
-            let (data_folder, boot) = (setup.place.path(), "boot 9".to_owned());
+            let data_folder = setup.place.path();
+            let boot = "boot 9".to_owned();
             let start = NodeStart { data_folder, is_signed_in, now_ms: 9 * DAY_MS, boot };
             let placed = setup.installation().place_secret(&setup.keychain, &start);
             assert_eq!(placed.is_err(), is_signed_in);

@@ -146,7 +146,8 @@ mod tests {
         let marker = |line: &str, starts, signed| {
             Some(RollbackMarker { line: line.into(), starts, signed: Epoch::new(signed) })
         };
-        let (here, there) = (SystemTime::now() - 2 * KEPT, SystemTime::now() - 3 * KEPT);
+        let here = SystemTime::now() - 2 * KEPT;
+        let there = SystemTime::now() - 3 * KEPT;
         // The copy was written at `here`.
         for (name, original, written, copy, expected) in [
             ("an earlier version ran last", marker("a", 3, 9), there, marker("a", 2, 5), marker("a", 3, 9)),

@@ -48,7 +48,8 @@ impl Beat {
     ) -> Option<Reply> {
         self.withheld = withheld(view);
         if self.times.take(now_ms, view) {
-            let (sender, url) = (sender.clone(), self.url.clone());
+            let sender = sender.clone();
+            let url = self.url.clone();
             self.calls.spawn(async move { sender?.call(&url).await });
         }
         self.asked.take_if(|_| self.last.is_some() || self.withheld.is_some())
@@ -58,7 +59,8 @@ impl Beat {
     pub(super) async fn called(&mut self) {
         let Some(called) = self.calls.join_next().await else { return std::future::pending().await };
         let outcome = called.unwrap_or_else(|_| Err(DeliveryError::Failed(text!("delivery.bug"))));
-        let (at_ms, error) = (clock::now().get(), outcome.err().map(|error| error.to_string()));
+        let at_ms = clock::now().get();
+        let error = outcome.err().map(|error| error.to_string());
         if let Some(error) = &error {
             tracing::warn!(error, "heartbeat call failed");
         }
@@ -68,7 +70,9 @@ impl Beat {
 
     /// Starts the next call at once and replies with its result.
     pub(super) fn answer_after_call(&mut self, reply: Reply) {
-        (self.last, self.times, self.asked) = (None, Heartbeat::default(), Some(reply));
+        self.last = None;
+        self.times = Heartbeat::default();
+        self.asked = Some(reply);
     }
 
     pub(super) fn view(&self) -> HeartbeatView {

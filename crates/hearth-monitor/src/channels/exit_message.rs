@@ -64,7 +64,8 @@ pub async fn send_exit_alert(
     let mut arrived = false;
     let send = async {
         let Ok(choices) = run_blocking(move || store.read()).await else { return };
-        let (sender, mut deliveries) = (AlertSender::new(), JoinSet::new());
+        let sender = AlertSender::new();
+        let mut deliveries = JoinSet::new();
         for kept in &choices.channels {
             deliveries.spawn(deliver(&sender, kept, message.clone()));
         }

@@ -51,7 +51,8 @@ fn of_windows(text: &str) -> SleepSetting {
         let value = line.rsplit_once("0x")?.1.trim();
         u64::from_str_radix(value, 16).ok()
     });
-    let (_on_battery, on_mains) = (values.next(), values.next());
+    let _on_battery = values.next();
+    let on_mains = values.next();
     on_mains.map_or(SleepSetting::Unknown, when_idle)
 }
 

@@ -74,7 +74,9 @@ impl Record {
         if !std::mem::take(&mut self.stopped_by_owner) {
             self.notice_gap(now_ms);
         }
-        (self.running, self.alive_ms, self.exported) = (true, now_ms, false);
+        self.running = true;
+        self.alive_ms = now_ms;
+        self.exported = false;
     }
 
     /// Records that the node runs. A long time since the last call means that the computer slept.
@@ -85,7 +87,9 @@ impl Record {
 
     /// Ends the run as requested.
     pub fn stop(&mut self, now_ms: u64, by_owner: bool) {
-        (self.running, self.alive_ms, self.stopped_by_owner) = (false, now_ms, by_owner);
+        self.running = false;
+        self.alive_ms = now_ms;
+        self.stopped_by_owner = by_owner;
     }
 
     /// Records that another program has the key shares.
@@ -95,7 +99,8 @@ impl Record {
 
     /// Lets the app and the service start the node again.
     pub(crate) fn allow_start(&mut self) {
-        (self.stopped_by_owner, self.exported) = (false, false);
+        self.stopped_by_owner = false;
+        self.exported = false;
     }
 
     /// Why only the owner may start the node. `None`: the app and the service may, too.
@@ -117,7 +122,8 @@ impl Record {
         while self.exits.len() > MAX_EXITS {
             self.exits.pop_front();
         }
-        (self.running, self.alive_ms) = (false, at_ms);
+        self.running = false;
+        self.alive_ms = at_ms;
     }
 
     /// Records that the service manager saw the process end. The node may have recorded the exit and its cause
@@ -208,7 +214,8 @@ mod tests {
 
     #[test]
     fn crash_loop_reports_two_exits_and_its_end() {
-        let (mut record, mut now_ms) = (Record::default(), START);
+        let mut record = Record::default();
+        let mut now_ms = START;
         record.begin(now_ms);
         assert!(record.latest_exit().is_none() && record.gap().is_none(), "the first start");
         for (exit, reported) in [(1, false), (2, true), (3, false), (4, true), (5, true)] {

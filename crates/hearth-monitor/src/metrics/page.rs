@@ -121,7 +121,8 @@ mod tests {
             (HealthState::Dark, BeaconState::Ready, None, 503),
         ] {
             let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
-            (view.health.flame, view.clusters[0].refuses) = (flame, refuses.map(str::to_owned));
+            view.health.flame = flame;
+            view.clusters[0].refuses = refuses.map(str::to_owned);
             view.beacons.push(BeaconView { state, ..BeaconView::default() });
             assert_eq!(readiness(&view).0, status, "{flame:?} {state:?} {refuses:?}");
         }

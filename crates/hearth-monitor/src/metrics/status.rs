@@ -86,7 +86,8 @@ impl StatusMetrics {
         // Before the first duty and after the last one, no operator has to be online.
         let active = view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
         let spare = active.map(|cluster| {
-            let (cluster_hash, cluster_name) = (cluster.id.to_string(), cluster.name.clone());
+            let cluster_hash = cluster.id.to_string();
+            let cluster_name = cluster.name.clone();
             (ClusterLabel { cluster_hash, cluster_name }, cluster.health.spare)
         });
         let mut current = BTreeSet::new();
@@ -121,8 +122,9 @@ mod tests {
 
     #[test]
     fn ended_alert_is_zero_and_a_cluster_without_duties_has_no_spare_operators() {
-        let (metrics, mut shown, mut registry) =
-            (StatusMetrics::default(), Shown::default(), Registry::default());
+        let metrics = StatusMetrics::default();
+        let mut shown = Shown::default();
+        let mut registry = Registry::default();
         metrics.register(&mut registry);
         let mut page = |alerts: Vec<Alert>, stage| {
             let health = Health { spare: 1, ..Health::default() };
@@ -132,10 +134,8 @@ mod tests {
             encode(&mut text, &registry).unwrap();
             text
         };
-        let (warning, critical) = (
-            "hearth_alert{code=\"other_chain\",severity=\"warning\"}",
-            "hearth_alert{code=\"other_chain\",severity=\"critical\"}",
-        );
+        let warning = "hearth_alert{code=\"other_chain\",severity=\"warning\"}";
+        let critical = "hearth_alert{code=\"other_chain\",severity=\"critical\"}";
         let first = page(vec![alert("warning")], ClusterStage::Active);
         assert!(
             first.contains(&format!("{warning} 1")) && first.contains("cluster_name=\"four\"} 1"),

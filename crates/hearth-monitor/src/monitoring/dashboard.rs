@@ -173,7 +173,8 @@ fn budget() -> Vec<Panel> {
 
 /// Dashboard as JSON for Grafana. It asks for the data source when it is opened.
 pub fn dashboard() -> String {
-    let (mut panels, mut y) = (Vec::new(), 0);
+    let mut panels = Vec::new();
+    let mut y = 0;
     for (question, row) in rows() {
         let position = json!({"h": 1, "w": GRID_WIDTH, "x": 0, "y": y});
         panels.push(json!({"id": panels.len() + 1, "type": "row", "title": question, "collapsed": false,

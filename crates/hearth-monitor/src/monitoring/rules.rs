@@ -30,7 +30,9 @@ pub(super) fn all() -> [Rule; 5] {
     let not_signing = AlertKind::NotSigning { here: 0, needed: 0, missing: Vec::new(), reason: None };
     let offline = AlertKind::OperatorOffline { seat: 0, name: String::new(), here: 0, needed: 0 };
     let budget = AlertKind::BudgetUsed { used: 0, allowed: 0 };
-    let (alert, code, critical) = (names::ALERT, not_signing.code(), severity_label(Severity::Critical));
+    let alert = names::ALERT;
+    let code = not_signing.code();
+    let critical = severity_label(Severity::Critical);
     [
         Rule {
             name: "HearthDown",

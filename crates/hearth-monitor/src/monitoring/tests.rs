@@ -32,7 +32,8 @@ const DURING: u32 = 30;
 async fn registered() -> Registered {
     let mut registered = Registered::default();
     let cluster = registered.cluster(LockHash::new([1; 32]), "home");
-    let (duty, leader) = (Duty::attester(Slot::new(5)), operator(0));
+    let duty = Duty::attester(Slot::new(5));
+    let leader = operator(0);
     let failure = Failure { stage: Stage::Submit, code: "broadcast_bn_error", detail: String::new() };
     cluster.ping(leader, Duration::from_millis(1));
     cluster.duty(&DutyEvent::Decided { duty, round: Round::FIRST, leader, after_ms: 100 });
@@ -118,7 +119,8 @@ fn played() -> Value {
         let at = |minute: u32, name: &str, alerts: &Value| {
             json!({"eval_time": format!("{minute}m"), "alertname": name, "exp_alerts": alerts})
         };
-        let (none, fires) = (json!([]), BEFORE + minutes);
+        let none = json!([]);
+        let fires = BEFORE + minutes;
         let mut expected =
             vec![at(fires - 1, name, &none), at(fires, name, &fired), at(BEFORE + DURING, name, &none)];
         let others = all().into_iter().filter(|other| other.name != name);
@@ -163,7 +165,8 @@ async fn prometheus_answers_each_query_of_the_dashboard() {
     prometheus.arg(format!("--web.listen-address={server}")).current_dir(folder.path()).kill_on_drop(true);
     let mut prometheus = prometheus.spawn().unwrap();
 
-    let (url, deadline) = (format!("http://{server}"), Instant::now() + TIMEOUT);
+    let url = format!("http://{server}");
+    let deadline = Instant::now() + TIMEOUT;
     for query in queries() {
         // A rate needs two measurements.
         while let Some(output) = output("promtool", &["query", "instant", &url, &query], folder.path()).await {

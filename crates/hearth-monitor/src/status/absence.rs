@@ -60,8 +60,8 @@ impl StatusTask {
                     let epochs = usize::try_from(end.get().saturating_sub(first.get())).unwrap_or(usize::MAX);
                     u32::try_from(epochs.saturating_mul(validators.len())).unwrap_or(u32::MAX)
                 };
-                let (forgotten, open) =
-                    (attestations(first, searched_from), attestations(searched_from, last.next()));
+                let forgotten = attestations(first, searched_from);
+                let open = attestations(searched_from, last.next());
                 let absence = state.absence_of(pause);
                 if is_requested {
                     absence.open = absence.open.saturating_add(open);
@@ -118,7 +118,8 @@ impl StatusTask {
         self.end_search(cluster, &epochs, None);
         let Some(Followed { spec, .. }) = &self.followed else { return };
         if let Some(absence) = self.states.get_mut(&cluster).and_then(|state| state.absence_mut()) {
-            let (first, last) = (epochs.start().get(), epochs.end().get());
+            let first = epochs.start().get();
+            let last = epochs.end().get();
             let count = u32::try_from(last.saturating_sub(first).saturating_add(1)).unwrap_or(u32::MAX);
             let attestations = asked.saturating_mul(count);
             absence.open = absence.open.saturating_sub(attestations);

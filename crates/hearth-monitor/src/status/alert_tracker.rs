@@ -127,7 +127,8 @@ impl AlertTracker {
             }
         }
         self.write_runbooks(view);
-        (self.now_ms, self.muted) = (now_ms, view.telling.muted.clone());
+        self.now_ms = now_ms;
+        self.muted = view.telling.muted.clone();
         // Each current alert has a runbook.
         self.snoozed.retain(|key, until_ms| *until_ms > now_ms && self.runbooks.contains_key(key));
     }
@@ -163,7 +164,8 @@ impl AlertTracker {
         let mut alerts = self.engine.current();
         for alert in &mut alerts {
             if let Some((steps, waiting)) = self.runbooks.get(&alert.key()) {
-                (alert.steps, alert.waiting) = (steps.clone(), waiting.clone());
+                alert.steps = steps.clone();
+                alert.waiting = waiting.clone();
             }
             let snoozed =
                 self.snoozed.get(&alert.key()).map(|until_ms| Suppression::Snoozed { until_ms: *until_ms });

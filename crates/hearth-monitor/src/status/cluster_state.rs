@@ -301,7 +301,8 @@ impl ClusterState {
             }
             ClusterEvent::Ping(operator, rtt, inbound) => ping(cluster, operator, rtt, inbound, now),
             ClusterEvent::Program(operator, program) => {
-                let (number, others) = (operator.share().get(), &mut self.deposit.other_lock);
+                let number = operator.share().get();
+                let others = &mut self.deposit.other_lock;
                 if program.has_other_cluster {
                     others.insert(number)
                 } else {
@@ -321,8 +322,10 @@ impl ClusterState {
             ViewPart::Router(router) => cluster.router = router,
             ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,
             ViewPart::Stake(step, stake, queue, validators) => {
-                (cluster.deposit.step, cluster.deposit.stake) = (step, stake);
-                (cluster.deposit.queue, cluster.deposit.validators) = (queue, validators);
+                cluster.deposit.step = step;
+                cluster.deposit.stake = stake;
+                cluster.deposit.queue = queue;
+                cluster.deposit.validators = validators;
             }
             ViewPart::About(reported) => self.dependencies.reported = reported,
             ViewPart::States(mut states) => {
@@ -333,7 +336,8 @@ impl ClusterState {
                 cluster.absences = AbsencesView { contacts, informed, signed, ..*absences };
             }
             ViewPart::Contacts(contacts, informed) => {
-                (cluster.absences.contacts, cluster.absences.informed) = (contacts, informed);
+                cluster.absences.contacts = contacts;
+                cluster.absences.informed = informed;
             }
             ViewPart::DisclosureDecided(decided) => self.disclosure_decided = decided,
             ViewPart::DepositNotes(notes) => self.deposit.notes = notes,
@@ -409,7 +413,9 @@ mod tests {
 
     #[test]
     fn node_shows_that_the_others_reject_it_unless_it_waits_for_their_switch() {
-        let (spec, mut cluster, now) = (spec(), cluster(), UnixMillis::new(0));
+        let spec = spec();
+        let mut cluster = cluster();
+        let now = UnixMillis::new(0);
         let membership = Membership {
             me: operator(3),
             operators: 4,
@@ -444,7 +450,8 @@ mod tests {
 
     #[test]
     fn wait_for_a_silent_chain_shows_the_error_of_the_beacon_node() {
-        let (spec, mut cluster) = (spec(), cluster());
+        let spec = spec();
+        let mut cluster = cluster();
         let membership = Membership {
             me: operator(0),
             operators: 4,
@@ -466,7 +473,8 @@ mod tests {
 
     #[test]
     fn pause_is_planned_only_for_new_key_shares_and_until_their_start() {
-        let (spec, mut cluster) = (spec(), cluster());
+        let spec = spec();
+        let mut cluster = cluster();
         let membership = Membership {
             me: operator(0),
             operators: 4,
@@ -501,7 +509,8 @@ mod tests {
 
     #[test]
     fn stopped_validators_are_known_by_their_index() {
-        let (spec, mut cluster) = (spec(), cluster());
+        let spec = spec();
+        let mut cluster = cluster();
         let validator = |key: u8| ValidatorDetail {
             pubkey: ValidatorPubkey::new([key; 48]),
             index: Some(ValidatorIndex::new(key.into())),
@@ -533,7 +542,8 @@ mod tests {
 
     #[test]
     fn duties_on_another_chain_are_counted_until_one_matches() {
-        let (spec, mut cluster) = (spec(), cluster());
+        let spec = spec();
+        let mut cluster = cluster();
         let membership = Membership {
             me: operator(0),
             operators: 4,
@@ -546,7 +556,8 @@ mod tests {
             [(1, false, 0), (2, true, 1), (3, true, 2), (4, false, 0), (5, true, 1)]
         {
             let duty = Duty::attester(Slot::new(slot));
-            let (validators, signers) = (Vec::new(), Vec::new());
+            let validators = Vec::new();
+            let signers = Vec::new();
             let finished = DutyEvent::Finished {
                 duty,
                 validators,

@@ -109,7 +109,8 @@ mod tests {
 
     #[test]
     fn lock_is_checked_by_proof_or_confirmed_by_the_owner() {
-        let (hearth, charon) = (Some(CLIENT), Some("charon"));
+        let hearth = Some(CLIENT);
+        let charon = Some("charon");
         let here = OperatorState::Here;
         for (name, seat, shown, expected, confirmed) in [
             ("no reply", seat(None, here), None, LockCheck::Unknown, LockCheck::Unknown),
@@ -186,8 +187,10 @@ mod tests {
     #[test]
     fn operator_follows_the_chain_only_if_its_node_reports_it() {
         use ChainCheck::{Following, NoBeaconNode, NoExecution, Syncing};
-        let (hearth, charon) = (Some(CLIENT), Some("charon"));
-        let (here, offline) = (OperatorState::Here, OperatorState::Offline);
+        let hearth = Some(CLIENT);
+        let charon = Some("charon");
+        let here = OperatorState::Here;
+        let offline = OperatorState::Offline;
         for (name, seat, reported, expected) in [
             ("no peerinfo yet", seat(None, here), None, ChainCheck::Unknown),
             ("never connected", seat(None, offline), None, ChainCheck::Offline),

@@ -80,7 +80,8 @@ impl DutyLog {
             DutyEvent::Decided { duty, round, leader, after_ms } => {
                 let record = self.record(spec, *duty)?;
                 record.trace.agreed_ms = Some(*after_ms);
-                (record.leader, record.round) = (Some(leader.share().get()), Some(round.get()));
+                record.leader = Some(leader.share().get());
+                record.round = Some(round.get());
             }
             DutyEvent::Signed { duty, validators, after_ms } => {
                 let record = self.record(spec, *duty)?;
@@ -95,7 +96,8 @@ impl DutyLog {
                 record.trace.sent_ms = Some(*after_ms);
                 // There is no later event for an exit.
                 if duty.kind == DutyKind::Exit && record.outcome == DutyOutcome::Waiting {
-                    (record.outcome, record.validator_count) = (DutyOutcome::Sent, count(validators));
+                    record.outcome = DutyOutcome::Sent;
+                    record.validator_count = count(validators);
                     return Some(DutyResult::Finished(record.clone()));
                 }
                 // Submitted after the duty counted as missed.

@@ -289,7 +289,8 @@ mod tests {
         let mut check = EpochCheck::default();
         check.restore(None);
         check.set_validators(Epoch::new(1), &[record(1, None), record(2, None)]);
-        let (asleep, awake) = (2 * EPOCH_MS + 200_000, 77 * EPOCH_MS + 200_000);
+        let asleep = 2 * EPOCH_MS + 200_000;
+        let awake = 77 * EPOCH_MS + 200_000;
         for epoch in 1..=2 {
             check.add_result(&spec(), &result(epoch * 32 + 1, &[1]));
         }
@@ -310,7 +311,8 @@ mod tests {
     fn clock_that_was_ahead_is_no_sleep() {
         // Two minutes of the second epoch are skipped, and the clock is set back in the same epoch or a later one.
         for (name, back) in [("soon", 2 * EPOCH_MS + 120_000), ("later", 5 * EPOCH_MS + 120_000)] {
-            let (mut check, jump) = (EpochCheck::default(), 2 * EPOCH_MS + 60_000);
+            let mut check = EpochCheck::default();
+            let jump = 2 * EPOCH_MS + 60_000;
             check.restore(None);
             check.set_validators(Epoch::new(1), &[record(1, None)]);
             assert_eq!(simulate(&mut check, EPOCH_MS, jump), [], "{name}");
@@ -329,7 +331,8 @@ mod tests {
         let mut check = EpochCheck::default();
         check.restore(None);
         check.set_validators(Epoch::new(1), &[record(1, None)]);
-        let (asleep, awake) = (2 * EPOCH_MS, 70 * EPOCH_MS + 200_000);
+        let asleep = 2 * EPOCH_MS;
+        let awake = 70 * EPOCH_MS + 200_000;
         let _found = simulate(&mut check, EPOCH_MS, asleep);
         let _found = simulate(&mut check, awake, awake + 5_000);
         assert_eq!(check.drop_false_pause(UnixMillis::new(awake - 90_000)), None);

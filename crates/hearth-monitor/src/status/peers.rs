@@ -38,7 +38,9 @@ pub(super) fn contradicted(cluster: &mut ClusterView, operator: OperatorIndex, n
 
 pub(super) fn away(cluster: &mut ClusterView, operator: OperatorIndex) {
     if let Some(seat) = seat(cluster, operator) {
-        (seat.state, seat.path, seat.rtt_ms) = (OperatorState::Offline, ConnectionPath::None, None);
+        seat.state = OperatorState::Offline;
+        seat.path = ConnectionPath::None;
+        seat.rtt_ms = None;
     }
 }
 
@@ -93,7 +95,8 @@ pub enum GloasFit {
 }
 
 pub(super) fn describe(cluster: &mut ClusterView, operator: OperatorIndex, program: PeerProgram) {
-    let (number, gloas) = (operator.share().get(), &mut cluster.gloas);
+    let number = operator.share().get();
+    let gloas = &mut cluster.gloas;
     for (numbers, fit) in
         [(&mut gloas.outdated, GloasFit::Outdated), (&mut gloas.other_blocks, GloasFit::OtherBlocks)]
     {
@@ -122,7 +125,9 @@ pub(super) fn mark_silent_peers(cluster: &mut ClusterView, started_ms: u64, now:
             None => now.get().saturating_sub(started_ms) > FIRST_SEARCH_MS,
         };
         if gone && seat.state != OperatorState::Offline {
-            (seat.state, seat.path, seat.rtt_ms) = (OperatorState::Offline, ConnectionPath::None, None);
+            seat.state = OperatorState::Offline;
+            seat.path = ConnectionPath::None;
+            seat.rtt_ms = None;
         }
     }
 }
@@ -170,7 +175,8 @@ mod tests {
 
     #[test]
     fn successful_dial_in_is_remembered() {
-        let (mut cluster, rtt) = (cluster(), Duration::from_millis(9));
+        let mut cluster = cluster();
+        let rtt = Duration::from_millis(9);
         for (came_in, known) in [(false, false), (true, true), (false, true)] {
             ping(&mut cluster, operator(1), rtt, came_in, at(1));
             assert_eq!(cluster.seats[1].dialed_in, known);

@@ -92,10 +92,9 @@ impl TestNode {
         let membership = Membership { me, operators: 4, nickname: "Maya".into(), facts, signer_in_node: None };
         task.view.clusters.push(membership.view());
         task.states.insert(ID, ClusterState::new(membership));
-        let (followed, start) = (
-            Followed { spec: Arc::new(spec()), statuses: watched_statuses, chain_search: Some(chain_search) },
-            UnixMillis::new(0),
-        );
+        let followed =
+            Followed { spec: Arc::new(spec()), statuses: watched_statuses, chain_search: Some(chain_search) };
+        let start = UnixMillis::new(0);
         task.handle(StatusEvent::Chain(followed), start);
         task.handle(StatusEvent::Running, start);
         task.handle_finding(ID, Finding::Checked(None), start);
@@ -113,7 +112,8 @@ impl TestNode {
         for slot in slots {
             let now = UnixMillis::new(slot * SLOT_MS);
             for seat in &mut self.task.view.clusters[0].seats {
-                (seat.state, seat.last_seen_ms) = (OperatorState::Here, Some(slot * SLOT_MS));
+                seat.state = OperatorState::Here;
+                seat.last_seen_ms = Some(slot * SLOT_MS);
             }
             if slot % SLOTS == 0 {
                 let record = ValidatorRecord {
@@ -319,7 +319,8 @@ async fn outdated_and_silent_beacon_nodes_are_both_unusable() {
     assert_eq!(node.task.view.beacons[1].state, BeaconState::Outdated);
     assert_eq!(node.raised_kinds(), ["beacon_node_down"]);
     node.statuses.send_modify(|all| {
-        (all[0].reachable, all[0].last_error) = (false, Some("connection refused".into()));
+        all[0].reachable = false;
+        all[0].last_error = Some("connection refused".into());
     });
     node.simulate(21 * SLOTS..22 * SLOTS, true);
     let worst = &node.task.view.alerts[0];
@@ -342,7 +343,8 @@ async fn slow_start_has_an_alert_unless_the_owner_has_set_no_beacon_node() {
 // Shows: names-as-text
 #[tokio::test]
 async fn last_event_of_a_cluster_that_closes_raises_its_alert() {
-    let (mut node, now) = (TestNode::new(None, vec![beacon("http://one")]), UnixMillis::new(SLOT_MS));
+    let mut node = TestNode::new(None, vec![beacon("http://one")]);
+    let now = UnixMillis::new(SLOT_MS);
     let contradicted = ClusterEvent::Contradicted(hearth_types::OperatorIndex::new(2).unwrap());
     node.task.handle(StatusEvent::Cluster(ID, contradicted), now);
     node.task.handle(StatusEvent::ClusterClosed(ID), now);
@@ -355,7 +357,8 @@ async fn last_event_of_a_cluster_that_closes_raises_its_alert() {
 async fn alerts_contain_no_control_characters_from_names() {
     let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1")]);
     let seat = &mut node.task.view.clusters[0].seats[2];
-    (seat.nickname, seat.contradicted_ms) = (Some("\u{202e}anA".into()), Some(10 * SLOTS * SLOT_MS));
+    seat.nickname = Some("\u{202e}anA".into());
+    seat.contradicted_ms = Some(10 * SLOTS * SLOT_MS);
     node.simulate(10 * SLOTS..10 * SLOTS + 3, true);
     let Alert { title, text, .. } = &node.task.view.alerts[0];
     assert!(title.contains("anA") && !format!("{title}{text}").contains('\u{202e}'), "{title:?} {text:?}");
@@ -373,7 +376,8 @@ fn hindrance_is_shown_until_it_ends() {
         let facts = membership::tests::facts();
         let me = hearth_types::OperatorIndex::new(0).unwrap();
         let membership = Membership { me, operators: 4, nickname: String::new(), facts, signer_in_node: None };
-        let (mut cluster, mut state) = (membership.view(), ClusterState::new(membership));
+        let mut cluster = membership.view();
+        let mut state = ClusterState::new(membership);
         let refuses =
             |state: &ClusterState| state.refuses(ClusterStage::Active, Some(&spec), UnixMillis::new(1));
         let mut set = |state: &mut ClusterState, error: Option<&str>| {
@@ -404,7 +408,8 @@ async fn silent_operators_are_offline_even_if_the_clock_was_ahead() {
     let ahead_ms = 2 * HOUR * SLOT_MS;
     node.task.view.node.started_ms = ahead_ms;
     let seat = &mut node.task.view.clusters[0].seats[1];
-    (seat.state, seat.last_seen_ms) = (OperatorState::Here, Some(ahead_ms));
+    seat.state = OperatorState::Here;
+    seat.last_seen_ms = Some(ahead_ms);
     for (slot, expected) in
         [(0, [OperatorState::Here, OperatorState::Unknown]), (6, [OperatorState::Offline; 2])]
     {
@@ -417,7 +422,8 @@ async fn silent_operators_are_offline_even_if_the_clock_was_ahead() {
 #[tokio::test(start_paused = true)]
 async fn frequent_events_share_an_update_and_others_get_one_at_once() {
     let node = TestNode::new(None, vec![beacon("http://one")]);
-    let (events, mut views) = (node.task.events.clone(), node.task.publisher.watch());
+    let events = node.task.events.clone();
+    let mut views = node.task.publisher.watch();
     let (_questions, asked) = Mailbox::new(1);
     tokio::spawn(node.task.run(node.notices, asked));
     assert!(views.changed().await);

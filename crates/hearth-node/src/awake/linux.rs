@@ -50,7 +50,8 @@ async fn take(system: zbus::Result<Connection>, session: zbus::Result<Connection
 
 /// Source: `Inhibit` in the manual of `org.freedesktop.login1`. The lock lasts until its file is closed.
 async fn of_systemd(bus: &Connection, what: &str) -> zbus::Result<OwnedFd> {
-    let (name, path) = ("org.freedesktop.login1", "/org/freedesktop/login1");
+    let name = "org.freedesktop.login1";
+    let path = "/org/freedesktop/login1";
     let request = (what, NAME, text!("awake.reason"), "block");
     let manager = Some("org.freedesktop.login1.Manager");
     let reply = bus.call_method(Some(name), path, manager, "Inhibit", &request).await?;
@@ -69,8 +70,8 @@ async fn of_desktop(bus: Connection) -> zbus::Result<Connection> {
     }
     let others = "org.freedesktop.PowerManagement";
     if names.name_has_owner(others.try_into()?).await? {
-        let (path, interface) =
-            ("/org/freedesktop/PowerManagement/Inhibit", "org.freedesktop.PowerManagement.Inhibit");
+        let path = "/org/freedesktop/PowerManagement/Inhibit";
+        let interface = "org.freedesktop.PowerManagement.Inhibit";
         let request = (NAME, text!("awake.reason"));
         bus.call_method(Some(others), path, Some(interface), "Inhibit", &request).await?;
         return Ok(bus);

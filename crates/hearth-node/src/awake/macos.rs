@@ -26,7 +26,8 @@ mod tests {
     #[tokio::test]
     async fn program_watches_this_process() {
         let folder = tempfile::tempdir().unwrap();
-        let (program, log) = (folder.path().join("caffeinate"), folder.path().join("log"));
+        let program = folder.path().join("caffeinate");
+        let log = folder.path().join("log");
         std::fs::write(&program, format!("#!/bin/sh\necho \"$@\" >'{}'\n", log.display())).unwrap();
         let runnable = std::os::unix::fs::PermissionsExt::from_mode(0o700);
         std::fs::set_permissions(&program, runnable).unwrap();

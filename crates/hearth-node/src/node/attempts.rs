@@ -42,7 +42,8 @@ impl Attempts<'_> {
     /// Returns the folder of a replaced cluster that does not continue, and whether a later attempt may change
     /// that.
     async fn follow_changes(&self, failed: &mut FailedClusters) -> (Option<PathBuf>, bool) {
-        let (home, installation) = (self.folder.path().to_owned(), Arc::clone(self.installation));
+        let home = self.folder.path().to_owned();
+        let installation = Arc::clone(self.installation);
         let read = tokio::task::spawn_blocking(move || {
             let started = start_changed_clusters(&home, &installation);
             (started, previous_clusters(&home), left_clusters(&home))
@@ -76,7 +77,8 @@ impl Attempts<'_> {
         let Self { folder, importer, status, .. } = self;
         let settings_handle = &status.settings;
         let kinds: Vec<_> = std::iter::once(&self.obol).chain(&self.others).cloned().collect();
-        let (mut failed, mut attempts) = (FailedClusters::new(status.events.clone()), 0_u32);
+        let mut failed = FailedClusters::new(status.events.clone());
+        let mut attempts = 0_u32;
         loop {
             let (replaced, may_follow) = self.follow_changes(&mut failed).await;
             let list = || runner_folders(&kinds, folder.path());
@@ -86,7 +88,8 @@ impl Attempts<'_> {
                 wait(list, importer, status, &stop).await?;
             }
             let listen = || (settings_handle.changed().boxed(), importer.arrived().boxed());
-            let ((changed, arrived), after_failure) = (listen(), listen());
+            let (changed, arrived) = listen();
+            let after_failure = listen();
             let mut clusters = list()?;
             if stop.is_cancelled() {
                 return Ok(());

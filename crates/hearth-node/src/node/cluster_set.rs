@@ -163,7 +163,8 @@ impl ClusterSet<'_> {
         clusters: &[RunnerFolder],
         stop: CancellationToken,
     ) -> Result<Ended, RunError> {
-        let (status, events) = (self.status, &self.status.events);
+        let status = self.status;
+        let events = &self.status.events;
         events.send(StatusEvent::Starting(StartStep::KeyShares));
         let mut opened = Vec::new();
         for folder in clusters {
@@ -210,9 +211,11 @@ impl ClusterSet<'_> {
             }
             Err(error) => return Err(self.give_up(&opened, error)),
         };
-        let (beacon, spec) = (Arc::new(beacon), Arc::new(spec));
+        let beacon = Arc::new(beacon);
+        let spec = Arc::new(spec);
         status.beacons.send_replace(Arc::downgrade(&beacon));
-        let (ending, receivers) = (stop.child_token(), ClusterReceivers::default());
+        let ending = stop.child_token();
+        let receivers = ClusterReceivers::default();
         let (failures, failed_runners) = mpsc::unbounded_channel();
         let mut shared = Shared {
             beacon: Arc::clone(&beacon),
@@ -224,7 +227,8 @@ impl ClusterSet<'_> {
             stop: ending.clone(),
             failures,
         };
-        let (mut running, mut place_in_line) = (Vec::new(), None);
+        let mut running = Vec::new();
+        let mut place_in_line = None;
         for cluster in opened {
             let (me, operators) = match cluster.runner.clusters() {
                 Clusters::One(membership, _) => (membership.me, membership.operators),
@@ -246,17 +250,18 @@ impl ClusterSet<'_> {
 
         let (chain_search, wanted) = ChainSearch::new();
         let watch_list = status.watch_list.subscribe();
-        let (statuses, watched) = (beacon.status(), Arc::clone(&beacon));
-        let (chain, finds) = (
-            Arc::clone(&spec),
-            ResultReceivers { events: events.clone(), clusters: receivers.clone(), history: status.history() },
-        );
+        let statuses = beacon.status();
+        let watched = Arc::clone(&beacon);
+        let chain = Arc::clone(&spec);
+        let finds =
+            ResultReceivers { events: events.clone(), clusters: receivers.clone(), history: status.history() };
         events.send(StatusEvent::Chain(Followed { spec, statuses, chain_search: Some(chain_search) }));
         self.failed.settle();
         if is_confirmed {
             events.send(StatusEvent::Running);
         }
-        let (ends, of) = (ending.clone(), receivers.clone());
+        let ends = ending.clone();
+        let of = receivers.clone();
         let saving = status.battery.clone().stop_clusters(
             move || of.ids(),
             (events.clone(), status.watch()),
@@ -343,7 +348,8 @@ async fn work(
     mut later: mpsc::Receiver<Work>,
     stop: &CancellationToken,
 ) -> Result<(), DriverError> {
-    let (mut working, mut outcome) = (JoinSet::new(), Ok(()));
+    let mut working = JoinSet::new();
+    let mut outcome = Ok(());
     for cluster in clusters {
         working.spawn(cluster);
     }

@@ -43,8 +43,11 @@ impl Broken {
             ..Settings::load(&home).unwrap()
         };
         let installation = Installation::at(folder.path().join("state"));
-        let (stop, task_monitor) = (CancellationToken::new(), TaskMonitor::default());
-        let (stopped, watched, at) = (stop.clone(), task_monitor.clone(), home.clone());
+        let stop = CancellationToken::new();
+        let task_monitor = TaskMonitor::default();
+        let stopped = stop.clone();
+        let watched = task_monitor.clone();
+        let at = home.clone();
         let node = tokio::spawn(async move {
             let observer = Arc::new(|_, _, _: &hearth_obol_node::NodeEvent| {});
             run_with(&at, settings, installation, observer, stopped.into(), &pause, watched).await
@@ -106,7 +109,8 @@ async fn serve(router: Router) -> String {
 /// Starts a beacon node that describes a test chain and knows no duties.
 async fn beacon_node(fork: ForkVersion) -> String {
     let reply = |data: Value| get(move || async move { axum::Json(json!({ "data": data })) });
-    let (fork, root) = (fork.to_string(), format!("0x{}", "11".repeat(32)));
+    let fork = fork.to_string();
+    let root = format!("0x{}", "11".repeat(32));
     let genesis =
         json!({ "genesis_time": "1", "genesis_validators_root": root, "genesis_fork_version": &fork });
     let spec = json!({ "GENESIS_FORK_VERSION": &fork, "SECONDS_PER_SLOT": "12", "SLOTS_PER_EPOCH": "32" });
@@ -119,8 +123,10 @@ async fn beacon_node(fork: ForkVersion) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_cluster_starts_while_another_runs() {
     let folder = tempfile::tempdir().unwrap();
-    let (home, fork) = (folder.path().join("home"), ForkVersion::new([0, 0xde, 0x30, 1]));
-    let (place, clusters) = (folder.path().to_owned(), home.join("clusters"));
+    let home = folder.path().join("home");
+    let fork = ForkVersion::new([0, 0xde, 0x30, 1]);
+    let place = folder.path().to_owned();
+    let clusters = home.join("clusters");
     let office_key = clusters.join("office/charon-enr-private-key");
     std::fs::create_dir_all(&clusters).unwrap();
     let create = move || {
@@ -151,7 +157,8 @@ async fn failed_cluster_starts_while_another_runs() {
             let _unheard = started.send((cluster, loops.all_progressed_within(Duration::from_millis(1))));
         }
     });
-    let (stop, installation) = (CancellationToken::new(), Installation::at(folder.path().join("state")));
+    let stop = CancellationToken::new();
+    let installation = Installation::at(folder.path().join("state"));
     let stopped = stop.clone();
     let node = tokio::spawn(async move {
         let pause = |_: u32| Duration::from_millis(20);
@@ -206,7 +213,8 @@ impl Runner for Controlled {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_runs() {
     let folder = tempfile::tempdir().unwrap();
-    let (place, fork) = (folder.path().join("family"), ForkVersion::new([0, 0xde, 0x30, 1]));
+    let place = folder.path().join("family");
+    let fork = ForkVersion::new([0, 0xde, 0x30, 1]);
     let create =
         move || create_cluster(&Creation::for_tests(&place, 4, fork), Keys::Fresh(1), &mut |_, _| true);
     let home = tokio::task::spawn_blocking(create).await.unwrap().unwrap().folders[0].clone();
@@ -222,8 +230,10 @@ async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_run
             let _unheard = cluster_started.send(());
         }
     });
-    let ((started, mut runs), (paused, mut pauses)) = (mpsc::unbounded_channel(), mpsc::unbounded_channel());
-    let (stop, installation) = (CancellationToken::new(), Installation::at(folder.path().join("state")));
+    let (started, mut runs) = mpsc::unbounded_channel();
+    let (paused, mut pauses) = mpsc::unbounded_channel();
+    let stop = CancellationToken::new();
+    let installation = Installation::at(folder.path().join("state"));
     let control =
         Control { stop: stop.clone(), runners: vec![Arc::new(Controlled(started))], ..Control::default() };
     let node = tokio::spawn(async move {
@@ -255,7 +265,8 @@ async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_run
 // Shows: late-beacon-node
 #[tokio::test(start_paused = true)]
 async fn node_uses_the_known_chain_while_no_beacon_node_responds() {
-    let (folder, spec) = (tempfile::tempdir().unwrap(), chain_spec(ForkName::Fulu, 32));
+    let folder = tempfile::tempdir().unwrap();
+    let spec = chain_spec(ForkName::Fulu, 32);
     let known = || KnownChain::read(folder.path(), |_| true);
     known().replace(&spec).await;
     let settings = Settings { beacon_nodes: vec!["http://127.0.0.1:1".into()], ..Settings::default() };

@@ -25,14 +25,17 @@ pub(super) async fn wait(
     status: &StatusService,
     stop: &CancellationToken,
 ) -> Result<(), RunError> {
-    let (events, settings_handle) = (&status.events, &status.settings);
+    let events = &status.events;
+    let settings_handle = &status.settings;
     if !list()?.is_empty() {
         return Ok(());
     }
     tracing::info!("no cluster yet, waiting for setup");
     loop {
-        let (changed, arrived) = (settings_handle.changed(), importer.arrived());
-        let (settings, clusters) = (settings_handle.in_effect(), list()?);
+        let changed = settings_handle.changed();
+        let arrived = importer.arrived();
+        let settings = settings_handle.in_effect();
+        let clusters = list()?;
         let blind = settings.beacon_nodes.is_empty();
         events.send(StatusEvent::NoChain);
         if !clusters.is_empty() {
@@ -50,7 +53,9 @@ pub(super) async fn wait(
                 })
             };
             let Some(Connection { beacon, spec, .. }) = connected else { return std::future::pending().await };
-            let (spec, statuses, beacon) = (Arc::new(spec), beacon.status(), Arc::new(beacon));
+            let spec = Arc::new(spec);
+            let statuses = beacon.status();
+            let beacon = Arc::new(beacon);
             status.beacons.send_replace(Arc::downgrade(&beacon));
             events.send(StatusEvent::Chain(Followed { spec: Arc::clone(&spec), statuses, chain_search: None }));
             let (_no_duties, wanted) = ChainSearch::new();

@@ -60,7 +60,8 @@ impl Runner for ObolRunner {
         services: Services,
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
-        let (id, Self { cluster, node, commands }) = (self.cluster.id(), *self);
+        let id = self.cluster.id();
+        let Self { cluster, node, commands } = *self;
         Box::pin(async move {
             let (running, handles) = Box::pin(cluster.start(services, node)).await?;
             commands.set_running(id, handles);

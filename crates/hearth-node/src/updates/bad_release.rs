@@ -67,8 +67,10 @@ impl Node {
 
     /// Starts with another version. What it knows of the others is on its disk.
     fn restart(&mut self, version: Version, now_ms: u64) {
-        let (started_ms, known) = (now_ms + SLOT_MS, std::mem::take(&mut self.known));
-        let (trial, has_failed) = (Trial::new(started_ms), version == GOOD);
+        let started_ms = now_ms + SLOT_MS;
+        let known = std::mem::take(&mut self.known);
+        let trial = Trial::new(started_ms);
+        let has_failed = version == GOOD;
         *self = Self { version, started_ms, known, trial, has_failed, ..Self::new(self.number) };
     }
 
@@ -139,7 +141,8 @@ fn seats(nodes: &[Node]) -> Vec<OperatorStatus> {
 /// at which it went back.
 fn install(first_slot: u64, duty_slot: u64, security: bool) -> Vec<(u64, u64)> {
     let mut nodes: Vec<Node> = (1..=4).map(Node::new).collect();
-    let (mut tries, mut absent_until_ms) = (Vec::new(), 0);
+    let mut tries = Vec::new();
+    let mut absent_until_ms = 0;
     for slot in 0..EPOCHS * EPOCH_SLOTS {
         let now_ms = slot * SLOT_MS;
         if slot % EPOCH_SLOTS == duty_slot {
@@ -231,7 +234,8 @@ async fn node_waits_while_another_operator_tries_the_release_or_is_offline() {
     ] {
         let mut seats =
             seats(&[Node::new(1), Node::new(2), Node::new(3), Node { version, started_ms, ..Node::new(4) }]);
-        (seats[0].me, seats[3].state) = (true, state);
+        seats[0].me = true;
+        seats[3].state = state;
         assert_eq!(restarts(seats).await, expected, "{name}");
     }
 }

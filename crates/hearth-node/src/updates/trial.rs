@@ -217,7 +217,8 @@ mod tests {
         for (name, network, first) in
             [("started within an epoch", Some(network), 250_000), ("unknown chain", None, 160_000)]
         {
-            let (view, mut trial) = (NodeView { network, ..running(vec![]) }, Trial::new(160_000));
+            let view = NodeView { network, ..running(vec![]) };
+            let mut trial = Trial::new(160_000);
             for from in [first, first + 2 * EPOCH] {
                 let time = next_window(&mut trial, &view, false).time;
                 assert_eq!(time, from..from + 2 * EPOCH, "{name}");
@@ -242,7 +243,8 @@ mod tests {
     #[test]
     fn new_version_is_judged_by_its_own_part_of_the_duties() {
         let view = running(vec![cluster(4)]);
-        let (good, bad) = (|due_ms| duty(due_ms, true), |due_ms| duty(due_ms, false));
+        let good = |due_ms| duty(due_ms, true);
+        let bad = |due_ms| duty(due_ms, false);
         for (name, duties, expected) in [
             ("signs most", vec![good(10), good(20), bad(EPOCH)], Some(true)),
             ("only the others sign most", vec![bad(10), bad(20), good(EPOCH)], Some(false)),
@@ -269,10 +271,12 @@ mod tests {
         no_beacon_node.beacons[0].state = BeaconState::Silent;
         let waits = with(|cluster| cluster.refuses = Some("it waits".into()));
         let silent = with(|cluster| {
-            (cluster.refuses, cluster.silent) = (Some("its signature is missing".into()), true);
+            cluster.refuses = Some("its signature is missing".into());
+            cluster.silent = true;
         });
         let in_drill = with(|cluster| {
-            let (reason, sentence) = (AbsenceReason::Drill, String::new());
+            let reason = AbsenceReason::Drill;
+            let sentence = String::new();
             cluster.absences.request = Some(OwnAbsenceRequest { reason, granted: true, sentence });
         });
         let failed = Some(false);

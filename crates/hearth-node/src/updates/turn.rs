@@ -79,7 +79,9 @@ impl TriedByOthers {
         }
         let seat = cluster.seats.iter().find(|seat| seat.number == number)?;
         let time = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), clock::now());
-        let (name, since, from) = (seat.called_first(), time(since_ms), time(from_ms));
+        let name = seat.called_first();
+        let since = time(since_ms);
+        let from = time(from_ms);
         Some(text!("update.turn.later", name, since, done = self.done, all = self.all, from))
     }
 }

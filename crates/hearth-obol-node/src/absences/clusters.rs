@@ -56,7 +56,8 @@ impl NodeAbsences {
 
     /// Announces an absence, or ends it.
     pub async fn announce(&self, until_ms: Option<u64>) -> Result<AwayReply, UiError> {
-        let (handles, now) = (self.handles(), clock::now());
+        let handles = self.handles();
+        let now = clock::now();
         if handles.is_empty() {
             return Err(UiError::because(ErrorCode::NotReady, text!("node.clusterStarts")));
         }

@@ -85,7 +85,8 @@ impl AbsenceTask {
         notes: &OperatorNotes,
         situation: &ClusterSituation,
     ) {
-        let (now, epoch) = (situation.now, situation.epoch);
+        let now = situation.now;
+        let epoch = situation.epoch;
         if !std::mem::replace(&mut self.drill.has_withdrawn, true) {
             self.withdraw_proposal(situation).await;
         }
@@ -233,7 +234,8 @@ impl AbsenceTask {
         let of_other = |drill: &ReportedDrill| DrillNote { tested: Some(drill.by), end: None, ..drill.result };
         let other = other.map(|drill| (drill.drill, of_other(drill)));
         let Some((id, result)) = own.or(other) else { return };
-        let (began, ended) = (result.began.get(), result.ended.get());
+        let began = result.began.get();
+        let ended = result.ended.get();
         let duties = self.duties_since(result.began.saturating_sub(DAY_MS)).await;
         let result = DrillNote {
             during: figures(&duties, &(began..ended)),
@@ -295,8 +297,10 @@ impl AbsenceTask {
         let notes = self.cluster.notes.borrow().clone();
         let at = (&*self.cluster.spec, clock::now());
         let situation = ClusterSituation::new(cluster, &notes.partners, at).ok_or_else(closed)?;
-        let (now, epoch) = (situation.now, situation.epoch);
-        let (facts, unasked) = (self.facts(&notes, now).await, unasked(cluster, &situation));
+        let now = situation.now;
+        let epoch = situation.epoch;
+        let facts = self.facts(&notes, now).await;
+        let unasked = unasked(cluster, &situation);
         let output = match choice {
             DrillChoice::Show => None,
             _ if self.planner.abstains() => return Err(turned_off()),
@@ -407,7 +411,9 @@ mod tests {
         use AbsenceReason::{Drill, Restart};
         use AbsenceStage::{Open, Over, Withdrawn};
         const EPOCH_MS: u64 = 384_000;
-        let (sam, maya, spec) = (operator(0), operator(1), chain_spec(ForkName::Fulu, 32));
+        let sam = operator(0);
+        let maya = operator(1);
+        let spec = chain_spec(ForkName::Fulu, 32);
         let absence = |reason, stage| AbsenceNote {
             number: 1,
             reason,

@@ -62,8 +62,11 @@ fn result(reports: &[&ReportedDrill], cluster: &ClusterView) -> Option<DrillResu
     let is_own =
         |report: &&&ReportedDrill| cluster.seats.iter().any(|seat| seat.me && seat.number == number(report.by));
     let seen = reports.iter().find(is_own).unwrap_or(tested);
-    let (during, before) = (seen.result.during, seen.result.before);
-    let (done, all, name_of_tested) = (during.done, during.duties, name(tested.by));
+    let during = seen.result.during;
+    let before = seen.result.before;
+    let done = during.done;
+    let all = during.duties;
+    let name_of_tested = name(tested.by);
     let duties = if tested.result.unplugged {
         text!("drill.result.unplugged", done, all, name = name_of_tested)
     } else {

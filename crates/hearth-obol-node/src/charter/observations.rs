@@ -50,7 +50,8 @@ impl CharterHandle {
         metrics: &Metrics,
         now: UnixMillis,
     ) -> Option<BudgetStatus> {
-        let (cluster, month) = (self.cluster, Month::of(now));
+        let cluster = self.cluster;
+        let month = Month::of(now);
         let work = move || {
             let notes = by_author(&notes);
             let report = monthly_report(&cluster, month, notes.clone());
@@ -61,7 +62,8 @@ impl CharterHandle {
         };
         let (report, target) = run_blocking(work).await.ok()?;
         facts::show_month(&report, metrics);
-        let (budget, target) = (report.budget?, target?);
+        let budget = report.budget?;
+        let target = target?;
         let hour = now.get() / HOUR_MS + 1;
         let day = hour.saturating_sub(DAY_HOURS)..hour;
         let counts = self.history.as_ref()?.hours(self.cluster.id, day).await.ok()?;
@@ -84,7 +86,8 @@ fn shown(Budget { allowed, used }: Budget) -> VoteBudget {
 
 /// Days whose note is missing or incomplete. `sent`: time of the last note about each day.
 fn due_days(since: UnixMillis, now: UnixMillis, sent: &BTreeMap<u64, UnixMillis>) -> Vec<u64> {
-    let (hour, month) = (now.get() / HOUR_MS, Month::of(now));
+    let hour = now.get() / HOUR_MS;
+    let month = Month::of(now);
     // The report of the last month stays open for some days.
     let first = if now < month.previous().closes() { month.previous() } else { month };
     let first = first.start().max(since).get() / HOUR_MS / DAY_HOURS;
@@ -154,7 +157,9 @@ mod tests {
 
     #[test]
     fn each_hour_has_one_note_and_each_day_is_completed() {
-        let (since, mut sent, mut notes) = (hour(0), BTreeMap::new(), Vec::new());
+        let since = hour(0);
+        let mut sent = BTreeMap::new();
+        let mut notes = Vec::new();
         for now in 0..100 {
             // The node checks several times an hour.
             for _ in 0..3 {
@@ -240,7 +245,8 @@ mod tests {
         const EPOCH_MS: u64 = 384_000;
         let folder = tempfile::tempdir().unwrap();
         let (history, _thread) = DutyHistory::open(folder.path()).unwrap();
-        let (id, month) = (LockHash::new([7; 32]), Month::of(hour(0)));
+        let id = LockHash::new([7; 32]);
+        let month = Month::of(hour(0));
         let cluster =
             ClusterSize { id, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: EPOCH_MS };
         for epoch in 0..6_750 {

@@ -57,7 +57,8 @@ impl ReportFolder {
         if now < month.closes() || self.path(month).exists() {
             return;
         }
-        let (folder, notes) = (self.clone(), notes.to_vec());
+        let folder = self.clone();
+        let notes = notes.to_vec();
         let work = move || {
             let file = make_report(&cluster, month, &notes);
             if file.report.observers.is_empty() {
@@ -80,7 +81,8 @@ impl ReportFolder {
         request: ReportRequest,
         now: UnixMillis,
     ) -> Result<ReportReply, UiError> {
-        let (month, folder) = (wanted_month(request.month.as_deref(), now)?, self.clone());
+        let month = wanted_month(request.month.as_deref(), now)?;
+        let folder = self.clone();
         let work = move || {
             let file = folder.read(month).unwrap_or_else(|| make_report(&cluster, month, &notes));
             let mut months = folder.months();
@@ -112,7 +114,8 @@ fn wanted_month(requested: Option<&str>, now: UnixMillis) -> Result<Month, UiErr
 /// Notes from a position on, and whether there are more.
 fn page(notes: Vec<ReportNote>, from: u32) -> (Vec<ReportNote>, bool) {
     let from = usize::try_from(from).unwrap_or(usize::MAX);
-    let (mut page, mut room) = (Vec::new(), PAGE_BYTES);
+    let mut page = Vec::new();
+    let mut room = PAGE_BYTES;
     for note in notes.into_iter().skip(from) {
         let Some(left) = room.checked_sub(NOTE_BYTES + note.body.len()) else { return (page, true) };
         room = left;
@@ -153,7 +156,8 @@ mod tests {
             signature: "0".repeat(132),
         };
         let notes: Vec<ReportNote> = (0..200).map(note).collect();
-        let (mut all, mut pages) = (Vec::new(), 0);
+        let mut all = Vec::new();
+        let mut pages = 0;
         loop {
             let (page, more) = page(notes.clone(), u32::try_from(all.len()).unwrap());
             assert!(serde_json::to_vec(&page).unwrap().len() < hearth_api::frame::MAX_FRAME_BYTES);

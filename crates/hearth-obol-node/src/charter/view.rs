@@ -23,7 +23,8 @@ pub(super) fn reply(
     now: UnixMillis,
 ) -> CharterReply {
     let month = Month::of(now);
-    let (current, next) = (charters.of_operator(me, month), charters.of_operator(me, month.next()));
+    let current = charters.of_operator(me, month);
+    let next = charters.of_operator(me, month.next());
     let of_cluster = charters.of_cluster(cluster, month.next());
     let state = |hash: &Root, signed: &SignedCharter| {
         let latest = signed.signatures.values().map(|signature| signature.signed).max().unwrap_or_default();
@@ -122,7 +123,8 @@ mod tests {
     // Shows: dishonest-proposer
     #[test]
     fn hash_that_is_shown_with_a_charter_signs_that_charter_only() {
-        let (id, now) = (LockHash::new([7; 32]), UnixMillis::new(1_800_000_000_000));
+        let id = LockHash::new([7; 32]);
+        let now = UnixMillis::new(1_800_000_000_000);
         let cluster =
             ClusterSize { id, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: 384_000 };
         let charters = [

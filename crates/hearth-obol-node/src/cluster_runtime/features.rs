@@ -78,7 +78,9 @@ impl Features<'_> {
     /// Starts all of them. `signed_exits`: partial exits of this operator.
     pub(super) fn start(mut self, signed_exits: mpsc::Receiver<PartialSet>) -> RunningHandles {
         let Self { folder, member, services, .. } = self;
-        let (path, cluster, events) = (folder.path(), &member.cluster, &services.events);
+        let path = folder.path();
+        let cluster = &member.cluster;
+        let events = &services.events;
         let exits = ExitHandle::new(path, cluster.validators.keys().copied(), self.driver.clone());
         exits.resume();
         let disclosure = DisclosureHandle::new(
@@ -103,7 +105,8 @@ impl Features<'_> {
             services.metrics.clone(),
         ));
         self.watch_ssv();
-        let (keys, spec) = (Arc::clone(&member.keys), Arc::clone(&services.spec));
+        let keys = Arc::clone(&member.keys);
+        let spec = Arc::clone(&services.spec);
         RunningHandles {
             deposits: self.deposits(),
             stake_plan: member.stake.clone(),
@@ -130,7 +133,8 @@ impl Features<'_> {
 
     /// Follows the stake on the chain.
     fn deposits(&mut self) -> DepositHandle {
-        let (Services { spec, beacon, events, .. }, link) = (self.services, Arc::new(StakeLink::default()));
+        let Services { spec, beacon, events, .. } = self.services;
+        let link = Arc::new(StakeLink::default());
         let watch = StakeWatch {
             plan: self.member.stake.clone(),
             beacon: Arc::clone(beacon),
@@ -200,7 +204,8 @@ impl Features<'_> {
 
     /// Exchanges exits and fee recipients with operators who run Charon.
     fn obol_api(&mut self, signed_exits: mpsc::Receiver<PartialSet>) -> Arc<ObolApi> {
-        let (member, spec) = (self.member, &self.services.spec);
+        let member = self.member;
+        let spec = &self.services.spec;
         let registrations = RegistrationFile::in_folder(self.folder.path(), member.fork_version);
         let pause = Duration::from_millis(spec.slot_ms());
         self.tasks

@@ -76,7 +76,8 @@ impl OpenCluster {
         services: Services,
         node: ObolServices,
     ) -> Result<(RunningCluster, RunningHandles), ObolError> {
-        let (results, protocol_events) = (TaskChannel::new(), TaskChannel::new());
+        let results = TaskChannel::new();
+        let protocol_events = TaskChannel::new();
         let prepared = async {
             let gate = self.open_history(&services, &results.sender).await?;
             let mut protocols = self.open_protocols(&services, &node);
@@ -140,10 +141,13 @@ impl OpenCluster {
 
         let infosync = InfosyncHandle::new(&cluster, &operators, &spec, settings.builders);
         let evidence = EvidenceFolder::in_folder(folder.path(), lock_hash, Arc::new(cluster.clone()));
-        let (me, size, validators) = (cluster.me, cluster.operators, cluster.validators.len());
+        let me = cluster.me;
+        let size = cluster.operators;
+        let validators = cluster.validators.len();
         let listening = host.listen_addresses();
         tracing::info!(operator = me.share().get(), validators, cluster = facts.name, ?listening, "ready");
-        let (codec, early_votes) = (ConsensusCodec::new(operators), settings.early_votes);
+        let codec = ConsensusCodec::new(operators);
+        let early_votes = settings.early_votes;
         let consensus =
             Consensus { codec, guard: ConsensusGuard::new(spec.slot_at(clock::now())), early_votes };
         let driver = Driver {
@@ -182,7 +186,8 @@ impl OpenCluster {
         services: &Services,
         results: &mpsc::Sender<TaskResult>,
     ) -> Result<SigningGate, ObolError> {
-        let (Services { spec, events, .. }, cluster) = (services, &self.member.cluster);
+        let Services { spec, events, .. } = services;
+        let cluster = &self.member.cluster;
         let marker = RollbackMarkerFile::of(&self.installation, self.id(), cluster.me.share())?;
         let changed = PreviousCluster::read(self.path());
         let request = OpenHistory {

@@ -25,7 +25,8 @@ async fn node_signs_itself_and_says_why_if_its_signer_cannot_open_the_key_shares
     hearth_testkit::write_program(&program, &SHORT_LIVED.replace("VERSION", env!("CARGO_PKG_VERSION")));
     let installation = Arc::new(Installation::at(place.path().join("state")));
     let signer = SignerPlace { installation, program: Some(program), in_node: false };
-    let (home, settings) = (Arc::new(DataFolder::open(&folder).unwrap()), Settings::load(&folder).unwrap());
+    let home = Arc::new(DataFolder::open(&folder).unwrap());
+    let settings = Settings::load(&folder).unwrap();
     let (events, _told) = StatusSender::new();
     let absent = SignerPlace { program: Some(place.path().join("absent")), ..signer.clone() };
     let chosen = SignerPlace { in_node: true, ..signer.clone() };
@@ -43,7 +44,8 @@ fn token_of_the_node_causes_a_warning_for_a_cluster_without_one() {
         validator_api_token: token.map(Secret::from),
         ..Settings::default()
     };
-    let (address, token) = (Some("127.0.0.1:3600"), Some("0123456789abcdef"));
+    let address = Some("127.0.0.1:3600");
+    let token = Some("0123456789abcdef");
     for (name, cluster, node, warnings) in [
         ("only the node has a token", settings(address, None), Some(settings(None, token)), 1),
         ("own token", settings(address, token), Some(settings(None, token)), 0),

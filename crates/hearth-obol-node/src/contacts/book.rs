@@ -93,7 +93,8 @@ mod tests {
     #[test]
     fn decisions_and_messages_outlast_a_restart() {
         let folder = tempfile::tempdir().unwrap();
-        let (sam, now) = ((LockHash::new([1; 32]), 4), UnixMillis::new(10 * HOUR_MS));
+        let sam = (LockHash::new([1; 32]), 4);
+        let now = UnixMillis::new(10 * HOUR_MS);
         let book = ContactBook::open(folder.path());
         assert_eq!((book.is_allowed("ntfy.sh"), book.last_message(sam)), (None, None));
         book.allow("ntfy.sh".into(), true).unwrap();

@@ -56,7 +56,8 @@ impl OwnFacts {
     fn told(&self, settings: &DisclosureSettings) -> Self {
         let Self { about: AboutNote { clients, connection, wake, destroyed }, state } = self.clone();
         let tells = |fact| settings.tells(fact);
-        let (consensus, execution) = (tells(NodeFact::ConsensusClient), tells(NodeFact::ExecutionClient));
+        let consensus = tells(NodeFact::ConsensusClient);
+        let execution = tells(NodeFact::ExecutionClient);
         let beacon_nodes = clients.beacon_nodes.into_iter().map(|of| BeaconClients {
             consensus: of.consensus.filter(|_| consensus),
             execution: of.execution.filter(|_| execution),
@@ -142,7 +143,8 @@ fn clients(own: &OperatorStatus) -> OperatorClients {
     // A provider that was derived from addresses here has no name that means anything to the others.
     let is_typed =
         |on| own.dependencies.iter().any(|known| known.on == on && known.source == DependencySource::Owner);
-    let (consensus, execution) = (names(Dependency::ConsensusClient), names(Dependency::ExecutionClient));
+    let consensus = names(Dependency::ConsensusClient);
+    let execution = names(Dependency::ExecutionClient);
     let of_beacon = |at: usize| {
         let name = |names: &[Option<String>]| names.get(at).cloned().flatten();
         BeaconClients { consensus: name(&consensus), execution: name(&execution) }
@@ -302,7 +304,8 @@ mod tests {
             settings.apply(decisions(&[told], None));
             let received = received(&facts.notes(&settings, NOW));
             for fact in NodeFact::ALL {
-                let (text, expected) = (received.text(fact, NOW), facts.text(fact, NOW));
+                let text = received.text(fact, NOW);
+                let expected = facts.text(fact, NOW);
                 if fact == told {
                     assert_eq!(text, expected, "{fact:?}");
                     assert!(!text.is_empty(), "{fact:?} is not tested");

@@ -24,7 +24,8 @@ impl Consensus {
         let checked = self.guard.check(draft);
         let checked =
             checked.inspect_err(|silent| tracing::debug!(%silent, "consensus message not sent")).ok()?;
-        let (signed, duty) = (self.codec.encode(&checked, key), checked.draft().duty);
+        let signed = self.codec.encode(&checked, key);
+        let duty = checked.draft().duty;
         signed.inspect_err(|error| tracing::error!(%error, %duty, "own consensus message is invalid")).ok()
     }
 }

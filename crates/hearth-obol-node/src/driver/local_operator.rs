@@ -67,7 +67,8 @@ mod tests {
     #[test]
     fn fee_recipients_change_only_for_validators_of_the_cluster() {
         let operator = |index| OperatorIndex::new(index).unwrap();
-        let (known, unknown) = (ValidatorPubkey::new([1; 48]), ValidatorPubkey::new([2; 48]));
+        let known = ValidatorPubkey::new([1; 48]);
+        let unknown = ValidatorPubkey::new([2; 48]);
         let group = SecretKey::from_bytes(&[9; 32]).unwrap().public_key();
         let cluster = Cluster {
             me: operator(1),

@@ -166,7 +166,8 @@ impl Driver {
         let validators =
             self.local.cluster().validators.keys().filter(|validator| !stopped.contains(validator));
         let validators: Vec<ValidatorPubkey> = validators.copied().collect();
-        let (beacon, results) = (Arc::clone(&self.beacon), self.results.sender.clone());
+        let beacon = Arc::clone(&self.beacon);
+        let results = self.results.sender.clone();
         tasks.spawn(async move {
             let report = beacon.has_attested(&validators, watch.past, watch.asked).await;
             let _unheard = results.send(TaskResult::Gate(GateEvent::Watched(watch, stopped, report))).await;

@@ -27,9 +27,11 @@ impl Driver {
     }
 
     pub(super) fn query_history(&self, peer: OperatorIndex, question: Vec<u8>, tasks: &TaskTracker) {
-        let (host, results) = (self.network.host().clone(), self.results.sender.clone());
-        let (spec, cluster, codec) =
-            (Arc::clone(&self.spec), self.local.cluster().clone(), self.consensus.codec.clone());
+        let host = self.network.host().clone();
+        let results = self.results.sender.clone();
+        let spec = Arc::clone(&self.spec);
+        let cluster = self.local.cluster().clone();
+        let codec = self.consensus.codec.clone();
         tasks.spawn(async move {
             let event = match host.request(peer, LEDGER_PROTOCOL, question).await {
                 Ok(bytes) => {
@@ -57,7 +59,8 @@ impl Driver {
                     tracing::debug!(%peer, worthless, "ignored invalid proofs in signing history");
                 }
                 let agreed = self.gate.task.begin_reply(peer, agreed).map(|agreed| self.with_duties(agreed));
-                let (results, now) = (self.results.sender.clone(), self.gate.task.epoch());
+                let results = self.results.sender.clone();
+                let now = self.gate.task.epoch();
                 let recovered = Work::new(RecoverSignatures { signed, agreed, now }, move |recovered| {
                     let statement = |forgotten| PeerStatement { watching, certain, forgotten };
                     let stored = HistoryEvent::Stored(peer, recovered.map(statement));
@@ -95,7 +98,8 @@ impl Driver {
         if delay.is_zero() {
             return self.read_history(to, question, reply);
         }
-        let (results, question) = (self.results.sender.clone(), question.to_vec());
+        let results = self.results.sender.clone();
+        let question = question.to_vec();
         tasks.spawn(async move {
             tokio::time::sleep(delay).await;
             let asked = HistoryEvent::Asked(to, question, reply);
@@ -113,7 +117,8 @@ impl Driver {
 
     /// Stores signatures of peers in a task, because adding signatures takes milliseconds.
     pub(super) fn keep(&self, seen: Vec<PeerSignature>, tasks: &TaskTracker) {
-        let (cluster, signing) = (self.local.cluster().clone(), self.signing.others());
+        let cluster = self.local.cluster().clone();
+        let signing = self.signing.others();
         tasks.spawn_blocking(move || {
             let hex = |proofs: Vec<(ShareIndex, Vec<u8>)>| -> Vec<_> {
                 proofs.into_iter().map(|(share, proof)| (share, HexBytes(proof))).collect()

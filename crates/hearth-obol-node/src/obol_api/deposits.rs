@@ -89,7 +89,8 @@ impl ObolApi {
         &self,
         collected: impl Iterator<Item = Collected<DepositMessage>>,
     ) -> Result<FetchDepositsReply, UiError> {
-        let (mut complete, mut reply) = (Vec::new(), FetchDepositsReply::default());
+        let mut complete = Vec::new();
+        let mut reply = FetchDepositsReply::default();
         for deposit in collected {
             let DepositMessage { pubkey, withdrawal_credentials, amount } = deposit.message;
             let Some(keys) = self.cluster.validators.get(&pubkey) else { continue };

@@ -27,7 +27,8 @@ impl ObolApi {
         let mut submitted = Submitted::new();
         while let Some(PartialSet { duty, partials }) = signed.recv().await {
             for partial in self.exchange(&partials, &mut submitted).await {
-                let (from, set) = (partial.share.operator(), PartialSet { duty, partials: vec![partial] });
+                let from = partial.share.operator();
+                let set = PartialSet { duty, partials: vec![partial] };
                 if driver.send(TaskResult::Input(Input::Partials { from, set })).await.is_err() {
                     return;
                 }
@@ -69,7 +70,8 @@ impl ObolApi {
         own: &Partial,
         submitted: &mut Submitted,
     ) -> Result<Vec<Partial>, ObolApiError> {
-        let (validator, keys) = (own.validator, self.cluster.validators.get(&own.validator));
+        let validator = own.validator;
+        let keys = self.cluster.validators.get(&own.validator);
         let (DutyMessage::Exit(exit), Some(keys)) = (&own.message, keys) else { return Ok(Vec::new()) };
         let entry = (service.name().clone(), validator, exit.epoch);
         if !submitted.contains(&entry) {
@@ -92,7 +94,8 @@ impl ObolApi {
         }
         let message =
             NonSlashableMessage::VoluntaryExit { epoch: exit.epoch, validator_index: exit.validator_index };
-        let (root, shares) = (message.signing_root(&self.spec)?, keys.shares.clone());
+        let root = message.signing_root(&self.spec)?;
+        let shares = keys.shares.clone();
         let checked = tokio::task::spawn_blocking(move || collected.by_share(&shares, &root)).await;
         let others = checked.unwrap_or_default().into_iter().filter(|(share, _)| *share != own.share);
         let partial = |(share, signature): (ShareIndex, Signature)| Partial {

@@ -65,7 +65,9 @@ impl ObolApi {
     }
 
     fn store_registrations(&self, collected: &[Collected<ValidatorRegistration>]) -> Result<bool, UiError> {
-        let (known, mut new, mut is_complete) = (stored(&self.registrations)?, Vec::new(), true);
+        let known = stored(&self.registrations)?;
+        let mut new = Vec::new();
+        let mut is_complete = true;
         for registration in collected {
             let message = registration.message;
             let Some(keys) = self.cluster.validators.get(&message.pubkey) else { continue };
@@ -132,7 +134,8 @@ impl ObolApi {
         service: &WebService,
         fee_recipient: ExecutionAddress,
     ) -> Result<(), UiError> {
-        let (api, now_s) = (Arc::clone(self), clock::now().get() / 1_000);
+        let api = Arc::clone(self);
+        let now_s = clock::now().get() / 1_000;
         let collected = self.collected_registrations(service).await?;
         let latest = run_blocking(move || api.latest_registrations(&collected, now_s)).await?;
         let message = |(pubkey, keys): (&ValidatorPubkey, &ClusterValidator)| {

@@ -90,7 +90,8 @@ impl Service {
         let signature = |share| signed.iter().find(|(by, _)| *by == share).map(|(_, exit)| &exit["signature"]);
         let signatures: Vec<Value> =
             (1..=4).map(|share| signature(share).cloned().unwrap_or_else(|| "".into())).collect();
-        let (epoch, index) = (&message["epoch"], &message["validator_index"]);
+        let epoch = &message["epoch"];
+        let index = &message["validator_index"];
         Some(json!({ "epoch": epoch, "validator_index": index, "signatures": signatures }))
     }
 }
@@ -144,7 +145,8 @@ impl Operators {
 
 fn operator(folder: PathBuf, obol_api: Option<String>) -> (Arc<ObolApi>, SigningThread) {
     let settings = Settings { obol_api, ..Settings::load(&folder).unwrap() };
-    let (options, installation) = (settings.verify_options(), Installation::at(folder.join("state")));
+    let options = settings.verify_options();
+    let installation = Installation::at(folder.join("state"));
     let member = ClusterMember::open(&DataFolder::open(&folder).unwrap(), &options, &installation, |_| {});
     let ClusterMember { identity, cluster, keyring, lock_hash: id, stake: plan, .. } = member.unwrap();
     let fork = |name, version| ScheduledFork { name, epoch: Epoch::new(0), version };
@@ -277,15 +279,16 @@ async fn nothing_is_sent_while_the_service_is_off() {
 async fn node_signs_only_the_deposits_that_it_has_shown() {
     let service = Arc::new(Mutex::new(Service { is_published: true, ..Service::default() }));
     let operators = Operators::start(Some(serve(Arc::clone(&service)).await)).await;
-    let (api, eth) = (operators.api(0), |amount: u64| vec![Gwei::new(amount * 1_000_000_000)]);
+    let api = operators.api(0);
+    let eth = |amount: u64| vec![Gwei::new(amount * 1_000_000_000)];
     let planned = api.plan.new_deposits(&[], &eth(1)).unwrap()[0].withdrawal_credentials;
     let foreign = [&planned[..12], &[0x66; 20]].concat();
     for (credentials, shown, named) in [&planned[..], &foreign]
         .into_iter()
         .flat_map(|one| [(one, 1, 1), (one, 1, 8), (one, 8, 1), (one, 8, 8)])
     {
-        let (credentials, signature) =
-            (format!("0x{}", hex::encode(credentials)), format!("0x{}", "00".repeat(96)));
+        let credentials = format!("0x{}", hex::encode(credentials));
+        let signature = format!("0x{}", "00".repeat(96));
         let listed =
             json!({"withdrawal_credentials": credentials, "amount": "32000000000", "signature": signature});
         service.lock().unwrap().deposits = vec![(2, listed)];

@@ -53,7 +53,8 @@ impl BlockRoots {
 
 /// Requests the roots of all other operators.
 pub(super) fn request(slot: Slot, reply: oneshot::Sender<Roots>, node: &NodeContext<'_>) {
-    let (host, peers) = (node.host.clone(), node.peers.to_vec());
+    let host = node.host.clone();
+    let peers = node.peers.to_vec();
     node.tasks.spawn(async move {
         let host = &host;
         let root_of = |peer| async move {
@@ -85,7 +86,8 @@ impl PeerProtocol for BlockRoots {
         reply: Reply,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        let (slot, beacon) = (self.accept(from, question, Instant::now())?, self.beacon.clone()?);
+        let slot = self.accept(from, question, Instant::now())?;
+        let beacon = self.beacon.clone()?;
         node.tasks.spawn(async move {
             let header = beacon.header(BlockId::Slot(slot)).await.ok().flatten().filter(|it| it.canonical);
             reply.send(header.map(|header| header.root.as_bytes().to_vec()).unwrap_or_default());
@@ -102,7 +104,9 @@ mod tests {
 
     #[test]
     fn thousand_requests_in_a_second_cause_one_question_to_the_beacon_node() {
-        let (mut roots, start, question) = (BlockRoots::default(), Instant::now(), 7_u64.to_be_bytes());
+        let mut roots = BlockRoots::default();
+        let start = Instant::now();
+        let question = 7_u64.to_be_bytes();
         assert_eq!(roots.accept(operator(1), &question[1..], start), None);
         for from in [operator(1), operator(2)] {
             let moments = (0..1_000).map(|ms| start + Duration::from_millis(ms));

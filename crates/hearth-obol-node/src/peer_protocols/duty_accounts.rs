@@ -94,7 +94,9 @@ impl DutyAccounts {
             let _unheard = reply.send(None);
             return;
         }
-        let (host, peers, operators) = (node.host.clone(), node.peers.to_vec(), node.cluster.operators);
+        let host = node.host.clone();
+        let peers = node.peers.to_vec();
+        let operators = node.cluster.operators;
         node.tasks.spawn(async move {
             let accounts = join_all(peers.into_iter().map(|peer| request(&host, peer, operators, duty))).await;
             let _unheard = reply.send(Some(accounts));
@@ -159,7 +161,8 @@ impl PeerProtocol for DutyAccounts {
         reply: Reply,
         node: &NodeContext<'_>,
     ) -> Option<Effect> {
-        let ((duties, duty), cluster) = (self.accept(from, question, Instant::now())?, node.id);
+        let (duties, duty) = self.accept(from, question, Instant::now())?;
+        let cluster = node.id;
         node.tasks.spawn(async move {
             if let Some(account) = own_account(&duties, cluster, duty).await {
                 reply.send(account.write());
@@ -212,7 +215,8 @@ mod tests {
     /// `cargo xtask bench` compares the duties of a cluster with and without these requests.
     #[tokio::test]
     async fn thousand_requests_in_a_second_get_one_answer_and_cause_no_other_work() {
-        let (mut accounts, start) = (accounts(ExplainDuties::Always), Instant::now());
+        let mut accounts = accounts(ExplainDuties::Always);
+        let start = Instant::now();
         let question = ask(Duty::attester(Slot::new(7)));
         let mut answers = |from| {
             let moments = (0..1_000).map(|ms| start + Duration::from_millis(ms));
@@ -268,7 +272,8 @@ mod tests {
     async fn account_leaves_only_if_both_nodes_take_part() {
         let protocol = DutyAccounts::default().protocol();
         let [(asked_node, mut events), (asking_node, _events)] = TestNode::pair(protocol).await;
-        let (off, on) = (ExplainDuties::Agreed, ExplainDuties::Always);
+        let off = ExplainDuties::Agreed;
+        let on = ExplainDuties::Always;
         let account = Account::Told {
             trace: Trace { fetched_ms: Some(3_100), ..Trace::default() },
             leader: None,
@@ -281,7 +286,8 @@ mod tests {
         // Settings of the asked and of the asking node, and the account.
         let cases = [(on, off, None), (off, on, Some(Account::Silent)), (on, on, Some(account))];
         for (slot, (asked, asking, expected)) in (1_u64..).zip(cases) {
-            let (mut asked, asking) = (accounts(asked), accounts(asking));
+            let mut asked = accounts(asked);
+            let asking = accounts(asking);
             let (reply, received) = oneshot::channel();
             asking.explain(Duty::attester(Slot::new(slot)), reply, &asking_node.context());
             let answering = async {

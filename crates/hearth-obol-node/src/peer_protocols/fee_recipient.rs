@@ -99,7 +99,8 @@ fn carried_agreement(folder: &Path) -> Option<(ExecutionAddress, u64)> {
 impl FeeRecipientStore {
     /// Loads the stored votes.
     pub(crate) fn in_folder(folder: &Path, mut votes: FeeRecipientVotes) -> Self {
-        let (file, mut known_s) = (StateFile::raw(folder, AGREED_FEES), None);
+        let file = StateFile::raw(folder, AGREED_FEES);
+        let mut known_s = None;
         let known = match file.read_bytes() {
             Ok(None) => Ok(false),
             Err(error) => Err(error.to_string()),
@@ -113,8 +114,10 @@ impl FeeRecipientStore {
         }
         // Earlier versions stored no time. Their change then counts as the latest one.
         let is_new = known_s.is_none() && votes.agreed().is_some();
-        let (known_s, earlier) = (known_s.unwrap_or_else(|| seconds(clock::now())), earlier_agreement(folder));
-        let (file, rounds) = (StoredFile::new(file), Rounds::default());
+        let known_s = known_s.unwrap_or_else(|| seconds(clock::now()));
+        let earlier = earlier_agreement(folder);
+        let file = StoredFile::new(file);
+        let rounds = Rounds::default();
         Self { votes, known_s, earlier, file, unstored: 0, is_new, rounds }
     }
 
@@ -178,8 +181,8 @@ impl FeeRecipientStore {
                 };
                 let is_changed = next.changes() > self.votes.changes();
                 let known_s = if is_changed { seconds(now) } else { self.known_s };
-                let (content, results) =
-                    (self.file.next_content(next.write_stored(known_s)), node.results.clone());
+                let content = self.file.next_content(next.write_stored(known_s));
+                let results = node.results.clone();
                 self.unstored = self.unstored.saturating_add(1);
                 node.tasks.spawn_blocking(move || {
                     let stored = content.write().map(|()| (address, now));
@@ -372,7 +375,8 @@ mod tests {
             let votes = FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
             FeeRecipientStore::in_folder(folder.path(), votes)
         };
-        let (mut store, address) = (open(), |number| ExecutionAddress::new([number; 20]));
+        let mut store = open();
+        let address = |number| ExecutionAddress::new([number; 20]);
         for number in 1..=64 {
             store.votes = store.with_proposal(Some(address(number)), clock::now(), &node.context()).unwrap();
             store.is_new = true;
@@ -399,8 +403,9 @@ mod tests {
     async fn proposal_of_the_address_in_force_withdraws_the_open_one() {
         let folder = tempfile::tempdir().unwrap();
         let (mut node, _results) = TestNode::start().await;
-        let (paid, regretted, now) =
-            (ExecutionAddress::new([7; 20]), ExecutionAddress::new([8; 20]), clock::now());
+        let paid = ExecutionAddress::new([7; 20]);
+        let regretted = ExecutionAddress::new([8; 20]);
+        let now = clock::now();
         node.cluster.validators.values_mut().for_each(|validator| validator.fee_recipient = Some(paid));
         let mut store = FeeRecipientStore::in_folder(folder.path(), agreed_votes(&node, paid, now));
         assert!(store.with_proposal(None, now, &node.context()).is_err(), "there is none to withdraw");
@@ -424,7 +429,8 @@ mod tests {
             let votes = FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
             FeeRecipientStore::in_folder(folder.path(), votes)
         };
-        let (paid, file) = (ExecutionAddress::new([7; 20]), folder.path().join(AGREED_FEES));
+        let paid = ExecutionAddress::new([7; 20]);
+        let file = folder.path().join(AGREED_FEES);
         let votes = agreed_votes(&node, paid, UnixMillis::new(SIGNED_S * 1_000));
         let agreed_s = votes.agreed_s(SIGNED_S).unwrap();
         let mut late = open();

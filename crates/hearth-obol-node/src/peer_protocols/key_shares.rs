@@ -46,8 +46,12 @@ impl KeyShareProofs {
             return;
         }
         let challenge = Challenge::new(rand::random());
-        let (host, results, id, me) = (node.host.clone(), node.results.clone(), node.id, node.me);
-        let (spec, cluster) = (Arc::clone(node.spec), node.cluster.clone());
+        let host = node.host.clone();
+        let results = node.results.clone();
+        let id = node.id;
+        let me = node.me;
+        let spec = Arc::clone(node.spec);
+        let cluster = node.cluster.clone();
         node.tasks.spawn(async move {
             let check = match host.request(peer, KEY_SHARES_PROTOCOL, challenge.ask(id)).await {
                 Ok(answer) => {

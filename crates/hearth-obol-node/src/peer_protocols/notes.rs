@@ -204,7 +204,8 @@ impl NoteBook {
         }
         if let Some(bytes) = self.notes.take_unsaved() {
             self.writes.begin();
-            let (mut contents, long) = (vec![self.file.next_content(bytes)], self.notes.long_notes());
+            let mut contents = vec![self.file.next_content(bytes)];
+            let long = self.notes.long_notes();
             if !long.is_empty() {
                 contents.push(self.long_file.next_content(long));
             }
@@ -368,9 +369,11 @@ mod tests {
         let (node, _results) = TestNode::start().await;
         let no_notes = || Notes::new(node.id, node.operators.clone());
         let mut book = NoteBook::in_folder(folder.path(), no_notes());
-        let (sam, now) = (operator(1), clock::now());
+        let sam = operator(1);
+        let now = clock::now();
         let mut receive = |at, body: &[u8]| {
-            let (mut notes, until) = (no_notes(), now.saturating_add(2 * HOUR_MS));
+            let mut notes = no_notes();
+            let until = now.saturating_add(2 * HOUR_MS);
             let note = Note { kind: "absence".into(), subject: Vec::new(), at, until, body: body.to_vec() };
             notes.add_own(sam, &NodeKey::from_bytes(&[2; 32]).unwrap(), note).unwrap();
             book.on_reply(sam, &notes.news().unwrap().request, Duration::ZERO, &node.context())
@@ -387,9 +390,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (node, _results) = TestNode::start().await;
         let open = || NoteBook::in_folder(folder.path(), Notes::new(node.id, node.operators.clone()));
-        let (mut book, now) = (open(), clock::now());
+        let mut book = open();
+        let now = clock::now();
         for number in 1..=64 {
-            let (kind, until) = ("absence".to_owned(), now.saturating_add(HOUR_MS));
+            let kind = "absence".to_owned();
+            let until = now.saturating_add(HOUR_MS);
             book.write(Note { kind, subject: Vec::new(), at: now, until, body: vec![number] }, &node.context());
             book.on_stop(&node.context());
         }
@@ -412,7 +417,8 @@ mod tests {
             about.note(clock::now())
         };
         let unsent = |book: &mut NoteBook| {
-            let (request, now) = (no_notes().ask(), clock::now());
+            let request = no_notes().ask();
+            let now = clock::now();
             let answer = book.notes.answer(operator(1), &request, now).unwrap().0;
             assert_eq!(answer, no_notes().answer(operator(1), &request, now).unwrap().0);
             assert_eq!((book.notes.ask(), book.notes.news()), (request, None));

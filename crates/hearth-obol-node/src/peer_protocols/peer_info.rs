@@ -89,7 +89,9 @@ impl PeerInfoHandle {
         let mut rounds = interval_at(Instant::now() + ROUND, ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let duplicates = DuplicateDetector::new(instance, quiet_ms(spec));
-        let (instances, has_duplicate, chain) = (BTreeMap::new(), false, None);
+        let instances = BTreeMap::new();
+        let has_duplicate = false;
+        let chain = None;
         Self {
             lock_hash,
             nickname,
@@ -380,7 +382,9 @@ mod tests {
     // Shows: copied-folder, duplicate-instance, two-copies
     #[tokio::test]
     async fn duplicate_instances_stop_until_only_the_newer_one_runs() {
-        let (mut sam, mut maya, mut copy) = (handle(SAM, 0), handle(MAYA, 0), handle(MAYA, 1_000));
+        let mut sam = handle(SAM, 0);
+        let mut maya = handle(MAYA, 0);
+        let mut copy = handle(MAYA, 1_000);
         let waits = |handle: &PeerInfoHandle, second| handle.gives_way(at(second)).is_some();
         assert!(
             !asks(&mut maya, &mut sam, 990) && !asks(&mut copy, &mut sam, 1_001),
@@ -403,7 +407,8 @@ mod tests {
     // Shows: two-address-changes
     #[tokio::test]
     async fn operator_learns_the_addresses_of_the_others() {
-        let (mut sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
+        let mut sam = handle(SAM, 0);
+        let mut maya = handle(MAYA, 0);
         let priya = OperatorIndex::new(2).unwrap();
         let addresses = BTreeMap::from([(priya, vec!["/ip4/203.0.113.7/tcp/3610".to_owned()])]);
         let question = request(&maya, MAYA, 1);
@@ -415,7 +420,8 @@ mod tests {
 
     #[tokio::test]
     async fn latest_time_of_the_peers_is_by_their_own_clocks() {
-        let (sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
+        let sam = handle(SAM, 0);
+        let mut maya = handle(MAYA, 0);
         for (sent, expected) in [(100, 100), (90, 100), (160, 160)] {
             let answer = request(&sam, SAM, sent);
             maya.take(SAM, &answer, at(9_000), Duration::ZERO).unwrap();
@@ -425,7 +431,8 @@ mod tests {
 
     #[tokio::test]
     async fn forged_duplicate_is_ignored_and_any_request_gets_a_reply() {
-        let (sam, mut maya) = (handle(SAM, 0), handle(MAYA, 0));
+        let sam = handle(SAM, 0);
+        let mut maya = handle(MAYA, 0);
         // Sam's key signs a statement about a second instance of Maya's node.
         let instance = InstanceId { started: at(50), number: [9; 16] };
         let invented = Presence { instance, said: at(100) }.sign(LOCK, &key(SAM));

@@ -167,7 +167,8 @@ mod tests {
         let _restarted = programs.record(operator(1), &info("charon", 3_000), 0, &spec);
         let checkpoint = Checkpoint { epoch: Epoch::new(3), root: Root::new([1; 32]) };
         let signed = |head| {
-            let (beacon_block_root, index) = (Root::new([head; 32]), CommitteeIndex::new(0));
+            let beacon_block_root = Root::new([head; 32]);
+            let index = CommitteeIndex::new(0);
             let data = AttestationData {
                 slot: SLOT,
                 index,
@@ -178,7 +179,8 @@ mod tests {
             let signature = SignatureBytes::new([head; 96]);
             Box::new(SignedData { data, root: SigningRoot::new([head; 32]), signature })
         };
-        let (validator, share) = (ValidatorPubkey::new([1; 48]), operator(1).share());
+        let validator = ValidatorPubkey::new([1; 48]);
+        let share = operator(1).share();
         let proof = Equivocation::Partials { validator, share, first: signed(1), second: signed(2) };
         assert!(programs.accuse(EquivocationProof { proof, ..accusation() }, &spec).is_some());
     }

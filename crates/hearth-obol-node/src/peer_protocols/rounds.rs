@@ -51,9 +51,12 @@ mod tests {
     #[tokio::test]
     async fn endless_news_of_a_peer_is_stored_in_rounds() {
         let home = Home::new().await;
-        let (change, node) = (home.changed(CHANGES, None), home.node.context());
-        let (operators, now) = (home.node.operators.clone(), clock::now());
-        let (folder, installation) = (home.cluster(), home.installation());
+        let change = home.changed(CHANGES, None);
+        let node = home.node.context();
+        let operators = home.node.operators.clone();
+        let now = clock::now();
+        let folder = home.cluster();
+        let installation = home.installation();
         let mut protocols = PeerProtocols::open(
             &folder,
             &installation,
@@ -63,13 +66,15 @@ mod tests {
             node.status,
         );
 
-        let (sam, key) = (operator(1), NodeKey::from_bytes(&[2; 32]).unwrap());
+        let sam = operator(1);
+        let key = NodeKey::from_bytes(&[2; 32]).unwrap();
         let mut votes = FeeRecipientVotes::new(node.id, operators.clone(), node.cluster.threshold);
         let mut notes = Notes::new(node.id, operators);
         let mut switch = home.previous(None).switch().unwrap();
         let mut news = |number: u8| {
             votes.vote(sam, &key, ExecutionAddress::new([number; 20]), now);
-            let (kind, until) = ("absence".to_owned(), now.saturating_add(3_600_000));
+            let kind = "absence".to_owned();
+            let until = now.saturating_add(3_600_000);
             let note = Note { kind, subject: Vec::new(), at: now, until, body: vec![number] };
             notes.add_own(sam, &key, note).unwrap();
             // An earlier epoch replaces a later one.

@@ -149,7 +149,8 @@ impl SwitchBook {
 
     /// Sets the beacon nodes and the view of this node. No switch begins without them.
     pub(crate) fn follow(&mut self, beacon: Arc<BeaconNodes>, view: Watcher) {
-        (self.beacon, self.view) = (Some(beacon), Some(view));
+        self.beacon = Some(beacon);
+        self.view = Some(view);
     }
 
     /// First epoch that these key shares may sign for. `None`: those of an earlier generation may still sign.
@@ -302,11 +303,15 @@ impl SwitchBook {
     fn stop(&mut self, position: usize, node: &NodeContext<'_>) {
         let Some(Later { steps, holding, folder }) = self.after.get_mut(position) else { return };
         let lock = folder.as_ref().filter(|_| *holding != Holding::SetAside).map(|folder| folder.join(LOCK));
-        let (by, steps) = (steps.switch.new_lock(), steps.content());
+        let by = steps.switch.new_lock();
+        let steps = steps.content();
         self.key_shares = KeyShares::Stopping;
-        let (cluster, share, from) = (self.cluster.lock, node.me.share(), next_epoch(node.spec));
+        let cluster = self.cluster.lock;
+        let share = node.me.share();
+        let from = next_epoch(node.spec);
         let replacement = Replacement { cluster, share, by, from, destroyed: false };
-        let (folder, installation) = (self.folder.clone(), Arc::clone(&self.installation));
+        let folder = self.folder.clone();
+        let installation = Arc::clone(&self.installation);
         let results = node.results.clone();
         node.tasks.spawn_blocking(move || {
             let stop = || {
@@ -324,8 +329,11 @@ impl SwitchBook {
         if self.key_shares == KeyShares::NotStopped {
             self.key_shares = KeyShares::InUse;
         }
-        let (folder, lock, beacon) = (self.folder.clone(), self.cluster.lock, self.beacon.clone());
-        let (spec, results) = (Arc::clone(node.spec), node.results.clone());
+        let folder = self.folder.clone();
+        let lock = self.cluster.lock;
+        let beacon = self.beacon.clone();
+        let spec = Arc::clone(node.spec);
+        let results = node.results.clone();
         let is_proven = self.view.as_mut().is_some_and(|view| is_proven(&view.current()));
         node.tasks.spawn(async move {
             let found = tokio::task::spawn_blocking(move || Found::read(&folder, lock)).await;

@@ -63,7 +63,8 @@ impl TestNode {
         peers: Vec<PeerConfig>,
         protocols: Vec<Protocol>,
     ) -> (Self, Events, mpsc::Receiver<ProtocolEvent>) {
-        let (id, identity) = (LockHash::new([3; 32]), key(number));
+        let id = LockHash::new([3; 32]);
+        let identity = key(number);
         let operators = peers.iter().map(|peer| peer.operator).collect();
         let config = HostConfig {
             secret_key: identity.to_bytes(),

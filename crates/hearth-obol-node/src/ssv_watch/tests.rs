@@ -41,8 +41,10 @@ struct Node {
 
 impl Home {
     fn new() -> Self {
-        let (folder, contract) = (tempfile::tempdir().unwrap(), Arc::new(Mutex::new(Contract::new())));
-        let (url, file) = (serve(&contract), split(folder.path(), "keyshares.json", (2, 0)));
+        let folder = tempfile::tempdir().unwrap();
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let url = serve(&contract);
+        let file = split(folder.path(), "keyshares.json", (2, 0));
         Self { folder, contract, url, file }
     }
 
@@ -61,7 +63,8 @@ impl Home {
     /// Registers a validator with its key shares.
     fn register(&self, position: usize) {
         let shares = &self.file.validators()[position];
-        let (validator, data) = (shares.validator(), shares.data().to_bytes());
+        let validator = shares.validator();
+        let data = shares.data().to_bytes();
         let values = (&IDS[..], &validator.as_bytes()[..], &data[..]);
         self.emit(validator_added(owner().account(), values, &ClusterSnapshot::NEW));
     }
@@ -76,14 +79,16 @@ impl Home {
         let mut spec = chain_spec(ForkName::Electra, 32);
         // Before genesis nothing is due, so that no check waits for the quiet part of a slot.
         spec.genesis_time = UnixMillis::new(u64::MAX);
-        let (spec, folder) = (Arc::new(spec), self.folder.path());
+        let spec = Arc::new(spec);
+        let folder = self.folder.path();
         let installation = Installation::at(folder.join("state"));
         let marker = RollbackMarkerFile::of(&installation, CLUSTER, ShareIndex::new(1).unwrap()).unwrap();
         let (driver, heard) = mpsc::channel(64);
         let place = SignerPlace { installation: Arc::new(installation), program: None, in_node: false };
         let thread = SigningThread::start(&place, folder).unwrap();
         let registered = recall_registered(folder);
-        let (epoch, now) = (Epoch::default(), UnixMillis::default());
+        let epoch = Epoch::default();
+        let now = UnixMillis::default();
         let request = OpenHistory {
             chain: Chain::from(&*spec),
             marker: None,

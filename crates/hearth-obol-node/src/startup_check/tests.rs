@@ -19,7 +19,8 @@ fn start_of(epoch: u64) -> UnixMillis {
 
 /// Check of a node that starts in an epoch, and has a decision of it.
 fn started(epoch: u64, reason: Option<HistoryGap>) -> StartupCheckTask {
-    let (threshold, epoch_now) = (Threshold::default_for(4), Epoch::new(epoch));
+    let threshold = Threshold::default_for(4);
+    let epoch_now = Epoch::new(epoch);
     let cluster = Cluster { me: operator(0), operators: 4, threshold, validators: BTreeMap::new() };
     let gap = reason.map(|reason| StoredGap::Open(Gap::new(reason, epoch_now)));
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: epoch_now };
@@ -113,7 +114,8 @@ fn sleep_is_noticed_even_if_the_elapsed_time_includes_it() {
 
 #[test]
 fn repeated_replies_are_stored_once_and_queries_slow_down() {
-    let (mut task, mut asked) = (started(9, Some(HistoryGap::New)), 0);
+    let mut task = started(9, Some(HistoryGap::New));
+    let mut asked = 0;
     for _ in 0..600 {
         if task.query(operator(1)).is_some() {
             asked += 1;
@@ -143,7 +145,8 @@ fn only_decisions_from_before_the_start_or_the_end_of_the_wait_are_closed() {
 fn new_history_is_confirmed_only_by_answers_with_a_stored_vote_of_the_cluster() {
     let validator = ValidatorPubkey::new([1; 48]);
     let voted = |epoch: u64| {
-        let (source, target) = (Epoch::new(epoch - 1), Epoch::new(epoch));
+        let source = Epoch::new(epoch - 1);
+        let target = Epoch::new(epoch);
         let slot = spec().first_slot(target);
         let vote = UnsignedAttestation { slot, source, target, root: SigningRoot::new([1; 32]) };
         Agreements { votes: vec![(validator, vote)], blocks: Vec::new() }
@@ -179,7 +182,8 @@ fn gap_stays_open_while_a_reply_is_stored() {
 #[test]
 fn fence_waits_while_the_clock_may_be_ahead() {
     // The true epoch is 9.
-    let (mut task, ahead_ms) = (started(500, Some(HistoryGap::Moved)), start_of(500).millis_since(start_of(9)));
+    let mut task = started(500, Some(HistoryGap::Moved));
+    let ahead_ms = start_of(500).millis_since(start_of(9));
     task.run_until(start_of(501), ahead_ms);
     assert!(!task.doubts_clock(), "it waits in any case");
     task.run_until(start_of(600), ahead_ms);

@@ -182,7 +182,8 @@ async fn preferences(
     headers: HeaderMap,
     body: Bytes,
 ) -> Result<Response, Response> {
-    let (mut offered, mut advice) = (Vec::new(), None);
+    let mut offered = Vec::new();
+    let mut advice = None;
     for SignedProposerPreferences { message, signature } in list(&headers, &body).map_err(bad_request)? {
         let duty = Duty { slot: message.proposal_slot, kind: DutyKind::ProposerPreferences };
         advice = advice.or_else(|| other_settings(&handle, duty, &message));

@@ -87,7 +87,8 @@ fn renamed_text(names: &HashMap<String, String>, text: &str) -> String {
 
 /// Replaces every known public key in a text.
 fn renamed(names: &HashMap<String, String>, text: &[u8]) -> Vec<u8> {
-    let (mut out, mut rest) = (Vec::with_capacity(text.len()), text);
+    let mut out = Vec::with_capacity(text.len());
+    let mut rest = text;
     while let Some((before, from)) =
         rest.windows(2).position(|pair| pair == b"0x").and_then(|at| rest.split_at_checked(at))
     {

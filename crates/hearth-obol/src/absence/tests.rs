@@ -102,7 +102,10 @@ impl Group {
 
 #[test]
 fn two_operators_who_ask_at_once_restart_one_after_the_other() {
-    let (maya, sam, priya, tomas) = (0, 1, 2, 3);
+    let maya = 0;
+    let sam = 1;
+    let priya = 2;
+    let tomas = 3;
     let mut group = Group::of_four();
     for me in [maya, sam] {
         group.planners[usize::from(me)].request(RESTART);
@@ -175,7 +178,10 @@ fn absence_ends_with_the_epoch_in_which_the_node_signs_again() {
 /// permits everything.
 #[test]
 fn late_permission_shares_no_epoch_with_an_absence_that_is_over() {
-    let (maya, sam, priya, tomas) = (0, 1, 2, 3);
+    let maya = 0;
+    let sam = 1;
+    let priya = 2;
+    let tomas = 3;
     for asks_again in [false, true] {
         let mut group = Group::of_four();
         group.planners[usize::from(maya)].request(RESTART);
@@ -295,7 +301,8 @@ fn operator_that_takes_no_part_permits_nothing_and_restarts_by_chance() {
 #[test]
 fn drill_needs_the_owners_of_the_other_nodes() {
     let mut group = Group::of_four();
-    let (now, epoch) = (UnixMillis::new(START_MS), Epoch::new(NOW));
+    let now = UnixMillis::new(START_MS);
+    let epoch = Epoch::new(NOW);
     let _proposal = group.planners[0].propose_drill(AbsenceReason::DrillProposal, now, epoch);
     group.settle();
     let agree =

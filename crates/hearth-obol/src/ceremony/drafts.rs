@@ -177,7 +177,8 @@ impl Drafts {
         let roots = self.roots(purpose).map_err(internal)?;
         if purpose == Purpose::Lock {
             let root = roots.first().ok_or((None, Reason::NoSuchPurpose))?;
-            let (mut signatures, mut signers) = (Vec::new(), Vec::new());
+            let mut signatures = Vec::new();
+            let mut signers = Vec::new();
             for keys in &self.keys {
                 for partial in self.partials(purpose, keys) {
                     signatures.push(partial.signature);

@@ -91,7 +91,8 @@ pub const fn longest(operators: u8) -> usize {
 
 /// Encodes an operator's key for the ceremony.
 pub fn encode_node_key(ceremony: &Root, key: &PublicKey) -> Vec<u8> {
-    let (session_id, public_key) = (ceremony.as_bytes().to_vec(), key.to_bytes().to_vec());
+    let session_id = ceremony.as_bytes().to_vec();
+    let public_key = key.to_bytes().to_vec();
     NodePubKeyMessage { session_id, public_key, shares: None }.encode_to_vec()
 }
 
@@ -106,7 +107,8 @@ pub fn decode_node_key(bytes: &[u8], ceremony: &Root, most: usize) -> Result<Pub
 
 /// Encodes the key of an operator with existing key shares. `shares` are their public keys, one per validator.
 pub fn encode_holder_key(ceremony: &Root, key: &PublicKey, shares: &[PublicKey]) -> Vec<u8> {
-    let (session_id, public_key) = (ceremony.as_bytes().to_vec(), key.to_bytes().to_vec());
+    let session_id = ceremony.as_bytes().to_vec();
+    let public_key = key.to_bytes().to_vec();
     let public_key_shares = shares.iter().map(|share| share.to_bytes().to_vec()).collect();
     let shares = Some(NodePubKeyShares { public_key_shares });
     NodePubKeyMessage { session_id, public_key, shares }.encode_to_vec()
@@ -132,7 +134,8 @@ pub fn decode_holder_key(
 
 /// Encodes the public key of an operator's share.
 pub fn encode_public_share(ceremony: &Root, share: &PublicKey) -> Vec<u8> {
-    let (session_id, public_key_share) = (ceremony.as_bytes().to_vec(), share.to_bytes().to_vec());
+    let session_id = ceremony.as_bytes().to_vec();
+    let public_key_share = share.to_bytes().to_vec();
     ValidatorPubKeyShareMessage { session_id, public_key_share }.encode_to_vec()
 }
 
@@ -144,7 +147,8 @@ pub fn decode_public_share(bytes: &[u8], ceremony: &Root, most: usize) -> Result
 
 /// Encodes the message of an operator that leaves the cluster and has no new share.
 pub fn encode_no_share(ceremony: &Root) -> Vec<u8> {
-    let (session_id, public_key_share) = (ceremony.as_bytes().to_vec(), Vec::new());
+    let session_id = ceremony.as_bytes().to_vec();
+    let public_key_share = Vec::new();
     ValidatorPubKeyShareMessage { session_id, public_key_share }.encode_to_vec()
 }
 

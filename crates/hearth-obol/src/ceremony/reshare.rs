@@ -54,7 +54,8 @@ pub(super) struct Resharing {
 impl Resharing {
     /// Draws all secret values. `None` if the change keeps the existing key shares.
     pub(super) fn new(member: &ChangeMember, ceremony: Root, rng: &mut impl CryptoRng) -> Option<Self> {
-        let (plan, me) = (Arc::clone(member.plan()), member.me());
+        let plan = Arc::clone(member.plan());
+        let me = member.me();
         let params = plan.reshare()?.clone();
         let key = SecretKey::generate(rng);
         let drawn = member.copy_shares().into_iter().map(|share| Dealing::draw(share, &params, rng)).collect();
@@ -207,7 +208,8 @@ impl Runs for Resharing {
         let plan = Arc::clone(&self.plan);
         let Some(keys) = plan.lock().validators().get(validator) else { return Ok(false) };
         let old = OldKey::new(&self.params, keys.group, &keys.shares).ok_or_else(mismatch)?;
-        let (member, dealing) = (self.member()?, self.drawn.pop_front());
+        let member = self.member()?;
+        let dealing = self.drawn.pop_front();
         let number = u32::try_from(validator).unwrap_or(u32::MAX);
         let (mut run, deals) = Run::begin(&member, number, old, dealing).ok_or_else(mismatch)?;
         for bundle in self.inbox.take_bundles(run.session()) {

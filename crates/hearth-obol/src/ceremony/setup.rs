@@ -94,7 +94,8 @@ impl Setup {
         rng: &mut impl CryptoRng,
     ) -> Result<Self, Reason> {
         let plan = Arc::clone(member.plan());
-        let (old, definition) = (plan.lock(), plan.definition().clone());
+        let old = plan.lock();
+        let definition = plan.definition().clone();
         let definition_hash = old.lock().definition.compute_definition_hash()?;
         let participants = plan.participants().iter();
         let operators: BTreeMap<OperatorIndex, NodePublicKey> =
@@ -148,7 +149,8 @@ impl Setup {
         let kind = if runs.is_some() { Kind::Pedersen(definition_hash) } else { Kind::Frost };
         let signer = BroadcastSigner::new(session, params, kind, node_key);
         let broadcasts = BroadcastExchange::new(session, params.me, operators, signer);
-        let (plan, shares) = (None, Vec::new());
+        let plan = None;
+        let shares = Vec::new();
         Ok(Self { definition_hash, definition, plan, params, broadcasts, runs, round_one, shares })
     }
 }

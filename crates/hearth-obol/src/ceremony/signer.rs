@@ -78,7 +78,8 @@ impl BroadcastSigner {
             BroadcastContent::NodeKey(node_key) => Some(node_key),
             _ => None,
         };
-        let (topic, digest) = (content.topic, self.session.digest(&content));
+        let topic = content.topic;
+        let digest = self.session.digest(&content);
         let signed = SignedBroadcast { topic, digest, node_key };
         self.store(from, signed)?;
         Ok((signed, broadcast::encode_response(topic, &key.sign(&digest))))
@@ -101,7 +102,8 @@ impl BroadcastSigner {
 
     /// Decodes a broadcast and checks that it belongs to its sender.
     pub(super) fn read(&self, from: OperatorIndex, content: &Content) -> Result<BroadcastContent, Reason> {
-        let (value, share) = (&content.value, from.share());
+        let value = &content.value;
+        let share = from.share();
         Ok(match (content.topic, &self.kind) {
             (Topic::RoundOne, _) => BroadcastContent::Round1(frost::decode_round1(value, share, &self.params)?),
             (Topic::RoundTwo, _) => BroadcastContent::Round2(frost::decode_round2(value, share, &self.params)?),
@@ -111,7 +113,8 @@ impl BroadcastSigner {
                 BroadcastContent::NodeKey(pedersen::decode_node_key(value, ceremony, most)?)
             }
             (Topic::NodeKey, Kind::Reshare(ceremony, plan)) => {
-                let (shares, most) = (plan.key_shares_of(from), self.most_content());
+                let shares = plan.key_shares_of(from);
+                let most = self.most_content();
                 BroadcastContent::NodeKey(pedersen::decode_holder_key(value, ceremony, &shares, most)?)
             }
             (Topic::NodeSignature, Kind::Reshare(_, plan)) => {

@@ -155,7 +155,9 @@ pub fn versions_agree(ours: &str, theirs: &str) -> bool {
 fn numbers(version: &str) -> Option<(u32, u32, Option<u32>)> {
     let (core, _) = version.split_once('-').unwrap_or((version, ""));
     let mut parts = core.strip_prefix('v')?.split('.').map(|part| part.parse().ok());
-    let (major, minor, patch) = (parts.next()??, parts.next()??, parts.next());
+    let major = parts.next()??;
+    let minor = parts.next()??;
+    let patch = parts.next();
     if parts.next().is_some() || patch == Some(None) {
         return None;
     }

@@ -97,7 +97,8 @@ mod tests {
     #[test]
     fn earlier_change_does_not_win_after_an_operator_has_stopped_for_the_later_one() {
         // Operator 0 is replaced in the later change, and operator 3 is dishonest. This is operator 2.
-        let (stopped, agreed) = (SwitchStep::Stopped(NOW), SwitchStep::Agreed(NOW.next()));
+        let stopped = SwitchStep::Stopped(NOW);
+        let agreed = SwitchStep::Agreed(NOW.next());
         for (name, own, stops, expected) in [
             ("operator 1 may have stopped for the later one", agreed, &[0, 3][..], None),
             ("the later one has no certificate", SwitchStep::Ready, &[0, 3], Some((0, SwitchAction::Stop))),

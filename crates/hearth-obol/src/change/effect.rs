@@ -55,8 +55,10 @@ impl ChangeEffect {
     /// Sentences that every operator reads before it agrees.
     pub fn sentences(&self) -> Vec<String> {
         let numbers = self.leaving.iter().map(u8::to_string).collect::<Vec<_>>().join(", ");
-        let ((old_threshold, old_operators), (threshold, operators)) = (self.before, self.after);
-        let (old_threshold, threshold) = (old_threshold.count(), threshold.count());
+        let (old_threshold, old_operators) = self.before;
+        let (threshold, operators) = self.after;
+        let old_threshold = old_threshold.count();
+        let threshold = threshold.count();
         let mut all = vec![
             match self.leaving.len() {
                 0 => text!("changeEffect.noneLeaves"),

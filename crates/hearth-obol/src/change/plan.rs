@@ -66,7 +66,8 @@ impl ChangePlan {
             key: operator.key,
             role: Role::Stays,
         });
-        let (mut participants, mut addresses) = (all.collect::<Vec<_>>(), Vec::new());
+        let mut participants = all.collect::<Vec<_>>();
+        let mut addresses = Vec::new();
         match change {
             Change::RenewShares => {}
             Change::AddOperators(records) | Change::Grow(records) => add(&mut participants, records)?,
@@ -97,8 +98,8 @@ impl ChangePlan {
         };
         effect.check()?;
         let keeps_shares = matches!(change, Change::AddValidators(_));
-        let (version, needed) =
-            (lock.lock().definition.version, if keeps_shares { Version::V1_6 } else { Version::V1_7 });
+        let version = lock.lock().definition.version;
+        let needed = if keeps_shares { Version::V1_6 } else { Version::V1_7 };
         if version < needed {
             return Err(ChangeRefusal::OldLock { version, needed });
         }
@@ -310,7 +311,8 @@ fn reshare(
     let without = |role: Role| -> BTreeSet<OperatorIndex> {
         participants.iter().filter(|known| known.role != role).map(|known| known.position).collect()
     };
-    let (dealers, receivers) = (without(Role::Joins), without(Role::Leaves));
+    let dealers = without(Role::Joins);
+    let receivers = without(Role::Leaves);
     // Charon compares positions of the old cluster with the size of the new one.
     if dealers.first().is_none_or(|first| first.position() >= receivers.len()) {
         return Err(ChangeRefusal::NoFirstOperator(receivers.len()));

@@ -167,7 +167,8 @@ impl Switch {
                 SwitchStep::Stopped(_) | SwitchStep::Destroyed(_) => {}
             }
         }
-        let (first, last) = (epochs.iter().min()?, epochs.iter().max()?);
+        let first = epochs.iter().min()?;
+        let last = epochs.iter().max()?;
         (first.saturating_add(NOTICE) >= *last).then_some(*last)
     }
 
@@ -176,7 +177,8 @@ impl Switch {
     /// `has_files`: it has the files of the new cluster, and knows that all others have theirs. `now`: epoch of
     /// the next slot.
     pub fn next(&self, me: OperatorIndex, has_files: bool, now: Epoch) -> Option<SwitchAction> {
-        let (own, agreed) = (self.step_of(me), self.agreed());
+        let own = self.step_of(me);
+        let agreed = self.agreed();
         if own.is_some_and(SwitchStep::is_stopped) {
             return None;
         }

@@ -53,7 +53,8 @@ pub(super) fn agreed_absences<'a>(
     }
     let start = |epoch: Epoch| cluster.genesis.saturating_add(epoch.get().saturating_mul(cluster.epoch_ms));
     let agreed = |(operator, absence): (OperatorIndex, AbsenceNote)| {
-        let (from, until) = (start(absence.first), start(absence.end()?.next()));
+        let from = start(absence.first);
+        let until = start(absence.end()?.next());
         let permitted = permissions.get(&absence.id(operator))?.iter();
         // An absence can begin in the current epoch. A permission that was given after it does not count.
         let in_time = from.saturating_add(cluster.epoch_ms);
@@ -96,7 +97,8 @@ mod tests {
         };
         let announced = absence(AbsenceReason::Announced, AbsenceStage::Open);
         let over = absence(AbsenceReason::Drill, AbsenceStage::Over(Epoch::new(11)));
-        let (before, after) = (begin.saturating_add(EPOCH_MS - 1), begin.saturating_add(EPOCH_MS));
+        let before = begin.saturating_add(EPOCH_MS - 1);
+        let after = begin.saturating_add(EPOCH_MS);
         for (name, absence, permissions, epochs) in [
             ("two others agreed", announced, vec![(0, before), (1, before)], 10),
             ("one agreed", announced, vec![(0, before)], 0),

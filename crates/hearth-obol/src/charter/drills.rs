@@ -88,7 +88,8 @@ mod tests {
     fn drill_counts_for_a_year_if_enough_other_operators_observed_it() {
         let month: Month = "2026-11".parse().unwrap();
         let start = |month: &str| month.parse::<Month>().unwrap().start();
-        let (december, last_year) = (start("2025-12"), start("2025-12").saturating_sub(1));
+        let december = start("2025-12");
+        let last_year = start("2025-12").saturating_sub(1);
         for (name, results, drills) in [
             ("this month", vec![(0, month.start()), (1, month.start())], 1),
             ("eleven months ago", vec![(0, december), (3, december)], 1),

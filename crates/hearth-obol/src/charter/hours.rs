@@ -127,7 +127,8 @@ mod tests {
             honest in hours(7),
             hostile in prop::collection::vec(prop::option::of((any::<[u32; 4]>(), any::<[u32; 7]>())), 2),
         ) {
-            let (cluster, all) = (cluster(operators, needed), usize::from(operators));
+            let cluster = cluster(operators, needed);
+            let all = usize::from(operators);
             let honest = &honest[..all - faulty];
             let lie = |lie: &Option<([u32; 4], [u32; 7])>| {
                 let ([duties, votes, on_time, network_on_time], signed) = (*lie)?;

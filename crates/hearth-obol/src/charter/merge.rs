@@ -45,7 +45,8 @@ mod tests {
             let false_ones = false_ones.into_iter().take(faulty);
             let honest = &honest[..(2 * faulty).max(1)];
             let result = merged(honest.iter().copied().chain(false_ones), faulty).unwrap();
-            let (least, most) = (honest.iter().min().unwrap(), honest.iter().max().unwrap());
+            let least = honest.iter().min().unwrap();
+            let most = honest.iter().max().unwrap();
             prop_assert!((*least..=*most).contains(&result), "{result} of {honest:?}");
         }
     }

@@ -25,7 +25,9 @@ pub struct Outages {
 impl Outages {
     /// Finds the outages in successive hours.
     pub(super) fn find(charter: Option<&Charter>, hours: impl IntoIterator<Item = DutyHour>) -> Self {
-        let (mut outages, mut silent, mut urgent) = (Self::default(), 0, 0);
+        let mut outages = Self::default();
+        let mut silent = 0;
+        let mut urgent = 0;
         // The month ends each outage.
         let end = DutyHour { signed: true, has_spare: true };
         for DutyHour { signed, has_spare } in hours.into_iter().chain([end]) {
@@ -38,7 +40,8 @@ impl Outages {
                 outages.count += 1;
                 outages.answered += u32::from(charter.is_some_and(is_answered));
                 outages.longest_hours = outages.longest_hours.max(silent);
-                (silent, urgent) = (0, 0);
+                silent = 0;
+                urgent = 0;
             }
         }
         outages

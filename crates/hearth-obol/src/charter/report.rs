@@ -125,7 +125,9 @@ impl Evidence<'_> {
         let excused = charter.map_or(0, |charter| usize::try_from(charter.absence_hours).unwrap_or(usize::MAX));
         let excused: BTreeSet<u64> = absent.iter().copied().take(excused).collect();
 
-        let (mut duties, mut signed, mut duty_hours) = (0, 0, Vec::new());
+        let mut duties = 0;
+        let mut signed = 0;
+        let mut duty_hours = Vec::new();
         for (hour, merged) in self.hours.iter().filter(|(_, merged)| merged.duties > 0) {
             let Some(Some(count)) = merged.signed.get(operator.position()).copied() else { continue };
             if !excused.contains(hour) {

@@ -210,7 +210,8 @@ pub fn read_deposit_file(json: &[u8], network: &Network) -> Result<Vec<Deposit>,
 
 /// Name of the deposit file for this amount.
 pub fn file_name(amount: Gwei) -> String {
-    let (whole, rest) = (amount.get() / ETH, amount.get() % ETH);
+    let whole = amount.get() / ETH;
+    let rest = amount.get() % ETH;
     match (whole, rest) {
         (32, 0) => "deposit-data.json".to_owned(),
         (_, 0) => format!("deposit-data-{whole}eth.json"),

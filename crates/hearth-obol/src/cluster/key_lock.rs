@@ -121,7 +121,8 @@ impl KeyLock {
     /// Whether the key may be used despite this lock file.
     pub fn admits(&self, claimant: &Claimant<'_>, now: UnixMillis) -> Result<(), KeyInUse> {
         let command = self.command.clone();
-        let (now_ms, at) = (now.get(), self.timestamp.get());
+        let now_ms = now.get();
+        let at = self.timestamp.get();
         let predecessor = claimant.machine.is_some() && self.machine.as_deref() == claimant.machine;
         if !predecessor {
             if at > now_ms.saturating_add(KEY_LOCK_FRESH_MS) {
@@ -137,7 +138,8 @@ impl KeyLock {
     /// Like [`Self::admits`], if no program uses the key. Key shares of another cluster may still be in use at
     /// other operators.
     pub fn admits_cluster(&self, cluster: Option<LockHash>, now: UnixMillis) -> Result<(), KeyInUse> {
-        let (now, at) = (now.get(), self.timestamp.get());
+        let now = now.get();
+        let at = self.timestamp.get();
         let age_ms = now.saturating_sub(at);
         let own = cluster.map_or_else(String::new, |hash| hash.to_string());
         let other = &self.cluster_lock_hash;
@@ -233,7 +235,8 @@ mod tests {
 
     #[test]
     fn lock_file_of_charon_is_read() {
-        let (at, cluster) = ("2027-01-15T09:00:00.250999999+01:00", hash(1));
+        let at = "2027-01-15T09:00:00.250999999+01:00";
+        let cluster = hash(1);
         let json = format!(r#"{{"command":"charon run","timestamp":"{at}","cluster_lock_hash":"{cluster}"}}"#);
         let expected = KeyLock { timestamp: UnixMillis::new(NOW + 250), ..left(0, Some(1), None) };
         assert_eq!(KeyLock::from_json(json.as_bytes()), Ok(expected));

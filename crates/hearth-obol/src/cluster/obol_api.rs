@@ -152,7 +152,8 @@ mod tests {
 
     #[test]
     fn every_field_of_a_request_changes_the_root() {
-        let (exit, first) = (exit(), ShareIndex::new(1).unwrap());
+        let exit = exit();
+        let first = ShareIndex::new(1).unwrap();
         let root = |exit: &PartialExit, share| partial_exits_root(std::slice::from_ref(exit), share).unwrap();
         let plain = root(&exit, first);
         for (name, other) in [

@@ -207,7 +207,8 @@ mod tests {
 
     /// Validator of four operators with a threshold of three, and their secret shares.
     fn validator() -> (ClusterValidator, Vec<SecretKey>, Threshold) {
-        let (secret, threshold) = (SecretKey::from_bytes(&[9; 32]).unwrap(), Threshold::default_for(4));
+        let secret = SecretKey::from_bytes(&[9; 32]).unwrap();
+        let threshold = Threshold::default_for(4);
         let shares = threshold::split(&secret, threshold, 4, &mut ChaCha20Rng::seed_from_u64(1));
         let public = shares.iter().map(SecretKey::public_key).collect();
         (ClusterValidator::new(secret.public_key(), public), shares, threshold)

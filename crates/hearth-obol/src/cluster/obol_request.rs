@@ -146,9 +146,11 @@ mod tests {
     #[test]
     fn deposits_and_registrations_have_the_documented_form() {
         let key = NodeKey::from_bytes(&[7; 32]).unwrap();
-        let (cluster, share) = (LockHash::new([5; 32]), ShareIndex::new(2).unwrap());
+        let cluster = LockHash::new([5; 32]);
+        let share = ShareIndex::new(2).unwrap();
         let user = ObolUser { cluster, share, key: &key };
-        let (pubkey, signature) = (ValidatorPubkey::new([1; 48]), SignatureBytes::new([4; 96]));
+        let pubkey = ValidatorPubkey::new([1; 48]);
+        let signature = SignatureBytes::new([4; 96]);
         let message = DepositMessage { pubkey, withdrawal_credentials: [1; 32], amount: Gwei::new(32) };
         let request = user.submit_deposits(&[SignedObject { message, signature }]);
         assert_eq!(request.path, format!("/deposit_data/partial_deposits/{cluster}/2"));

@@ -33,7 +33,10 @@ pub(super) fn parse<T: DeserializeOwned>(json: &[u8]) -> Result<T, ParseError> {
 /// Limits the memory before decoding starts, because an entry of two characters can need a hundred bytes. Texts
 /// that are not JSON may pass.
 fn check_structure(json: &[u8]) -> Result<(), ParseError> {
-    let (mut depth, mut values, mut in_text, mut escaped) = (0_usize, 0_usize, false, false);
+    let mut depth = 0_usize;
+    let mut values = 0_usize;
+    let mut in_text = false;
+    let mut escaped = false;
     for byte in json {
         match byte {
             _ if escaped => escaped = false,

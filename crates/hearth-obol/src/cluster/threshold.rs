@@ -9,7 +9,8 @@ use hearth_types::{Quorum, Threshold};
 /// withdrawal address, and they can get the validators slashed. So the threshold must not be below the
 /// consensus quorum.
 pub fn weak_threshold(operators: u8, threshold: Threshold) -> Option<String> {
-    let (t, quorum) = (threshold.count(), Quorum::of(operators).count());
+    let t = threshold.count();
+    let quorum = Quorum::of(operators).count();
     (t < quorum).then(|| text!("threshold.realMoney", threshold = t, operators, quorum))
 }
 
@@ -19,7 +20,9 @@ pub fn weak_threshold(operators: u8, threshold: Threshold) -> Option<String> {
 /// the messages. So `2t - n` dishonest ones are enough for both.
 /// Source: obol-cluster.md 7.
 pub fn threshold_warning(operators: u8, threshold: Threshold) -> Option<String> {
-    let (n, t, quorum) = (usize::from(operators), threshold.count(), Quorum::of(operators).count());
+    let n = usize::from(operators);
+    let t = threshold.count();
+    let quorum = Quorum::of(operators).count();
     if 2 * t <= n {
         return Some(text!("threshold.twoGroups", threshold = t, operators, quorum));
     }

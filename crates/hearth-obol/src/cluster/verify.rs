@@ -209,7 +209,8 @@ impl<'a> Facts<'a> {
     }
 
     fn check_validator_count(&self) -> Result<(), Problem> {
-        let (found, planned) = (self.lock.validators.len(), self.lock.definition.num_validators);
+        let found = self.lock.validators.len();
+        let planned = self.lock.definition.num_validators;
         if found as u64 == planned { Ok(()) } else { Err(Problem::ValidatorCount { found, planned }) }
     }
 
@@ -477,7 +478,9 @@ fn read_keys(lock: &Lock) -> Result<Vec<ClusterValidator>, Problem> {
         let registration = signed_registration(&validator.registration);
         let gas_limit = registration.as_ref().map(|signed| signed.message.gas_limit);
         let mut keys = keys_of(position, validator, operators)?;
-        (keys.fee_recipient, keys.registration, keys.gas_limit) = (fee_recipient, registration, gas_limit);
+        keys.fee_recipient = fee_recipient;
+        keys.registration = registration;
+        keys.gas_limit = gas_limit;
         Ok(keys)
     };
     // Decodes all keys before looking for a problem, so that every run reports the same one.

@@ -182,7 +182,8 @@ impl AbsenceNote {
             None => AbsenceStage::Open,
         };
         let number = u32::from_be_bytes(note.subject.as_slice().try_into().ok()?);
-        let (first, last) = (Epoch::new(first), Epoch::new(last));
+        let first = Epoch::new(first);
+        let last = Epoch::new(last);
         let asked = UnixMillis::new(asked_ms);
         (first <= last).then_some(Self { number, reason, first, last, asked, stage })
     }

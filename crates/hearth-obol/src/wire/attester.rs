@@ -257,7 +257,8 @@ mod tests {
         assert_eq!(written, expected);
         let electra = of_share(ForkName::Electra, 3, 5).unwrap().encode();
         assert_eq!((electra[0], &electra[1..]), (5, &expected[1..]));
-        let (committee_index, validator_index) = (CommitteeIndex::new(3), ValidatorIndex::new(5));
+        let committee_index = CommitteeIndex::new(3);
+        let validator_index = ValidatorIndex::new(5);
         let message =
             DutyMessage::Attestation { data: attestation_data(700), committee_index, validator_index };
         let read = VersionedAttestation::decode(&written).unwrap().into_message();

@@ -255,7 +255,8 @@ impl ConsensusCodec {
     ///
     /// Errors: [`NoAgreement`].
     pub(crate) fn read_agreement(&self, commits: &[Vec<u8>], quorum: usize) -> Result<Agreement, NoAgreement> {
-        let (mut agreement, mut authors) = (None, BTreeSet::new());
+        let mut agreement = None;
+        let mut authors = BTreeSet::new();
         if commits.len() > self.operators.len() {
             return Err(NoAgreement::Mixed);
         }
@@ -309,7 +310,8 @@ impl ConsensusCodec {
         }
         .encode_to_vec();
         if bytes.len() > CONSENSUS_FRAME_BYTES {
-            let (count, most) = (bytes.len(), CONSENSUS_FRAME_BYTES);
+            let count = bytes.len();
+            let most = CONSENSUS_FRAME_BYTES;
             return Err(DraftRejection::TooMuch { what: "bytes", count, most });
         }
         let message = message.map(|claim| ConsensusMessage {
@@ -368,7 +370,9 @@ struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     fn read(frame: &'a [u8], most_justifications: usize) -> Result<Self, ConsensusRejection> {
-        let (mut message, mut justifications, mut values) = (None, Vec::new(), Vec::new());
+        let mut message = None;
+        let mut justifications = Vec::new();
+        let mut values = Vec::new();
         for field in fields(frame) {
             let Field { number, payload, .. } = field.map_err(|_| ConsensusRejection::Undecodable)?;
             match (number, payload) {
@@ -414,7 +418,8 @@ impl RawVote {
         }
         let refused = |_| VoteRejection::Undecodable;
         let mut known = QbftMsg::decode(bytes).map_err(|_| VoteRejection::Undecodable)?;
-        let (mut duty, mut unknown) = (None, Vec::new());
+        let mut duty = None;
+        let mut unknown = Vec::new();
         for field in fields(bytes) {
             match field.map_err(refused)? {
                 Field { number: 2, payload: Some(payload), .. } if duty.is_none() => duty = Some(payload),

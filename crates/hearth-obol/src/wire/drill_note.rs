@@ -147,7 +147,9 @@ mod tests {
 
     #[test]
     fn results_of_drills_survive_a_round_trip() {
-        let (number, first, last) = (1, Epoch::new(7), Epoch::new(9));
+        let number = 1;
+        let first = Epoch::new(7);
+        let last = Epoch::new(9);
         let absence = AbsenceNote {
             number,
             reason: AbsenceReason::Drill,

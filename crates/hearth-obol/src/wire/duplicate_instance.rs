@@ -194,7 +194,8 @@ mod tests {
 
     #[test]
     fn statement_is_valid_only_for_its_signer_and_cluster() {
-        let (said, key_of_it) = (presence(instance(5, 9), 77), key(1));
+        let said = presence(instance(5, 9), 77);
+        let key_of_it = key(1);
         let statement = said.sign(CLUSTER, &key_of_it);
         assert_eq!(Presence::read(&statement, CLUSTER, &key_of_it.public()), Some(said));
         assert_eq!(Presence::read(&statement, CLUSTER, &key(2).public()), None, "another operator");
@@ -293,7 +294,8 @@ mod tests {
 
     #[test]
     fn peer_detects_two_instances_by_their_statements() {
-        let (one, other) = (instance(0, 1), instance(50, 2));
+        let one = instance(0, 1);
+        let other = instance(50, 2);
         let mut instances = PeerInstances::default();
         let mut hear = |instance, said: u8| instances.receive(presence(instance, said.into()), &[said]);
         assert!(!hear(one, 10) && !hear(one, 20) && !hear(other, 60) && !hear(other, 70), "a restart");

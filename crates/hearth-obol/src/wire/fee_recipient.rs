@@ -193,7 +193,8 @@ impl FeeRecipientVotes {
     /// `known_s`: when this node learned of the change. No operator can date it much later than that.
     pub fn agreed_s(&self, known_s: u64) -> Option<u64> {
         let change = self.in_force?;
-        let (signers, confirmed) = (self.signed.get(&change)?, self.confirmed.get(&change)?);
+        let signers = self.signed.get(&change)?;
+        let confirmed = self.confirmed.get(&change)?;
         let limit_s = known_s.saturating_add(AHEAD_S);
         let time_s = |operator: &OperatorIndex| {
             let (revision, _) = signers.get(operator).filter(|(revision, _)| *revision >= TIMED)?;
@@ -269,7 +270,8 @@ impl FeeRecipientVotes {
             fee_recipient: fee_recipient.as_bytes().to_vec(),
             signature: signature.to_vec(),
         };
-        let (mut entries, mut confirmations) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut confirmations = Vec::new();
         for (change, signers) in &self.signed {
             let votes = signers.iter();
             entries.extend(
@@ -313,7 +315,8 @@ impl FeeRecipientVotes {
                 return Err(FeeRecipientRejection::TooMany(list.len()));
             }
         }
-        let (mut signed, mut confirmed) = (self.signed.clone(), self.confirmed.clone());
+        let mut signed = self.signed.clone();
+        let mut confirmed = self.confirmed.clone();
         for entry in entries {
             let (operator, change) = self.read(&entry)?;
             let signers = signed.entry(change).or_default();
@@ -384,7 +387,8 @@ impl FeeRecipientVotes {
         changes.sort_unstable();
         let newest = changes.into_iter().rev().find(|change| proof(change) >= self.needed);
         self.in_force = newest.max(self.in_force);
-        let (in_force, next) = (self.in_force, self.next());
+        let in_force = self.in_force;
+        let next = self.next();
         let is_current = |change: &Change| Some(*change) == in_force || change.number == next;
         self.signed.retain(|change, signers| is_current(change) && !signers.is_empty());
         let signed = &self.signed;

@@ -84,7 +84,8 @@ impl Challenge {
         &self,
         cluster: &'a Cluster,
     ) -> impl Iterator<Item = (&'a ValidatorPubkey, &'a ClusterValidator)> + use<'a> {
-        let (all, [first, second, ..]) = (cluster.validators.len(), self.0);
+        let all = cluster.validators.len();
+        let [first, second, ..] = self.0;
         let start = usize::from(u16::from_be_bytes([first, second])).checked_rem(all).unwrap_or(0);
         cluster.validators.iter().cycle().skip(start).take(all.min(MAX_SHARES))
     }
@@ -176,7 +177,8 @@ mod tests {
     #[test]
     fn proof_needs_the_key_shares_and_names_the_requester() {
         for all in [1, 3, 40] {
-            let (challenge, cluster) = (Challenge::new([9; 32]), cluster(all));
+            let challenge = Challenge::new([9; 32]);
+            let cluster = cluster(all);
             let judge = |answer: &[u8]| challenge.judge(answer, &cluster, CLUSTER, SAM, MAYA, &spec());
             let own = signed(challenge, (SAM, MAYA), all);
             assert_eq!(own.len(), all.min(MAX_SHARES));

@@ -243,7 +243,8 @@ impl Notes {
 
     /// Takes the notes that are new since the last call, as many as fit. `None`: there are none.
     pub fn news(&mut self) -> Option<NoteNews> {
-        let (mut page, mut concerns_all) = (Page::default(), false);
+        let mut page = Page::default();
+        let mut concerns_all = false;
         while let Some(note_key) = self.fresh.pop_first() {
             let Some(note) = self.kept.get(&note_key) else { continue };
             if !page.add(&note_key, note) {

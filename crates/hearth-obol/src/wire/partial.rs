@@ -216,7 +216,8 @@ struct Parts<'a> {
 impl<'a> Parts<'a> {
     fn read(frame: &'a [u8]) -> Result<Self, PartialRejection> {
         check_length(frame, PARTIALS_FRAME_BYTES)?;
-        let (mut duty, mut set) = (None, None);
+        let mut duty = None;
+        let mut set = None;
         for field in fields(frame) {
             let Field { number, payload, .. } = field.map_err(|_| PartialRejection::Undecodable)?;
             match (number, payload) {

@@ -177,7 +177,8 @@ impl PeerInfo {
         }
         let mut read = proto::PeerInfo::decode(frame).map_err(|_| PeerInfoRejection::Undecodable)?;
         let moment = |moment, name| read_moment(moment).ok_or(PeerInfoRejection::Moment(name));
-        let (sent_at, started_at) = (moment(read.sent_at, "sent_at")?, moment(read.started_at, "started_at")?);
+        let sent_at = moment(read.sent_at, "sent_at")?;
+        let started_at = moment(read.started_at, "started_at")?;
         if read.git_hash.is_empty() {
             // As a Charon node sends it that was built without the git repository.
             read.git_hash = UNKNOWN_HASH.into();
@@ -237,7 +238,8 @@ pub(crate) fn release_of(version: &str) -> Option<(u64, u64)> {
         let all_digits = !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
         all_digits.then(|| digits.parse().ok()).flatten()
     });
-    let (major, minor) = (numbers.next()??, numbers.next()??);
+    let major = numbers.next()??;
+    let minor = numbers.next()??;
     match (numbers.next(), numbers.next()) {
         (None, _) | (Some(Some(_)), None) => Some((major, minor)),
         _ => None,
@@ -260,7 +262,8 @@ fn read_addresses(PeerAddresses { share, addresses }: PeerAddresses) -> Option<(
 }
 
 fn write_moment(moment: UnixMillis) -> Timestamp {
-    let (seconds, millis) = (moment.get() / 1_000, moment.get() % 1_000);
+    let seconds = moment.get() / 1_000;
+    let millis = moment.get() % 1_000;
     Timestamp { seconds: seconds as i64, nanos: millis as i32 * 1_000_000 }
 }
 

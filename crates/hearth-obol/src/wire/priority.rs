@@ -157,11 +157,13 @@ impl PriorityCodec {
         let preferences = read(frame)?;
         let (key, id) = self.operators.get(from.position()).ok_or(PriorityRejection::Signature)?;
         if preferences.peer_id != *id {
-            let (named, sent_by) = (shown(&preferences.peer_id), id.clone());
+            let named = shown(&preferences.peer_id);
+            let sent_by = id.clone();
             return Err(PriorityRejection::OtherPeer { named, sent_by });
         }
         // The signature also covers fields of later versions, in their original order.
-        let (mut signed, mut signature) = (Vec::with_capacity(frame.len()), None);
+        let mut signed = Vec::with_capacity(frame.len());
+        let mut signature = None;
         for field in fields(frame) {
             let Field { number, raw, payload } = field.map_err(|_| PriorityRejection::Undecodable)?;
             match number {

@@ -71,7 +71,8 @@ impl SeenNote {
         if note.kind != SEEN_NOTE {
             return None;
         }
-        let (day, Body { counts }) = (seen_day(&note.subject)?, Body::decode(&note.body[..]).ok()?);
+        let day = seen_day(&note.subject)?;
+        let Body { counts } = Body::decode(&note.body[..]).ok()?;
         let hour = |counts: &[u32]| match *counts {
             [duties, votes, on_time, network_on_time, ref signed @ ..] => {
                 Some(SeenHour { duties, votes, on_time, network_on_time, signed: signed.to_vec() })

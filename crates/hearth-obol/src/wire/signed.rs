@@ -79,7 +79,8 @@ pub(super) fn encode(spec: &ChainSpec, duty: Duty, partial: &Partial) -> Result<
                 .map_err(|attester::NoSuchCommittee| SetRejection::Committee(*committee_index))
         }
         DutyMessage::Block(proposal) => {
-            let (fork, blinded) = (proposal.fork, proposal.blinded);
+            let fork = proposal.fork;
+            let blinded = proposal.blinded;
             Ok(ProposalEnvelope { fork, blinded, value: &proposal.signed(&signature) }.encode())
         }
         DutyMessage::Aggregate(whole) => {
@@ -89,7 +90,9 @@ pub(super) fn encode(spec: &ChainSpec, duty: Duty, partial: &Partial) -> Result<
             Ok(versioned(fork()?, &value))
         }
         DutyMessage::SyncVote { slot, beacon_block_root, validator_index } => {
-            let (slot, beacon_block_root, validator_index) = (*slot, *beacon_block_root, *validator_index);
+            let slot = *slot;
+            let beacon_block_root = *beacon_block_root;
+            let validator_index = *validator_index;
             Ok(SyncCommitteeMessage { slot, beacon_block_root, validator_index, signature }.as_ssz_bytes())
         }
         DutyMessage::Contribution(whole) => Ok([&whole.to_ssz()[..], signature.as_bytes()].concat()),
@@ -317,7 +320,8 @@ mod tests {
     use crate::wire::testing::{spec, vector};
 
     fn partial(message: DutyMessage, signature: SignatureBytes) -> Partial {
-        let (validator, share) = (ValidatorPubkey::new([1; 48]), ShareIndex::new(2).unwrap());
+        let validator = ValidatorPubkey::new([1; 48]);
+        let share = ShareIndex::new(2).unwrap();
         Partial { validator, share, message, signature }
     }
 
@@ -361,7 +365,9 @@ mod tests {
     #[test]
     fn objects_are_accepted_in_json_and_in_ssz() {
         let text = |byte: u8, count: usize| format!("0x{}", hex::encode(vec![byte; count]));
-        let (root, proof, signature) = (text(2, 32), text(6, 96), text(4, 96));
+        let root = text(2, 32);
+        let proof = text(6, 96);
+        let signature = text(4, 96);
         let data = json!({
             "slot": "640", "index": "0", "beacon_block_root": root,
             "source": { "epoch": "18", "root": root }, "target": { "epoch": "19", "root": root },
@@ -384,8 +390,12 @@ mod tests {
         let exit = json!({ "message": { "epoch": "9", "validator_index": "3" }, "signature": signature });
 
         let number = u64::to_le_bytes;
-        let (slot, index, root) = (number(640), number(3), [2; 32]);
-        let (proof, signature, combined) = ([6; 96], [4; 96], [5; 96]);
+        let slot = number(640);
+        let index = number(3);
+        let root = [2; 32];
+        let proof = [6; 96];
+        let signature = [4; 96];
+        let combined = [5; 96];
         let data = [&slot[..], &number(0), &root, &number(18), &root, &number(19), &root].concat();
         let envelope = [6_u8, 0, 0, 0, 0, 0, 0, 0, 12, 0, 0, 0, 100, 0, 0, 0];
         let bits = [8_u8, 0, 0, 0, 0, 0, 0, 0, 7, 1];
@@ -401,7 +411,8 @@ mod tests {
             (DutyKind::Aggregator, aggregate, [&signed[..], &[236, 0, 0, 0], &data, &combined, &bits].concat()),
             (DutyKind::Exit, exit, [&number(9)[..], &index, &signature].concat()),
         ] {
-            let (json, from_ssz) = (json.to_string().into_bytes(), read(&spec(), kind, &ssz).unwrap());
+            let json = json.to_string().into_bytes();
+            let from_ssz = read(&spec(), kind, &ssz).unwrap();
             assert_eq!(read(&spec(), kind, &json).as_ref(), Ok(&from_ssz), "{kind:?}");
             // Only exits are sent in JSON.
             let sent = if kind == DutyKind::Exit { json } else { ssz };
@@ -457,7 +468,8 @@ mod tests {
 
     #[test]
     fn gloas_objects_survive_a_round_trip() {
-        let (slot, signature) = (Slot::new(7), SignatureBytes::new([4; 96]));
+        let slot = Slot::new(7);
+        let signature = SignatureBytes::new([4; 96]);
         let status = PayloadStatus {
             beacon_block_root: Root::new([2; 32]),
             slot,

@@ -325,7 +325,8 @@ mod tests {
     #[test]
     fn signatures_of_our_shares_are_proved() {
         let (cluster, secrets) = cluster();
-        let (spec, me) = (spec(), cluster.me.share());
+        let spec = spec();
+        let me = cluster.me.share();
         let proof = encode_peer_signatures(&cluster, &[&seen(&secrets, 2)]).unwrap();
         let vote = RecalledMessage::Vote(unsigned_attestation(&spec, &attestation_data(SLOT)).unwrap());
         let expected: Vec<_> = secrets.keys().take(2).map(|key| (*key, vote)).collect();

@@ -158,7 +158,8 @@ impl StateNote {
             Body::decode(&note.body[..]).ok()?;
         let alert = |Alert { code, severity }: Alert| (shortened(&code), severity);
         let operator = |share| u8::try_from(share).ok().and_then(ShareIndex::new).map(ShareIndex::operator);
-        let (reports_unseen, Unseen { shares, informed }) = (unseen.is_some(), unseen.unwrap_or_default());
+        let reports_unseen = unseen.is_some();
+        let Unseen { shares, informed } = unseen.unwrap_or_default();
         Some(Self {
             program: program.map(|of| (shortened(&of.version), UnixMillis::new(of.started_ms))),
             alerts: alerts.map(|of| of.current.into_iter().take(MAX_REPORTED_ALERTS).map(alert).collect()),

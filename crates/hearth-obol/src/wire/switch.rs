@@ -175,7 +175,8 @@ impl SignedSwitch {
             }
             _ => step,
         };
-        let (new_lock, is_new) = (self.new_lock, self.switch.record(me, step));
+        let new_lock = self.new_lock;
+        let is_new = self.switch.record(me, step);
         if is_new {
             self.store(me, Signed { new_lock, step, signature: key.sign(&self.digest(me, new_lock, step)) });
         }
@@ -385,7 +386,8 @@ mod tests {
 
     #[test]
     fn stops_for_another_change_are_forwarded() {
-        let (mut here, mut there) = (switch(), switch());
+        let mut here = switch();
+        let mut there = switch();
         let mut other = SignedSwitch::new(old(1), LockHash::new([3; 32]), BTreeSet::new());
         report(&mut other, 1, SwitchStep::Agreed(NOW));
         for (position, winner) in [(0, None), (2, None), (3, Some(other.new_lock()))] {
@@ -402,7 +404,8 @@ mod tests {
 
     #[test]
     fn later_stop_for_another_change_does_not_undo_a_confirmed_loss() {
-        let (mut here, lost) = (switch(), [(operator(3), Epoch::new(40))]);
+        let mut here = switch();
+        let lost = [(operator(3), Epoch::new(40))];
         [0, 2].into_iter().for_each(|position| report(&mut here, position, SwitchStep::Stopped(NOW)));
         let mut other = SignedSwitch::new(old(1), LockHash::new([3; 32]), BTreeSet::new());
         report(&mut other, 3, SwitchStep::Stopped(NOW));
@@ -412,7 +415,8 @@ mod tests {
 
     #[test]
     fn destroyed_key_share_is_counted_with_the_epoch_of_its_stop() {
-        let (mut here, mut there) = (switch(), switch());
+        let mut here = switch();
+        let mut there = switch();
         for step in [SwitchStep::Stopped(NOW), SwitchStep::Destroyed(NOW.next())] {
             report(&mut here, 0, step);
             assert_eq!(there.receive(&here.write(), NOW), Ok(true), "{step:?}");

@@ -260,7 +260,8 @@ mod tests {
     #[test]
     fn duties_are_accepted_only_in_their_time_window() {
         let spec = spec();
-        let (exit, attester) = (DutyKind::Exit, DutyKind::Attester);
+        let exit = DutyKind::Exit;
+        let attester = DutyKind::Attester;
         for (name, now, asked, any, consensus) in [
             ("before genesis, epoch 2", UnixMillis::new(0), duty(95, attester), true, true),
             ("before genesis, epoch 3", UnixMillis::new(0), duty(96, attester), false, false),

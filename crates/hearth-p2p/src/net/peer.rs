@@ -158,12 +158,14 @@ impl Peer {
     /// Updates the search for a direct and for a second route, after a connection was opened or closed.
     pub(super) fn search_routes(&mut self, wait: Duration) {
         if self.routes().len() != 1 {
-            (self.next_spare, self.spare_tries) = (None, 0);
+            self.next_spare = None;
+            self.spare_tries = 0;
         } else if self.next_spare.is_none() {
             self.next_spare = Some(Instant::now() + wait);
         }
         if self.connections.is_empty() {
-            (self.next_direct, self.tries) = (None, 0);
+            self.next_direct = None;
+            self.tries = 0;
         } else if !self.is_behind_relays() {
             self.next_direct = None;
         } else if self.next_direct.is_none() {
@@ -247,7 +249,8 @@ mod tests {
 
     /// One end of two circuits through the same relay: number 1 of this end, and number 2 of the peer.
     fn end(own: Instant, of_peer: Instant) -> Peer {
-        let (relay, address) = (PeerId::random(), "/ip4/203.0.113.1/tcp/1".parse().unwrap());
+        let relay = PeerId::random();
+        let address = "/ip4/203.0.113.1/tcp/1".parse().unwrap();
         let limits = PeerLimits::new(&Limits::default(), 0);
         let mut peer =
             Peer::new(OperatorIndex::new(1).unwrap(), limits, Vec::new(), Timing::default().redial());
@@ -286,7 +289,8 @@ mod tests {
         let [sam, priya] = [2, 3].map(|position| OperatorIndex::new(position).unwrap());
         let [old, new, wrong] =
             [7, 8, 9].map(|host| -> Multiaddr { format!("/ip4/203.0.113.{host}/tcp/3610").parse().unwrap() });
-        (peer.next_dial, peer.reported) = (None, vec![old.clone()]);
+        peer.next_dial = None;
+        peer.reported = vec![old.clone()];
         peer.store_shared_addresses(sam, vec![new.clone()]);
         assert_eq!((peer.next_dial, peer.all_addresses()), (None, vec![old.clone()]), "it is connected");
         peer.connections.clear();
@@ -301,7 +305,8 @@ mod tests {
     // Shows: faulty-direct-route
     #[tokio::test(start_paused = true)]
     async fn direct_route_that_breaks_soon_is_tried_less_often() {
-        let (wait, direct) = (Duration::from_secs(10), ConnectionId::new_unchecked(3));
+        let wait = Duration::from_secs(10);
+        let direct = ConnectionId::new_unchecked(3);
         let mut peer = end(Instant::now(), Instant::now());
         peer.tries = 3;
         for (name, lasted, pause) in [("it loses packets", 15, 80), ("it works", 3_600, 10)] {
@@ -320,7 +325,9 @@ mod tests {
     #[tokio::test]
     async fn failed_hole_punch_is_reported_only_while_messages_need_a_relay() {
         let now = Instant::now();
-        let (relayed, mut direct, mut offline) = (end(now, now), end(now, now), end(now, now));
+        let relayed = end(now, now);
+        let mut direct = end(now, now);
+        let mut offline = end(now, now);
         let address = "/ip4/203.0.113.9/tcp/1".parse().unwrap();
         let connection = Connection { address, opened_by_peer: true, since: now, proven: true };
         direct.connections.insert(ConnectionId::new_unchecked(3), connection);

@@ -133,7 +133,8 @@ impl Handler {
                 let result = match requests {
                     Some(requests) => exchange::send_requests(stream, protocol, &requests, &peer).await,
                     None => {
-                        let (memory, budget) = (peer.limits.memory(), peer.common.timing.initiator);
+                        let memory = peer.limits.memory();
+                        let budget = peer.common.timing.initiator;
                         exchange::initiate(stream, protocol, &bytes, memory, budget).await
                     }
                 };

@@ -48,7 +48,8 @@ impl Pcp {
     }
 
     pub(super) async fn poll(&mut self, ports: &[Inside]) -> PortMappingState {
-        let (mut opened, mut refused) = (Vec::new(), None);
+        let mut opened = Vec::new();
+        let mut refused = None;
         for inside in ports {
             match self.open(*inside).await {
                 Ok(outside) if !is_public_address(outside.ip()) => {
@@ -169,7 +170,8 @@ mod tests {
         let open: Arc<Mutex<Vec<(u8, u16)>>> = Arc::default();
         let held = Arc::clone(&open);
         let serve = async move {
-            let (mut bytes, mut nonce) = ([0; 1_100], None);
+            let mut bytes = [0; 1_100];
+            let mut nonce = None;
             while let Ok((length, from)) = socket.recv_from(&mut bytes).await {
                 // With PCP, only the number that created a mapping changes it.
                 let given = bytes[..length].get(24..36).map(<[u8]>::to_vec);
@@ -203,7 +205,8 @@ mod tests {
             }
             (2, _) => {
                 let mut answer = request.to_vec();
-                (answer[1], answer[3]) = (answer[1] | 0x80, 0);
+                answer[1] |= 0x80;
+                answer[3] = 0;
                 answer[8..24].fill(0);
                 hold(request[36], number(40), &request[4..8]);
                 // The suggested port and address are the ones that are given.

@@ -112,7 +112,8 @@ mod tests {
             let is_silent = Arc::new(AtomicBool::new(false));
             let silent = Arc::clone(&is_silent);
             let serve = async move {
-                let (mut bytes, mut nonces) = ([0; 1_100], BTreeMap::new());
+                let mut bytes = [0; 1_100];
+                let mut nonces = BTreeMap::new();
                 while let Ok((length, from)) = socket.recv_from(&mut bytes).await {
                     let mut answer = bytes[..length].to_vec();
                     if silent.load(Ordering::SeqCst) {
@@ -124,7 +125,8 @@ mod tests {
                     let nonce = answer[24..36].to_vec();
                     let is_foreign = held.lock().unwrap().contains(&port) && nonces.get(&port) != Some(&nonce);
                     let result = if is_foreign { NOT_AUTHORIZED } else { result };
-                    (answer[1], answer[3]) = (answer[1] | 0x80, result);
+                    answer[1] |= 0x80;
+                    answer[3] = result;
                     answer[44..60].copy_from_slice(&"2001:db8::7".parse::<Ipv6Addr>().unwrap().octets());
                     if result == 0 {
                         nonces.insert(port, nonce);
@@ -180,7 +182,8 @@ mod tests {
     async fn pinholes_are_renewed_after_a_missed_answer() {
         let Some(gateway) = Gateway::start(0).await else { return };
         let (sender, mut view) = watch::channel(PortMappingState::NotAsked);
-        let (stop, often) = (CancellationToken::new(), Duration::from_millis(20));
+        let stop = CancellationToken::new();
+        let often = Duration::from_millis(20);
         let pace = Pace { poll: often, renew: often, longest: often };
         let ports = Ports { ipv4: Vec::new(), ipv6: PORTS.to_vec() };
         let keeping = tokio::spawn(keep_open(ports, (gateway.search(nowhere()), pace), sender, stop.clone()));

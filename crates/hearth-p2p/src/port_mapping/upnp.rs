@@ -138,7 +138,8 @@ impl Upnp {
             _ => {}
         }
         let Ok(here) = address_towards(self.device.address()) else { return PortMappingState::Silent };
-        let (mut opened, mut refused) = (Vec::new(), None);
+        let mut opened = Vec::new();
+        let mut refused = None;
         for inside in ports {
             match timeout(TIMEOUT, self.open(here, *inside)).await {
                 Ok(Ok(port)) => {

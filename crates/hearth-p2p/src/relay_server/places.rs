@@ -67,7 +67,8 @@ impl Places {
     /// hosts that are not named.
     pub(super) fn limiters(&self, others: [Vec<Limiter>; 2]) -> [Vec<Limiter>; 2] {
         let [mut reservations, mut circuits] = others;
-        let (here, there) = (self.clone(), self.clone());
+        let here = self.clone();
+        let there = self.clone();
         [
             vec![Box::new(move |peer: PeerId, from: &Multiaddr, now: Instant| {
                 here.named.contains(&peer)
@@ -129,7 +130,8 @@ impl Homes {
         let Some(home) = home_of(from) else { return true };
         let is_over = self.since.is_none_or(|since| now.duration_since(since) >= HOUR);
         if is_over || self.reserved.len() >= HOMES {
-            (self.since, self.reserved) = (Some(now), HashMap::new());
+            self.since = Some(now);
+            self.reserved = HashMap::new();
         }
         let reserved = self.reserved.entry(home).or_default();
         *reserved = reserved.saturating_add(1);
@@ -144,7 +146,8 @@ mod tests {
     // Shows: relay-limit
     #[test]
     fn home_with_many_addresses_does_not_get_all_reservations() {
-        let (mut homes, now) = (Homes::default(), Instant::now());
+        let mut homes = Homes::default();
+        let now = Instant::now();
         let mut reserves =
             |host: u32, now| homes.may_reserve(&format!("/ip6/2001:db8::{host:x}/tcp/1").parse().unwrap(), now);
         assert!((1..=RESERVATIONS_AN_HOUR).all(|host| reserves(host, now)));

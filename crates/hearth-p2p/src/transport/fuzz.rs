@@ -118,7 +118,8 @@ pub fn frames(bytes: &[u8]) {
     config.set_max_num_streams(STREAMS_PER_CONNECTION as usize);
     let received = Received(Cursor::new(bytes.to_vec()));
     let Some(Ok(muxer)) = config.upgrade_inbound(received, "/yamux/1.0.0").now_or_never() else { return };
-    let (mut muxer, mut streams) = (StreamMuxerBox::new(muxer), FuturesUnordered::new());
+    let mut muxer = StreamMuxerBox::new(muxer);
+    let mut streams = FuturesUnordered::new();
     let mut context = Context::from_waker(Waker::noop());
     // Each frame has several bytes.
     for _ in bytes {
@@ -224,7 +225,9 @@ fn lasting() -> swarm::Config {
 
 /// Starts the host and connects to it.
 async fn connect() -> Option<StreamMuxerBox> {
-    let (timing, host, client) = (Timing::default(), node_key()?, keypair(&[8; 32])?);
+    let timing = Timing::default();
+    let host = node_key()?;
+    let client = keypair(&[8; 32])?;
     let id = host.public().to_peer_id();
     let (transport, circuits) = relay::client::new(id);
     let memory = secured(MemoryTransport::default(), &host, &timing).ok()?;

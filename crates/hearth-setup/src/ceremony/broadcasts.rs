@@ -165,7 +165,8 @@ mod tests {
     async fn broadcast_is_signed_while_the_ceremony_computes() {
         let (asked, events) = host(1, 2, Vec::new()).await;
         let (asking, _events) = host(2, 1, asked.listen_addresses()).await;
-        let (signatory, notes) = (Signatory::default(), SharedNotes::default());
+        let signatory = Signatory::default();
+        let notes = SharedNotes::default();
         signatory.serve(Some(Current {
             signer: ceremony().broadcast_signer(),
             key: Arc::new(key(1)),

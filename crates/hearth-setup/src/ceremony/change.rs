@@ -105,10 +105,13 @@ async fn run(
     let networks = options.verify.networks();
     let network = network_of(plan.definition(), &networks, options)?;
     let (key, member) = {
-        let (folder, plan, installation) = (folder.clone(), Arc::clone(plan), installation.clone());
+        let folder = folder.clone();
+        let plan = Arc::clone(plan);
+        let installation = installation.clone();
         blocking(move || join_change(&folder, &plan, &installation)).await??
     };
-    let (key, me) = (Arc::new(key), member.me());
+    let key = Arc::new(key);
+    let me = member.me();
     let leaves = plan.participants().iter().any(|known| known.position == me && known.role == Role::Leaves);
     let target = ChangedFolder::new(folder, output, (!is_running).then(|| new_numbers(plan)));
     if !leaves {

@@ -38,7 +38,8 @@ impl Connections {
         let (host, events) = hearth_p2p::start(config, CancellationToken::new()).await?;
         let signatory = Signatory::default();
         let (events, forwarding) = signatory.forward(events);
-        let (_forwarding, _finding) = (AbortOnDropHandle::new(forwarding), find_relays(&host, &relays, query));
+        let _forwarding = AbortOnDropHandle::new(forwarding);
+        let _finding = find_relays(&host, &relays, query);
         Ok(Self { host, events, signatory, _forwarding, _finding })
     }
 
@@ -87,7 +88,8 @@ pub(super) fn host_config(
 }
 
 fn peers(options: &CeremonyOptions, ceremony: &Ceremony) -> Result<Vec<PeerConfig>, CeremonyError> {
-    let (me, operators) = (ceremony.me(), ceremony.operators());
+    let me = ceremony.me();
+    let operators = ceremony.operators();
     let others = || operators.iter().filter(move |(operator, _)| **operator != me);
     let known: BTreeSet<u8> = others().map(|(operator, _)| operator.share().get()).collect();
     if let Some(unknown) = options.peers.keys().find(|number| !known.contains(number)) {

@@ -272,7 +272,8 @@ impl<'a> Driver<'a> {
             }
         }
         let mut polls = tokio::time::interval(POLL_INTERVAL);
-        let (mut leaving_until, mut lingering) = (None, false);
+        let mut leaving_until = None;
+        let mut lingering = false;
         loop {
             tokio::select! {
                 () = stop.give_up.cancelled() => return Err(CeremonyError::Stopped),
@@ -458,7 +459,8 @@ impl<'a> Driver<'a> {
 
     fn start_reports(&mut self) {
         for operator in self.others() {
-            let (own, events) = (self.own.subscribe(), self.event_sender.clone());
+            let own = self.own.subscribe();
+            let events = self.event_sender.clone();
             let hello = (self.hello.clone(), self.ceremony.release());
             self.report_tasks.push(tokio::spawn(send_reports(self.host.clone(), operator, hello, own, events)));
         }
@@ -576,7 +578,8 @@ impl<'a> Driver<'a> {
                 }
                 Output::Bundle(protocol, frame) => self.send_to_all(protocol, &frame.into()),
                 Output::Partials(frame) => {
-                    let (bytes, ceremony) = (Bytes::from(frame), &self.ceremony);
+                    let bytes = Bytes::from(frame);
+                    let ceremony = &self.ceremony;
                     let members = self.others().filter(|to| ceremony.is_member(*to));
                     members.for_each(|to| self.host.send(to, PARTIALS_PROTOCOL, bytes.clone()));
                 }
@@ -605,7 +608,9 @@ impl<'a> Driver<'a> {
     }
 
     fn save(&mut self, formed: CeremonyOutput) {
-        let (files, progress, number) = (self.files.clone(), self.progress.clone(), self.ceremony.number());
+        let files = self.files.clone();
+        let progress = self.progress.clone();
+        let number = self.ceremony.number();
         self.saving = Some(tokio::task::spawn_blocking(move || {
             files.save(&formed, &mut |done, total| {
                 let _unheard = progress.send(DkgProgress::Saving(done, total));
@@ -620,7 +625,8 @@ impl<'a> Driver<'a> {
 
     /// Sends the reason of the abort to every reporting peer. Charon reads it only from a response.
     async fn send_abort_reason(&mut self, events: &mut mpsc::Receiver<Incoming>, why: &str) {
-        let (mut told, others) = (BTreeSet::new(), self.others().count());
+        let mut told = BTreeSet::new();
+        let others = self.others().count();
         let mut until = Instant::now() + FAREWELL;
         while let Ok(Some(incoming)) = tokio::time::timeout_at(until, events.recv()).await {
             match incoming {

@@ -131,7 +131,8 @@ impl Journal {
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).ok()?;
         let (id, mut rest) = bytes.split_first_chunk::<ID_BYTES>()?;
-        let (mut texts, mut whole) = (Vec::new(), ID_BYTES);
+        let mut texts = Vec::new();
+        let mut whole = ID_BYTES;
         while let Some((length, after)) = rest.split_first_chunk::<4>() {
             let length = usize::try_from(u32::from_le_bytes(*length)).ok()?;
             let Some((sealed, after)) = after.split_at_checked(length) else { break };

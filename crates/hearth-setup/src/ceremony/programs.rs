@@ -55,7 +55,8 @@ pub(super) fn mismatch(program: &str, release: Release) -> Option<ProgramMismatc
     let version = program.strip_prefix(CHARON)?;
     let (core, label) = version.split_once('-').unwrap_or((version, ""));
     let mut numbers = core.strip_prefix('v')?.split('.').map(str::parse::<u32>);
-    let (major, minor) = (numbers.next()?.ok()?, numbers.next()?.ok()?);
+    let major = numbers.next()?.ok()?;
+    let minor = numbers.next()?.ok()?;
     let version = version.to_owned();
     match (major, minor, release) {
         (1, 11, _) if matches!(label, "rc1" | "rc2") => Some(ProgramMismatch::TestVersion(version)),

@@ -151,7 +151,8 @@ pub(super) fn local_node(
     };
     let known = relays.iter().filter(|relay| !is_relay_url(relay));
     addresses.extend(known.map(|relay| format!("{relay}{CIRCUIT}")));
-    let (nickname, listen) = (nickname.to_owned(), vec![listen]);
+    let nickname = nickname.to_owned();
+    let listen = vec![listen];
     Ok(LocalNode { nickname, listen, chooses_port, addresses, relays, automatic, one_home: false })
 }
 
@@ -259,7 +260,8 @@ mod tests {
     #[test]
     fn plan_with_unsafe_addresses_is_rejected() {
         let good = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
-        let (typo, zero) = (good.replace("BeAed", "BeAeb"), format!("0x{}", "0".repeat(40)));
+        let typo = good.replace("BeAed", "BeAeb");
+        let zero = format!("0x{}", "0".repeat(40));
         let ask = |network: &str, withdrawal: &str, fee_recipient: &str| {
             let request = PlanClusterRequest {
                 name: "Family".into(),
@@ -315,7 +317,8 @@ mod tests {
             (None, Some("example.org:3610"), false),
         ] {
             let given = |text: Option<&str>| text.map(str::to_owned);
-            let (listen, address) = (given(listen), given(address));
+            let listen = given(listen);
+            let address = given(address);
             let input = OwnSeat { nickname: "Sam".into(), listen, address, relay: None };
             let local = local_node(home.path(), &Settings::default(), &input, &[], true).unwrap();
             assert_eq!(local.automatic, automatic, "{input:?}");
@@ -324,7 +327,8 @@ mod tests {
 
     #[tokio::test]
     async fn nodes_that_chose_the_same_port_reserve_different_ones() {
-        let (home, node) = (tempfile::tempdir().unwrap(), Settings::default());
+        let home = tempfile::tempdir().unwrap();
+        let node = Settings::default();
         let key = NodeKey::from_bytes(&[1; 32]).unwrap().public();
         let input = OwnSeat { nickname: "Sam".into(), ..OwnSeat::default() };
         let mut first = local_node(home.path(), &node, &input, &[], false).unwrap();

@@ -59,7 +59,8 @@ impl OpenedKeys {
 
 /// Opens all keystores of a folder. Each takes about a second, and a command has 30.
 pub(super) async fn open(request: &OpenKeystoresRequest) -> Result<ExistingKeys, UiError> {
-    let (folder, password) = (absolute(&request.folder)?, request.password.clone());
+    let folder = absolute(&request.folder)?;
+    let password = request.password.clone();
     let password = password.filter(|password| !password.reveal().is_empty());
     run_blocking(move || {
         let mut are_few = |_, total: u64| total <= MAX_SPLIT as u64;

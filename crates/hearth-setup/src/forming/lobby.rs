@@ -137,7 +137,8 @@ impl Lobby {
         {
             return Self::join_change(resources, invite, own, seat).await;
         }
-        let (met_at, changed) = (invite.rendezvous.clone(), invite.change());
+        let met_at = invite.rendezvous.clone();
+        let changed = invite.change();
         let make = |record: String, local: &LocalNode| {
             Side::Participant(Box::new(Participant::new(invite, record, local.nickname.clone())))
         };
@@ -161,7 +162,8 @@ impl Lobby {
         let local = local_node(&resources.home, &resources.settings.in_effect(), seat, &met_at, finds_routes)?;
         let local = local.through_relays().await?;
         let folder = new_folder(resources);
-        let (at, home) = (folder.clone(), resources.home.clone());
+        let at = folder.clone();
+        let home = resources.home.clone();
         let key = run_blocking(move || match changed.and_then(|cluster| joined_earlier(&home, cluster)) {
             Some(earlier) => copy_key(&earlier, &at),
             None => make_key(&at),
@@ -348,8 +350,10 @@ impl Lobby {
             if let Some(Err(error)) = settled {
                 self.problem = Some(error.to_string());
             }
-            let (number, all_gone) = (organizer.ceremony(), organizer.have_all_joined());
-            let (called, valid) = (number > self.last_ceremony, organizer.is_start_valid());
+            let number = organizer.ceremony();
+            let all_gone = organizer.have_all_joined();
+            let called = number > self.last_ceremony;
+            let valid = organizer.is_start_valid();
             if called && valid && all_gone {
                 self.start_ceremony(number, resources).await;
                 return;
@@ -503,7 +507,8 @@ impl Lobby {
         }
         self.write_definition()?;
         let LocalNode { nickname, listen, addresses, relays, automatic, one_home, .. } = self.local.clone();
-        let (side, in_ceremony) = (self.side.clone(), self.is_in_ceremony());
+        let side = self.side.clone();
+        let in_ceremony = self.is_in_ceremony();
         let change = self.change.as_ref().filter(|_| in_ceremony).and_then(ChangeTask::planned);
         let kept = Kept {
             side,
@@ -537,7 +542,8 @@ fn new_folder(resources: &LobbyResources) -> PathBuf {
 
 /// Copies the node key of a folder into a new one.
 fn copy_key(from: &Path, folder: &Path) -> Result<NodeKey, UiError> {
-    let (from, file) = (from.join(identity::FILE_NAME), folder.join(identity::FILE_NAME));
+    let from = from.join(identity::FILE_NAME);
+    let file = folder.join(identity::FILE_NAME);
     let copied = Installation::make(Some(folder)).and_then(|()| std::fs::copy(from, &file));
     let flushed = copied.and_then(|_| std::fs::File::options().write(true).open(&file)?.sync_all());
     flushed.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;

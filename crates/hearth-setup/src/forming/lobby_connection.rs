@@ -73,7 +73,8 @@ impl LobbyConnection {
     ///
     /// The connection uses the relays of this node as well, which shows whether they accept it.
     pub(super) async fn join(participant: &Participant, local: &LocalNode) -> Option<Result<Self, StartError>> {
-        let (organizer, first) = (participant.invite().organizer()?, operator(1)?);
+        let organizer = participant.invite().organizer()?;
+        let first = operator(1)?;
         let key = participant.invite().seat_key()?;
         let peer = PeerConfig {
             operator: first,

@@ -108,7 +108,8 @@ impl OwnCluster {
         resources: &LobbyResources,
         cluster: Option<LockHash>,
     ) -> Result<Option<(Box<Self>, NodeKey)>, UiError> {
-        let (home, node) = (resources.home.clone(), resources.settings.in_effect());
+        let home = resources.home.clone();
+        let node = resources.settings.in_effect();
         run_blocking(move || Self::open_only(folders_with(cluster, &home)?, &home, &node)).await
     }
 
@@ -120,7 +121,8 @@ impl OwnCluster {
         resources: &LobbyResources,
         cluster: LockHash,
     ) -> Result<Option<(Box<Self>, NodeKey)>, UiError> {
-        let (home, node) = (resources.home.clone(), resources.settings.in_effect());
+        let home = resources.home.clone();
+        let node = resources.settings.in_effect();
         let installation = Arc::clone(&resources.installation);
         run_blocking(move || {
             let found = folders_with(Some(cluster), &home)?;
@@ -202,7 +204,8 @@ impl OwnCluster {
 
     /// Numbers of the participants of a change, in the order of their seats.
     pub(super) fn numbering(&self, request: &PlanChangeRequest) -> Numbering {
-        let (me, last) = (self.me.share().get(), u8::try_from(self.lock.operators().len()).unwrap_or(u8::MAX));
+        let me = self.me.share().get();
+        let last = u8::try_from(self.lock.operators().len()).unwrap_or(u8::MAX);
         let (leaving, staying): (Vec<u8>, Vec<u8>) =
             (1..=last).filter(|number| *number != me).partition(|number| request.leaving.contains(number));
         let new = request.joins.then(|| leaving.first().copied().unwrap_or(last.saturating_add(1)));
@@ -214,7 +217,8 @@ impl OwnCluster {
     /// Errors: the cluster is too large, or the change would give away the validators or never come into force.
     pub(super) fn terms(&self, request: &PlanChangeRequest) -> Result<ClusterTerms, UiError> {
         let PlanChangeRequest { leaving, joins, .. } = request;
-        let (operators, threshold) = (self.lock.operators().len(), self.lock.threshold());
+        let operators = self.lock.operators().len();
+        let threshold = self.lock.threshold();
         let before = u8::try_from(operators).unwrap_or(u8::MAX);
         let refused = |text: String| Err(UiError::value_refused(text));
         if leaving.contains(&self.me.share().get()) {

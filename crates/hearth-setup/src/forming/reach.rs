@@ -151,7 +151,8 @@ mod tests {
 
     #[test]
     fn one_unreachable_participant_is_allowed_but_not_two() {
-        let (open, hidden) = (Some(true), Some(false));
+        let open = Some(true);
+        let hidden = Some(false);
         for (name, guests, good) in [
             ("all open", vec![(open, false), (open, false)], vec![true, true]),
             ("one hidden", vec![(hidden, false), (open, false)], vec![true, true]),

@@ -178,7 +178,8 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 /// Creates the QR code of a link as an SVG path of its dark modules.
 fn code(link: &str) -> Option<LinkCode> {
     let code = QrCode::with_error_correction_level(link, EcLevel::L).ok()?;
-    let (size, colors) = (code.width(), code.to_colors());
+    let size = code.width();
+    let colors = code.to_colors();
     let mut path = String::new();
     for (y, row) in colors.chunks(size).enumerate() {
         let mut x = 0;

@@ -15,9 +15,10 @@ const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 #[tokio::test]
 async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let place = tempfile::tempdir().unwrap();
-    let (home, networks) = (place.path().to_owned(), Networks::known());
-    let (settings, installation) =
-        (SettingsHandle::new(&home, Default::default()), Arc::new(Installation::at(home.join("state"))));
+    let home = place.path().to_owned();
+    let networks = Networks::known();
+    let settings = SettingsHandle::new(&home, Default::default());
+    let installation = Arc::new(Installation::at(home.join("state")));
     let importer = ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation));
     let resources = LobbyResources { home: home.clone(), settings, installation, importer };
     let request = PlanClusterRequest {
@@ -33,8 +34,8 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
         seat: OwnSeat::default(),
     };
     let keys = [1, 2, 3, 4].map(|byte| NodeKey::from_bytes(&[byte; 32]).unwrap());
-    let (terms, seat) =
-        (input::terms(&request, &networks).unwrap(), (2, SeatSecret::generate(&mut rand::rng())));
+    let terms = input::terms(&request, &networks).unwrap();
+    let seat = (2, SeatSecret::generate(&mut rand::rng()));
     let organizer = (&keys[0].public(), "Sam".to_owned());
     let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
     let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };

@@ -158,11 +158,14 @@ mod tests {
             return skip("this kernel has no Landlock: files of the signer are not tested");
         }
         let home = tempfile::tempdir().unwrap();
-        let (folder, other) = (home.path().to_owned(), home.path().join("clusters/other"));
+        let folder = home.path().to_owned();
+        let other = home.path().join("clusters/other");
         fs::create_dir_all(&other).unwrap();
         fs::write(other.join("share"), "secret").unwrap();
         let chain = Chain::from(&chain_spec(ForkName::Electra, 32));
-        let (epoch, now, registered) = (Epoch::new(1), UnixMillis::new(1), Registrations::Unwatched);
+        let epoch = Epoch::new(1);
+        let now = UnixMillis::new(1);
+        let registered = Registrations::Unwatched;
         let mut requests = Vec::new();
         send(
             &mut requests,
@@ -179,7 +182,8 @@ mod tests {
         send(&mut requests, &AnyRequest::from(EndEpoch(Epoch::new(9_000)))).unwrap();
         send(&mut requests, &AnyRequest::Close).unwrap();
         let thread = std::thread::spawn(move || {
-            let (confinement, mut replies) = (confine(&folder), Vec::new());
+            let confinement = confine(&folder);
+            let mut replies = Vec::new();
             let mut signer = SignerState::new(folder.clone(), Installation::at(folder.join("state")));
             serve(&mut signer, confinement, (std::io::Cursor::new(requests), &mut replies), || {}).unwrap();
             let share = other.join("share");

@@ -268,7 +268,8 @@ struct Named {
 
 fn list(folder: &Path, validators: usize) -> Result<Listing, LoadError> {
     let extra = |name: &str| LoadError::ExtraFile { path: folder.join(name), validators };
-    let (mut keystores, mut texts) = (BTreeMap::new(), BTreeMap::new());
+    let mut keystores = BTreeMap::new();
+    let mut texts = BTreeMap::new();
     let mut numbers = Numbers::new(folder, validators);
     for name in sorted(folder)?.files.into_iter().filter(|name| is_of_keystore(name)) {
         let plain = names::plain(&name);
@@ -433,7 +434,9 @@ fn refuse_second_keys(loaded: &[LoadedShare]) -> Result<(), LoadError> {
     let mut files = BTreeMap::new();
     for LoadedShare { file, validator, .. } in loaded {
         if let Some(first) = files.insert(validator, file) {
-            let (path, first, validator) = (file.clone(), first.clone(), *validator);
+            let path = file.clone();
+            let first = first.clone();
+            let validator = *validator;
             return Err(LoadError::SecondKey { path, first, validator });
         }
     }

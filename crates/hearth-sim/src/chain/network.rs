@@ -73,7 +73,8 @@ mod tests {
             let votes = chain.votes_of_others(Slot::new(slot)).into_iter();
             votes.map(|(data, bits)| (data.slot.get(), text(bits))).collect()
         };
-        let (in_time, late) = ("00111".to_owned(), "11000".to_owned());
+        let in_time = "00111".to_owned();
+        let late = "11000".to_owned();
         assert_eq!(votes(2), [(1, in_time.clone()), (0, late.clone())]);
         assert_eq!(votes(3), [], "the slot is empty");
         assert_eq!(votes(4), [(2, in_time.clone()), (3, in_time.clone()), (1, late.clone())]);

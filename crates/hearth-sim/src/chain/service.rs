@@ -279,7 +279,8 @@ impl Chain {
     /// Accepts an aggregate, or returns why it was rejected.
     pub fn submit_aggregate(&mut self, signed: &SignedObject<AggregateAndProof>) -> Result<(), Rejection> {
         let SignedObject { message, signature } = signed;
-        let (slot, validator) = (message.aggregate.data.slot, message.aggregator_index);
+        let slot = message.aggregate.data.slot;
+        let validator = message.aggregator_index;
         let root = message.root(&self.spec)?;
         self.check_non_slashable(validator, NonSlashableMessage::AggregateAndProof { slot, root }, signature)?;
         self.check_non_slashable(
@@ -368,7 +369,8 @@ impl Chain {
     ) -> Result<(), Rejection> {
         let SignedObject { message, signature } = signed;
         let ContributionAndProof { aggregator_index: validator, contribution, selection_proof } = message;
-        let (slot, subcommittee_index) = (contribution.slot, contribution.subcommittee_index);
+        let slot = contribution.slot;
+        let subcommittee_index = contribution.subcommittee_index;
         let root = message.root(&self.spec.preset)?;
         self.check_non_slashable(
             *validator,
@@ -396,7 +398,8 @@ impl Chain {
     /// beyond the end of a simulation.
     pub fn submit_exit(&mut self, signed: &SignedObject<VoluntaryExit>) -> Result<(), Rejection> {
         let SignedObject { message: VoluntaryExit { epoch, validator_index }, signature } = signed;
-        let (epoch, validator_index) = (*epoch, *validator_index);
+        let epoch = *epoch;
+        let validator_index = *validator_index;
         self.check_non_slashable(
             validator_index,
             NonSlashableMessage::VoluntaryExit { epoch, validator_index },

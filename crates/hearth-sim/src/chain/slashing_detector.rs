@@ -43,7 +43,8 @@ impl SlashableMessage {
             checkpoint(&data.source),
             checkpoint(&data.target),
         ]);
-        let (source, target) = (data.source.epoch, data.target.epoch);
+        let source = data.source.epoch;
+        let target = data.target.epoch;
         let root = signing_root(object, domain(spec, DOMAIN_BEACON_ATTESTER, target)?);
         Some(Self { kind: Kind::Vote { source, target }, root })
     }

@@ -101,7 +101,8 @@ async fn send(config: HostConfig, others: Vec<OperatorIndex>, attack: Attack) {
     let Ok((host, mut events)) = hearth_p2p::start(config, CancellationToken::new()).await else { return };
     let mut rng = ChaCha20Rng::seed_from_u64(1);
     let mut bytes = vec![0; BYTES_A_PAUSE / others.len().max(1)];
-    let (question, mut asking) = (ask(Duty::attester(Slot::new(1))), JoinSet::new());
+    let question = ask(Duty::attester(Slot::new(1)));
+    let mut asking = JoinSet::new();
     let mut pause = tokio::time::interval(PAUSE);
     for turn in 0_usize.. {
         tokio::select! {
@@ -114,7 +115,9 @@ async fn send(config: HostConfig, others: Vec<OperatorIndex>, attack: Attack) {
             let room = MAX_WAITING.saturating_sub(asking.len());
             let all = others.iter().cycle().take(QUESTIONS_A_PAUSE * others.len());
             for to in all.take(room) {
-                let (host, to, question) = (host.clone(), *to, question.clone());
+                let host = host.clone();
+                let to = *to;
+                let question = question.clone();
                 asking.spawn(async move { host.request(to, DUTY_PROTOCOL, question).await });
             }
             continue;

@@ -158,8 +158,9 @@ impl Demo {
         }
         let (group_keys, logs) = if options.ssv {
             progress("Registering operators and validators in a simulated SSV Network");
-            let (folder, operators, validators) =
-                (options.folder.clone(), options.operators, options.validators);
+            let folder = options.folder.clone();
+            let operators = options.operators;
+            let validators = options.validators;
             origin::run_blocking("registering operators", move || {
                 committee::register(&folder, operators, validators)
             })

@@ -91,7 +91,9 @@ impl Operator {
             .spawn()?;
         self.instance += 1;
         if let Some(stdout) = child.stdout.take() {
-            let (operator, instance, sender) = (self.number, self.instance, self.sender.clone());
+            let operator = self.number;
+            let instance = self.instance;
+            let sender = self.sender.clone();
             tokio::spawn(async move {
                 let mut lines = BufReader::new(stdout).lines();
                 while let Ok(Some(line)) = lines.next_line().await {

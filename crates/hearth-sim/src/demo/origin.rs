@@ -45,7 +45,8 @@ async fn run_key_ceremony(
     progress(
         "Running a key ceremony: the operators create the key shares together, and no operator has the full key",
     );
-    let (root, validators) = (options.folder.clone(), usize::from(options.validators));
+    let root = options.folder.clone();
+    let validators = usize::from(options.validators);
     let folders: Vec<PathBuf> = (1..=options.operators).map(|number| node_folder(&root, number)).collect();
     let homes = folders.clone();
     let testnet = Testnet::of(&cluster_options.network);

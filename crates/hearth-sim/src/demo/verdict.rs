@@ -119,7 +119,8 @@ impl Verdict {
         let mut served = BTreeMap::<&'static str, DutyCounts>::new();
         for (what, of_slot) in judged.iter().filter(fair).flat_map(|(_, seen)| &seen.served) {
             let sum = served.entry(what).or_default();
-            (sum.due, sum.done) = (sum.due + of_slot.due, sum.done + of_slot.done);
+            sum.due += of_slot.due;
+            sum.done += of_slot.done;
         }
         served.retain(|_, served| served.due > 0);
         let pairs = chain.slashable_pairs().to_vec();

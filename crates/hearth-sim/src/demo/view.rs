@@ -124,7 +124,9 @@ impl View {
 
     /// State of the cluster in one sentence.
     pub fn sentence(&self) -> String {
-        let (running, all, need) = (self.running(), self.operators.len(), self.threshold);
+        let running = self.running();
+        let all = self.operators.len();
+        let need = self.threshold;
         let starting = self.operators.iter().any(|operator| operator.state == State::Starting);
         match running {
             _ if running < need && starting => format!("Starting: {running} of {all} operators are online."),
@@ -141,7 +143,9 @@ impl View {
     pub(crate) fn starting(&mut self, number: u8, instance: u32, pid: Option<u32>) {
         if let Some(operator) = self.operator(number) {
             operator.state = State::Starting;
-            (operator.instance, operator.pid, operator.knows_versions) = (instance, pid, false);
+            operator.instance = instance;
+            operator.pid = pid;
+            operator.knows_versions = false;
             operator.peers.clear();
         }
     }
@@ -213,7 +217,8 @@ impl View {
         let seen = self.slots.entry(now).or_default();
         // Nothing was sent before genesis.
         seen.just_started = if now > Slot::new(0) { just_started } else { 0 };
-        (seen.running, seen.all_know_versions) = (Some(running), all_know_versions);
+        seen.running = Some(running);
+        seen.all_know_versions = all_know_versions;
         for slot in (now.saturating_sub(4).get()..=now.get()).map(Slot::new) {
             let seen = self.slots.entry(slot).or_default();
             let inclusions: Vec<_> =

@@ -161,7 +161,8 @@ impl Balances {
 
 impl Ledger {
     fn add_slot(&mut self, slot: Slot, chain: &Chain, deposits: &Deposits) {
-        let (spec, epoch) = (chain.spec(), chain.spec().epoch_of(slot));
+        let spec = chain.spec();
+        let epoch = chain.spec().epoch_of(slot);
         let rates = Rates::of(chain);
         let is_first = spec.first_slot(epoch) == slot;
         let staked = Some((epoch, deposits.changes()));
@@ -188,7 +189,8 @@ impl Ledger {
                 self.earn(*validator, if attested { rates.attestation } else { -rates.penalty });
             }
         }
-        (self.state.epoch, self.state.total_active_balance) = (epoch, STAKE.saturating_mul(chain.active()));
+        self.state.epoch = epoch;
+        self.state.total_active_balance = STAKE.saturating_mul(chain.active());
         if has_new_stakes || !self.state.withdrawals.is_empty() {
             self.update_records(&stakes, chain);
         }
@@ -261,7 +263,8 @@ impl Ledger {
             validator.exit(epoch, &self.state.constants);
         }
         if let Some(epoch) = chain.slashed_exit(index) {
-            (validator.slashed, validator.withdrawable_epoch) = (true, epoch.saturating_add(SLASHED_DELAY));
+            validator.slashed = true;
+            validator.withdrawable_epoch = epoch.saturating_add(SLASHED_DELAY);
         }
         validator
     }
@@ -368,7 +371,8 @@ mod tests {
         let keys = [1, 2].map(|n| SecretKey::from_bytes(&[n; 32]).unwrap().public_key());
         let first = ValidatorPubkey::new(keys[0].to_bytes());
         let mut chain = Chain::new(chain_spec(ForkName::Fulu, 4), keys.into());
-        let (balances, deposits) = (Balances::default(), Deposits::default());
+        let balances = Balances::default();
+        let deposits = Deposits::default();
         deposits.set_credentials(first, DEFAULT_CREDENTIALS);
         deposits.top_up(first, Gwei::new(ETHER), Slot::new(9));
         chain.advance(Slot::new(30));
@@ -387,7 +391,8 @@ mod tests {
         let keys = [1, 2, 3].map(|n| SecretKey::from_bytes(&[n; 32]).unwrap().public_key());
         let key = ValidatorPubkey::new(keys[0].to_bytes());
         let mut chain = Chain::new(chain_spec(ForkName::Fulu, 4), keys.into());
-        let (balances, deposits) = (Balances::default(), Deposits::default());
+        let balances = Balances::default();
+        let deposits = Deposits::default();
         deposits.set_stake(key, DEFAULT_CREDENTIALS, Gwei::new(34 * ETHER));
         let owner = ExecutionAddress::new(*DEFAULT_CREDENTIALS.as_bytes().last_chunk().unwrap());
         let data = key.as_bytes().repeat(2);

@@ -95,11 +95,14 @@ impl Contracts {
 impl Contract {
     /// Source: `fake_exponential`.
     fn fee(&self) -> u128 {
-        let (mut sum, mut term, mut step) = (0_u128, FEE_UPDATE_FRACTION, 1);
+        let mut sum = 0_u128;
+        let mut term = FEE_UPDATE_FRACTION;
+        let mut step = 1;
         while term > 0 {
             sum = sum.saturating_add(term);
             let Some(product) = term.checked_mul(self.excess as u128) else { return u128::MAX };
-            (term, step) = (product / (FEE_UPDATE_FRACTION * step), step + 1);
+            term = product / (FEE_UPDATE_FRACTION * step);
+            step += 1;
         }
         sum / FEE_UPDATE_FRACTION
     }
@@ -111,7 +114,9 @@ mod tests {
 
     #[test]
     fn backlog_waits_for_later_blocks_and_raises_the_fee() {
-        let (mut contracts, to, slot) = (Contracts::default(), CONSOLIDATION_CONTRACT, Slot::new(1));
+        let mut contracts = Contracts::default();
+        let to = CONSOLIDATION_CONTRACT;
+        let slot = Slot::new(1);
         assert!(contracts.add(to, to, 0, &[1; 96], slot).is_err(), "no fee");
         assert!(contracts.add(to, to, 1, &[1; 56], slot).is_err(), "the data of a withdrawal");
         (0..18).for_each(|_| contracts.add(to, to, 1, &[1; 96], slot).unwrap());

@@ -114,7 +114,8 @@ impl Deposits {
 
     /// Adds an unsigned deposit to the block of `slot`, as for a top-up of a validator.
     pub fn top_up(&self, pubkey: ValidatorPubkey, amount: Gwei, slot: Slot) {
-        let (credentials, signature) = (Root::new([0; 32]), SignatureBytes::new([0; 96]));
+        let credentials = Root::new([0; 32]);
+        let signature = SignatureBytes::new([0; 96]);
         self.add(PendingDeposit::new(pubkey, credentials, amount.get(), signature, slot));
     }
 
@@ -191,7 +192,8 @@ pub(super) struct Stake {
 impl Queue {
     /// Applies all final deposits.
     fn advance(&mut self, spec: &ChainSpec, head: Slot) {
-        let (final_until, now) = (final_slot(spec, head), spec.epoch_of(head));
+        let final_until = final_slot(spec, head);
+        let now = spec.epoch_of(head);
         let (due, waiting): (Vec<PendingDeposit>, Vec<PendingDeposit>) =
             self.waiting.drain(..).partition(|deposit| deposit.slot <= final_until && deposit.from <= now);
         self.waiting = waiting;
@@ -238,7 +240,8 @@ pub(super) fn router() -> Router<SharedChain> {
 }
 
 async fn pending(State(chain): State<SharedChain>) -> Response {
-    let (deposits, stalled) = (chain.deposits(), *chain.stalled_at());
+    let deposits = chain.deposits();
+    let stalled = *chain.stalled_at();
     let (spec, head) = {
         let chain = chain.lock();
         (chain.spec().clone(), chain.head())
@@ -310,9 +313,10 @@ mod tests {
     // Shows: first-deposit
     #[test]
     fn first_signed_deposit_fixes_the_credentials() {
-        let (spec, deposits) = (spec(), Deposits::default());
-        let (own, unknown) =
-            (SecretKey::from_bytes(&[1; 32]).unwrap(), SecretKey::from_bytes(&[2; 32]).unwrap());
+        let spec = spec();
+        let deposits = Deposits::default();
+        let own = SecretKey::from_bytes(&[1; 32]).unwrap();
+        let unknown = SecretKey::from_bytes(&[2; 32]).unwrap();
         let key = ValidatorPubkey::new(own.public_key().to_bytes());
         let seen = |head| {
             let stake = deposits.stake(&key, &spec, Slot::new(head));

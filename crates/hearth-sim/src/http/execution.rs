@@ -63,7 +63,9 @@ fn deposit(value_wei: u128, data: &[u8], slot: Slot) -> Option<PendingDeposit> {
         let at = number(32 * position)?;
         arguments.get(at + 32..)?.get(..number(at)?)
     };
-    let (pubkey, credentials, signature) = (bytes(0)?, bytes(1)?, bytes(2)?);
+    let pubkey = bytes(0)?;
+    let credentials = bytes(1)?;
+    let signature = bytes(2)?;
     let amount = u64::try_from(value_wei / GWEI).ok()?;
     let hash = |parts: &[&[u8]]| Sha256::digest(parts.concat()).to_vec();
     let (first, last) = signature.split_at_checked(64)?;
@@ -104,7 +106,8 @@ async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> 
 fn other_logs(request: &Value, all: &[ContractLog]) -> Option<Value> {
     let text = |name: &str| request.pointer("/params/0")?.get(name)?.as_str();
     let block = |name| u64::from_str_radix(text(name)?.strip_prefix("0x")?, 16).ok();
-    let (contract, blocks) = (text("address")?.parse().ok()?, block("fromBlock")?..=block("toBlock")?);
+    let contract = text("address")?.parse().ok()?;
+    let blocks = block("fromBlock")?..=block("toBlock")?;
     let mut logs = all.iter().filter(|log| log.contract == contract).peekable();
     logs.peek()?;
     Some(Value::from_iter(logs.filter(|log| blocks.contains(&log.block.number)).map(|log| {
@@ -122,7 +125,8 @@ fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) 
         "latest" => Some(head),
         number => u64::from_str_radix(number.strip_prefix("0x")?, 16).ok().map(Slot::new),
     };
-    let (quantity, word) = (|number: u64| format!("{number:#x}"), |number: u128| format!("{number:#066x}"));
+    let quantity = |number: u64| format!("{number:#x}");
+    let word = |number: u128| format!("{number:#066x}");
     Some(match text("/method")? {
         "eth_chainId" => json!(quantity(chain_id(spec))),
         "eth_getCode" => json!("0x"),

@@ -263,8 +263,10 @@ impl World {
     /// Cluster that has never run, next to the program that had the key before.
     fn after_split(bounds: Bounds) -> Self {
         let foreign = vec![Vote::usual(FIRST - 2, 0), Vote::usual(FIRST - 1, 0)];
-        let (nodes, attested) = (Default::default(), 0b11 << (FIRST - 2));
-        let (decided, expired) = (Vec::new(), None);
+        let nodes = Default::default();
+        let attested = 0b11 << (FIRST - 2);
+        let decided = Vec::new();
+        let expired = None;
         Self {
             bounds,
             now: FIRST,
@@ -317,7 +319,8 @@ impl World {
         let mut node = self.nodes.0[me].clone();
         let (now, Some(mut check)) = (epoch(self.now), node.check.take()) else { return node };
         for other in (0..=DISHONEST).filter(|other| *other != me && answering >> other & 1 == 1) {
-            let (mut decisions, mut signed) = (Vec::new(), Vec::new());
+            let mut decisions = Vec::new();
+            let mut signed = Vec::new();
             let (watching, certain) = match self.nodes.0.get(other) {
                 Some(Node { check: None, .. }) => continue,
                 Some(Node { disk, check: Some(check), .. }) => {
@@ -326,7 +329,8 @@ impl World {
                 }
                 None => {
                     if proves_all {
-                        (decisions, signed) = (self.decided.clone(), self.nodes.0[me].signed.clone());
+                        decisions = self.decided.clone();
+                        signed = self.nodes.0[me].signed.clone();
                     }
                     (Epoch::new(0), true)
                 }

@@ -34,7 +34,8 @@ impl CommitteeWork {
 
     /// Stores an answer about the validators or their duties.
     pub(super) fn learn(&mut self, response: BeaconResponse, moment: Moment<'_>, out: &mut Vec<Output>) {
-        let (spec, validators) = (moment.spec, &self.committee.validators);
+        let spec = moment.spec;
+        let validators = &self.committee.validators;
         let mut announcements = Vec::new();
         let learned = match response {
             BeaconResponse::Validators(records) => records.map(|mut records| {

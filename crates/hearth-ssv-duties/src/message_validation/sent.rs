@@ -68,7 +68,8 @@ impl Sent {
         address: &Address,
         body: &Body,
     ) -> Judged {
-        let ((signer, kind, mark), slot) = (describe(envelope, body), body.slot());
+        let (signer, kind, mark) = describe(envelope, body);
+        let slot = body.slot();
         let Some(slots) = self.slots.get(&(*address, signer)) else { return Ok(()) };
         if let Some(known) = slots.get(&slot) {
             let round = match body {
@@ -123,7 +124,8 @@ impl Sent {
                 !slots.is_empty()
             });
         }
-        let ((signer, kind, mark), slot) = (describe(&message.envelope, &message.body), message.body.slot());
+        let (signer, kind, mark) = describe(&message.envelope, &message.body);
+        let slot = message.body.slot();
         let slots = self.slots.entry((message.address, signer)).or_default();
 
         let known = slots.entry(slot).or_default();

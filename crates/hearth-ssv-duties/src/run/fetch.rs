@@ -17,7 +17,8 @@ use crate::value::Agreed;
 impl Run {
     /// Asks for the data. `vote`: that of the same slot, which aggregates and contributions are about.
     pub(super) fn fetch(&mut self, vote: Option<AttestationData>, context: &mut Context<'_>) {
-        let (slot, now) = (self.id.slot, context.now);
+        let slot = self.id.slot;
+        let now = context.now;
         let query = match (&self.task, vote, self.proofs.values().next()) {
             (Task::Votes(..), ..) => BeaconRequest::AttestationData { slot },
             (Task::Block(_), _, Some(reveal)) => {
@@ -87,7 +88,9 @@ impl Run {
 
     /// Starts the consensus. Without an own value, this operator can still support that of a leader.
     fn propose(&mut self, own: Result<Agreed, BeaconFailure>, context: &mut Context<'_>) {
-        let (spec, slot, now) = (context.spec, self.id.slot, context.now);
+        let spec = context.spec;
+        let slot = self.id.slot;
+        let now = context.now;
         let written = own.and_then(|own| {
             let value =
                 own.write(spec, slot, &self.task).ok_or_else(|| "the block lacks its payload".to_owned());

@@ -75,7 +75,8 @@ impl Run {
             return;
         }
         if self.proofs.is_empty() {
-            (self.consensus, self.round_ends) = (None, None);
+            self.consensus = None;
+            self.round_ends = None;
             return;
         }
         self.expect(context);
@@ -96,7 +97,8 @@ impl Run {
     fn submit(&self, duty: Duty, finished: SignedDuty, context: &mut Context<'_>) {
         if let Some(outcome) = context.outcomes.get(duty) {
             outcome.reach(Stage::Submit, None);
-            let (validators, after_ms) = (finished.count(), outcome.after_ms(context.now));
+            let validators = finished.count();
+            let after_ms = outcome.after_ms(context.now);
             context.out.push(Output::Report(DutyEvent::Completed { duty, validators, after_ms }));
         }
         self.ask(BeaconRequest::Submit { duty, finished }, SUBMISSION_SLOTS, context);

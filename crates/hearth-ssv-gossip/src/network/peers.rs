@@ -125,7 +125,8 @@ mod tests {
 
     #[test]
     fn one_home_gets_few_places() {
-        let (mut peers, now) = (Peers::default(), Instant::now());
+        let mut peers = Peers::default();
+        let now = Instant::now();
         let mut stay = |address: fn(u8) -> String| {
             (0..9).filter(|number| peers.connect(PeerId::random(), &from(&address(*number)), now)).count()
         };
@@ -136,8 +137,10 @@ mod tests {
 
     #[test]
     fn ban_covers_new_ids_of_the_address_until_it_ends() {
-        let (mut peers, now, liar, home) =
-            (Peers::default(), Instant::now(), PeerId::random(), from("/ip4/192.0.2.1"));
+        let mut peers = Peers::default();
+        let now = Instant::now();
+        let liar = PeerId::random();
+        let home = from("/ip4/192.0.2.1");
         assert!(peers.connect(liar, &home, now));
         peers.ban(liar, now);
         peers.disconnect(&liar);
@@ -150,7 +153,8 @@ mod tests {
 
     #[test]
     fn peer_without_a_handshake_or_a_topic_loses_its_place() {
-        let (mut peers, now) = (Peers::default(), Instant::now());
+        let mut peers = Peers::default();
+        let now = Instant::now();
         let [good, silent, elsewhere] = [(); 3].map(|()| PeerId::random());
         for peer in [good, silent, elsewhere] {
             peers.connect(peer, &from("/ip4/192.0.2.1"), now);

@@ -12,7 +12,8 @@ const LIMIT: Duration = Duration::from_secs(60);
 
 /// Bytes with their length, as protobuf writes it.
 fn sized(bytes: &[u8]) -> Vec<u8> {
-    let (mut length, mut all) = (bytes.len(), Vec::new());
+    let mut length = bytes.len();
+    let mut all = Vec::new();
     while length > 127 {
         all.push(length as u8 | 128);
         length >>= 7;
@@ -98,7 +99,8 @@ impl Pair {
 
 /// Messages with this data that an SSV node does not send on [`SUBNET`].
 fn unwanted(data: &[u8]) -> [(&'static str, Vec<u8>); 5] {
-    let (author, own) = (Keypair::generate_secp256k1(), topic(SUBNET).to_string());
+    let author = Keypair::generate_secp256k1();
+    let own = topic(SUBNET).to_string();
     let plain = message(&author, &own, data);
     let signature = author.sign(&[&b"libp2p-pubsub:"[..], &plain].concat()).unwrap();
     [

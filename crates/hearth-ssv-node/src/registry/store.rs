@@ -228,9 +228,10 @@ mod tests {
             keys["operators"][at]["public_key"].as_str().unwrap().parse::<OperatorPublicKey>().unwrap()
         };
         let operators = (0..4).map(|at| Operator { id: OperatorId::new(at as u64 + 1).unwrap(), key: key(at) });
-        let (network, folder) = (SsvNetwork::by_chain_id(1).unwrap(), tempfile::tempdir().unwrap());
-        let (path, block) =
-            (folder.path().join("registry.sqlite"), BlockRef { number: 9, hash: BlockHash::new([9; 32]) });
+        let network = SsvNetwork::by_chain_id(1).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("registry.sqlite");
+        let block = BlockRef { number: 9, hash: BlockHash::new([9; 32]) };
         let mut events = SimulatedEvents::new(network.contract, &network.views, block);
         operators.for_each(|operator| events.add_operator(operator.id, operator.key.as_str()));
         let fill = || {

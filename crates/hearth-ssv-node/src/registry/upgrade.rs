@@ -97,7 +97,8 @@ impl Registry {
 
     /// Fails if the execution client has left out events. It may have pruned them since the first read.
     fn check_complete(&self, second: &NetworkState, first: &NetworkState) -> Result<(), ChainError> {
-        let (counted, seen) = (first.registration_count(), second.registration_count());
+        let counted = first.registration_count();
+        let seen = second.registration_count();
         match second.gap(&self.network) {
             Some(gap) => Err(ChainError::Gap(gap)),
             None if seen < counted => Err(ChainError::Gap(Gap::Validators { counted, seen })),

@@ -162,7 +162,8 @@ mod tests {
 
     #[test]
     fn list_of_servers_is_the_same_in_both_forms() {
-        let (folder, key) = (tempfile::tempdir().unwrap(), private_key(0).public_key().to_string());
+        let folder = tempfile::tempdir().unwrap();
+        let key = private_key(0).public_key().to_string();
         let read = |text: String| {
             std::fs::write(folder.path().join("list"), text).unwrap();
             read_servers(&folder.path().join("list"))
@@ -179,7 +180,8 @@ mod tests {
 
     /// Lets four operators create a validator.
     fn create(terms: Terms) -> CreatedValidator {
-        let (at, mut rng) = (Arrival { now: clock::now(), home: Ipv4Addr::LOCALHOST.into() }, rand::rng());
+        let at = Arrival { now: clock::now(), home: Ipv4Addr::LOCALHOST.into() };
+        let mut rng = rand::rng();
         let id = |position: usize| OperatorId::new(position as u64 + 1).unwrap();
         let mut servers: BTreeMap<_, _> =
             (0..4).map(|at| (id(at), CeremonyOperator::new(id(at), private_key(at)))).collect();
@@ -221,9 +223,11 @@ mod tests {
     #[test]
     fn files_of_a_ceremony_are_read_by_the_other_commands() {
         let place = tempfile::tempdir().unwrap();
-        let (networks, owner) = (Networks::known(), "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+        let networks = Networks::known();
+        let owner = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
         let hoodi = networks.by_name("hoodi").unwrap();
-        let (withdrawal_address, network) = (ExecutionAddress::new([7; 20]), hoodi.fork_version);
+        let withdrawal_address = ExecutionAddress::new([7; 20]);
+        let network = hoodi.fork_version;
         let deposit = NewDeposit { withdrawal_address, compounding: true, amount_eth: 64, network };
         let terms = |nonce| deposit.terms(owner.parse().unwrap(), OwnerNonce::after(nonce)).unwrap();
         let created = [create(terms(7)), create(terms(8))];
@@ -258,7 +262,8 @@ mod tests {
     #[test]
     fn operators_are_read_with_their_addresses() {
         let folder = tempfile::tempdir().unwrap();
-        let (list, key) = (folder.path().join("operators.txt"), private_key(0).public_key().clone());
+        let list = folder.path().join("operators.txt");
+        let key = private_key(0).public_key().clone();
         let line = format!("12=https://dkg.example.org:3030,{key}");
         std::fs::write(&list, format!("# friends\r\n\r\n {line}\r\n{line}")).unwrap();
         let expected =

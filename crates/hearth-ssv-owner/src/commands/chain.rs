@@ -262,7 +262,8 @@ impl Chain {
 
     /// Compares the events with the counts of the contract. The state in `path` remembers whether all agreed.
     async fn compare(&mut self, path: &Path) -> Result<(), ChainError> {
-        let (before, block) = (self.state.compared, settled_block(&self.state));
+        let before = self.state.compared;
+        let block = settled_block(&self.state);
         let recent = before.filter(|compared| compared.abs_diff(block) <= WATCHED_BLOCKS);
         let gap = self.gap(if recent.is_some() { COMPARED_OPERATORS } else { usize::MAX }).await?;
         self.state.compared = gap.is_none().then(|| recent.unwrap_or(block));
@@ -334,7 +335,8 @@ pub fn registered_validators(
 ) -> Result<RegisteredValidators, ChainError> {
     ask(async {
         let client = ExecutionClient::new(execution_client.parse::<NodeUrl>()?)?;
-        let (expected, found) = (network.chain_id, client.chain_id().await?);
+        let expected = network.chain_id;
+        let found = client.chain_id().await?;
         if found != expected {
             return Err(ChainError::ClusterChain { expected, found });
         }
@@ -457,9 +459,11 @@ async fn respond(
         Request::Head => Response::Block(client.block(None).await?),
         Request::Block(number) => Response::Block(client.block(Some(number)).await?),
         Request::Logs { from, to } => {
-            let (contract, mut logs) = (follower.network().contract, Vec::new());
+            let contract = follower.network().contract;
+            let mut logs = Vec::new();
             for EventFilter { topics, owners } in follower.filters() {
-                let (topics, first_values) = (topics.clone(), owners.clone());
+                let topics = topics.clone();
+                let first_values = owners.clone();
                 logs.extend(client.logs(&LogFilter { contract, topics, first_values, from, to }).await?);
             }
             if follower.filters().len() > 1 {

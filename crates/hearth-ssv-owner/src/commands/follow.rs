@@ -72,7 +72,8 @@ impl Chain {
         let mut ids: Vec<_> = shown.map(|(id, _)| id.clone()).collect();
         let more_clusters = ids.len().saturating_sub(MAX_CLUSTERS);
         ids.truncate(MAX_CLUSTERS);
-        let (mut clusters, mut members) = (Vec::with_capacity(ids.len()), BTreeSet::new());
+        let mut clusters = Vec::with_capacity(ids.len());
+        let mut members = BTreeSet::new();
         for id in ids {
             let removed = removed.get(&id).copied().unwrap_or_default();
             let report = self.report(id).await?;

@@ -34,7 +34,8 @@ struct SavedRegistration {
 
 impl SavedRegistration {
     fn read(self) -> Option<(ValidatorPubkey, Registration)> {
-        let (owner, operators) = (OwnerAddress::new(self.owner)?, OperatorSet::new(self.operators).ok()?);
+        let owner = OwnerAddress::new(self.owner)?;
+        let operators = OperatorSet::new(self.operators).ok()?;
         Some((self.validator, Registration { cluster: ClusterId { owner, operators }, nonce: self.nonce }))
     }
 }

@@ -190,7 +190,8 @@ impl Chain {
 
     /// Balance of a cluster, and its costs with this stake in ETH.
     async fn costs(&self, cluster: (&ClusterId, &ClusterSnapshot), stake: u64) -> Result<Funding, ChainError> {
-        let (network, (id, snapshot)) = (self.network, cluster);
+        let network = self.network;
+        let (id, snapshot) = cluster;
         let mut fees = self.answer(&network.network_fee()).await?;
         for operator in id.operators.ids() {
             fees = fees.saturating_add(self.answer(&network.operator(*operator)).await?.fee);

@@ -218,7 +218,8 @@ pub fn missing_funds(
     progress: Progress<'_>,
 ) -> Result<Option<String>, ChainError> {
     ask(async {
-        let (chain, mut reports) = (Chain::open(source, progress).await?, Vec::<ClusterReport>::new());
+        let chain = Chain::open(source, progress).await?;
+        let mut reports = Vec::<ClusterReport>::new();
         for known in file.validators().iter().filter_map(|one| chain.state.registration(&one.validator())) {
             if reports.iter().all(|report| report.cluster != known.cluster) {
                 reports.push(chain.report(known.cluster.clone()).await?);
@@ -249,7 +250,8 @@ impl Chain {
             None if snapshot.is_active => self.balance((&cluster, &snapshot)).await?.0,
             None => Currency::Eth,
         };
-        let (left, has_quorum) = (self.state.left(&cluster), self.state.has_quorum(&cluster));
+        let left = self.state.left(&cluster);
+        let has_quorum = self.state.has_quorum(&cluster);
         Ok(ClusterReport { cluster, snapshot, funding, currency, left, has_quorum, stake: None })
     }
 
@@ -268,10 +270,12 @@ impl Chain {
         let mut warnings = Vec::from_iter(stakes.unconfirmed());
         for ClusterReport { cluster, snapshot, funding, stake, .. } in reports {
             let Some((Currency::Eth, funding)) = funding else { continue };
-            let (accepted, reported) = (self.members(cluster), self.reported_stake((cluster, snapshot)).await?);
+            let accepted = self.members(cluster);
+            let reported = self.reported_stake((cluster, snapshot)).await?;
             let eth = stakes.of_cluster(Members { accepted: &accepted, count: snapshot.validators, reported });
             let raised = funding.burn_rate.saturating_mul(eth.into()).checked_div(reported.into());
-            (funding.burn_rate, *stake) = (raised.unwrap_or(funding.burn_rate), Some(eth));
+            funding.burn_rate = raised.unwrap_or(funding.burn_rate);
+            *stake = Some(eth);
             if eth.saturating_sub(reported) > reported / UNREPORTED_FRACTION {
                 let ids: Vec<_> = cluster.operators.ids().iter().map(ToString::to_string).collect();
                 let mut warning = text!("ssv.assumed.unreported", operators = ids.join(", "), eth, reported);
@@ -298,7 +302,8 @@ impl Chain {
         &self,
         cluster: (&ClusterId, &ClusterSnapshot),
     ) -> Result<(Currency, Funding), ChainError> {
-        let (network, (currency, balance)) = (self.network, self.balance(cluster).await?);
+        let network = self.network;
+        let (currency, balance) = self.balance(cluster).await?;
         let funding = Funding {
             balance,
             burn_rate: self.answer(&network.burn_rate(cluster, currency)).await?,

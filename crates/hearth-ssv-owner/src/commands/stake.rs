@@ -179,7 +179,8 @@ impl Stakes {
         members: Members<'_>,
         new: &[ValidatorPubkey],
     ) -> Result<AssumedStake, UnknownStake> {
-        let (mut added, mut sources) = (0, BTreeSet::new());
+        let mut added = 0;
+        let mut sources = BTreeSet::new();
         for validator in new {
             let (eth, source) = self.of(validator).ok_or_else(|| UnknownStake {
                 validator: *validator,
@@ -210,7 +211,8 @@ async fn read_chain(
     let (nodes, _) = connect(beacon_nodes, network).await?;
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
     let pending = nodes.pending_deposits(validators).await?;
-    let (has_queue, pending) = (pending.is_some(), pending.unwrap_or_default());
+    let has_queue = pending.is_some();
+    let pending = pending.unwrap_or_default();
     let mut all = FundsOfAll::new();
     for stake in nodes.stakes(validators).await? {
         let compounds = stake.withdrawal_credentials.as_bytes().first() == Some(&COMPOUNDING);
@@ -254,7 +256,8 @@ mod tests {
     fn source_with_the_most_stake_counts() {
         let funds =
             |eth: u64, compounds, has_started| Some(Funds { gwei: eth * GWEI_PER_ETH, compounds, has_started });
-        let (large, first) = (funds(2048, true, false), funds(1, true, false));
+        let large = funds(2048, true, false);
+        let first = funds(1, true, false);
         for (name, entered, deposit, chain, expected) in [
             ("no source", None, None, None, None),
             ("rewards that are paid out", None, None, funds(40, false, true), Some(32)),

@@ -21,7 +21,8 @@ pub(super) struct Failure {
 
 /// Error from a text whose first sentence is the cause. The others are the remedy.
 fn explained(code: ErrorCode, error: impl Display) -> UiError {
-    let (usual, text) = (UiError::new(code, None), error.to_string());
+    let usual = UiError::new(code, None);
+    let text = error.to_string();
     let (cause, remedy) = match text.split_once(". ") {
         Some((cause, remedy)) => (cause, format!("{}.", remedy.trim_end_matches('.'))),
         None => (text.as_str(), usual.remedy.clone()),

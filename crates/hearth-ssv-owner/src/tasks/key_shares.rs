@@ -33,7 +33,8 @@ impl Worker {
     /// Lets operators create validators.
     pub(super) fn create(&self, terms: &SsvTerms, ceremony: &SsvCeremony) -> Result<SsvMade, Failure> {
         let SsvCeremony { servers, validators, folder, .. } = ceremony;
-        let (place, servers) = (absolute(folder)?, addresses(servers)?);
+        let place = absolute(folder)?;
+        let servers = addresses(servers)?;
         if !(1..=MAX_CREATED).contains(validators) {
             return Err(UiError::value_refused(text!("ssv.validators", most = MAX_CREATED)).into());
         }
@@ -81,7 +82,8 @@ impl Worker {
         if !confirmed {
             return Err(UiError::value_refused(text!("ssv.confirmStopped")).into());
         }
-        let (keystores, output) = (absolute(keystores)?, absolute(file)?);
+        let keystores = absolute(keystores)?;
+        let output = absolute(file)?;
         let history = history.as_deref().map(absolute).transpose()?;
         check_output(&output)?;
         let registration = self.registration(terms)?;
@@ -116,7 +118,8 @@ impl Worker {
         let owner: OwnerAddress = terms.owner.parse()?;
         let client = self.client()?;
         let typed = parse_operators(&terms.operators, client.is_some())?;
-        let (mut operators, mut nonce) = (typed.complete, terms.nonce.map(OwnerNonce::after));
+        let mut operators = typed.complete;
+        let mut nonce = terms.nonce.map(OwnerNonce::after);
         if let Some(client) = &client {
             let mut progress = self.progress(SsvStep::Chain);
             let (known, next) = look_up(&typed.numbers, &owner, self.source(client), &mut progress)?;

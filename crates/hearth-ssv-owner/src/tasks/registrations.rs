@@ -32,7 +32,8 @@ impl Worker {
         let first = wanted.get(..MAX_OPERATORS).unwrap_or(&wanted);
         let found = operators(first, self.source(&client), &mut self.progress(SsvStep::Chain))?;
         let is_unknown = |number: &&OperatorId| found.iter().all(|report| report.operator != **number);
-        let (unknown, set) = (first.iter().find(is_unknown), OperatorSet::new(wanted.clone()));
+        let unknown = first.iter().find(is_unknown);
+        let set = OperatorSet::new(wanted.clone());
         let unusable = match (unknown, &set) {
             _ if wanted.is_empty() => None,
             (Some(operator), _) => Some(text!("ssv.unknownOperator", operator)),
@@ -49,14 +50,16 @@ impl Worker {
     pub(super) fn check(&self, file: &str, coverage: SsvCoverage) -> Result<SsvChecked, Failure> {
         let path = absolute(file)?;
         let content = read_keyshares(&path)?;
-        let (file, shares) = (path.display().to_string(), describe(content.validators()));
+        let file = path.display().to_string();
+        let shares = describe(content.validators());
         let Some(client) = self.client()? else {
             return Ok(SsvChecked { file, shares, remaining: 0, chain: None });
         };
         let SsvCoverage { days, stake_eth: entered } = coverage;
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let stake = StakeSources { entered, beacon_nodes: &beacon_nodes, keyshares: Some(&path) };
-        let (source, mut progress) = (self.source(&client), self.progress(SsvStep::Chain));
+        let source = self.source(&client);
+        let mut progress = self.progress(SsvStep::Chain);
         let plan = plan_registration(&content, Coverage { days, stake }, source, &mut progress)?;
         let Some(plan) = plan else {
             let shares = SsvShares { validators: Vec::new(), ..shares };
@@ -71,7 +74,8 @@ impl Worker {
             warnings: plan.stake.warnings.clone(),
             transaction: Some(plan.for_wallet()),
         };
-        let (shares, remaining) = (describe(&plan.validators), count(plan.remaining));
+        let shares = describe(&plan.validators);
+        let remaining = count(plan.remaining);
         Ok(SsvChecked { file, shares, remaining, chain: Some(chain) })
     }
 

@@ -60,10 +60,13 @@ impl Worker {
 
     /// Callback for the progress of a step. It returns whether to continue.
     pub(super) fn progress(&self, step: SsvStep) -> impl FnMut(u64, u64) -> bool + Send {
-        let (state, stop) = (Arc::clone(&self.state), Arc::clone(&self.stop));
+        let state = Arc::clone(&self.state);
+        let stop = Arc::clone(&self.stop);
         let report = move |done: u64, total: u64| {
             if let Some(running) = &mut lock(&state).reply.running {
-                (running.step, running.done, running.total) = (step, done, total);
+                running.step = step;
+                running.done = done;
+                running.total = total;
             }
             !stop.load(Ordering::Relaxed)
         };
@@ -84,7 +87,8 @@ impl Worker {
     pub(super) fn needed_client(&self) -> Result<String, Failure> {
         let client = self.client()?;
         client.ok_or_else(|| {
-            let (message, remedy) = (text!("ssv.noClient.message"), text!("ssv.noClient.remedy"));
+            let message = text!("ssv.noClient.message");
+            let remedy = text!("ssv.noClient.remedy");
             UiError { message, remedy, ..UiError::new(ErrorCode::NotReady, None) }.into()
         })
     }

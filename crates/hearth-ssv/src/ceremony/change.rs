@@ -148,7 +148,8 @@ impl Change {
 
     /// Number of answers that the ceremony needs.
     pub fn answers(&self) -> usize {
-        let (members, holders) = (self.members.len(), self.operators.set().ids().len());
+        let members = self.members.len();
+        let holders = self.operators.set().ids().len();
         match &self.messages {
             ChangeMessages::Resign(_) => members,
             ChangeMessages::Reshare(messages) => members + messages.len() * (members + holders),

@@ -156,7 +156,8 @@ impl Initiator {
         signature: &[u8],
         rng: &mut impl CryptoRng,
     ) -> Result<(Self, Request), CeremonyError> {
-        let (drawn, encoded) = (draw(rng), change.encoded());
+        let drawn = draw(rng);
+        let encoded = change.encoded();
         let Change { operators, members, validators, messages } = change;
         let job = |((terms, existing), encoded): ((Terms, SharedKey), Vec<u8>)| Job {
             identifier: identifier(key.public_key(), encoded, &drawn),
@@ -270,7 +271,8 @@ impl Initiator {
     /// Asks for the deals of the next validator, if there is one.
     fn next_run(&mut self, rng: &mut impl CryptoRng) -> Result<Option<Output>, CeremonyError> {
         let Some(job) = self.jobs.front_mut() else { return Ok(None) };
-        let (identifier, exchanges) = (job.identifier, std::mem::take(&mut job.exchanges));
+        let identifier = job.identifier;
+        let exchanges = std::mem::take(&mut job.exchanges);
         let run = Run::new(&identifier, self.operators.set(), job.existing.clone(), &exchanges)?;
         self.step = Step::Deal(run);
         let receivers = self.members.keys().copied().collect();

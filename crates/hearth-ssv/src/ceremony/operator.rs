@@ -227,7 +227,8 @@ impl CeremonyOperator {
         }
         let attempts: BTreeSet<_> = invited.iter().filter_map(|(_, invitation)| invitation.attempt()).collect();
         self.runs.retain(|_, run| run.invitation.attempt().is_none_or(|attempt| !attempts.contains(&attempt)));
-        let (mut answers, mut lifetime_ms) = (Vec::with_capacity(invited.len()), 0);
+        let mut answers = Vec::with_capacity(invited.len());
+        let mut lifetime_ms = 0;
         for run in invited {
             lifetime_ms += LIFETIME_MS;
             match self.join(run, now, lifetime_ms, rng) {
@@ -262,7 +263,8 @@ impl CeremonyOperator {
         let content = exchange(&key.public_key(), invitation.existing.as_ref());
         let content = content.ok_or(Refusal::Miscalculated)?;
         let sent = self.sign(kind, identifier, &content, &invitation.version, rng)?;
-        let (expires, stopped) = (now.saturating_add(lifetime_ms), now.saturating_add(PAUSE_MS));
+        let expires = now.saturating_add(lifetime_ms);
+        let stopped = now.saturating_add(PAUSE_MS);
         let run = Participation { invitation, expires, stopped, key, sent: sent.clone(), dealt: None };
         self.runs.insert(identifier, run);
         Ok(sent)

@@ -15,7 +15,9 @@ pub(super) fn has_place<'a, I: PartialEq + 'a>(
     initiator: &I,
     home: IpAddr,
 ) -> bool {
-    let (mut all, mut of_initiator, mut of_home) = (0, 0, 0);
+    let mut all = 0;
+    let mut of_initiator = 0;
+    let mut of_home = 0;
     for (other, from) in taken {
         all += 1;
         of_initiator += usize::from(other == initiator);

@@ -126,7 +126,8 @@ impl Proofs {
     ///
     /// Source: ssv-keyshares.md 7.4.
     pub(super) fn check(&self, operators: &Operators, owner: &OwnerAddress) -> Result<SharedKey, ProofsError> {
-        let (proofs, wanted) = (self.0.len(), operators.set().ids().len());
+        let proofs = self.0.len();
+        let wanted = operators.set().ids().len();
         let count = ProofsError::Count { proofs, operators: wanted };
         let validator = self.validator().filter(|_| proofs == wanted).ok_or(count)?;
         let mut shares = BTreeMap::new();

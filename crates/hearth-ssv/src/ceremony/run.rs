@@ -120,12 +120,14 @@ impl Run {
     ) -> Option<String> {
         let mut deals = Vec::with_capacity(self.receivers.len());
         for receiver in self.receivers.iter().filter(|receiver| **receiver != dealer) {
-            let (share, ephemeral) = (polynomial.share(*receiver)?, SecretKey::generate(rng));
+            let share = polynomial.share(*receiver)?;
+            let ephemeral = SecretKey::generate(rng);
             let sealed = seal_share(&share, self.keys.get(receiver)?, &ephemeral)?;
             deals.push(Deal { to: position(*receiver), sealed });
         }
         let public = polynomial.commitments().points().to_vec();
-        let (dealer, session) = (position(dealer), self.session);
+        let dealer = position(dealer);
+        let session = self.session;
         let signature = key.sign_message(&deals_hash(dealer, &deals, &public, session));
         Some(Bundle { dealer, deals, public, session, signature }.to_json())
     }
@@ -160,7 +162,8 @@ impl Run {
         if !deals.iter().map(|deal| deal.to).eq(receivers.map(|receiver| position(*receiver))) {
             return Err(Rule::Receivers);
         }
-        let (found, wanted) = (public.len(), self.threshold.count());
+        let found = public.len();
+        let wanted = self.threshold.count();
         let commitments = Commitments::new(public).filter(|_| found == wanted);
         let commitments = commitments.ok_or(Rule::Degree { found, wanted })?;
         match &self.existing {
@@ -247,7 +250,8 @@ fn read_keys(
 ) -> Result<BTreeMap<OperatorId, PublicKey>, Violation> {
     let kind = if existing.is_some() { Kind::ReshareExchange } else { Kind::Exchange };
     let commitments = existing.and_then(SharedKey::commitments).map(|commitments| joined(&commitments));
-    let (mut keys, mut seen) = (BTreeMap::new(), BTreeSet::new());
+    let mut keys = BTreeMap::new();
+    let mut seen = BTreeSet::new();
     for (operator, message) in exchanges {
         let read = || {
             let exchange: Exchange = message.open(kind)?;

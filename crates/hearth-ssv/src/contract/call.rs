@@ -56,7 +56,8 @@ fn arguments(action: OwnerAction<'_>, cluster: &ClusterId) -> (&'static str, Vec
     let ids = cluster.ids();
     match action {
         OwnerAction::Register([one]) => {
-            let (validator, shares) = (one.validator(), one.data().to_bytes());
+            let validator = one.validator();
+            let shares = one.data().to_bytes();
             let values = vec![Value::bytes(validator.as_bytes()), ids, Value::bytes(&shares)];
             ("registerValidator(bytes,uint64[],bytes,cluster)", values)
         }

@@ -135,7 +135,8 @@ impl NetworkState {
         is_signed: bool,
     ) -> Option<Change> {
         self.knows_copies().then(|| {
-            let (key, operators) = ((validator, cluster.owner), cluster.operators.ids());
+            let key = (validator, cluster.owner);
+            let operators = cluster.operators.ids();
             let mut published = self.tables.published.get(&key).cloned().unwrap_or_default();
             published.is_signed |= is_signed;
             // Other programs accept a signed event, and Hearth binds key shares that give their key.

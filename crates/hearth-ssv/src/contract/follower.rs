@@ -220,7 +220,8 @@ impl Follower {
         let read = self.range_end().saturating_sub(self.next_block()).saturating_add(1);
         let is_possible = matches!(self.step, Step::ReadLogs) && read > 1;
         if is_possible {
-            (self.range, self.successes) = (read / 2, 0);
+            self.range = read / 2;
+            self.successes = 0;
         }
         is_possible
     }
@@ -327,9 +328,11 @@ impl Follower {
             return self.restart();
         }
         self.state.apply(end, logs)?;
-        (self.successes, self.restarts) = (self.successes.saturating_add(1), 0);
+        self.successes = self.successes.saturating_add(1);
+        self.restarts = 0;
         if self.successes >= SUCCESSES {
-            (self.range, self.successes) = (self.range.saturating_mul(2).min(self.most_blocks), 0);
+            self.range = self.range.saturating_mul(2).min(self.most_blocks);
+            self.successes = 0;
         }
         self.step = if end.number >= self.head.number { Step::Done } else { Step::ReadLogs };
         Ok(())

@@ -105,7 +105,8 @@ mod tests {
 
     #[test]
     fn calls_have_the_selectors_of_the_contract() {
-        let (network, id) = (SsvNetwork::by_name("hoodi").unwrap(), OperatorId::new(7).unwrap());
+        let network = SsvNetwork::by_name("hoodi").unwrap();
+        let id = OperatorId::new(7).unwrap();
         let friend = [ExecutionAddress::new([9; 20])];
         let call = |action| hex::encode(network.operator_transaction(friend[0], action).data);
         let FeeLimits { least, most } = network.fee_limits();

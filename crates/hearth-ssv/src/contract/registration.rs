@@ -151,7 +151,8 @@ pub fn check_terms(
         }
     }
     check_operators(&terms.operators, state)?;
-    let (stated, next) = (terms.first_nonce, state.next_nonce(&terms.owner));
+    let stated = terms.first_nonce;
+    let next = state.next_nonce(&terms.owner);
     if stated == next { Ok(()) } else { Err(RegistrationProblem::NotNext { stated, next }) }
 }
 
@@ -164,9 +165,11 @@ pub fn check_registration(
     if let Some(copied) = state.copies_of_file(file.validators()).pop() {
         return Err(copied.into());
     }
-    let (mut missing, mut planned) = (Vec::new(), BTreeMap::new());
+    let mut missing = Vec::new();
+    let mut planned = BTreeMap::new();
     for (number, shares) in (1..).zip(file.validators()) {
-        let (validator, owner) = (shares.validator(), shares.owner());
+        let validator = shares.validator();
+        let owner = shares.owner();
         if let Some(Registration { cluster, nonce }) = state.registration(&validator) {
             if cluster.owner != owner {
                 return Err(RegistrationProblem::Taken { number, owner: cluster.owner });
@@ -183,7 +186,8 @@ pub fn check_registration(
         }
         check_operators(shares.operators(), state)?;
         let earlier = planned.entry(owner).or_insert(0);
-        let (stated, next) = (shares.nonce(), state.next_nonce(&owner).plus(*earlier));
+        let stated = shares.nonce();
+        let next = state.next_nonce(&owner).plus(*earlier);
         if stated != next {
             return Err(RegistrationProblem::Nonce { number, stated, next });
         }
@@ -232,7 +236,8 @@ fn check_operators(operators: &Operators, state: &NetworkState) -> Result<(), Re
 /// Source: ssv-keyshares.md 5.1.
 pub fn first_transaction(missing: &[KeyShares]) -> Option<(ClusterId, &[KeyShares])> {
     let first = missing.first()?;
-    let (owner, set) = (first.owner(), first.operators().set());
+    let owner = first.owner();
+    let set = first.operators().set();
     let most = match set.ids().len() {
         4 => 80,
         7 => 40,

@@ -76,12 +76,14 @@ struct SavedRemoval {
 
 impl SavedRemoval {
     fn new((validator, Removal { cluster, block }): (ValidatorPubkey, Removal)) -> Self {
-        let (owner, operators) = (*cluster.owner.account(), cluster.operators.ids().to_vec());
+        let owner = *cluster.owner.account();
+        let operators = cluster.operators.ids().to_vec();
         Self { validator, owner, operators, block }
     }
 
     fn read(self) -> Option<(ValidatorPubkey, Removal)> {
-        let (owner, operators) = (OwnerAddress::new(self.owner)?, OperatorSet::new(self.operators).ok()?);
+        let owner = OwnerAddress::new(self.owner)?;
+        let operators = OperatorSet::new(self.operators).ok()?;
         Some((self.validator, Removal { cluster: ClusterId { owner, operators }, block: self.block }))
     }
 }
@@ -175,7 +177,8 @@ impl NetworkState {
         }
         let mut tables = Tables { operator_count: saved.operator_count, ..Tables::default() };
         for (owner, operators, count) in saved.cluster_counts {
-            let (owner, operators) = (OwnerAddress::new(owner)?, OperatorSet::new(operators).ok()?);
+            let owner = OwnerAddress::new(owner)?;
+            let operators = OperatorSet::new(operators).ok()?;
             tables.cluster_counts.insert(ClusterId { owner, operators }, count);
         }
         for (id, owner, key) in saved.operators {
@@ -185,7 +188,8 @@ impl NetworkState {
             tables.owners.insert(OwnerAddress::new(owner)?, Owner { registrations, fee_recipient });
         }
         for SavedCluster { owner, operators, snapshot, validators, shares } in saved.clusters {
-            let (owner, operators) = (OwnerAddress::new(owner)?, OperatorSet::new(operators).ok()?);
+            let owner = OwnerAddress::new(owner)?;
+            let operators = OperatorSet::new(operators).ok()?;
             let id = ClusterId { owner, operators };
             tables.shares.extend(validators.iter().map(|(validator, _)| *validator).zip(shares));
             for (validator, nonce) in validators {

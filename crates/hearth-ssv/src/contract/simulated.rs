@@ -74,7 +74,8 @@ impl SimulatedEvents {
     }
 
     fn emit(&mut self, topics: &[Word], values: &[Value]) {
-        let (topics, index) = (topics.iter().copied().map(LogTopic::new).collect(), self.logs.len() as u64);
+        let topics = topics.iter().copied().map(LogTopic::new).collect();
+        let index = self.logs.len() as u64;
         self.logs.push(ContractLog {
             block: self.block,
             index,

@@ -297,7 +297,8 @@ impl NetworkState {
     fn effects(&self, event: Event, content: Content) -> Vec<Change> {
         match event {
             Event::OperatorAdded { operator, owner, key, .. } => {
-                let (key, known) = (bounded(key), &self.tables.operators);
+                let key = bounded(key);
+                let known = &self.tables.operators;
                 if key.is_empty()
                     || known.contains_key(&operator)
                     || known.values().any(|other| other.key == key)

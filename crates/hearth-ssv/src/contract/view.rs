@@ -118,7 +118,8 @@ impl SsvNetwork {
             }
             let fee = data.amount(flags)?;
             // The operator can confirm it between these times, in seconds.
-            let (from, until) = (data.number(flags + 1)?, data.number(flags + 2)?);
+            let from = data.number(flags + 1)?;
+            let until = data.number(flags + 2)?;
             match until {
                 0 => Some(None),
                 // The values have another meaning.

@@ -48,7 +48,8 @@ fn operators(entry: &Entry, keys: &OperatorKeys<'_>) -> Result<Operators, Shares
 }
 
 fn validator(entry: &Entry) -> Result<PublicKey, SharesError> {
-    let (stated, registered) = (digits(&entry.data.public_key), digits(&entry.payload.public_key));
+    let stated = digits(&entry.data.public_key);
+    let registered = digits(&entry.payload.public_key);
     if !stated.eq_ignore_ascii_case(registered) {
         return Err(SharesError::ValidatorsDiffer);
     }
@@ -70,7 +71,8 @@ fn shares(
 
 fn share_keys(data: &SharesData, operators: &OperatorSet) -> Result<Vec<(OperatorId, PublicKey)>, SharesError> {
     let ids = operators.ids();
-    let (mut keys, mut holders) = (Vec::with_capacity(ids.len()), BTreeMap::new());
+    let mut keys = Vec::with_capacity(ids.len());
+    let mut holders = BTreeMap::new();
     for (operator, share) in ids.iter().copied().zip(&data.shares) {
         let key = PublicKey::from_bytes(&share.public_key)
             .map_err(|source| SharesError::ShareKey { operator, source })?;

@@ -78,7 +78,8 @@ pub fn split_keys(
             Job { number, key, shares, seed }
         })
         .collect();
-    let (total, heard) = (keys.len() as u64, Mutex::new((0, progress)));
+    let total = keys.len() as u64;
+    let heard = Mutex::new((0, progress));
     let finish = |job: &Job<'_>| {
         let shares = job.finish(registration)?;
         let mut heard = heard.lock().unwrap_or_else(PoisonError::into_inner);

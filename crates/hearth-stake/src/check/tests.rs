@@ -25,7 +25,8 @@ fn refusal(order: &Order, change: impl FnOnce(&mut ChainState)) -> Refusal {
 #[test]
 fn refusal_names_the_rule_of_the_chain() {
     for (number, action, change, rule) in cases() {
-        let (order, mut state) = (order(action.kind(), number, ETH), chain());
+        let order = order(action.kind(), number, ETH);
+        let mut state = chain();
         assert_eq!(
             check(&order, &state, &own(), None).map(|it| (it.action, it.sender)),
             Ok((action, Some(OWNER)))
@@ -66,8 +67,8 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
     };
     assert!(refusal(&add(TARGET, ETH), hijack).contains("Do not deposit"));
     let lacks_the_rest = |it: &mut ChainState| {
-        (it.validators[2].balance, it.validators[2].activation_epoch) =
-            (Gwei::new(ETH), hearth_types::Epoch::FAR_FUTURE);
+        it.validators[2].balance = Gwei::new(ETH);
+        it.validators[2].activation_epoch = hearth_types::Epoch::FAR_FUTURE;
     };
     assert!(refusal(&add(TARGET, 31 * ETH), lacks_the_rest).contains("hearth stake deposit"));
     let is_of_lido = |it: &mut ChainState| {
@@ -80,8 +81,8 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
     let mut state = chain();
     let sender = |state: &ChainState, number| check(&add(number, ETH), state, &own(), None).map(|it| it.sender);
     assert_eq!([sender(&state, TARGET), sender(&state, SOURCE)], [Ok(None), Ok(Some(OWNER))]);
-    (state.validators[0].balance, state.validators[0].effective_balance) =
-        (Gwei::new(31_700_000_000), Gwei::new(31 * ETH));
+    state.validators[0].balance = Gwei::new(31_700_000_000);
+    state.validators[0].effective_balance = Gwei::new(31 * ETH);
     assert_eq!(sender(&state, PLAIN), Ok(Some(OWNER)), "it restores the effective balance");
 }
 
@@ -101,7 +102,8 @@ fn only_a_forced_exit_needs_no_answer_of_every_beacon_node() {
 #[test]
 fn one_of_two_beacon_nodes_cannot_prevent_a_forced_exit() {
     let exit = |state: &ChainState| check(&order(StakeKind::ForceExit, SOURCE, 0), state, &own(), None);
-    let (mut denying, mut other_address) = (chain(), chain());
+    let mut denying = chain();
+    let mut other_address = chain();
     denying.validators[1].exit_epoch = NOW;
     other_address.validators[1].withdrawal_credentials = credentials(2, THIEF);
     other_address.settled.clone_from(&other_address.validators);
@@ -151,7 +153,8 @@ proptest! {
         let data = checked.call.data();
         let real = |bytes: &[u8]| *truth.validator(ValidatorPubkey::new(bytes.try_into().unwrap())).unwrap();
         if checked.call.to == CONSOLIDATION_CONTRACT {
-            let (source, target) = (real(&data[..48]), real(&data[48..]));
+            let source = real(&data[..48]);
+            let target = real(&data[48..]);
             prop_assert!(source.address().is_some() && source.address() == target.address());
             prop_assert_eq!(source == target, kind == StakeKind::Compound);
         }

@@ -111,7 +111,8 @@ async fn holders(
     let topic = |event: &str| LogTopic::new(keccak256(event.as_bytes()));
     let creation = [topic(CREATED), LogTopic::new(address_word(manager))];
     let is_creation = |log: &ContractLog| log.contract == factory && log.topics.starts_with(&creation);
-    let (mut holders, mut to) = (BTreeSet::new(), reader.head());
+    let mut holders = BTreeSet::new();
+    let mut to = reader.head();
     for span in SPANS {
         loop {
             let from = to.saturating_sub(span - 1);

@@ -115,7 +115,8 @@ fn safe(threshold: u128, modules: &[u8]) -> Script {
         .with_code(account(0x51), known::SAFE_SINGLETONS[2]);
     script.answer("getOwners()", &[], &list(&[number_word(32)], &[1, 2, 3, 4]));
     script.answer("getThreshold()", &[], &[number_word(threshold)]);
-    let (page, modules) = ([1, MAX_MODULES].map(number_word), list(&[64, 1].map(number_word), modules));
+    let page = [1, MAX_MODULES].map(number_word);
+    let modules = list(&[64, 1].map(number_word), modules);
     script.answer("getModulesPaginated(address,uint256)", &page, &modules);
     script
 }
@@ -263,7 +264,8 @@ async fn manager_of_another_network_is_no_ordinary_account() {
 }
 
 fn request(action: Action) -> Checked {
-    let (validator, sender) = (key(0xab), Some(manager_address()));
+    let validator = key(0xab);
+    let sender = Some(manager_address());
     Checked {
         chain_id: HOODI,
         validator,

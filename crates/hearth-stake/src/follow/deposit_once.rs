@@ -88,7 +88,8 @@ fn finalized(head: Slot) -> Slot {
 
 impl World {
     fn new(plan: usize, is_faulty_first: bool, lag: u64, queue: u64) -> Self {
-        let (now, book) = (chain().now, Book::default());
+        let now = chain().now;
+        let book = Book::default();
         Self { plan: &PLANS[plan], is_faulty_first, lag, queue, now, book, handed: Vec::new() }
     }
 
@@ -129,7 +130,8 @@ impl World {
     }
 
     fn prepare(&mut self, answer: Answer) -> Result<(), String> {
-        let (key, kind) = (self.plan.validators()[0], StakeKind::Deposit);
+        let key = self.plan.validators()[0];
+        let kind = StakeKind::Deposit;
         self.book.allows(key, kind)?;
         let order = Order { kind, validator: ValidatorName::Key(key), amount: None, target: None };
         let answers = self.answers(answer);
@@ -176,7 +178,8 @@ impl World {
                 }
                 (Event::Include, Some(last)) => {
                     self.now = self.now.next();
-                    (last.is_sent, last.block) = (true, last.block.or(Some(self.now)));
+                    last.is_sent = true;
+                    last.block = last.block.or(Some(self.now));
                 }
                 (Event::ReportSent, Some(last)) => {
                     self.book.report(last.id, WalletResult::Sent { hash: None }, 0).unwrap();

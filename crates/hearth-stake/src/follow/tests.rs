@@ -51,8 +51,8 @@ fn consolidate(state: &mut ChainState) {
 }
 
 fn exit(state: &mut ChainState) {
-    (state.validators[1].exit_epoch, state.validators[1].withdrawable_epoch) =
-        (NOW.saturating_add(5), NOW.saturating_add(261));
+    state.validators[1].exit_epoch = NOW.saturating_add(5);
+    state.validators[1].withdrawable_epoch = NOW.saturating_add(261);
 }
 
 #[test]
@@ -94,8 +94,8 @@ fn request_that_breaks_a_rule_ends_as_ignored_with_that_rule_once_its_block_is_f
         let rule = if let Rule::TooYoung(wait) = rule { Rule::TooYoung(wait - 3) } else { rule };
         assert!(request.shown().text.contains(&rule.words(&state)), "{rule:?}: {}", request.shown().text);
     }
-    let (mut request, other) =
-        (prepared(SOURCE, Action::ForceExit, &chain()), ExecutionAddress::new([0x11; 20]));
+    let mut request = prepared(SOURCE, Action::ForceExit, &chain());
+    let other = ExecutionAddress::new([0x11; 20]);
     assert_eq!(follow(&mut request, &chain(), 0..4, logged(other))[3], Ignored);
     assert!(request.shown().text.contains("0x1111"), "{}", request.shown().text);
 }
@@ -115,7 +115,8 @@ fn withdrawal_that_may_have_been_paid_while_the_node_was_off_is_not_called_ignor
 
 #[test]
 fn deposit_whose_block_leaves_the_chain_still_blocks_another_one() {
-    let (mut state, add) = (chain(), Action::Add(Gwei::new(ETH)));
+    let mut state = chain();
+    let add = Action::Add(Gwei::new(ETH));
     let mut request = prepared(SOURCE, add, &state);
     deposit(&mut state, ETH);
     assert_eq!(follow(&mut request, &state, 0..1, None), [Accepted]);
@@ -129,7 +130,8 @@ fn earlier_entries_of_a_queue_and_rewards_are_not_the_effect() {
     deposit(&mut state, ETH);
     state.withdrawals.push(pending(SOURCE, ETH));
     for action in [Action::Add(Gwei::new(ETH)), withdraw(ETH)] {
-        let (mut request, mut twice) = (prepared(SOURCE, action, &state), state.clone());
+        let mut request = prepared(SOURCE, action, &state);
+        let mut twice = state.clone();
         assert_eq!(follow(&mut request, &state, 0..4, None), [Prepared; 4]);
         deposit(&mut twice, ETH);
         twice.withdrawals.push(pending(SOURCE, ETH));
@@ -152,6 +154,7 @@ fn source_must_run_until_its_exit_and_moves_nothing_if_it_is_slashed() {
     follow(&mut request, &state, 0..5, None);
     assert!(request.shown().text.contains("Keep the old validator running"));
     assert_eq!(request.shown().until_ms, state.start_ms(NOW.saturating_add(5)));
-    (state.consolidations, state.validators[1].slashed) = (Vec::new(), true);
+    state.consolidations = Vec::new();
+    state.validators[1].slashed = true;
     assert_eq!(follow(&mut request, &state, 261..262, None), [Ignored]);
 }

@@ -11,7 +11,9 @@ use crate::testing::*;
 pub(crate) type Case = (u8, Action, Change, Rule);
 
 pub(crate) fn cases() -> Vec<Case> {
-    let (take, exit, moving) = (withdraw(ETH), Action::ForceExit, Action::Move(key(TARGET)));
+    let take = withdraw(ETH);
+    let exit = Action::ForceExit;
+    let moving = Action::Move(key(TARGET));
     let mut cases: Vec<Case> = vec![
         (SOURCE, exit, |it| it.withdrawals.push(pending(SOURCE, 1)), Rule::WithdrawalPending),
         (

@@ -28,7 +28,8 @@ impl<H: Host> StakeService<H> {
             None => self.chain_id(self.host.clusters().await.first()),
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
-        let (known, url) = (Controller::by_address(address, chain_id).await, self.host.execution_client());
+        let known = Controller::by_address(address, chain_id).await;
+        let url = self.host.execution_client();
         let gap = if url.is_some() { Gap::Answer } else { Gap::Client };
         let read = async {
             let contracts = Contracts::synced(url, chain_id).await?;

@@ -42,8 +42,10 @@ impl<H: Host> StakeService<H> {
     /// Errors: the chain would ignore it, it would harm the owner, or an earlier one is on its way.
     pub async fn prepare(&self, request: PrepareStakeRequest) -> Result<PrepareStakeReply, UiError> {
         let PrepareStakeRequest { kind, validator, amount, target, anyway, seen } = request;
-        let (clusters, is_exit) = (self.clusters().await, kind == StakeKind::ForceExit);
-        let (name, target) = (parse(&validator)?, target.as_deref().map(parse).transpose()?);
+        let clusters = self.clusters().await;
+        let is_exit = kind == StakeKind::ForceExit;
+        let name = parse(&validator)?;
+        let target = target.as_deref().map(parse).transpose()?;
         let key = clusters.key(name);
         // No beacon node can then give the index to another validator.
         let validator = key.map_or(name, ValidatorName::Key);
@@ -153,7 +155,8 @@ impl<H: Host> StakeService<H> {
 
     /// Warns of deposits that operators have announced, and that no beacon node may have yet.
     fn other_deposits(&self, of: &ClusterReply, book: &Book, anyway: bool) -> Result<Vec<String>, Refusal> {
-        let (view, mut warnings) = (self.host.view(), Vec::new());
+        let view = self.host.view();
+        let mut warnings = Vec::new();
         let keys = Vec::from_iter(of.validators.iter().map(|it| it.pubkey));
         let Some(cluster) = view.clusters.iter().find(|it| it.id == of.cluster) else { return Ok(warnings) };
         for word in &cluster.deposit.said {

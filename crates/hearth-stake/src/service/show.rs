@@ -26,7 +26,8 @@ impl<H: Host> StakeService<H> {
     ///
     /// Errors: the validator is not known.
     pub async fn show(&self, request: StakeRequest) -> Result<StakeReply, UiError> {
-        let (name, clusters) = (parse(&request.validator)?, self.clusters().await);
+        let name = parse(&request.validator)?;
+        let clusters = self.clusters().await;
         let own = clusters.named(name);
         let others = clusters
             .validators
@@ -46,7 +47,8 @@ impl<H: Host> StakeService<H> {
             Ok((validator, _)) => validator.pubkey,
             Err(reason) => clusters.key(name).ok_or_else(|| UiError::value_refused(reason))?,
         };
-        let (mut actions, mut targets) = (Vec::new(), Vec::new());
+        let mut actions = Vec::new();
+        let mut targets = Vec::new();
         let book = self.book(&mut *self.memory.lock().await).await;
         for kind in KINDS {
             let offer = match &known {

@@ -29,7 +29,8 @@ const SEARCH: Duration = Duration::from_secs(120);
 impl<H: Host> StakeService<H> {
     /// Runs until it is dropped.
     pub async fn run(self: Arc<Self>) {
-        let (mut is_unreadable, mut exits) = (false, ExitWatch::default());
+        let mut is_unreadable = false;
+        let mut exits = ExitWatch::default();
         loop {
             let book = self.book(&mut *self.memory.lock().await).await;
             if let Err(error) = &book
@@ -37,7 +38,8 @@ impl<H: Host> StakeService<H> {
             {
                 tracing::error!(details = error.details, "cannot read the transactions of the stake");
             }
-            let (book, mut pause) = (book.unwrap_or_default(), WAITING);
+            let book = book.unwrap_or_default();
+            let mut pause = WAITING;
             if let Some(beacons) = self.host.beacons() {
                 Box::pin(self.look(&beacons, &book, &mut exits)).await;
                 pause = pause_after(&book, beacons.spec());
@@ -84,7 +86,8 @@ impl<H: Host> StakeService<H> {
         }
         let lido = self.lido_exits(&clusters, &states, exits).await;
 
-        let (mut memory, now_ms) = (self.memory.lock().await, clock::now().get());
+        let mut memory = self.memory.lock().await;
+        let now_ms = clock::now().get();
         let mut book = memory.book.clone().unwrap_or_default();
         for (before, mut next) in steps {
             if next.stage != before.stage {
@@ -153,14 +156,18 @@ async fn step(
     are_all: bool,
     contracts: Option<&Contracts>,
 ) -> Option<Request> {
-    let (first, mut logged, mut from_block) = (states.first()?, None, request.from_block);
+    let first = states.first()?;
+    let mut logged = None;
+    let mut from_block = request.from_block;
     let call = request.action.request(request.validator).filter(|_| request.stage.blocks_another());
     let mut is_searched = false;
     if let Some((call, contracts)) = call.zip(contracts) {
         let owner = first.validator(request.validator).and_then(ChainValidator::address);
         let search = contracts.find(&call, owner, from_block.unwrap_or(contracts.head), &first.spec);
         if let Ok(Some((found, from))) = timeout(SEARCH, search).await {
-            (logged, from_block, is_searched) = (found, Some(from), true);
+            logged = found;
+            from_block = Some(from);
+            is_searched = true;
         }
     }
     let mut next = request.next_by_all(states, are_all, logged)?;

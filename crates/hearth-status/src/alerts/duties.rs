@@ -99,10 +99,12 @@ impl DutyWatch {
             let streak = self.streaks.entry(validator).or_default();
             streak.due_ms = due_ms;
             if done {
-                (streak.missed, streak.good) = (0, streak.good.saturating_add(1));
+                streak.missed = 0;
+                streak.good = streak.good.saturating_add(1);
                 streak.is_bad &= streak.good < GOOD_IN_A_ROW;
             } else {
-                (streak.missed, streak.good) = (streak.missed.saturating_add(1), 0);
+                streak.missed = streak.missed.saturating_add(1);
+                streak.good = 0;
                 streak.is_bad |= streak.missed >= IN_A_ROW;
             }
         }
@@ -185,7 +187,8 @@ impl DutyWatch {
         // A validator has a duty in each epoch. One without any has exited, and no success ends its misses.
         let oldest_ms = latest_ms.saturating_sub(window_ms.saturating_mul(2));
         self.streaks.retain(|_, streak| streak.due_ms >= oldest_ms);
-        let (all, missed) = (self.latest.len(), self.latest.iter().filter(|(_, done)| !done).count());
+        let all = self.latest.len();
+        let missed = self.latest.iter().filter(|(_, done)| !done).count();
         let good_of_a_hundred = (all - missed).saturating_mul(100).checked_div(all).unwrap_or(100);
         let in_a_row = self.streaks.values().any(|streak| streak.is_bad);
         self.lost_block_ms.take_if(|due| due.saturating_add(window_ms) < latest_ms);

@@ -41,7 +41,8 @@ pub(super) fn key_findings(cluster: &ClusterView) -> [Finding; 2] {
         delays: AT_ONCE,
         explained: false,
     };
-    let (slashed, elsewhere) = (cluster.slashed, cluster.signed_elsewhere);
+    let slashed = cluster.slashed;
+    let elsewhere = cluster.signed_elsewhere;
     [
         finding(Cause::Slashed(cluster.id), AlertKind::Slashed { validators: slashed }, slashed),
         finding(

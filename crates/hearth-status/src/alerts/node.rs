@@ -66,7 +66,8 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
     let absence = absence.as_ref().filter(|absence| has_duties && recent(absence.to_ms));
     let exit = exit.as_ref().filter(|exit| recent(exit.at_ms) || absence.is_some());
     let exit = exit.and_then(|UnexpectedExit { at_ms, at, times, reason, .. }| {
-        let (at, reason) = (at.clone(), reason.clone());
+        let at = at.clone();
+        let reason = reason.clone();
         if *times >= KEEPS_EXITING {
             let kind = AlertKind::NodeKeepsExiting { times: *times, latest: at, reason };
             return Some(found(NodeCause::KeepsExiting, Severity::Critical, kind));
@@ -178,14 +179,16 @@ mod tests {
     fn start_that_hangs_has_an_alert_unless_the_beacon_node_has_one() {
         for (state, code) in [(BeaconState::Ready, "slow_start"), (BeaconState::Silent, "no_beacon_node")] {
             let beacons = vec![BeaconView { state, ..BeaconView::default() }];
-            let (mut engine, mut view) = (AlertEngine::default(), NodeView { beacons, ..NodeView::default() });
+            let mut engine = AlertEngine::default();
+            let mut view = NodeView { beacons, ..NodeView::default() };
             for minute in 0..60 {
                 engine.update(minute * MINUTE, &view);
                 let codes: Vec<_> = engine.current().iter().map(|alert| alert.kind.code()).collect();
                 let is_raised = minute >= if state == BeaconState::Ready { 15 } else { 2 };
                 assert_eq!(codes, Vec::from_iter(is_raised.then_some(code)), "minute {minute}");
             }
-            (view.beacons, view.node.state) = (Vec::new(), NodeState::Running);
+            view.beacons = Vec::new();
+            view.node.state = NodeState::Running;
             engine.update(60 * MINUTE, &view);
             assert!(engine.current().iter().all(|alert| alert.kind.code() != "slow_start"));
         }
@@ -193,7 +196,8 @@ mod tests {
 
     #[test]
     fn start_is_not_slow_while_the_owner_has_set_no_beacon_node() {
-        let (mut engine, mut view) = (AlertEngine::default(), NodeView::default());
+        let mut engine = AlertEngine::default();
+        let mut view = NodeView::default();
         view.node.state = NodeState::Starting { waiting_for: "in any language".into() };
         for minute in 0..70 {
             engine.set_start_step(if minute < 60 { StartStep::NoBeaconNode } else { StartStep::KeyShares });

@@ -43,7 +43,8 @@ pub(super) fn seat_findings(
 ) -> [Finding; 6] {
     let explained = known.stuck;
     let is_excused = cluster.absences.of(seat.number, now_ms).is_some();
-    let (number, needed) = (seat.number, cluster.needed);
+    let number = seat.number;
+    let needed = cluster.needed;
     let present = |seat: &&OperatorStatus| matches!(seat.state, OperatorState::Here | OperatorState::Slow);
     let here = u8::try_from(cluster.seats.iter().filter(present).count()).unwrap_or(u8::MAX);
     let finding = |cause, kind, severity, verdict, delays| Finding {
@@ -90,7 +91,8 @@ pub(super) fn seat_findings(
         (None, OperatorState::Offline | OperatorState::Unknown) => Verdict::Unknown,
         (None, _) => Verdict::Good,
     };
-    let (id, name) = (cluster.id, seat.called());
+    let id = cluster.id;
+    let name = seat.called();
     [
         Finding {
             explained: false,

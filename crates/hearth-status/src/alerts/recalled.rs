@@ -57,7 +57,8 @@ impl AlertEngine {
     /// Handles duties that prove that a cluster signs. If this node has signed as well, it needs no further time
     /// after its start.
     pub(super) fn confirm_signing(&mut self, cluster: &ClusterView) {
-        let (signatures, me) = (self.signatures.get(&cluster.id), cluster.seats.iter().find(|seat| seat.me));
+        let signatures = self.signatures.get(&cluster.id);
+        let me = cluster.seats.iter().find(|seat| seat.me);
         let signs = signatures.zip(me).is_some_and(|(signatures, me)| signatures.has_signed(me.number));
         if signs && let Some(track) = self.tracks.get_mut(&Cause::NotSigning(cluster.id)) {
             track.confirm();

@@ -60,7 +60,8 @@ mod tests {
     ) -> Vec<(&'static str, u64)> {
         let mut view = NodeView { clusters: vec![cluster_view()], ..NodeView::default() };
         view.node.state = NodeState::Running;
-        let (mut engine, mut changes) = (AlertEngine::default(), Vec::new());
+        let mut engine = AlertEngine::default();
+        let mut changes = Vec::new();
         for minute in 0..180 {
             if restart == Some(minute) {
                 let alerts = engine.current();

@@ -53,7 +53,8 @@ impl SignatureWatch {
         if duty.kind != DutyKind::Attester || duty.signers.is_empty() {
             return;
         }
-        (self.signed, self.latest_ms) = (self.signed.wrapping_add(1), duty.due_ms);
+        self.signed = self.signed.wrapping_add(1);
+        self.latest_ms = duty.due_ms;
         // The first duty sets the time.
         let unknown = self.operators.values_mut().filter(|operator| operator.at.1 == 0);
         unknown.for_each(|operator| operator.at.1 = duty.due_ms);

@@ -285,7 +285,8 @@ mod tests {
     const HOUR: u64 = 60 * MINUTE;
 
     fn cluster(balance: SsvBalance) -> SsvCluster {
-        let (owner, operators) = ("0x5aAe".to_owned(), vec![12, 220, 221, 223]);
+        let owner = "0x5aAe".to_owned();
+        let operators = vec![12, 220, 221, 223];
         SsvCluster { owner, operators, validators: 2, balance, removed: 0 }
     }
 
@@ -305,7 +306,9 @@ mod tests {
 
     #[test]
     fn balance_has_one_alert_until_it_is_filled_or_the_validators_are_liquidated() {
-        let (low, warning, critical) = ("ssv_balance_low".to_owned(), Severity::Warning, Severity::Critical);
+        let low = "ssv_balance_low".to_owned();
+        let warning = Severity::Warning;
+        let critical = Severity::Critical;
         let until = |days: u64| status(vec![cluster(SsvBalance::LastsUntil(days * DAY + HOUR))]);
         let mut engine = AlertEngine::default();
         let mut now_ms = 0;
@@ -388,7 +391,8 @@ mod tests {
 
     #[test]
     fn operator_is_told_while_a_validator_is_left_out() {
-        let (mut engine, mut view) = (AlertEngine::default(), NodeView::default());
+        let mut engine = AlertEngine::default();
+        let mut view = NodeView::default();
         view.node.state = NodeState::Running;
         assert_eq!(changes(engine.update(0, &view)), []);
         engine.set_ssv_left_out(2);
@@ -427,7 +431,8 @@ mod tests {
     fn unknown_state_is_reported_once_after_an_hour() {
         let reason = Some("the execution client did not answer".to_owned());
         let unknown = SsvStatus { unknown: reason, ..status(vec![cluster(SsvBalance::LastsUntil(90 * DAY))]) };
-        let (mut engine, mut view) = (AlertEngine::default(), NodeView::default());
+        let mut engine = AlertEngine::default();
+        let mut view = NodeView::default();
         view.node.state = NodeState::Running;
         engine.follow_ssv(unknown);
         let raised: Vec<_> =

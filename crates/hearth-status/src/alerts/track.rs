@@ -89,8 +89,10 @@ impl Track {
 
     /// Restarts the measurement of its length.
     pub(super) const fn start_again(&mut self) {
-        (self.bad_since, self.good_since) = (None, None);
-        (self.worse_since, self.better_since) = (None, None);
+        self.bad_since = None;
+        self.good_since = None;
+        self.worse_since = None;
+        self.better_since = None;
     }
 
     pub(super) fn step(&mut self, now_ms: u64, mut finding: Finding) -> Option<Transition> {
@@ -101,7 +103,9 @@ impl Track {
         match finding.verdict {
             Verdict::Unknown => None,
             Verdict::Between => {
-                (self.bad_since, self.good_since, self.is_recalled) = (None, None, false);
+                self.bad_since = None;
+                self.good_since = None;
+                self.is_recalled = false;
                 self.alert.as_mut()?.recovering_since_ms = None;
                 None
             }
@@ -115,7 +119,8 @@ impl Track {
                 }
                 self.is_recalled = false;
                 if let Some(alert) = &self.alert {
-                    let (since_ms, before) = (alert.since_ms, alert.severity);
+                    let since_ms = alert.since_ms;
+                    let before = alert.severity;
                     finding.severity = self.settled(now_ms, before, &finding);
                     let alert = self.worded(finding, since_ms);
                     self.alert = Some(alert.clone());
@@ -142,7 +147,8 @@ impl Track {
     /// Severity of an alert that has had `before`. The owner is told of each rise, so it must last as long as a
     /// new problem. A fall counts at once, unless the severity keeps changing.
     fn settled(&mut self, now_ms: u64, before: Severity, finding: &Finding) -> Severity {
-        let (is_worse, is_better) = (finding.severity > before, finding.severity < before);
+        let is_worse = finding.severity > before;
+        let is_better = finding.severity < before;
         self.worse_since = self.worse_since.filter(|_| is_worse);
         self.better_since = self.better_since.filter(|_| is_better);
         if is_worse {
@@ -178,7 +184,8 @@ impl Track {
 
     /// Ends the alert after `clear_ms`. `has_subject`: the subject of the problem still exists.
     fn is_gone(&mut self, now_ms: u64, clear_ms: u64, has_subject: bool) -> Option<Transition> {
-        (self.worse_since, self.better_since) = (None, None);
+        self.worse_since = None;
+        self.better_since = None;
         let alert = self.alert.as_mut()?;
         let since = *self.good_since.get_or_insert(now_ms);
         alert.recovering_since_ms = Some(since);
@@ -188,7 +195,8 @@ impl Track {
         }
         self.good_since = None;
         self.rises.clear();
-        (self.is_unsteady, self.is_recalled) = (false, false);
+        self.is_unsteady = false;
+        self.is_recalled = false;
         if std::mem::take(&mut self.flapping) {
             self.told.clear();
             self.spells.clear();

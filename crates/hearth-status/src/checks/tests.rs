@@ -5,7 +5,8 @@ use super::*;
 
 fn beacon(state: BeaconState, latency_ms: u64, head_delay_ms: u64) -> Measured {
     let url = Some("http://127.0.0.1:5052".into());
-    let (latency_ms, head_delay_ms) = (Some(latency_ms), Some(head_delay_ms));
+    let latency_ms = Some(latency_ms);
+    let head_delay_ms = Some(head_delay_ms);
     Measured::BeaconNode { url, state, latency_ms, head_delay_ms, replaced: false }
 }
 
@@ -46,7 +47,8 @@ fn each_measurement_has_its_grade_and_its_sentence() {
     let sleep = |setting, slept| Measured::Sleep { setting, slept, awake: KeepAwake::NotNeeded };
     let awake = |setting, awake| Measured::Sleep { setting, slept: 0, awake };
     let power = |source, minutes_left| Measured::Power { source, minutes_left };
-    let (servers, ready) = (ClockSource::TimeServers, BeaconState::Ready);
+    let servers = ClockSource::TimeServers;
+    let ready = BeaconState::Ready;
     let idle = |minutes| SleepSetting::WhenIdle { minutes };
     for (measured, grade, found) in [
         (clock(Some(50), servers), Grade::Good, "50 ms behind, according to time servers on the internet."),

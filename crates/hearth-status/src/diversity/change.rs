@@ -88,7 +88,8 @@ fn choices(dependents: usize, pairs: bool) -> impl Iterator<Item = Vec<usize>> {
 /// Dependents after one beacon node for each position has another part, and the dependents of the new parts.
 /// `None`: an operator has too few beacon nodes.
 fn replace(dependents: &[Dependent], positions: &[usize]) -> Option<(Vec<Dependent>, Vec<Dependent>)> {
-    let (mut left, mut moved) = (dependents.to_vec(), Vec::new());
+    let mut left = dependents.to_vec();
+    let mut moved = Vec::new();
     for position in positions {
         let dependent = left.get_mut(*position)?;
         dependent.with = dependent.with.checked_sub(1)?;

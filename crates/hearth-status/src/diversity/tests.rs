@@ -226,7 +226,9 @@ fn risks_of(all: &[(Dependency, Parts)], needed: usize) -> (usize, usize) {
     for (on, parts) in all {
         let values: BTreeSet<u32> = parts.iter().flatten().copied().collect();
         for value in values {
-            let (mut crash, mut lost, mut wrong) = (0, 0, 0);
+            let mut crash = 0;
+            let mut lost = 0;
+            let mut wrong = 0;
             for operator in parts {
                 let with = operator.iter().filter(|part| **part == value).count();
                 crash += usize::from(with == operator.len());
@@ -251,10 +253,12 @@ fn least_work(all: &[(Dependency, Parts)], needed: usize) -> Option<u32> {
             places.extend((0..nodes.len()).map(|node| (of, operator, node)));
         }
     }
-    let (before, mut least) = (risks_of(all, needed), None::<u32>);
+    let before = risks_of(all, needed);
+    let mut least = None::<u32>;
     for (first, one) in places.iter().enumerate() {
         for other in [None].into_iter().chain(places[first + 1..].iter().map(Some)) {
-            let (mut changed, mut work) = (all.to_vec(), 0);
+            let mut changed = all.to_vec();
+            let mut work = 0;
             for (new, (of, operator, node)) in (1_000..).zip([Some(one), other].into_iter().flatten()) {
                 let (on, parts) = &mut changed[*of];
                 parts[*operator][*node] = new;

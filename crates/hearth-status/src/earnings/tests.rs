@@ -113,7 +113,8 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
 
 #[test]
 fn rewards_of_a_long_outage_cannot_hide_a_withdrawal() {
-    let (before, ten_days) = (1_000 * ETHER, Interval { epochs: 2_250, sync_places: Some(0) });
+    let before = 1_000 * ETHER;
+    let ten_days = Interval { epochs: 2_250, sync_places: Some(0) };
     let rewards = 640_000_000;
     for balance in [before + rewards - ETHER, before + rewards - ETHER / 10] {
         let after = Account { credentials: 2, effective: Gwei::new(before), ..account(balance) };
@@ -123,7 +124,8 @@ fn rewards_of_a_long_outage_cannot_hide_a_withdrawal() {
 
 #[test]
 fn large_gain_is_not_known_without_the_sync_committee() {
-    let (rates, after) = (rates(1_125_000), account(OTHER + 700_000));
+    let rates = rates(1_125_000);
+    let after = account(OTHER + 700_000);
     let settle = |places| rates.settle(Gwei::new(OTHER), &after, epoch(places), Some(&InBlocks::default()));
     assert_eq!(settle(None), None);
     assert_eq!(settle(Some(1)).map(|it| it.earned), Some(700_000));

@@ -9,7 +9,8 @@ use hearth_types::Gwei;
 pub(crate) fn describe(view: &mut NodeView) {
     let coin = view.network.as_ref().map(|network| &network.coin);
     for cluster in &mut view.clusters {
-        let (operators, earnings) = (cluster.seats.len(), &mut cluster.earnings);
+        let operators = cluster.seats.len();
+        let earnings = &mut cluster.earnings;
         (earnings.headline, earnings.sentence) = match (coin, earnings.balance) {
             (Some(coin), Some(balance)) => {
                 (headline(earnings, coin, balance), sentence(earnings, coin, operators))
@@ -31,7 +32,8 @@ fn sentence(earnings: &EarningsView, coin: &Coin, operators: usize) -> String {
     if is_first(earnings) {
         return text!("earnings.first");
     }
-    let (week, number) = (&earnings.week, number(operators));
+    let week = &earnings.week;
+    let number = number(operators);
     let amount = coin.amount(week.gwei.unsigned_abs());
     let result = if week.gwei < 0 {
         text!("earnings.lost", number, amount)

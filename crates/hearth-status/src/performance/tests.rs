@@ -70,7 +70,8 @@ fn change_is_shown_once_chance_cannot_explain_it() {
 fn votes_of_watched_validators_are_named() {
     let watched = |indexes: &[u64]| {
         let watched = indexes.iter().copied().map(ValidatorIndex::new).collect();
-        let (before, after) = (sums(MONTH, 6_620, 986), sums(MONTH, 6_729, 989));
+        let before = sums(MONTH, 6_620, 986);
+        let after = sums(MONTH, 6_729, 989);
         let mut reply = PerformanceReply { before, after, watched, ..PerformanceReply::default() };
         compare(&mut reply, None, None);
         reply.results[1].detail.clone()

@@ -16,8 +16,12 @@ pub fn is_alert_code(code: &str) -> bool {
 /// One alert of each kind, the most severe kinds first. Names and values are placeholders. `NotSigning` has two
 /// runbooks.
 pub(crate) fn examples() -> Vec<AlertKind> {
-    let (name, reason) = (text!("runbook.anOperator"), text!("runbook.aReason"));
-    let (seat, here, needed, validators) = (1, HERE, NEEDED, 1);
+    let name = text!("runbook.anOperator");
+    let reason = text!("runbook.aReason");
+    let seat = 1;
+    let here = HERE;
+    let needed = NEEDED;
+    let validators = 1;
     let stopped = [
         AlertKind::NotSigning { here, needed, missing: vec![name.clone()], reason: None },
         AlertKind::NotSigning { here, needed, missing: Vec::new(), reason: Some(reason.clone()) },
@@ -67,7 +71,8 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::ConnectionFlood { address: None },
         AlertKind::UpdateUndone { version: "0.2.0".into(), reason: reason.clone() },
     ];
-    let (owner, operators_of) = (|| "0x…".to_owned(), || "12, 220, 221, 223".to_owned());
+    let owner = || "0x…".to_owned();
+    let operators_of = || "12, 220, 221, 223".to_owned();
     let chain = [
         AlertKind::OtherWithdrawalAddress { validators, found: owner(), planned: owner() },
         AlertKind::NewRules { days: 20, from_ms: 1_800_000_000_000, release: None, checked: false },

@@ -39,7 +39,8 @@ impl Situation<'_> {
             let is_online = !matches!(seat.state, OperatorState::Offline | OperatorState::Unknown);
             is_online && !seat.me && seat.number != number
         };
-        let (mut reach, mut miss) = (Vec::new(), Vec::new());
+        let mut reach = Vec::new();
+        let mut miss = Vec::new();
         for seat in seats().filter(is_witness) {
             let Some(condition) = &seat.condition else { continue };
             match &condition.unseen {

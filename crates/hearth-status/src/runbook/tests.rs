@@ -55,7 +55,9 @@ fn done(steps: &[RunbookStep]) -> Vec<Option<bool>> {
 
 #[test]
 fn steps_tick_themselves_as_far_as_the_node_sees_them() {
-    let (yes, no, unseen) = (Some(true), Some(false), None);
+    let yes = Some(true);
+    let no = Some(false);
+    let unseen = None;
     let ready = BeaconState::Ready;
     let alone = AlertKind::NotSigning { here: 1, needed: 3, missing: vec!["Sam".into()], reason: None };
     let refuses = AlertKind::NotSigning { here: 4, needed: 3, missing: vec![], reason: Some("r".into()) };
@@ -114,7 +116,9 @@ fn steps_tick_themselves_as_far_as_the_node_sees_them() {
 #[test]
 fn reports_of_the_operators_show_whether_one_is_absent_and_who_reaches_it() {
     const MINUTE: u64 = 60_000;
-    let (yes, no, unseen) = (Some(true), Some(false), None);
+    let yes = Some(true);
+    let no = Some(false);
+    let unseen = None;
     let kind = AlertKind::OperatorOffline { seat: 2, name: "Sam".into(), here: 3, needed: 3 };
     let absence = |from: u64, until: u64| OperatorAbsence {
         operator: 2,

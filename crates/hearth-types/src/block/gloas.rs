@@ -157,7 +157,8 @@ pub(super) fn check_envelope(
 ) -> Result<(), ShapeError> {
     let payload = envelope.part(preset, "payload")?;
     let of_bid = |name| bid.part(preset, name).map(Part::bytes);
-    let (root, requests) = (header.root(), envelope.part(preset, "execution_requests")?.root(preset)?);
+    let root = header.root();
+    let requests = envelope.part(preset, "execution_requests")?.root(preset)?;
     let mut fits = is_own(preset, bid)? && of_bid("execution_requests_root")? == requests.as_bytes();
     for (part, name, expected) in [
         (envelope, "beacon_block_root", root.as_bytes().as_slice()),
@@ -183,8 +184,9 @@ pub(super) fn least(preset: &Preset, header: &BlockHeader, paid: &[u8]) -> Resul
         put(bytes, at, value);
         Ok(())
     };
-    let (mut bytes, slot, own) =
-        (CONTENTS.least(preset), header.slot.get().to_le_bytes(), SELF_BUILD.to_le_bytes());
+    let mut bytes = CONTENTS.least(preset);
+    let slot = header.slot.get().to_le_bytes();
+    let own = SELF_BUILD.to_le_bytes();
     let requests = EXECUTION_REQUESTS.root(preset, &EXECUTION_REQUESTS.least(preset))?;
     let of_bid = |name| ["body", "signed_execution_payload_bid", "message", name];
     for (path, value) in [

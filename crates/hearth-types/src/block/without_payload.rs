@@ -54,7 +54,8 @@ impl Proposal {
     pub fn envelope_root(&self, preset: &Preset, payload: Root) -> Result<Root, ShapeError> {
         let body = gloas::BLOCK.part(preset, self.block_and_envelope().0, "body")?;
         let bid = body.part(preset, "signed_execution_payload_bid")?.part(preset, "message")?;
-        let (block, parent) = (self.header.root(), self.header.parent_root);
+        let block = self.header.root();
+        let parent = self.header.parent_root;
         let fields = [
             payload.as_bytes().as_slice(),
             bid.part(preset, "execution_requests_root")?.bytes(),

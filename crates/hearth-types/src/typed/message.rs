@@ -16,7 +16,8 @@ pub struct Message {
 impl Message {
     /// Parses a text.
     pub fn new(message: &str) -> Self {
-        let (mut text, mut breaks) = (String::with_capacity(message.len()), Vec::new());
+        let mut text = String::with_capacity(message.len());
+        let mut breaks = Vec::new();
         let mut begins_line = true;
         for c in message.chars() {
             if c == '\n' && text.ends_with('=') {

@@ -116,7 +116,8 @@ mod tests {
 
     #[test]
     fn list_accepts_every_separator() {
-        let (one, two) = ("http://127.0.0.1:5052", "https://maya:a,b;c@beacon.example/key");
+        let one = "http://127.0.0.1:5052";
+        let two = "https://maya:a,b;c@beacon.example/key";
         for texts in [
             vec![one, two],
             vec!["http://127.0.0.1:5052,https://maya:a,b;c@beacon.example/key"],

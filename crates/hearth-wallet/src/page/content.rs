@@ -18,7 +18,9 @@ pub(super) fn file(name: &str) -> Option<(&'static str, &'static str)> {
 
 /// The transaction with all texts. `fields` has the text of each element by its id.
 pub(super) fn description(call: &Call, is_open: bool) -> Value {
-    let (transaction, network, value) = (&call.transaction, call.network(), call.value());
+    let transaction = &call.transaction;
+    let network = call.network();
+    let value = call.value();
     let limits = json!({ "least": MIN_REQUEST_WEI.to_string(), "most": MAX_REQUEST_WEI.to_string() });
     let fields = json!({
         "title": transaction.title,

@@ -55,7 +55,8 @@ pub(super) struct Site {
 
 impl Site {
     pub(super) fn new(address: SocketAddr, call: Call) -> io::Result<Self> {
-        let (token, claim) = (Secret::random()?, Claim::new(Secret::random()?));
+        let token = Secret::random()?;
+        let claim = Claim::new(Secret::random()?);
         Ok(Self { host: address.to_string(), origin: format!("http://{address}"), token, call, claim })
     }
 

@@ -72,15 +72,18 @@ impl Visit {
 
 #[tokio::test]
 async fn each_page_has_its_own_token_of_128_bits() {
-    let (first, second) = (Visit::start().await, Visit::start().await);
+    let first = Visit::start().await;
+    let second = Visit::start().await;
     assert_eq!(hex::decode(first.path.trim_matches('/')).unwrap().len(), 16);
     assert_ne!(first.path, second.path);
 }
 
 #[tokio::test]
 async fn wrong_token_gets_nothing_and_does_not_use_the_page() {
-    let (visit, other) = (Visit::start().await, Visit::start().await);
-    let (short, long) = (format!("{}/", &visit.path[..32]), format!("{}0/", &visit.path[..33]));
+    let visit = Visit::start().await;
+    let other = Visit::start().await;
+    let short = format!("{}/", &visit.path[..32]);
+    let long = format!("{}0/", &visit.path[..33]);
     for path in ["/", "//", other.path.as_str(), short.as_str(), long.as_str()] {
         for (method, name) in [("GET", ""), ("GET", "transaction"), ("POST", "claim")] {
             let reply = visit.send(&format!("{method} {path}{name}"), &visit.own_headers(), "").await;
@@ -93,7 +96,8 @@ async fn wrong_token_gets_nothing_and_does_not_use_the_page() {
 #[tokio::test]
 async fn other_host_or_origin_is_refused() {
     let visit = Visit::start().await;
-    let (host, port) = (&visit.host, &visit.host["127.0.0.1:".len()..]);
+    let host = &visit.host;
+    let port = &visit.host["127.0.0.1:".len()..];
     for headers in [
         format!("Origin: http://{host}\r\n"),
         format!("Host: evil.example:{port}\r\nOrigin: http://{host}\r\n"),

@@ -42,7 +42,8 @@ pub(super) async fn with_node(
     order: &ClientsOrder,
     node: &NodeArguments,
 ) -> anyhow::Result<Option<ClientsView>> {
-    let (is_removal, mut last) = (*order == ClientsOrder::Remove, None);
+    let is_removal = *order == ClientsOrder::Remove;
+    let mut last = None;
     let awaited = async || {
         last = view(client).await?;
         Ok(last.as_ref().and_then(|view| awaited_in(view, is_removal)))
@@ -68,7 +69,8 @@ pub(super) async fn without_node(
     consent: &Consent,
     node: &NodeArguments,
 ) -> anyhow::Result<ExitCode> {
-    let (folder, is_removal) = (node.folder(), *order == ClientsOrder::Remove);
+    let folder = node.folder();
+    let is_removal = *order == ClientsOrder::Remove;
     let data = clients_folder(&folder)?.context(NONE)?;
     let data = output::plain(&data.display().to_string());
     let effect = format!("This deletes the programs and the data in {data}. A new sync takes hours or days.");
@@ -109,8 +111,10 @@ async fn wait(
     remedy: &str,
 ) -> anyhow::Result<()> {
     let seconds = |time: Duration| span(time.as_secs().saturating_mul(1_000));
-    let (began, limit) = (Instant::now(), seconds(LONGEST_STOP));
-    let (mut event, mut shown) = ("an answer of the node".to_owned(), began);
+    let began = Instant::now();
+    let limit = seconds(LONGEST_STOP);
+    let mut event = "an answer of the node".to_owned();
+    let mut shown = began;
     let polling = async {
         loop {
             // The view follows a decision a moment later.
@@ -118,7 +122,8 @@ async fn wait(
             let Some(next) = awaited().await? else { return Ok(()) };
             if next != event || shown.elapsed() >= REMINDER {
                 show(format!("Waiting for {next}: {} of at most {limit}.", seconds(began.elapsed())));
-                (event, shown) = (next, Instant::now());
+                event = next;
+                shown = Instant::now();
             }
         }
     };
@@ -136,7 +141,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn wait_shows_progress_and_ends_after_the_limit_of_the_supervisor() {
-        let (began, mut lines) = (Instant::now(), Vec::new());
+        let began = Instant::now();
+        let mut lines = Vec::new();
         let awaited = async || {
             let names = if began.elapsed().as_secs() < 10 { "Geth and Prysm" } else { "Geth" };
             Ok(Some(format!("{names} to stop")))

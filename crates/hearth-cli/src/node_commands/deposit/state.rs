@@ -143,7 +143,8 @@ fn step(Known { cluster, reply, .. }: &Known) -> String {
             if let Some(reason) = &reply.withheld {
                 return format!("Upload no deposit file to Lido. {}", reason.trim_end_matches('.'));
             }
-            let (page, file) = (reply.lido.as_deref().unwrap_or_default(), reply.files.first());
+            let page = reply.lido.as_deref().unwrap_or_default();
+            let file = reply.files.first();
             format!(
                 "Lido brings the stake. Do not deposit, because Lido would keep it. When all backups are tested, pay the \
                  bond at {page} and upload {}",
@@ -222,7 +223,8 @@ fn only_some(cluster: &ClusterView) -> Option<String> {
     else {
         return None;
     };
-    let (needed, all) = (*validators, cluster.validators);
+    let needed = *validators;
+    let all = cluster.validators;
     if needed >= all {
         return None;
     }
@@ -396,7 +398,8 @@ mod tests {
     fn validators_that_need_the_deposit_are_named_if_others_do_not() {
         let rest = DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) };
         let mut known = known(rest, LockCheck::Proven);
-        let (paid, next) = (ValidatorPubkey::new([1; 48]), ValidatorPubkey::new([2; 48]));
+        let paid = ValidatorPubkey::new([1; 48]);
+        let next = ValidatorPubkey::new([2; 48]);
         known.cluster.deposit.validators = vec![next];
         let said = |known: &Known| instructions(known).unwrap().1;
         assert!(!said(&known).contains("Only these"), "it is the only one");

@@ -51,7 +51,8 @@ struct Found {
 
 /// Collects the report of a node and replaces secrets and addresses in it.
 pub(super) async fn collect(node: &NodeArguments) -> anyhow::Result<Vec<ReportFile>> {
-    let (folder, mut found) = (node.folder(), Found::default());
+    let folder = node.folder();
+    let mut found = Found::default();
     let late = |_| Err(UiError::new(ErrorCode::TimedOut, None));
     let problem = timeout(TIMEOUT, found.ask(node)).await.unwrap_or_else(late).err();
     if found.log.is_empty() {
@@ -93,7 +94,8 @@ impl Found {
     }
 
     async fn latest_lines(&mut self, node: &mut Client) -> Result<(), UiError> {
-        let (mut before, mut bytes) = (None, 0_usize);
+        let mut before = None;
+        let mut bytes = 0_usize;
         loop {
             let request = LogsRequest { before, limit: Some(u32::MAX), ..LogsRequest::default() };
             let reply = node.logs(request).await?;

@@ -124,7 +124,8 @@ impl Placeholders {
             return "hearth://…".into();
         }
         let end = rest.find(['/', '?', '#', '\\']).unwrap_or(rest.len());
-        let (authority, path) = (rest.get(..end).unwrap_or_default(), rest.get(end..).unwrap_or_default());
+        let authority = rest.get(..end).unwrap_or_default();
+        let path = rest.get(end..).unwrap_or_default();
         let (login, address) = authority.rsplit_once('@').map_or(("", authority), |(_, host)| ("…@", host));
         let address = address.trim_end_matches(['.', ':']);
         let is_port = |port: &str| !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
@@ -337,7 +338,8 @@ mod tests {
             let parts = values.iter().zip(&words).zip(&marks);
             let text: String = parts.map(|((value, word), mark)| format!("{word}{mark}{value} ")).collect();
             let mut redactor = redactor();
-            let (first, second) = (redactor.text(&text), redactor.text(&text));
+            let first = redactor.text(&text);
+            let second = redactor.text(&text);
             for value in &values {
                 let secret = value.strip_prefix("https://user:").and_then(|rest| rest.split('@').next());
                 let secret = secret.unwrap_or(value).to_lowercase();

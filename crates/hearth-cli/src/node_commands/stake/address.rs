@@ -35,7 +35,8 @@ pub(super) async fn show(
 ///
 /// It prints no complete address, because the owner may have to type its end from another source.
 pub(in crate::node_commands) async fn mention(node: &NodeArguments, addresses: &[&str], network: Option<&str>) {
-    let (addresses, mut shown) = (BTreeSet::from_iter(addresses.iter().copied()), 0);
+    let addresses = BTreeSet::from_iter(addresses.iter().copied());
+    let mut shown = 0;
     let ask = async {
         let mut client = node.connect().await.ok()?;
         for address in addresses.iter().take(MAX_ADDRESSES) {

@@ -75,7 +75,8 @@ async fn install(
     publisher: Publisher,
 ) -> anyhow::Result<UpdatesView> {
     let files = Arc::new(ProgramFiles::new(program.to_owned(), record, Disk::default()));
-    let (publisher, now_ms) = (Some(publisher), now_ms());
+    let publisher = Some(publisher);
+    let now_ms = now_ms();
     let mut updater = Updater::new(this_version(), publisher.clone(), true, files.load(), now_ms);
     let worker = Worker::new(files, publisher);
     let settings = Settings::load(&arguments.node.folder());
@@ -111,7 +112,8 @@ mod tests {
 
     #[test]
     fn folder_of_a_newer_version_keeps_its_record_and_its_counters_count() {
-        let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let other = tempfile::tempdir().unwrap();
         assert!(may_write(folder.path()));
         assert!(!may_write(&folder.path().join("absent")));
         std::fs::write(folder.path().join("data-format"), "1000 99.0.0\n").unwrap();

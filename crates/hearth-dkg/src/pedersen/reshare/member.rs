@@ -52,14 +52,16 @@ impl Params {
         old_threshold: Threshold,
         new_threshold: Threshold,
     ) -> Result<Self, InvalidParams> {
-        let (needed, threshold) = (old_threshold.count(), new_threshold.count());
+        let needed = old_threshold.count();
+        let threshold = new_threshold.count();
         if dealers.len() < needed {
             return Err(InvalidParams::Dealers { dealers: dealers.len(), needed });
         }
         if receivers.len() < threshold {
             return Err(InvalidParams::Threshold { threshold, receivers: receivers.len() });
         }
-        let (dealers, receivers) = (dealers.iter().copied().collect(), receivers.iter().copied().collect());
+        let dealers = dealers.iter().copied().collect();
+        let receivers = receivers.iter().copied().collect();
         Ok(Self { dealers, receivers, old_threshold, new_threshold })
     }
 

@@ -45,7 +45,8 @@ fn committee(slot: u64, members: u64) -> Vec<Committee> {
 
 /// Attestation of committee 0 with a bit for each member, and one at their end.
 fn attestation(voted: u64, bits: &[u8]) -> BlockAttestation {
-    let (root, bits) = (Root::new([0; 32]), bits.iter().map(|byte| format!("{byte:02x}")));
+    let root = Root::new([0; 32]);
+    let bits = bits.iter().map(|byte| format!("{byte:02x}"));
     serde_json::from_value(json!({
         "aggregation_bits": format!("0x{}", bits.collect::<String>()),
         "committee_bits": "0x01",
@@ -75,7 +76,8 @@ fn block(slot: u64, votes: &[(u64, &[u64])]) -> Block {
 
 /// Responds to every request up to the block of `newest`. Returns the requests and the results.
 fn answer(search: &mut Search, newest: u64, blocks: &[Block]) -> (Vec<Question>, Vec<Found>) {
-    let (mut asked, mut found) = (Vec::new(), Vec::new());
+    let mut asked = Vec::new();
+    let mut found = Vec::new();
     while let Some(question) = search.question(Slot::new(newest)) {
         asked.push(question);
         match question {
@@ -138,9 +140,12 @@ fn first_block_shows_the_share_of_the_network() {
 fn network_with_three_late_attestations_of_a_hundred_is_three_points_behind() {
     // Members 0 to 96 of 100 are on time. The first one is ours.
     let bits = ((1_u128 << 97) - 1) | (1 << 100);
-    let (mut search, mut committee, mut sums) = (search(0), committee(0, 100), VoteSums::default());
+    let mut search = search(0);
+    let mut committee = committee(0, 100);
+    let mut sums = VoteSums::default();
     for voted in (5..).step_by(4).take(1_000) {
-        let (slot, next) = (Slot::new(voted), Slot::new(voted + 1));
+        let slot = Slot::new(voted);
+        let next = Slot::new(voted + 1);
         search.add(query(CLUSTER, voted, &[0]));
         // The search for our attestation needs the same two requests.
         assert_eq!(search.question(next), Some(Question::Committees(slot)));
@@ -164,7 +169,8 @@ fn comparison_with_the_network_adds_one_request_to_each_epoch() {
     let mut rewards = RewardSearch::new(Arc::clone(&search.spec), Slot::new(0));
     let blocks: Vec<Block> =
         (1..=EPOCHS * SLOTS_PER_EPOCH).map(|slot| block(slot, &[(slot - 1, &[0, 1, 2])])).collect();
-    let (mut for_votes, mut for_rewards) = (0, Vec::new());
+    let mut for_votes = 0;
+    let mut for_rewards = Vec::new();
     for slot in 1..EPOCHS * SLOTS_PER_EPOCH {
         if slot % SLOTS_PER_EPOCH == 1 {
             let query = query(CLUSTER, slot, &[0]);

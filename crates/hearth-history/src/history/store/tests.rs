@@ -105,7 +105,8 @@ fn duties_of_a_cluster_are_read_in_the_order_of_their_slots() {
         };
         store.read_duties(CLUSTER, since_ms, slots).unwrap()
     };
-    let (attester, selection) = (DutyKind::Attester, DutyKind::PrepareAggregator);
+    let attester = DutyKind::Attester;
+    let selection = DutyKind::PrepareAggregator;
     assert_eq!(read(DAY, 9), [(8, attester), (8, selection)]);
     assert_eq!(read(DAY - HOUR_MS, 2), [(7, attester), (8, attester)]);
     assert!(read(DAY + HOUR_MS, 9).is_empty());
@@ -132,7 +133,8 @@ fn each_period_ends_with_the_current_step() {
 
 #[test]
 fn effectiveness_covers_whole_periods() {
-    let (now, whole_day) = (DAY + 2 * HOUR_MS, 24 * HOUR_MS);
+    let now = DAY + 2 * HOUR_MS;
+    let whole_day = 24 * HOUR_MS;
     for (name, age_ms, expected) in [
         ("24 hours", whole_day, [Some(1_000); 3]),
         ("26 hours", 26 * HOUR_MS, [None, Some(1_000), Some(1_000)]),

@@ -102,7 +102,8 @@ mod tests {
             let metrics = Metrics::register(&mut Registry::default());
             let duty = Duty { slot: Slot::new(5), kind: DutyKind::Proposer };
             let name = format!("{failure:?} {found:?}");
-            let (validators, signers) = (Vec::new(), Vec::new());
+            let validators = Vec::new();
+            let signers = Vec::new();
             metrics.duty(&DutyEvent::Finished {
                 duty,
                 validators,

@@ -91,7 +91,8 @@ pub(super) fn update_validators(
         match records.iter().find(|record| record.pubkey == validator.pubkey) {
             Some(record) => {
                 validator.index = Some(record.index);
-                (validator.exit_ms, validator.paid_out) = (record.leaves.and_then(start), record.paid_out);
+                validator.exit_ms = record.leaves.and_then(start);
+                validator.paid_out = record.paid_out;
                 validator.activation_ms = match record.waiting {
                     Some(Waiting::Until(epoch)) => start(epoch),
                     Some(Waiting::Queued) | None => None,
@@ -116,7 +117,8 @@ mod tests {
     use super::*;
 
     fn record(active: bool, waiting: Option<Waiting>, leaves: Option<u64>) -> ValidatorRecord {
-        let (pubkey, index) = (ValidatorPubkey::new([1; 48]), ValidatorIndex::new(1));
+        let pubkey = ValidatorPubkey::new([1; 48]);
+        let index = ValidatorIndex::new(1);
         ValidatorRecord {
             pubkey,
             index,
@@ -130,11 +132,14 @@ mod tests {
 
     #[test]
     fn stage_of_a_cluster_follows_its_validators() {
-        let (waits, works) = (record(false, Some(Waiting::Queued), None), record(true, None, None));
-        let (leaves, gone) = (record(true, None, Some(9)), record(false, None, Some(2)));
+        let waits = record(false, Some(Waiting::Queued), None);
+        let works = record(true, None, None);
+        let leaves = record(true, None, Some(9));
+        let gone = record(false, None, Some(2));
         let slashed = ValidatorRecord { slashed: true, ..works };
         // An exited validator may be in the sync committee of this and the next period, of 256 epochs each.
-        let (within, after) = (511, 512);
+        let within = 511;
+        let after = 512;
         for (epoch, records, expected) in [
             (after, vec![], ClusterStage::Queued),
             (after, vec![works], ClusterStage::Active),

@@ -50,7 +50,8 @@ impl ClusterHost for Admission {
     }
 
     fn open(&self, membership: Membership) -> (ClusterStatusSender, Metrics) {
-        let (id, name) = (membership.facts.cluster, &membership.facts.name);
+        let id = membership.facts.cluster;
+        let name = &membership.facts.name;
         let metrics = self.registered.clone().cluster(id, name);
         self.handles.add_committee(id, name);
         self.receivers.add(id, Arc::new(drop), metrics.clone());
@@ -71,7 +72,8 @@ mod tests {
 
     #[test]
     fn validator_goes_to_another_runner_only_after_its_first_has_left_it() {
-        let (claims, [one, two]) = (Claims::default(), [1, 2].map(|byte| ValidatorPubkey::new([byte; 48])));
+        let claims = Claims::default();
+        let [one, two] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
         let refused = |runner: &str, validators: &[_]| {
             Vec::from_iter(claims.claim(Path::new(runner), validators.iter().copied().collect()).into_keys())
         };

@@ -21,8 +21,8 @@ impl ClusterSet<'_> {
         starts: mpsc::Sender<Work>,
         mut failed_runners: mpsc::UnboundedReceiver<Failure>,
     ) {
-        let (mut known, mut attempts) =
-            (first.iter().map(|it| it.path.clone()).collect::<BTreeSet<_>>(), 0_u32);
+        let mut known = first.iter().map(|it| it.path.clone()).collect::<BTreeSet<_>>();
+        let mut attempts = 0_u32;
         let mut restarts = 0_u32;
         loop {
             attempts = attempts.saturating_add(1);
@@ -40,7 +40,8 @@ impl ClusterSet<'_> {
                     self.news.arrived = self.news.importer.arrived().boxed();
                     folders = runner_folders(self.news.kinds, self.home.path()).unwrap_or_default();
                     folders.retain(|folder| known.insert(folder.path.clone()));
-                    (shared.are_several, attempts) = (true, 0);
+                    shared.are_several = true;
+                    attempts = 0;
                 }
             }
             for (folder, error) in std::mem::take(&mut self.failures) {

@@ -181,7 +181,8 @@ async fn operator_without_the_new_files_reports_its_stop_until_another_one_knows
 #[tokio::test]
 async fn operator_that_leaves_reports_its_stop() {
     let mut home = Home::new().await;
-    let (mut book, now) = (home.open(&home.cluster(), home.old()), next_epoch(home.node.context().spec));
+    let mut book = home.open(&home.cluster(), home.old());
+    let now = next_epoch(home.node.context().spec);
     // Operator 4 stays, but is offline.
     let mut others = SignedSwitch::new(home.old(), NEW, (1..4).map(operator).collect());
     book.hear(&steps(&mut others, &[2, 3], SwitchStep::Stopped(now)), &home);
@@ -198,8 +199,10 @@ async fn operator_that_leaves_reports_its_stop() {
 #[tokio::test]
 async fn new_cluster_accepts_the_operator_that_left_only_while_it_waits() {
     let home = Home::new().await;
-    let (node, now) = (home.node.context(), next_epoch(home.node.context().spec));
-    let (folder, mut known) = (home.changed(CLUSTERS, Some(now)), home.previous(None).switch().unwrap());
+    let node = home.node.context();
+    let now = next_epoch(home.node.context().spec);
+    let folder = home.changed(CLUSTERS, Some(now));
+    let mut known = home.previous(None).switch().unwrap();
     let operators = [1, 5, 3, 4].map(|number| key(number).public()).to_vec();
     for (stopped, guests) in [(&[1, 3][..], vec![key(2).public()]), (&[2], Vec::new())] {
         std::fs::write(folder.join(SWITCH_STEPS), steps(&mut known, stopped, SwitchStep::Stopped(now)))
@@ -212,9 +215,10 @@ async fn new_cluster_accepts_the_operator_that_left_only_while_it_waits() {
 #[tokio::test]
 async fn agreement_is_on_disk_before_it_is_sent_and_the_certificate_before_the_stop() {
     let mut home = Home::new().await;
-    let (change, now) = (home.changed(CHANGES, None), next_epoch(home.node.context().spec));
-    let (mut book, mut others) =
-        (home.open(&home.cluster(), home.old()), home.previous(None).switch().unwrap());
+    let change = home.changed(CHANGES, None);
+    let now = next_epoch(home.node.context().spec);
+    let mut book = home.open(&home.cluster(), home.old());
+    let mut others = home.previous(None).switch().unwrap();
     let file = change.join(SWITCH_STEPS);
     book.receive(&steps(&mut others, &[1, 3, 4], SwitchStep::Ready), &home.node.context()).unwrap();
     std::fs::create_dir(&file).unwrap();
@@ -312,7 +316,8 @@ async fn earlier_change_continues_after_a_later_one_only_if_it_replaces_the_clus
 #[tokio::test]
 async fn operators_agree_on_another_change_only_after_the_new_key_shares_may_sign() {
     let home = Home::new().await;
-    let (node, now) = (home.node.context(), next_epoch(home.node.context().spec));
+    let node = home.node.context();
+    let now = next_epoch(home.node.context().spec);
     let folder = home.changed(CLUSTERS, Some(now));
     home.changed_later(NEW);
     let mut known = home.previous(None).switch().unwrap();
@@ -381,12 +386,14 @@ async fn new_key_shares_wait_for_the_steps_of_the_others() {
 #[tokio::test]
 async fn new_key_shares_do_not_wait_for_a_lost_one() {
     let home = Home::new().await;
-    let (node, now) = (home.node.context(), next_epoch(home.node.context().spec));
+    let node = home.node.context();
+    let now = next_epoch(home.node.context().spec);
     let folder = home.changed(CLUSTERS, Some(now));
     let open = || home.open(&folder, OldCluster { lock: NEW, ..home.old() });
     let mut running = open();
     let mut known = home.previous(None).switch().unwrap();
-    let (now_ms, ahead_ms) = (clock::now().get(), clock::now().get() + 3_600_000);
+    let now_ms = clock::now().get();
+    let ahead_ms = clock::now().get() + 3_600_000;
     for (stopped, confirmed_ms, awaited) in [
         (1, None, &[3, 4][..]),
         // A wrong confirmation must not be enough.
@@ -442,7 +449,8 @@ async fn stopped_operator_waits_until_its_peers_have_replied() {
 async fn steps_are_repeated_every_minute_while_the_new_key_shares_wait() {
     let [(node, _events), _peer] = TestNode::pair((SWITCH_PROTOCOL, SWITCH_FRAME_BYTES)).await;
     let home = Home::of(node, mpsc::channel(1).1);
-    let (node, now) = (home.node.context(), next_epoch(home.node.context().spec));
+    let node = home.node.context();
+    let now = next_epoch(home.node.context().spec);
     let folder = home.changed(CLUSTERS, Some(now));
     let mut known = home.previous(None).switch().unwrap();
     for (stopped, repeats) in [(&[1, 3][..], true), (&[4], false)] {
@@ -460,7 +468,8 @@ async fn destroyed_key_shares_are_known_after_a_restart() {
     let home = Home::new().await;
     let from = next_epoch(home.node.context().spec);
     let folder = home.changed(CLUSTERS, Some(from));
-    let (cluster, share) = (home.node.id, operator(0).share());
+    let cluster = home.node.id;
+    let share = operator(0).share();
     for destroyed in [false, true] {
         let replacement = Replacement { cluster, share, by: NEW, from, destroyed };
         replacement.store(&home.cluster(), &home.installation()).unwrap();

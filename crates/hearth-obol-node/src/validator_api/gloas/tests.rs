@@ -98,7 +98,8 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
     let contents = [hex::decode(&all["contents"].as_str().unwrap()[2..]).unwrap(), vec![1; 2 << 17]].concat();
     let proposal =
         Arc::new(Proposal::read(&api.handle.0.spec, ForkName::Gloas, false, contents.into()).unwrap());
-    let (root, epoch) = (proposal.payload.unwrap().root, api.handle.0.spec.epoch_of(SLOT));
+    let root = proposal.payload.unwrap().root;
+    let epoch = api.handle.0.spec.epoch_of(SLOT);
     api.want(DutyKind::Randao, DutyMessage::Randao { epoch });
     api.want(DutyKind::Proposer, DutyMessage::Block(Arc::clone(&proposal)));
     api.want(DutyKind::Payload, DutyMessage::Payload { slot: SLOT, root });
@@ -138,7 +139,8 @@ async fn client_gets_the_agreed_block_and_envelope_and_only_their_signatures_cou
 
 #[tokio::test]
 async fn client_signs_the_agreed_payload_attestation_and_no_other() {
-    let (mut api, validator_index) = (Api::new(), ValidatorIndex::new(7));
+    let mut api = Api::new();
+    let validator_index = ValidatorIndex::new(7);
     let status = PayloadStatus {
         beacon_block_root: Root::new([3; 32]),
         slot: SLOT,

@@ -143,7 +143,8 @@ impl Ceremony {
                 network_of_definition(&self.definition, &self.networks).map_err(PlanError::Definition)?.clone();
             let signers = self.operators().keys().copied().filter(|operator| self.is_member(*operator));
             let existing = plan.map(|plan| plan.lock().lock().validators.as_slice()).unwrap_or_default();
-            let (definition, at_s) = (self.definition.clone(), self.registered_at_s);
+            let definition = self.definition.clone();
+            let at_s = self.registered_at_s;
             let drafts = Drafts::new(definition, network, signers.collect(), existing, keys, at_s)?;
             self.drafts = Some(drafts);
         }

@@ -94,7 +94,8 @@ fn destroyed_key_share_delays_no_operator() {
 #[test]
 fn lost_key_share_counts_once_the_others_are_too_few_to_sign() {
     // Operator 2 was replaced, and operator 4 never returns.
-    let (mut all, lost) = (switch(&[0, 2, 3]), [(operator(3), Epoch::new(40))]);
+    let mut all = switch(&[0, 2, 3]);
+    let lost = [(operator(3), Epoch::new(40))];
     report(&mut all, &[0], SwitchStep::Stopped(Epoch::new(12)));
     assert_eq!(all.starts_without(lost), None, "operators 2, 3 and 4 could sign");
     report(&mut all, &[2], SwitchStep::Stopped(Epoch::new(12)));

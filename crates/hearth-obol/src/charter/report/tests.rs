@@ -69,7 +69,8 @@ fn report(notes: &Notes) -> MonthlyReport {
 
 /// Absence of Sam in some hours of November, with the permissions of two operators. An epoch lasts an hour.
 fn absence(from: u64, until: u64) -> Notes {
-    let (sam, epoch) = (operator(2), |of: u64| Epoch::new(november().hours().start + of));
+    let sam = operator(2);
+    let epoch = |of: u64| Epoch::new(november().hours().start + of);
     let absence = AbsenceNote {
         number: 1,
         reason: AbsenceReason::Announced,
@@ -153,7 +154,8 @@ proptest! {
             notes
         }).prop_shuffle(),
     ) {
-        let (found, mut sorted) = (report(&notes), notes);
+        let found = report(&notes);
+        let mut sorted = notes;
         sorted.sort_by_key(|(author, note)| (*author, note.subject.clone()));
         let expected = report(&sorted);
         prop_assert_eq!(matching_words(&found.hash(&CLUSTER)), matching_words(&expected.hash(&CLUSTER)));
@@ -173,7 +175,8 @@ proptest! {
         let honest = [all_saw(change), charter.clone()].concat();
         let lie = |hour: u64, seen: &mut SeenHour| {
             let (duties, [votes, on_time, network_on_time], signed) = lies[usize::try_from(hour % 8).unwrap()];
-            let (duties, signed) = (duties.max(1), signed.to_vec());
+            let duties = duties.max(1);
+            let signed = signed.to_vec();
             *seen = SeenHour { duties, votes, on_time, network_on_time, signed };
         };
         let others = (0..4).filter(|position| *position != liar).flat_map(|position| seen_by(position, change));

@@ -105,7 +105,8 @@ fn charter_applies_from_the_month_after_enough_operators_signed() {
 
 #[test]
 fn old_charter_applies_until_enough_operators_signed_the_new_one() {
-    let ((first, second), mut world) = (two_charters(), World::new(&[0, 1, 2, 3]));
+    let (first, second) = two_charters();
+    let mut world = World::new(&[0, 1, 2, 3]);
     for by in 0..4 {
         world.sign(by, &first, day(1));
     }
@@ -123,7 +124,8 @@ fn old_charter_applies_until_enough_operators_signed_the_new_one() {
 
 #[test]
 fn operator_that_leaves_is_bound_until_the_end_of_the_month() {
-    let ((charter, _), mut world) = (two_charters(), World::new(&[0, 1, 2, 3]));
+    let (charter, _) = two_charters();
+    let mut world = World::new(&[0, 1, 2, 3]);
     for by in 0..4 {
         world.sign(by, &charter, day(1));
     }
@@ -154,12 +156,14 @@ fn hostile_notes() -> impl Strategy<Value = Vec<CharterNote>> {
 proptest! {
     #[test]
     fn one_operator_cannot_change_the_charter_of_the_others(hostile in hostile_notes()) {
-        let ((charter, _), mut world) = (two_charters(), World::new(&[0, 1, 2, 3]));
+        let (charter, _) = two_charters();
+        let mut world = World::new(&[0, 1, 2, 3]);
         // Exactly as many as needed, one of which is hostile later.
         for by in [MAYA, PRIYA, SAM] {
             world.sign(by, &charter, day(1 + u64::from(by)));
         }
-        let (before, november) = (world.charters(), month("2026-11"));
+        let before = world.charters();
+        let november = month("2026-11");
         world.notes.retain(|(author, _)| *author != operator(SAM));
         world.notes.extend(hostile.into_iter().map(|note| (operator(SAM), note)));
         let after = world.charters();

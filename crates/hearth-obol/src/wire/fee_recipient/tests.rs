@@ -255,7 +255,8 @@ fn message_with_an_invalid_signature_is_rejected() {
     assert_eq!(refused(vec![message.entries[0].clone(); 9]), Err(FeeRecipientRejection::TooMany(9)));
     assert_eq!(no_votes().receive(&[0xff; 9]), Err(FeeRecipientRejection::Undecodable));
 
-    let (change, key) = (Change { number: u64::MAX, fee_recipient: address(9) }, key(0));
+    let change = Change { number: u64::MAX, fee_recipient: address(9) };
+    let key = key(0);
     let signature = key.sign(&votes.digest(&change, 0));
     let far = Entry {
         share: 1,
@@ -349,7 +350,8 @@ fn confirmed_vote_is_not_withdrawn_by_way_of_another_address_or_a_restart() {
 
 /// Vote and confirmation of the fourth operator, with any values.
 fn lie(number: u64, wanted: u8, revision: u64) -> Vec<u8> {
-    let (votes, change) = (no_votes(), Change { number, fee_recipient: address(wanted) });
+    let votes = no_votes();
+    let change = Change { number, fee_recipient: address(wanted) };
     let entry = |revision, digest| Entry {
         share: 4,
         number,
@@ -368,10 +370,14 @@ proptest! {
     fn node_signs_only_the_address_that_its_owner_has_typed(
         steps in prop::collection::vec((0..5_u8, 0..3_u8, 1..4_u8, any::<u8>()), 0..60),
     ) {
-        let (mut nodes, mut typed) = (vec![no_votes(); 3], [None; 3]);
-        let (mut sent, mut ever) = (vec![no_votes().write()], BTreeSet::new());
+        let mut nodes = vec![no_votes(); 3];
+        let mut typed = [None; 3];
+        let mut sent = vec![no_votes().write()];
+        let mut ever = BTreeSet::new();
         for (second, (step, at, wanted, any)) in (0..).zip(steps) {
-            let (node, me, own) = (&mut nodes[usize::from(at)], operator(at), &mut typed[usize::from(at)]);
+            let node = &mut nodes[usize::from(at)];
+            let me = operator(at);
+            let own = &mut typed[usize::from(at)];
             match step {
                 0 => {
                     *own = Some(Change { number: node.next(), fee_recipient: address(wanted) });
@@ -385,7 +391,8 @@ proptest! {
                 }
                 _ => drop(node.receive(&sent[usize::from(any) % sent.len()]).unwrap()),
             }
-            let (number, before) = (node.next(), node.clone());
+            let number = node.next();
+            let before = node.clone();
             if node.confirm(me, &key(at), after(second)) {
                 let signed = before.latest_votes(number)[&me].1;
                 prop_assert_eq!(Some(Change { number, fee_recipient: signed }), *own);

@@ -44,7 +44,8 @@ fn bodies(notes: &Notes) -> Vec<(u8, Vec<u8>)> {
 /// Note as in a message, signed by an author that ignores all limits.
 fn signed(position: u8, note: &Note) -> Entry {
     let note_key = (operator(position), note.kind.clone(), note.subject.clone());
-    let (at_ms, until_ms) = (note.at.get(), note.until.get());
+    let at_ms = note.at.get();
+    let until_ms = note.until.get();
     let digest = no_notes().digest(&note_key, at_ms, until_ms, &note.body);
     let signature = key(position).sign(&digest);
     entry(&note_key, &SignedNote { at_ms, mark: mark(&digest), until_ms, body: note.body.clone(), signature })
@@ -56,7 +57,8 @@ fn message(notes: Vec<Entry>) -> Vec<u8> {
 
 #[test]
 fn latest_note_of_an_operator_reaches_the_others() {
-    let (mut maya, mut sam) = (no_notes(), no_notes());
+    let mut maya = no_notes();
+    let mut sam = no_notes();
     add_absence(&mut maya, 0, 0, 5, b"at noon");
     // The author's clock was set back.
     add_absence(&mut maya, 0, 0, 1, b"tonight");
@@ -67,14 +69,17 @@ fn latest_note_of_an_operator_reaches_the_others() {
     let (answer, received) = maya.answer(operator(1), &sam.ask(), NOW).unwrap();
     assert!(!received.more && !sam.receive(operator(0), &answer, NOW).unwrap().new);
     // The notes are the same after a restart.
-    let (stored, mut again) = (sam.take_unsaved().unwrap(), no_notes());
+    let stored = sam.take_unsaved().unwrap();
+    let mut again = no_notes();
     again.restore(&stored, NOW).unwrap();
     assert_eq!((bodies(&again), again.take_unsaved()), (bodies(&sam), None));
 }
 
 #[test]
 fn news_reach_an_operator_through_another_one() {
-    let (mut maya, mut sam, mut priya) = (no_notes(), no_notes(), no_notes());
+    let mut maya = no_notes();
+    let mut sam = no_notes();
+    let mut priya = no_notes();
     add_absence(&mut maya, 0, 0, 0, b"tonight");
     let news = maya.news().unwrap();
     assert!(!news.concerns_all && maya.news().is_none(), "earlier versions cannot store it");
@@ -93,7 +98,8 @@ fn news_reach_an_operator_through_another_one() {
 
 #[test]
 fn every_message_shows_whether_its_sender_takes_part_in_agreements() {
-    let (mut maya, mut sam) = (no_notes(), no_notes());
+    let mut maya = no_notes();
+    let mut sam = no_notes();
     for abstains in [false, true] {
         maya.set_abstains(abstains);
         add_absence(&mut maya, 0, 0, 0, &[u8::from(abstains)]);

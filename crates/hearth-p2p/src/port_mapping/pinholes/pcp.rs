@@ -114,7 +114,8 @@ impl Pcp {
 
     /// Opens or renews the pinholes. So a router that restarted opens them again.
     pub(super) async fn poll(&mut self, ports: &[Inside]) -> PortMappingState {
-        let (mut opened, mut refused) = (Vec::new(), None);
+        let mut opened = Vec::new();
+        let mut refused = None;
         for inside in ports {
             match self.ask(*inside, LEASE_S).await {
                 Ok(outside) => {

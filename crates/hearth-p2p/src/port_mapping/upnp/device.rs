@@ -133,7 +133,8 @@ impl Device {
         let Self { mut control, service } = Self::with(PINHOLES, location).await?.into_iter().next()?;
         let mut router = SocketAddr::V6(route.router);
         router.set_port(control.address.port());
-        (control.address, control.from) = (router, Some(route.own));
+        control.address = router;
+        control.from = Some(route.own);
         Some(Self { control, service })
     }
 

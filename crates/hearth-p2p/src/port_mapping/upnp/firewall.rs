@@ -55,7 +55,8 @@ impl Firewall {
         {
             return PortMappingState::Open(opened.clone());
         }
-        let (mut opened, mut refused) = (Vec::new(), None);
+        let mut opened = Vec::new();
+        let mut refused = None;
         for inside in ports {
             match timeout(TIMEOUT, self.open(*inside)).await {
                 Ok(Ok(number)) => {
@@ -94,7 +95,8 @@ impl Firewall {
                 renewed => return renewed.map(|_| *number),
             }
         }
-        let (own, port) = (self.own.to_string(), inside.port.to_string());
+        let own = self.own.to_string();
+        let port = inside.port.to_string();
         let arguments = [
             ("RemoteHost", ""),
             ("RemotePort", "0"),

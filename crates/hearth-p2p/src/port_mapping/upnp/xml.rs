@@ -20,7 +20,9 @@ pub(super) struct Leaf {
 /// Returns all elements that contain only text. `None` if the XML is invalid or too deep.
 pub(super) fn leaves(text: &str) -> Option<Vec<Leaf>> {
     let mut reader = Reader::from_str(text);
-    let (mut leaves, mut open, mut begun) = (Vec::new(), Vec::new(), 0);
+    let mut leaves = Vec::new();
+    let mut open = Vec::new();
+    let mut begun = 0;
     let mut content = String::new();
     // Whether no element has ended since the last one began.
     let mut innermost = false;

@@ -14,7 +14,9 @@ use crate::transport::secured;
 /// Starts the host, and accepts a connection from it. The library serves the protocol only on connections that it
 /// has dialed through a relay. It sees that by the address, whose end the transport in memory ignores.
 pub(super) async fn connect() -> Option<StreamMuxerBox> {
-    let (timing, host, client) = (Timing::default(), node_key()?, keypair(&[8; 32])?);
+    let timing = Timing::default();
+    let host = node_key()?;
+    let client = keypair(&[8; 32])?;
     let mut listener = secured(MemoryTransport::default(), &client, &timing).ok()?;
     listener.listen_on(ListenerId::next(), Part::Memory(0).into()).ok()?;
     let TransportEvent::NewAddress { listen_addr: address, .. } = listener.next().await? else { return None };

@@ -76,7 +76,8 @@ impl Lobby {
     /// Reconnects after a change of seats, because the accepted keys are fixed when the connection opens.
     async fn reconnect(&mut self) -> Result<(), UiError> {
         // An earlier ceremony failed with other operators.
-        (self.problem, self.outcome) = (None, None);
+        self.problem = None;
+        self.outcome = None;
         let network = self.network.clone().ok_or_else(unknown_network)?;
         let settled = self.organizer()?.settle(&network, &mut rand::rng());
         settled.map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
@@ -126,11 +127,9 @@ impl Lobby {
             named.meet(&request);
             return self.keep();
         }
-        let (source, options, key) = (
-            request.source.trim().to_owned(),
-            resources.settings.in_effect().verify_options(),
-            self.key.public(),
-        );
+        let source = request.source.trim().to_owned();
+        let options = resources.settings.in_effect().verify_options();
+        let key = self.key.public();
         let (definition, network) = run_blocking(move || examine(&source, &options, &key)).await?;
         self.network = Some(network);
         self.problem = None;

@@ -70,7 +70,9 @@ impl Lobby {
                 ((!has_others).then_some(Release::V1_11), Waits::AWhile)
             }
         };
-        let (me, split, peers) = (self.me(), self.split(), self.peers());
+        let me = self.me();
+        let split = self.split();
+        let peers = self.peers();
         let part = Part { folder: &self.folder, me, definition, split, peers, release, waits };
         match DkgTask::part(resources, &self.local, part).await {
             Ok(task) => self.ceremony = Some(task),
@@ -100,7 +102,8 @@ impl Lobby {
             // Without the files of all operators, the old cluster continues.
             Ended::Formed(_, Some(warning)) if self.change.is_some() => self.failed(warning.into()),
             Ended::Formed(result, warning) => {
-                (self.problem, self.keys) = (warning, Keys::default());
+                self.problem = warning;
+                self.keys = Keys::default();
                 self.outcome = Some(Outcome::Formed(*result.lock_hash.as_bytes()));
                 // The cluster maps the port itself, and some routers refuse a second owner.
                 self.route_search.close().await;
@@ -187,7 +190,8 @@ mod tests {
     /// A node, its addresses, and the folder for its lobby. All files are in the last folder.
     fn node() -> (LobbyResources, LocalNode, PathBuf, tempfile::TempDir) {
         let place = tempfile::tempdir().unwrap();
-        let (home, folder) = (place.path().to_owned(), place.path().join("seat"));
+        let home = place.path().to_owned();
+        let folder = place.path().join("seat");
         let settings = SettingsHandle::new(&home, Settings::default());
         let installation = Arc::new(Installation::at(home.join("state")));
         let verify = settings.in_effect().verify_options();

@@ -124,7 +124,8 @@ impl ChangeTask {
     /// Checks a change and makes a plan of it.
     async fn check(&self, change: &ClusterChange, options: VerifyOptions) -> Result<ChangePlan, UiError> {
         let own = self.own.as_ref().map(|own| (own.lock.clone(), own.settings.verify_options()));
-        let (cluster, change) = (self.cluster, change.clone());
+        let cluster = self.cluster;
+        let change = change.clone();
         run_blocking(move || {
             let (lock, options) = match own {
                 Some(own) => own,
@@ -169,11 +170,14 @@ impl Lobby {
     ) -> Result<Self, UiError> {
         let own = OwnCluster::find(resources, request.cluster).await?;
         let (own, node) = own.ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("node.noCluster")))?;
-        let (terms, cluster) = (own.terms(request)?, own.lock.lock_hash());
+        let terms = own.terms(request)?;
+        let cluster = own.lock.lock_hash();
         let local = local_node(&resources.home, &resources.settings.in_effect(), &request.seat, &[], true)?;
         let local = local.through_relays().await?;
-        let (organizer, others) = ((own.record(), local.nickname.clone()), own.others(request, names));
-        let (now, terms) = (clock::now(), (terms, cluster));
+        let organizer = (own.record(), local.nickname.clone());
+        let others = own.others(request, names);
+        let now = clock::now();
+        let terms = (terms, cluster);
         let mut organizer = Organizer::for_change(terms, organizer, others, now, &mut rand::rng());
         organizer.numbering = Some(own.numbering(request));
         let side = Side::Organizer(Box::new(organizer));
@@ -275,14 +279,18 @@ impl Lobby {
         &mut self,
         resources: &LobbyResources,
     ) -> Option<Result<ChangeCeremony, String>> {
-        let (states, mut addresses, me) = (self.states(), self.peers(), self.me());
+        let states = self.states();
+        let mut addresses = self.peers();
+        let me = self.me();
         let approved = self.approved(self.planned_change()?);
         let task = self.change.as_mut()?;
         let plan = match approved {
             Ok(plan) => plan,
             Err(changed) => return Some(Err(changed)),
         };
-        let (mut seats, mut keys, mut peers) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let mut seats = BTreeMap::new();
+        let mut keys = BTreeMap::new();
+        let mut peers = BTreeMap::new();
         for (seat, state) in (1..).zip(&states) {
             let Some(connection) = state.status.connection else { continue };
             let number = |participant: &hearth_cluster::Participant| {
@@ -303,7 +311,9 @@ impl Lobby {
         let folder = task.own.as_ref().map_or_else(|| self.folder.clone(), |own| own.folder.clone());
         let registrations = task.planned.as_ref().and_then(|(change, _)| change.registrations.clone());
         let registrations = registrations.filter(|_| task.own.is_none());
-        let (home, place, cluster) = (resources.home.clone(), folder.clone(), plan.lock());
+        let home = resources.home.clone();
+        let place = folder.clone();
+        let cluster = plan.lock();
         let (cluster, genesis) = (cluster.lock_hash(), cluster.fork_version());
         let prepared = run_blocking(move || {
             // The operators may have agreed on an earlier change since the plan.
@@ -353,10 +363,12 @@ impl Lobby {
     async fn complete_change(&self, next: LockHash, resources: &LobbyResources) -> Result<bool, UiError> {
         let Some(task) = &self.change else { return Ok(false) };
         let Some((change, Some(plan))) = &task.planned else { return Ok(false) };
-        let (mut local, mut peers) = (self.local.clone(), change.addresses.clone());
+        let mut local = self.local.clone();
+        let mut peers = change.addresses.clone();
         if let Some(own) = &task.own {
             peers.extend(own.settings.peers.clone());
-            (local.listen, local.relays) = (own.settings.listen.clone(), own.settings.relays.clone());
+            local.listen = own.settings.listen.clone();
+            local.relays = own.settings.relays.clone();
         }
         let new = plan.participants().iter().find(|participant| participant.role == Role::Joins);
         if let Some(new) = new {
@@ -372,8 +384,11 @@ impl Lobby {
         settle(resources, &task.output, &local, peers_after(plan, &peers)).await?;
 
         let previous = PreviousCluster::of(plan, next, &task.me, clock::now().get());
-        let (home, output, is_new) = (resources.home.clone(), task.output.clone(), task.own.is_none());
-        let (lobby, fees) = (self.folder.clone(), change.fees.clone().filter(|_| is_new));
+        let home = resources.home.clone();
+        let output = task.output.clone();
+        let is_new = task.own.is_none();
+        let lobby = self.folder.clone();
+        let fees = change.fees.clone().filter(|_| is_new);
         let client = task.own.as_ref().and_then(|own| own.settings.validator_api);
         let completed = run_blocking(move || {
             if let Some(client) = client {

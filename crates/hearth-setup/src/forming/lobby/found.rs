@@ -25,7 +25,8 @@ impl Lobby {
         if kept.side.changed().is_some() {
             return Box::pin(Self::resume_change(resources, folder, kept)).await;
         }
-        let (in_ceremony, formed) = (kept.in_ceremony, kept.formed.clone());
+        let in_ceremony = kept.in_ceremony;
+        let formed = kept.formed.clone();
         let mut lobby = Self::of_kept(resources, folder, kept)?;
         if let Some(warning) = formed {
             lobby.formed = Some(formed_in(&lobby.folder)?);
@@ -78,7 +79,8 @@ impl Lobby {
     ) -> Option<Self> {
         let Kept { side, listen, addresses, nickname, relays, automatic, one_home, .. } = kept;
         // An earlier version stored addresses that invitations already contain.
-        let (automatic, one_home) = (automatic.unwrap_or_default(), one_home.unwrap_or_default());
+        let automatic = automatic.unwrap_or_default();
+        let one_home = one_home.unwrap_or_default();
         let local = LocalNode { nickname, listen, chooses_port: false, addresses, relays, automatic, one_home };
         let side = match side {
             Side::Named(named) => Side::Named(Box::new(named.resumed())),

@@ -42,7 +42,8 @@ impl Lobby {
 
     /// Discards the results of all checks.
     pub(super) fn reset_reach_checks(&mut self) {
-        (self.reach_checks, self.reach_checked) = (None, None);
+        self.reach_checks = None;
+        self.reach_checked = None;
         if let Side::Organizer(organizer) = &mut self.side {
             (1..=organizer.terms().operators).for_each(|seat| organizer.find(seat, Vec::new()));
         }

@@ -40,7 +40,8 @@ impl RouteSearch {
 
     /// Restarts the search, after the owner has chosen another way.
     fn restart(&mut self) {
-        (self.since, self.worked) = (Instant::now(), None);
+        self.since = Instant::now();
+        self.worked = None;
     }
 
     /// Stores a new result. A way that has just worked gets time to return, because a connection may be opened

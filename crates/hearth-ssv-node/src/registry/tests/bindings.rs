@@ -7,7 +7,8 @@ use super::network::{Folder, HONEST, Network, OWNER, Split, THIEF, key};
 
 /// Checks the roster of the first operator, which reads all events at once or restarts after each.
 fn assert_roster(network: &Network, signing: &[&Split], left_out: &[(&Split, LeftOutBecause)]) {
-    let (logs, restarting) = (network.logs(), Folder::new(1));
+    let logs = network.logs();
+    let restarting = Folder::new(1);
     (7..logs.len()).for_each(|count| drop(restarting.read(&logs[..count], 0)));
     for folder in [Folder::new(1), restarting] {
         let (roster, found) = folder.read(logs, 0);

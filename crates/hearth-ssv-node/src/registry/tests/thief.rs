@@ -142,7 +142,8 @@ impl World {
             let votes: Vec<_> =
                 (0..).zip(&self.splits).map(|(slot, it)| (it.validator(), vote(self.epoch, slot))).collect();
             for node in &mut self.nodes {
-                let (number, shares) = (node.folder.number, roster(&node.folder, self.epoch));
+                let number = node.folder.number;
+                let shares = roster(&node.folder, self.epoch);
                 let messages =
                     votes.iter().map(|(validator, data)| (*validator, Message::Vote(*data))).collect();
                 let request = Sign(DutyMessages { messages, decision: None });
@@ -306,15 +307,18 @@ impl Accounts {
 // Shows: first-registration, bound-key-share
 #[test]
 fn no_key_share_signs_for_two_validators_whatever_a_thief_registers_and_an_operator_loses() {
-    let (mut signing, mut left_out) = (0, 0);
+    let mut signing = 0;
+    let mut left_out = 0;
     for seed in 0..8 {
-        let (mut world, mut accounts) = (World::new(seed), Accounts::default());
+        let mut world = World::new(seed);
+        let mut accounts = Accounts::default();
         let mut hidden = BTreeSet::new();
         for epoch in 0..16 {
             if epoch < 12 {
                 (0..3).for_each(|_| accounts.act(&mut world));
             }
-            let (logs, rng) = (world.logs(), &mut world.network.rng);
+            let logs = world.logs();
+            let rng = &mut world.network.rng;
             // The first operator has a false execution client, and keeps its bindings. The others may lose any file.
             if (1..12).contains(&epoch) {
                 let at = rng.random_range(0..HONEST.len());

@@ -47,7 +47,8 @@ async fn registry(folder: &Folder, logs: Vec<ContractLog>) -> Registry {
         let result = match request["method"].as_str().unwrap() {
             "eth_chainId" => json!("0x1"),
             "eth_getBlockByNumber" => {
-                let (block, time) = (block(number(first).unwrap_or(HEAD)), clock::now().get() / 1_000);
+                let block = block(number(first).unwrap_or(HEAD));
+                let time = clock::now().get() / 1_000;
                 json!({ "number": format!("{:#x}", block.number), "hash": block.hash, "timestamp": format!("{time:#x}") })
             }
             "eth_getLogs" => {
@@ -61,7 +62,8 @@ async fn registry(folder: &Folder, logs: Vec<ContractLog>) -> Registry {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, axum::Router::new().route("/", post(answer))).into_future());
-    let (network, spec) = (ssv_network(), Arc::new(chain_spec(ForkName::Fulu, 32)));
+    let network = ssv_network();
+    let spec = Arc::new(chain_spec(ForkName::Fulu, 32));
     Registry {
         path: folder.place.path().join(REGISTRY),
         network,
@@ -157,7 +159,8 @@ async fn client_that_hides_a_removed_validator_ends_neither_the_upgrade_nor_a_du
 
 #[test]
 fn bindings_do_not_count_after_an_earlier_version_has_read_further_blocks() {
-    let (network, folder) = (Network::new(3), Folder::new(1));
+    let network = Network::new(3);
+    let folder = Folder::new(1);
     folder.read(network.logs(), 0);
     assert!(folder.open().1.knows_bindings());
     let connection = rusqlite::Connection::open(folder.place.path().join(REGISTRY)).unwrap();

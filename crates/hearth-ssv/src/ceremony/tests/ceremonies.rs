@@ -6,7 +6,8 @@ use crate::KeysharesFile;
 #[test]
 fn operators_create_a_key_that_exists_only_as_shares() {
     for (count, seed) in [(4, 1), (7, 2), (13, 3)] {
-        let (mut world, operators) = (World::new(seed), operators(0..count));
+        let mut world = World::new(seed);
+        let operators = operators(0..count);
         let created = world.create(&operators, 7);
         open(&created, 0..count);
         assert_eq!(created.key_shares.nonce(), OwnerNonce::after(7));
@@ -24,7 +25,8 @@ fn operators_create_a_key_that_exists_only_as_shares() {
 
 #[test]
 fn operators_sign_again_for_another_nonce() {
-    let (mut world, operators) = (World::new(4), operators(0..4));
+    let mut world = World::new(4);
+    let operators = operators(0..4);
     let created: Vec<_> = (0..2).map(|nonce| world.create(&operators, nonce)).collect();
     let again: Vec<_> = (5..).zip(&created).map(|(nonce, one)| (one.proofs.clone(), terms(nonce))).collect();
     let signed = world.change(Change::resign(operators, &again).unwrap());
@@ -48,7 +50,8 @@ fn other_operators_get_new_shares_of_the_same_key() {
         ("fewer operators", 0..7, (2..6).collect()),
     ] {
         let mut world = World::new(5);
-        let (before, after) = (operators(old), operators(new.clone()));
+        let before = operators(old);
+        let after = operators(new.clone());
         let created: Vec<_> = (0..2).map(|nonce| world.create(&before, nonce)).collect();
         let moved: Vec<_> =
             (2..).zip(&created).map(|(nonce, one)| (one.proofs.clone(), terms(nonce))).collect();
@@ -67,7 +70,8 @@ fn other_operators_get_new_shares_of_the_same_key() {
 
 #[test]
 fn change_without_usable_proofs_is_refused_before_the_ceremony() {
-    let (mut world, four) = (World::new(6), operators(0..4));
+    let mut world = World::new(6);
+    let four = operators(0..4);
     let proofs = world.create(&four, 0).proofs;
     let other = world.create(&four, 1).proofs;
     let refused = |proofs: &Proofs, operators: Operators| {

@@ -28,7 +28,8 @@ fn edit_result(message: &mut Transport, change: fn(&mut OperatorResult)) {
 fn with_fault(seed: u64, faulty_step: usize, fault: Fault) -> CeremonyError {
     let mut world = World::new(seed);
     let begun = Initiator::create(World::initiator(), operators(0..4), terms(0), &mut world.rng).unwrap();
-    let (mut earlier, mut rng) = (Vec::new(), ChaCha20Rng::seed_from_u64(seed));
+    let mut earlier = Vec::new();
+    let mut rng = ChaCha20Rng::seed_from_u64(seed);
     let mut tamper = |step: usize, operator: OperatorId, answer: Vec<u8>| {
         let mut message = SignedTransport::from_ssz_bytes(&answer).unwrap().message;
         if (step, operator) != (faulty_step, id(FAULTY)) {

@@ -56,7 +56,8 @@ fn terms(nonce: u64) -> Terms {
     let owner = OwnerAddress::new(ethereum_address(&wallet().public())).unwrap();
     let mut credentials = [7; 32];
     credentials[0] = 1;
-    let (amount, genesis) = (Gwei::new(32_000_000_000), ForkVersion::new([0x10, 0, 9, 0x10]));
+    let amount = Gwei::new(32_000_000_000);
+    let genesis = ForkVersion::new([0x10, 0, 9, 0x10]);
     Terms::new(owner, OwnerNonce::after(nonce), credentials, amount, genesis).unwrap()
 }
 
@@ -93,7 +94,8 @@ struct World {
 impl World {
     fn new(seed: u64) -> Self {
         let server = |position| (id(position), CeremonyOperator::new(id(position), private_key(position)));
-        let (rng, now) = (ChaCha20Rng::seed_from_u64(seed), UnixMillis::new(1_800_000_000_000));
+        let rng = ChaCha20Rng::seed_from_u64(seed);
+        let now = UnixMillis::new(1_800_000_000_000);
         Self { servers: (0..13).map(server).collect(), rng, now }
     }
 
@@ -120,7 +122,8 @@ impl World {
         (mut initiator, request): (Initiator, Request),
         tamper: Tamper<'_>,
     ) -> Result<Vec<CreatedValidator>, CeremonyError> {
-        let (mut requests, mut validators) = (VecDeque::from([request]), Vec::new());
+        let mut requests = VecDeque::from([request]);
+        let mut validators = Vec::new();
         let mut step = 0;
         while let Some(Request { operators, route, body }) = requests.pop_front() {
             for operator in operators {

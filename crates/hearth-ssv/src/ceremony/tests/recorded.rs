@@ -69,7 +69,8 @@ fn combine(
 
 #[test]
 fn answers_of_ssv_dkg_give_a_validator() {
-    let (request, operators) = (request("create"), operators(0..4));
+    let request = request("create");
+    let operators = operators(0..4);
     let init: Init = request.open(Kind::Init).unwrap();
     let identifier = answered(&request, &init);
     let terms =
@@ -86,9 +87,11 @@ fn answers_of_ssv_dkg_give_a_validator() {
 
 #[test]
 fn answers_of_ssv_dkg_change_a_validator() {
-    let (request, before) = (request("resign"), operators(0..4));
+    let request = request("resign");
+    let before = operators(0..4);
     let SignedResign { messages, .. } = request.open(Kind::Resign).unwrap();
-    let (message, identifier) = (&messages[0], answered(&request, &messages[0]));
+    let message = &messages[0];
+    let identifier = answered(&request, &messages[0]);
     let resign = &message.resign;
     let credentials = &resign.withdrawal_credentials;
     let terms = Terms::read(resign.owner, resign.nonce, credentials, resign.amount, resign.genesis).unwrap();
@@ -97,9 +100,11 @@ fn answers_of_ssv_dkg_change_a_validator() {
     let resigned = combine(&before, &identifier, &terms, &existing, &results);
     open(&resigned, 0..4);
 
-    let (request, after) = (self::request("reshare"), operators(2..6));
+    let request = self::request("reshare");
+    let after = operators(2..6);
     let SignedReshare { messages, .. } = request.open(Kind::Reshare).unwrap();
-    let (reshare, identifier) = (&messages[0].reshare, answered(&request, &messages[0]));
+    let reshare = &messages[0].reshare;
+    let identifier = answered(&request, &messages[0]);
     let credentials = &reshare.withdrawal_credentials;
     let terms =
         Terms::read(reshare.owner, reshare.nonce, credentials, reshare.amount, reshare.genesis).unwrap();

@@ -84,7 +84,8 @@ fn operator_answers_each_step_once_and_in_time() {
 
     // Without the answer of one operator, or signed by another initiator.
     let combined = Combined::from_ssz_bytes(body).unwrap();
-    let (identifier, messages) = (combined.identifier, combined.messages.to_vec());
+    let identifier = combined.identifier;
+    let messages = combined.messages.to_vec();
     let foreign = Combined::sign(identifier, messages.clone(), &private_key(5), &mut world.rng).unwrap();
     assert_eq!(ask(&mut world, Route::Dkg, &foreign.as_ssz_bytes()), Err(Refusal::Unsigned));
     let own = Combined::sign(identifier, messages[1..].to_vec(), &private_key(12), &mut world.rng).unwrap();
@@ -123,7 +124,8 @@ fn one_initiator_leaves_places_for_others() {
 fn restarted_or_aborted_change_frees_its_places() {
     /// Three such changes need more places than one initiator has.
     const VALIDATORS: u64 = 43;
-    let (mut world, old) = (World::new(65), operators(0..4));
+    let mut world = World::new(65);
+    let old = operators(0..4);
     let proofs = world.create(&old, 0).proofs;
     let validators: Vec<_> = (1..=VALIDATORS).map(|nonce| (proofs.clone(), terms(nonce))).collect();
     let mut request = || {
@@ -133,7 +135,8 @@ fn restarted_or_aborted_change_frees_its_places() {
     };
     let [first, second, third, elsewhere, another] = [(); 5].map(|()| request());
     let mut begin = |home: u8, after_ms: u64, body: &[u8]| {
-        let (now, home) = (world.now.saturating_add(after_ms), IpAddr::from([192, 0, 2, home]));
+        let now = world.now.saturating_add(after_ms);
+        let home = IpAddr::from([192, 0, 2, home]);
         let server = world.servers.get_mut(&id(1)).unwrap();
         server.step(Arrival { now, home }, (Route::Reshare, body), &mut world.rng).map(drop)
     };

@@ -42,9 +42,11 @@ fn decoded<T: Decode + Encode>(ssz: &[u8]) -> T {
 #[test]
 fn all_objects_have_their_roots_and_signing_roots() {
     let Some((all, spec)) = vectors() else { return };
-    let (slot, preset) = (read(&all["slot"]), &spec.preset);
+    let slot = read(&all["slot"]);
+    let preset = &spec.preset;
     let free = |message: NonSlashableMessage| Some(message.signing_root(&spec).unwrap());
-    let (objects, mut signed) = (all["objects"].as_array().unwrap(), 0);
+    let objects = all["objects"].as_array().unwrap();
+    let mut signed = 0;
     for object in objects {
         let (ssz, name, root): (_, _, Root) = (bytes(&object["ssz"]), &object["name"], read(&object["root"]));
         let has_root = |shape: &'static Shape| assert_eq!(shape.root(preset, &ssz), Ok(root), "{name}");
@@ -104,10 +106,12 @@ fn own_blocks_and_their_signed_envelopes_have_the_expected_bytes() {
     let named =
         |name: &Value| all["objects"].as_array().unwrap().iter().find(|it| it["name"] == *name).unwrap();
     for case in all["contents"].as_array().unwrap() {
-        let (block, envelope) = (named(&case["block"]), named(&case["envelope"]));
+        let block = named(&case["block"]);
+        let envelope = named(&case["envelope"]);
         let blobs = usize::try_from(case["blobs"].as_u64().unwrap()).unwrap();
         let proofs: Vec<u8> = (0..128).flat_map(|number| [number; 48]).collect();
-        let (proofs, blobs) = (proofs.repeat(blobs), vec![1; 131_072 * blobs]);
+        let proofs = proofs.repeat(blobs);
+        let blobs = vec![1; 131_072 * blobs];
         let contents = join(&[&bytes(&block["ssz"]), &bytes(&envelope["ssz"]), &proofs, &blobs]);
         assert_eq!(Sha256::digest(&contents)[..], bytes(&case["block_contents_sha256"]));
 

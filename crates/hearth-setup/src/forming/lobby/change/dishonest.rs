@@ -35,8 +35,12 @@ async fn tell(
     hash: Option<Root>,
 ) -> Forming {
     let Side::Participant(participant) = &mut lobby.side else { panic!("no participant") };
-    let (now, change, hash) = (clock::now(), Some(Box::new(change.clone())), hash.map(|hash| *hash.as_bytes()));
-    let (definition, contributions, version) = (None, None, Some(u8::MAX));
+    let now = clock::now();
+    let change = Some(Box::new(change.clone()));
+    let hash = hash.map(|hash| *hash.as_bytes());
+    let definition = None;
+    let contributions = None;
+    let version = Some(u8::MAX);
     let reply = OrganizerReply::Seated {
         seats,
         hash,
@@ -72,12 +76,13 @@ async fn lobby_runs_only_the_change_that_its_owner_has_seen_and_confirmed() {
     let mut confirmed = 0;
     for (threshold, operators) in [(2, 3), (3, 4), (3, 5), (4, 5), (4, 6)] {
         let terms = terms_after(&own.lock, (Threshold::new(threshold, operators).unwrap(), operators));
-        let (side, folder) = (invited(&key, own.lock.lock_hash(), terms), new_folder(&resources));
+        let side = invited(&key, own.lock.lock_hash(), terms);
+        let folder = new_folder(&resources);
         std::fs::create_dir_all(&folder).unwrap();
         let mut lobby = Lobby::of_change(&resources, folder, kept(side)).await.unwrap();
         for (leaving, joining) in &changes {
-            let (lock, case) =
-                (own.json.clone(), format!("{threshold} of {operators}, -{leaving:?} +{joining:?}"));
+            let lock = own.json.clone();
+            let case = format!("{threshold} of {operators}, -{leaving:?} +{joining:?}");
             let change = ClusterChange {
                 lock,
                 leaving: records(leaving),
@@ -101,7 +106,8 @@ async fn lobby_runs_only_the_change_that_its_owner_has_seen_and_confirmed() {
             }
             lobby.agree(shown.definition_hash.unwrap().parse().unwrap()).await.unwrap();
             let approved = lobby.approved(lobby.planned_change().unwrap()).unwrap();
-            let (runs, seen) = (approved.definition(), shown.change.unwrap());
+            let runs = approved.definition();
+            let seen = shown.change.unwrap();
             assert_eq!((runs.threshold, runs.operators.len()), (threshold, operators.into()), "{case}");
             assert_eq!(
                 (u64::from(shown.plan.threshold), shown.seats.len()),

@@ -53,7 +53,8 @@ mod tests {
         let place = tempfile::tempdir().unwrap();
         let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let home = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
-        let (options, path) = (Settings::load(&home).unwrap().verify_options(), home.join(folder::LOCK));
+        let options = Settings::load(&home).unwrap().verify_options();
+        let path = home.join(folder::LOCK);
         let (lock, _) = options.usable_lock_in(&std::fs::read(&path).unwrap(), &path).unwrap();
         let others =
             [1, 2].map(|byte| Enr::create(&NodeKey::from_bytes(&[byte; 32]).unwrap()).text().to_owned());

@@ -21,7 +21,9 @@ impl Lobby {
         folder: PathBuf,
         kept: Kept,
     ) -> Option<Self> {
-        let (place, in_ceremony, is_new) = (folder.clone(), kept.in_ceremony, is_of_newcomer(&folder, &kept));
+        let place = folder.clone();
+        let in_ceremony = kept.in_ceremony;
+        let is_new = is_of_newcomer(&folder, &kept);
         let Some(mut lobby) = Self::of_change(resources, folder, kept).await else {
             if !is_new {
                 // The cluster was changed or removed.
@@ -170,7 +172,8 @@ pub(super) mod tests {
         let cluster = own.lock.lock_hash();
 
         let request = PlanChangeRequest { leaving: vec![4], ..PlanChangeRequest::default() };
-        let (terms, others) = (own.terms(&request).unwrap(), own.others(&request, &BTreeMap::new()));
+        let terms = own.terms(&request).unwrap();
+        let others = own.others(&request, &BTreeMap::new());
         let me = (own.record(), "Sam".to_owned());
         let organizer = Organizer::for_change((terms, cluster), me, others, clock::now(), &mut rand::rng());
         let of_organizer = new_folder(&resources);
@@ -200,8 +203,10 @@ pub(super) mod tests {
         std::fs::rename(&folders[0], &cluster).unwrap();
         let (own, _) = OwnCluster::find(&resources, None).await.unwrap().unwrap();
         let request = PlanChangeRequest::default();
-        let (terms, others) = (own.terms(&request).unwrap(), own.others(&request, &BTreeMap::new()));
-        let (terms, me) = ((terms, own.lock.lock_hash()), (own.record(), "Sam".to_owned()));
+        let terms = own.terms(&request).unwrap();
+        let others = own.others(&request, &BTreeMap::new());
+        let terms = (terms, own.lock.lock_hash());
+        let me = (own.record(), "Sam".to_owned());
         let organizer = Organizer::for_change(terms, me, others, clock::now(), &mut rand::rng());
         let folder = new_folder(&resources);
         make_key(&folder).unwrap();
@@ -229,8 +234,10 @@ pub(super) mod tests {
         std::fs::rename(&folders[0], resources.home.join(CLUSTERS).join("own")).unwrap();
         let (own, _) = OwnCluster::find(&resources, None).await.unwrap().unwrap();
         let request = PlanChangeRequest { leaving: vec![4], joins: true, ..PlanChangeRequest::default() };
-        let (terms, others) = (own.terms(&request).unwrap(), own.others(&request, &BTreeMap::new()));
-        let (terms, me) = ((terms, own.lock.lock_hash()), (own.record(), "Sam".to_owned()));
+        let terms = own.terms(&request).unwrap();
+        let others = own.others(&request, &BTreeMap::new());
+        let terms = (terms, own.lock.lock_hash());
+        let me = (own.record(), "Sam".to_owned());
         let organizer = Organizer::for_change(terms, me, others, clock::now(), &mut rand::rng());
         let folder = new_folder(&resources);
         make_key(&folder).unwrap();
@@ -257,8 +264,8 @@ pub(super) mod tests {
     #[tokio::test]
     async fn invitation_is_refused_while_the_key_shares_of_the_cluster_do_not_open() {
         let (folders, resources, _place) = node();
-        let (own, cluster) =
-            (resources.home.join(CLUSTERS).join("own"), stated_lock_hash(&folders[3]).unwrap());
+        let own = resources.home.join(CLUSTERS).join("own");
+        let cluster = stated_lock_hash(&folders[3]).unwrap();
         let find = || OwnCluster::find_invited(&resources, cluster);
         assert!(find().await.unwrap().is_none());
         std::fs::rename(&folders[3], &own).unwrap();
@@ -283,7 +290,8 @@ pub(super) mod tests {
             joining: vec![Enr::create(&node).text().to_owned()],
             ..ClusterChange::default()
         };
-        let (output, next) = (resources.home.join(CHANGES).join("new"), LockHash::new([9; 32]));
+        let output = resources.home.join(CHANGES).join("new");
+        let next = LockHash::new([9; 32]);
         std::fs::create_dir_all(&output).unwrap();
         std::fs::write(output.join(LOCK), format!("{{\"lock_hash\": \"{next}\"}}")).unwrap();
         let lobby = Kept { in_ceremony: true, change: Some(change), ..kept(participant(&node, cluster)) };
