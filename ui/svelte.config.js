@@ -4,7 +4,9 @@ export default {
   preprocess: vitePreprocess(),
   compilerOptions: {
     runes: true,
+    // Only tools for development read the version of Svelte from the page.
+    discloseVersion: false,
     // Every component repeats the name of its own class in the scripts, which have a limit of size.
-    cssHash: ({ hash, css }) => `s-${hash(css).slice(0, 5)}`,
+    cssHash: ({ hash, css }) => `_${hash(css).slice(0, 5)}`,
   },
 };
