@@ -13,7 +13,7 @@ use crate::clients::Clients;
 /// Epochs in which each validator has to attest, once the operators have good clients.
 const MAX_RECOVERY_EPOCHS: u64 = 4;
 
-/// What it took for all validators to attest again.
+/// All that it took for all validators to attest again.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Ending {
     /// Good clients were enough.
