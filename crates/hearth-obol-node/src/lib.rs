@@ -31,6 +31,7 @@ pub mod peer_history;
 mod peer_penalty;
 mod peer_protocols;
 mod registration_watch;
+mod reply_delay;
 mod reported;
 mod signing;
 mod signing_history;

@@ -38,7 +38,7 @@ pub fn check_size(text: &str) -> Result<(), TooLarge> {
         let opens =
             matches!(token.kind(), TokenKind::Dot | TokenKind::LeftSquareBracket | TokenKind::LeftCurlyBracket);
         parts += 1;
-        tables = tables + usize::from(opens);
+        tables += usize::from(opens);
         within(parts, MAX_PARTS as u64, "parts")?;
         within(tables, MAX_TABLES as u64, "tables and lists")?;
     }

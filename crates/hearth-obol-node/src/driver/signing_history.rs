@@ -6,7 +6,6 @@ use hearth_duties::PeerSignature;
 use hearth_home::clock;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
 use hearth_p2p::{Reply, SendError};
-use hearth_runtime::quiet_time::reply_delay;
 use hearth_signer_process::{HexBytes, RecoverSignatures, StorePeerSignatures};
 use hearth_slashing::{Agreements, PeerStatement};
 use hearth_types::{OperatorIndex, ShareIndex};
@@ -16,6 +15,7 @@ use super::Driver;
 use crate::peer_history::{
     HistoryVerifier, VerifiedReply, proofs_to_store, read_answer, read_question, write_answer,
 };
+use crate::reply_delay::reply_delay;
 use crate::signing::Work;
 use crate::task_result::{HistoryEvent, TaskResult};
 
