@@ -43,11 +43,11 @@ export default defineConfig({
   },
   resolve: {
     alias: {
-      $api: here("../crates/hearth-api/bindings/api.ts"),
+      $api: here("../crates/services/api/bindings/api.ts"),
       $messages: here("messages/en.json"),
       $slashings: here("messages/en.slashings.json"),
     },
   },
   build: { target: ["es2023", "safari17.5", "chrome120"], assetsInlineLimit: 0, modulePreload: { polyfill: false } },
-  server: { fs: { allow: [here("."), here("../crates/hearth-api/bindings")] } },
+  server: { fs: { allow: [here("."), here("../crates/services/api/bindings")] } },
 });

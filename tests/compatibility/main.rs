@@ -350,7 +350,7 @@ fn understands_messages(text: &str) {
 
 #[test]
 fn each_recorded_type_of_the_local_socket_has_its_fields_and_values() {
-    let now = fs::read_to_string(workspace().join("crates/hearth-api/bindings/api.ts")).unwrap();
+    let now = fs::read_to_string(workspace().join("crates/services/api/bindings/api.ts")).unwrap();
     let gone = api_types::gone(&text_of("api.ts"), &now);
     assert!(gone.is_empty(), "since {RECORDED_AT}: {gone:#?}");
 }

@@ -18,7 +18,7 @@ use super::{RECORDED_AT, text_of};
 
 #[tokio::test]
 async fn recorded_programs_can_read_each_message_with_a_new_variant() {
-    let now = fs::read_to_string(workspace().join("crates/hearth-api/bindings/api.ts")).unwrap();
+    let now = fs::read_to_string(workspace().join("crates/services/api/bindings/api.ts")).unwrap();
     let old = text_of("api.ts");
     let added = added(&old, &now);
     assert!(added.len() > 5 || RECORDED_AT == crate::NEWEST_RECORD, "{added:#?}");

@@ -294,7 +294,7 @@ fn validators_are_split_for_operators_of_ssv_network() {
     let work = WorkingFolder::new();
     work.cluster("--cluster-dir c --num-validators 2");
     work.succeeds("combine --cluster-dir c --output-dir keys");
-    let vectors = workspace().join("crates/hearth-ssv/tests/vectors/operators.json");
+    let vectors = workspace().join("crates/ssv/ssv/tests/vectors/operators.json");
     let vectors: Value = serde_json::from_slice(&fs::read(vectors).unwrap()).unwrap();
     for position in 0..5 {
         for kind in ["public", "private"] {
@@ -572,7 +572,7 @@ fn clients_are_stopped_and_removed_without_their_node() {
 #[test]
 fn key_ceremony_with_operators_of_ssv_network_needs_usable_operators() {
     let work = WorkingFolder::new();
-    let vectors = workspace().join("crates/hearth-ssv/tests/vectors/operators.json");
+    let vectors = workspace().join("crates/ssv/ssv/tests/vectors/operators.json");
     let vectors: Value = serde_json::from_slice(&fs::read(vectors).unwrap()).unwrap();
     fs::write(work.path("public0"), vectors["operators"][0]["public"].as_str().unwrap()).unwrap();
     let owner = format!("--owner-address {ADDRESS} --owner-nonce 7 --withdrawal-address {ADDRESS}");

@@ -312,6 +312,14 @@ fn workspace() -> Metadata {
         .expect("cargo metadata succeeds")
 }
 
+/// Folder of each package below `crates/`.
+pub(crate) fn folders_of_crates() -> BTreeSet<PathBuf> {
+    let workspace = workspace();
+    let crates = workspace.workspace_root.join("crates");
+    let folders = workspace.packages.iter().filter_map(|package| package.manifest_path.parent());
+    folders.filter(|folder| folder.starts_with(&crates)).map(PathBuf::from).collect()
+}
+
 fn shipped(package: &Package) -> BTreeSet<String> {
     let normal = package.dependencies.iter().filter(|dependency| dependency.kind == DependencyKind::Normal);
     normal.map(|dependency| dependency.name.clone()).collect()
@@ -408,7 +416,7 @@ fn only_hearth_status_sends_views() {
 #[test]
 fn steps_of_a_runbook_run_nothing_by_themselves() {
     let crates = hearth_tests::workspace().join("crates");
-    let mut files = sources(&crates.join("hearth-status/src"));
+    let mut files = sources(&crates.join("services/status/src"));
     files.push(crates.join("hearth-cli/src/node_commands/fix.rs"));
     for file in files {
         let source = std::fs::read_to_string(&file).expect("a source file");
@@ -422,14 +430,14 @@ fn steps_of_a_runbook_run_nothing_by_themselves() {
 fn notes_of_operators_have_no_way_to_signed_messages() {
     let crates = hearth_tests::workspace().join("crates");
     let has = |source: &str, names: &[&str]| names.iter().any(|name| source.contains(name));
-    for file in sources(&crates.join("hearth-signer-process/src")) {
+    for file in sources(&crates.join("signing/signer-process/src")) {
         let source = std::fs::read_to_string(&file).expect("a source file");
         assert!(!has(&source, NOTES), "{} reads notes", file.display());
     }
-    for file in sources(&crates.join("hearth-obol-node/src")) {
+    for file in sources(&crates.join("obol/obol-node/src")) {
         let source = std::fs::read_to_string(&file).expect("a source file");
         // The event loop stores proofs of notes that contradict each other.
-        let is_event_loop = file.ends_with("hearth-obol-node/src/driver.rs");
+        let is_event_loop = file.ends_with("obol/obol-node/src/driver.rs");
         let leads_to_signing = has(&source, NOTES) && has(&source, TO_SIGN);
         assert!(is_event_loop || !leads_to_signing, "{} has notes and a way to the workflow", file.display());
     }
@@ -501,11 +509,11 @@ fn has_example(source: &str) -> bool {
 
 #[test]
 fn only_crates_with_examples_are_searched_for_them() {
-    let crates = hearth_tests::workspace().join("crates");
+    let crates = folders_of_crates();
     for package in workspace().workspace_packages() {
-        let folder = crates.join(package.name.as_str()).join("src");
+        let folder = PathBuf::from(package.manifest_path.with_file_name("src"));
         let Some(library) = package.targets.iter().find(|target| target.is_lib()) else { continue };
-        if folder.exists() {
+        if crates.iter().any(|of_crate| folder.starts_with(of_crate)) {
             let has_examples = sources(&folder).iter().any(|file| {
                 let source = std::fs::read(file).expect("a source file");
                 has_example(&String::from_utf8_lossy(&source))

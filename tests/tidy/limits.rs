@@ -156,11 +156,11 @@ fn every_protocol_and_local_service_is_on_the_page() {
 #[test]
 fn connections_from_outside_leave_open_files_for_signing() {
     let in_code = |constant: &str| Linked { text: "", constant: &format!("../../{constant}") }.in_code();
-    let of_each_cluster = in_code("crates/hearth-p2p/src/config.rs#handshakes")
-        + in_code("crates/hearth-obol-node/src/validator_api.rs#connections");
+    let of_each_cluster = in_code("crates/services/p2p/src/config.rs#handshakes")
+        + in_code("crates/obol/obol-node/src/validator_api.rs#connections");
     let held = of_each_cluster
-        + in_code("crates/hearth-monitor/src/metrics/page.rs#connections")
-        + in_code("crates/hearth-api/src/server.rs#MAX_CONNECTIONS");
+        + in_code("crates/services/monitor/src/metrics/page.rs#connections")
+        + in_code("crates/services/api/src/server.rs#MAX_CONNECTIONS");
     assert!(held < FEWEST_FILES, "{held}");
     for text in [format!("at most {held} connections"), format!("Each further cluster adds {of_each_cluster}.")]
     {
@@ -171,7 +171,7 @@ fn connections_from_outside_leave_open_files_for_signing() {
 #[test]
 fn memory_of_a_peer_is_enough_for_two_of_the_longest_messages() {
     let in_code = |constant: &str| {
-        let constant = &format!("../../crates/hearth-obol/src/wire/{constant}");
+        let constant = &format!("../../crates/obol/obol/src/wire/{constant}");
         Linked { text: "", constant }.in_code()
     };
     let (block, entry) =

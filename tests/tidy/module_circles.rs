@@ -200,8 +200,7 @@ fn read_sources(folder: &Path, above: &str, sources: &mut Sources) {
 
 #[test]
 fn top_level_modules_use_each_other_without_circles() {
-    let entries = std::fs::read_dir(workspace().join("crates")).expect("a folder of the repository");
-    let mut folders: BTreeSet<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
+    let mut folders = crate::architecture::folders_of_crates();
     folders.extend(["src-tauri", "xtask"].map(|folder| workspace().join(folder)));
     let (mut count, mut found) = (0, Vec::new());
     for folder in folders {

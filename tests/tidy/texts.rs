@@ -220,9 +220,9 @@ fn only_programs_embed_the_catalogue_and_each_begins_with_it() {
         });
     }
     let programs = [
+        "crates/features/clients/examples/catalogue/main.rs",
+        "crates/features/update/examples/release_manifest/main.rs",
         "crates/hearth-cli/src/main.rs",
-        "crates/hearth-clients/examples/catalogue/main.rs",
-        "crates/hearth-update/examples/release_manifest/main.rs",
         "src-tauri/src/main.rs",
     ];
     assert_eq!(Vec::from_iter(embedding), programs);

@@ -116,7 +116,7 @@ mod tests {
     #[test]
     fn change_selects_its_crates_and_its_programs_of_the_system() {
         let workspace = Workspace::read().unwrap();
-        let files = ["README.md", "crates/hearth-text/src/lib.rs", "tests/tidy/texts.rs"].map(str::to_owned);
+        let files = ["README.md", "crates/core/text/src/lib.rs", "tests/tidy/texts.rs"].map(str::to_owned);
         let mut touched = names(&touched(&workspace, &files));
         touched.sort();
         assert_eq!(touched, ["hearth-tests tidy", "hearth-text lib"]);

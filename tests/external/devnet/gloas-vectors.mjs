@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Creates Gloas objects with the roots from Lodestar's types, for the tests of crates/hearth-types.
+// Creates Gloas objects with the roots from Lodestar's types, for the tests of crates/core/types.
 //
-//   node gloas-vectors.mjs > ../../../crates/hearth-types/tests/vectors/gloas.json
+//   node gloas-vectors.mjs > ../../../crates/core/types/tests/vectors/gloas.json
 import { usePreset } from "./lib.mjs";
 
 usePreset({ preset: "minimal" });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { LIDO } from "../../../crates/hearth-api/bindings/api";
+import { LIDO } from "../../../crates/services/api/bindings/api";
 
 import { within, type Window } from "./window";
 

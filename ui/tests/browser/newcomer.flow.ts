@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { REAL_MONEY_WARNING } from "../../../crates/hearth-api/bindings/api";
+import { REAL_MONEY_WARNING } from "../../../crates/services/api/bindings/api";
 import { SMALLEST, within, type Window } from "./window";
 
 describe("a user without experience", () => {

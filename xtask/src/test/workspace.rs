@@ -114,8 +114,8 @@ mod tests {
     fn a_file_belongs_to_the_innermost_package() {
         let workspace = Workspace::read().unwrap();
         for (file, owner) in [
-            ("crates/hearth-ssv/src/lib.rs", Some("hearth-ssv")),
-            ("crates/hearth-ssv-node/src/lib.rs", Some("hearth-ssv-node")),
+            ("crates/ssv/ssv/src/lib.rs", Some("hearth-ssv")),
+            ("crates/ssv/ssv-node/src/lib.rs", Some("hearth-ssv-node")),
             ("tests/desktop/shell.rs", Some("hearth-tests")),
             ("tests/fuzz/src/lib.rs", Some("hearth-fuzz")),
             ("README.md", None),

@@ -1,0 +1,188 @@
+//! Server of an operator of SSV Network, for key ceremonies.
+//!
+//! Connections have a certificate that the server makes at its start. Initiators do not check it, because each
+//! message has the signature of the operator key.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::Bytes;
+use axum::extract::{ConnectInfo, DefaultBodyLimit};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use hearth_home::{Installation, clock};
+use hearth_p2p::home_network;
+use hearth_runtime::http_server::{self, Bounds};
+use hearth_signer_process::{AnswerCeremony, HexBytes, RefusedCeremony, SignerHandle, SignerState};
+use hearth_ssv::ceremony::{MAX_BODY_BYTES, Route};
+use hearth_ssv::{OperatorId, OperatorPrivateKey};
+use rustls::ServerConfig;
+use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
+use tokio::net::TcpListener;
+use tokio::sync::Mutex;
+use tokio_rustls::TlsAcceptor;
+use tokio_util::sync::CancellationToken;
+
+const BOUNDS: Bounds =
+    Bounds { connections: 64, idle: Duration::from_secs(30), answer: Duration::from_secs(60) };
+
+/// Takes part in the key ceremonies of all initiators until `stop`.
+///
+/// Errors: the certificate cannot be made.
+pub async fn run_ssv_operator(
+    id: OperatorId,
+    key: OperatorPrivateKey,
+    listener: TcpListener,
+    stop: CancellationToken,
+) -> io::Result<()> {
+    let mut signer = SignerState::new(PathBuf::new(), Installation::at(PathBuf::new()));
+    signer.hold_ceremonies(id, key);
+    serve_ceremonies(SignerHandle::Here(Box::new(signer)), listener, stop).await
+}
+
+/// The same with a signer that has opened the key for ceremonies.
+pub async fn serve_ceremonies(
+    signer: SignerHandle,
+    listener: TcpListener,
+    stop: CancellationToken,
+) -> io::Result<()> {
+    let tls = tls().map_err(io::Error::other)?;
+    http_server::serve_with(Some(tls), listener, router(signer), BOUNDS, stop).await;
+    Ok(())
+}
+
+fn router(signer: SignerHandle) -> Router {
+    let signer = Arc::new(Mutex::new(signer));
+    let route = |router: Router, route: Route| {
+        let signer = Arc::clone(&signer);
+        let handler = move |ConnectInfo(client): ConnectInfo<SocketAddr>, body: Bytes| {
+            answer(Arc::clone(&signer), home_network(client.ip()), route, body)
+        };
+        let method = if route == Route::Health { get(handler) } else { post(handler) };
+        router.route(route.path(), method)
+    };
+    Route::ALL.into_iter().fold(Router::new(), route).layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
+}
+
+/// Waits for the signer without a thread. Dropping the future ends the request, unless its step has begun.
+async fn answer(signer: Arc<Mutex<SignerHandle>>, home: IpAddr, route: Route, body: Bytes) -> Response {
+    let mut signer = signer.lock_owned().await;
+    // A step of a large ceremony takes a fraction of a second.
+    let step =
+        move || signer.call(AnswerCeremony { now: clock::now(), home, route, body: HexBytes(body.into()) });
+    match tokio::task::spawn_blocking(step).await {
+        Ok(Ok(Ok(answer))) => answer.0.into_response(),
+        Ok(Ok(Err(RefusedCeremony { reason, is_busy, body }))) => {
+            tracing::info!(request = route.path(), reason, "refused a ceremony request");
+            let status = if is_busy { StatusCode::TOO_MANY_REQUESTS } else { StatusCode::BAD_REQUEST };
+            (status, body.0).into_response()
+        }
+        Ok(Err(_)) | Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+    }
+}
+
+/// TLS with a new certificate.
+fn tls() -> Result<TlsAcceptor, Box<dyn std::error::Error + Send + Sync>> {
+    let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()])?;
+    let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(made.key_pair.serialize_der()));
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let config = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
+    let mut config = config.with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key)?;
+    config.alpn_protocols = vec![b"http/1.1".to_vec()];
+    Ok(TlsAcceptor::from(Arc::new(config)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use hearth_ssv::ceremony::{CeremonyError, Rule, Terms, Violation};
+    use hearth_ssv::{Operator, Operators, OwnerNonce};
+    use hearth_ssv_client::{ClientError, Connections, ServerUrl};
+    use hearth_types::{ForkVersion, Gwei};
+
+    use super::*;
+
+    fn private_key(position: usize) -> OperatorPrivateKey {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ssv/ssv/tests/vectors/operators.json");
+        let vectors: serde_json::Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        OperatorPrivateKey::parse(vectors["operators"][position]["private"].as_str().unwrap()).unwrap()
+    }
+
+    /// Server with the key at this position.
+    async fn start(id: u64, position: usize, stop: &CancellationToken) -> (Operator, ServerUrl) {
+        let id = OperatorId::new(id).unwrap();
+        let key = private_key(position);
+        let operator = Operator { id, key: key.public_key().clone() };
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("https://{}", listener.local_addr().unwrap()).parse().unwrap();
+        tokio::spawn(run_ssv_operator(id, key, listener, stop.clone()));
+        (operator, url)
+    }
+
+    #[test]
+    fn requests_whose_callers_have_gone_hold_no_thread_and_no_body() {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .max_blocking_threads(1)
+            .build()
+            .unwrap();
+        let signer = SignerState::new(PathBuf::new(), Installation::at(PathBuf::new()));
+        let signer = Arc::new(Mutex::new(SignerHandle::Here(Box::new(signer))));
+        // The only thread is busy, so the first step does not end.
+        let (release, released) = std::sync::mpsc::channel::<()>();
+        let _busy = runtime.spawn_blocking(move || released.recv());
+
+        runtime.block_on(async {
+            for _ in 0..160 {
+                let request = answer(Arc::clone(&signer), [127, 0, 0, 1].into(), Route::Health, Bytes::new());
+                tokio::time::timeout(Duration::ZERO, request).await.expect_err("the caller hangs up");
+            }
+        });
+        assert_eq!(Arc::strong_count(&signer), 2, "this test and the first step");
+        drop(release);
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn operators_create_a_validator_over_https() {
+        let stop = CancellationToken::new();
+        let mut operators = Vec::new();
+        let mut servers = BTreeMap::new();
+        for (id, position) in (1..).zip(0..4) {
+            let (operator, url) = start(id, position, &stop).await;
+            servers.insert(operator.id, url);
+            operators.push(operator);
+        }
+        let operators = Operators::new(operators).unwrap();
+        let connections = Connections::new(servers.clone()).unwrap();
+        let version = connections.greet(operators.iter()).await.unwrap();
+        let owner = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".parse().unwrap();
+        let amount = Gwei::new(32_000_000_000);
+        let genesis = ForkVersion::new([0x10, 0, 9, 0x10]);
+        let terms = Terms::new(owner, OwnerNonce::after(3), [1; 32], amount, genesis).unwrap();
+        let mut answers = 0;
+        let mut answered = |_: OperatorId| {
+            answers += 1;
+            true
+        };
+        let finished = connections.create(&operators, terms, &version, &mut answered).await.unwrap();
+        assert_eq!((finished.validators.len(), answers), (1, 12), "three answers of each operator");
+        assert_eq!(finished.validators[0].key_shares.operators(), &operators);
+        assert!(connections.inform(&finished, clock::now()).await.is_empty());
+
+        let stopped = connections.create(&operators, terms, &version, &mut |_| false).await;
+        assert!(matches!(stopped, Err(ClientError::Stopped)));
+        let (impostor, url) = start(3, 5, &stop).await;
+        servers.insert(impostor.id, url);
+        let failed = Connections::new(servers).unwrap().greet(operators.iter()).await;
+        let expected = Violation { operator: impostor.id, rule: Rule::Signature };
+        let Err(ClientError::Ceremony(CeremonyError::Violation(found))) = &failed else { panic!("{failed:?}") };
+        assert_eq!(*found, expected);
+        stop.cancel();
+    }
+}

@@ -1,0 +1,339 @@
+//! Tasks for SSV Network that the owner starts in the window: choosing operators, making key shares, checking
+//! a registration and watching it.
+//!
+//! Each runs in a thread of its own, because it can take minutes and no duty may wait for it. One runs at a
+//! time. The latest result of each kind stays until the node stops.
+
+mod failure;
+mod key_shares;
+mod registrations;
+mod worker;
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::ssv::{
+    SsvChecked, SsvMade, SsvOperators, SsvProgress, SsvReply, SsvStartRequest, SsvStep, SsvTask, SsvTaskKind,
+    SsvWatched,
+};
+use hearth_home::Installation;
+use hearth_setup::SettingsHandle;
+use hearth_ssv::contract::SsvNetwork;
+use hearth_text::text;
+
+use worker::Worker;
+
+/// Starts, stops and shows the tasks.
+pub struct SsvTasks {
+    resources: Resources,
+    state: Arc<Mutex<State>>,
+}
+
+/// Resources of the node that the tasks use.
+#[derive(Clone)]
+struct Resources {
+    /// Data directory.
+    home: PathBuf,
+    settings: SettingsHandle,
+    installation: Arc<Installation>,
+    /// Program that splits whole keys.
+    program: Option<PathBuf>,
+}
+
+#[derive(Default)]
+struct State {
+    reply: SsvReply,
+    /// Stops the current task.
+    stop: Arc<AtomicBool>,
+}
+
+/// Result of a task.
+enum Done {
+    Operators(SsvOperators),
+    Made(SsvMade),
+    Checked(SsvChecked),
+    Watched(SsvWatched),
+}
+
+impl SsvTasks {
+    /// Tasks of the node in `home`. `program` splits whole keys.
+    pub fn new(
+        home: &Path,
+        settings: SettingsHandle,
+        installation: Arc<Installation>,
+        program: Option<PathBuf>,
+    ) -> Self {
+        let resources = Resources { home: home.to_owned(), settings, installation, program };
+        Self { resources, state: Arc::default() }
+    }
+
+    /// Current task and latest results.
+    pub fn show(&self) -> SsvReply {
+        lock(&self.state).reply.clone()
+    }
+
+    /// Requests the end of the current task.
+    pub fn stop(&self) -> SsvReply {
+        let state = lock(&self.state);
+        state.stop.store(true, Ordering::Relaxed);
+        state.reply.clone()
+    }
+
+    /// Starts a task, unless another one runs.
+    pub fn start(&self, request: SsvStartRequest) -> Result<SsvReply, UiError> {
+        let (worker, task) = self.prepare(request)?;
+        if let Err(error) = thread::Builder::new().name("ssv-task".into()).spawn(move || worker.run(task)) {
+            lock(&self.state).reply.running = None;
+            return Err(UiError::because(ErrorCode::Internal, error));
+        }
+        Ok(self.show())
+    }
+
+    /// Marks a task as the current one. The caller lets the worker run it.
+    fn prepare(&self, request: SsvStartRequest) -> Result<(Worker, SsvTask), UiError> {
+        let SsvStartRequest { network, task } = request;
+        let network = SsvNetwork::by_name(&network);
+        let network = network.ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))?;
+        let mut state = lock(&self.state);
+        if state.reply.running.is_some() {
+            let message = text!("ssv.busy.message");
+            let remedy = text!("ssv.busy.remedy");
+            return Err(UiError { message, remedy, ..UiError::new(ErrorCode::Busy, None) });
+        }
+        let stop = state.begin(&task);
+        Ok((Worker::new(self.resources.clone(), network, Arc::clone(&self.state), stop), task))
+    }
+}
+
+impl Drop for SsvTasks {
+    /// Stops the current task. The node does not wait for it.
+    fn drop(&mut self) {
+        lock(&self.state).stop.store(true, Ordering::Relaxed);
+    }
+}
+
+impl State {
+    /// Removes earlier results that the task replaces. Returns the signal that stops the task.
+    fn begin(&mut self, task: &SsvTask) -> Arc<AtomicBool> {
+        let reply = &mut self.reply;
+        match task {
+            SsvTask::Operators { .. } => reply.operators = None,
+            SsvTask::Create { .. } | SsvTask::Split { .. } => reply.made = None,
+            SsvTask::Check { .. } => reply.checked = None,
+            // The latest state stays until there is a newer one of the same validators.
+            SsvTask::Watch { subject } => {
+                reply.watched = reply.watched.take().filter(|watched| watched.subject == subject.trim());
+            }
+        }
+        reply.failed = None;
+        reply.running = Some(SsvProgress { task: kind_of(task), step: SsvStep::Chain, done: 0, total: 0 });
+        self.stop = Arc::default();
+        Arc::clone(&self.stop)
+    }
+
+    fn finish(&mut self, done: Done) {
+        let reply = &mut self.reply;
+        match done {
+            Done::Operators(operators) => reply.operators = Some(operators),
+            Done::Made(made) => reply.made = Some(made),
+            Done::Checked(checked) => reply.checked = Some(checked),
+            Done::Watched(watched) => reply.watched = Some(watched),
+        }
+    }
+}
+
+const fn kind_of(task: &SsvTask) -> SsvTaskKind {
+    match task {
+        SsvTask::Operators { .. } => SsvTaskKind::Operators,
+        SsvTask::Create { .. } | SsvTask::Split { .. } => SsvTaskKind::Make,
+        SsvTask::Check { .. } => SsvTaskKind::Check,
+        SsvTask::Watch { .. } => SsvTaskKind::Watch,
+    }
+}
+
+fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::secret::Secret;
+    use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvTerms};
+    use hearth_cluster::settings::Settings;
+    use hearth_crypto::SecretKey;
+    use hearth_signer::keystore::{Cost, Password, encrypt};
+
+    use super::*;
+    use crate::commands::{Operators, OwnerNonce, Registration, parse_operator, split_for_ssv};
+    use crate::ssv_world::{self, Contract, IDS};
+
+    const OWNER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+
+    /// Tasks of a node without an execution client and without beacon nodes.
+    fn tasks(home: &Path) -> SsvTasks {
+        let installation = Arc::new(Installation::at(home.join("state")));
+        SsvTasks::new(home, SettingsHandle::new(home, Settings::default()), installation, None)
+    }
+
+    fn request(task: SsvTask) -> SsvStartRequest {
+        SsvStartRequest { network: "hoodi".into(), task }
+    }
+
+    /// Performs a task in this thread.
+    fn perform(tasks: &SsvTasks, task: SsvTask) -> SsvReply {
+        let (worker, task) = tasks.prepare(request(task)).unwrap();
+        worker.run(task);
+        tasks.show()
+    }
+
+    /// Operators 1 to 4 with their public keys, as the owner types them.
+    fn operators() -> Vec<String> {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ssv/ssv/tests/vectors/operators.json");
+        let vectors: serde_json::Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let key = |at: usize| vectors["operators"][at]["public"].as_str().unwrap().to_owned();
+        (0..4).map(|at| format!("{}={}", at + 1, key(at))).collect()
+    }
+
+    #[test]
+    fn one_task_runs_at_a_time_and_a_stopped_one_leaves_no_failure() {
+        let home = tempfile::tempdir().unwrap();
+        let tasks = tasks(home.path());
+        let list = SsvTask::Operators { numbers: Vec::new() };
+        let (worker, task) = tasks.prepare(request(list.clone())).unwrap();
+        assert_eq!(tasks.show().running.map(|running| running.task), Some(SsvTaskKind::Operators));
+        assert_eq!(tasks.prepare(request(list.clone())).err().map(|error| error.code), Some(ErrorCode::Busy));
+        worker.run(task);
+        let failed = tasks.show().failed.unwrap();
+        assert!(failed.error.message.contains("No execution client"), "{failed:?}");
+
+        let (worker, task) = tasks.prepare(request(list)).unwrap();
+        tasks.stop();
+        worker.run(task);
+        assert_eq!(tasks.show(), SsvReply::default());
+    }
+
+    #[test]
+    fn keys_are_not_split_while_another_program_may_sign() {
+        let home = tempfile::tempdir().unwrap();
+        let keystores = home.path().join("keys");
+        let file = home.path().join("keyshares.json");
+        std::fs::create_dir(&keystores).unwrap();
+        let key = SecretKey::generate(&mut rand::rng());
+        let json = encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
+        std::fs::write(keystores.join("keystore-0.json"), json).unwrap();
+        let path = |path: &Path| path.display().to_string();
+        let split = |confirmed, nonce| SsvTask::Split {
+            registration: SsvTerms { operators: operators(), owner: OWNER.into(), nonce },
+            keys: SsvKeys {
+                keystores: path(&keystores),
+                password: Secret::from("horse"),
+                file: path(&file),
+                confirmed,
+                ..SsvKeys::default()
+            },
+        };
+        let tasks = tasks(home.path());
+        for (task, reason) in [
+            (split(false, Some(0)), "has stopped permanently"),
+            (split(true, None), "how many validators"),
+            (split(true, Some(0)), "no beacon node answers"),
+        ] {
+            let UiError { message, remedy, .. } = perform(&tasks, task).failed.unwrap().error;
+            assert!(format!("{message} {remedy}").to_lowercase().contains(reason), "{message} {remedy}");
+            assert!(!file.exists());
+        }
+    }
+
+    /// Tasks of a node with an execution client.
+    fn tasks_on(contract: &Arc<Mutex<Contract>>, beacon_nodes: Vec<String>, home: &Path) -> SsvTasks {
+        let execution_client = Some(ssv_world::serve(contract));
+        let settings = Settings { execution_client, beacon_nodes, ..Settings::default() };
+        let installation = Arc::new(Installation::at(home.join("state")));
+        SsvTasks::new(home, SettingsHandle::new(home, settings), installation, None)
+    }
+
+    #[test]
+    fn window_gets_the_transaction_and_the_runway_for_the_stake_on_the_beacon_chain() {
+        let home = tempfile::tempdir().unwrap();
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let validator = ssv_world::split(home.path(), "keyshares.json", (1, 0)).validators()[0].validator();
+        let file = home.path().join("keyshares.json").display().to_string();
+        let check =
+            |stake_eth| SsvTask::Check { file: file.clone(), coverage: SsvCoverage { days: 180, stake_eth } };
+        let failed = perform(&tasks_on(&contract, Vec::new(), home.path()), check(None)).failed.unwrap();
+        assert_eq!(failed.error.remedy, "Enter the stake of each validator.");
+
+        let tasks = tasks_on(&contract, vec![ssv_world::beacon::serve(&[(validator, 2048)], &[])], home.path());
+        // Windows of earlier versions always send 32 ETH.
+        let chain = perform(&tasks, check(Some(32))).checked.unwrap().chain.unwrap();
+        assert_eq!(
+            (chain.value.as_str(), chain.stake.as_deref()),
+            ("0.4307808", Some("2048 ETH (beacon chain)"))
+        );
+        let wallet = chain.transaction.unwrap();
+        assert_eq!((wallet.chain_id, wallet.from.as_deref()), (560_048, Some(OWNER)));
+        let call = hearth_types::ContractCall {
+            from: Some(OWNER.parse().unwrap()),
+            to: wallet.to.parse().unwrap(),
+            value_wei: wallet.value_wei.parse().unwrap(),
+            data: hex::decode(wallet.data().trim_start_matches("0x")).unwrap(),
+        };
+        contract.lock().unwrap().send(&call).unwrap();
+        let watched = perform(&tasks, SsvTask::Watch { subject: OWNER.into() }).watched.unwrap();
+        let cluster = &watched.clusters[0];
+        assert_eq!(
+            (cluster.stake_eth, cluster.runway_days, watched.warnings.len()),
+            (Some(2048), Some(180), 1)
+        );
+    }
+
+    #[test]
+    fn no_key_shares_are_made_for_a_nonce_that_the_chain_contradicts() {
+        let home = tempfile::tempdir().unwrap();
+        let key = SecretKey::generate(&mut rand::rng());
+        let json = encrypt(&key, &Password::new("horse"), Cost::Insecure, &mut rand::rng()).unwrap();
+        std::fs::write(home.path().join("keystore-0.json"), json).unwrap();
+        let tasks = tasks_on(&Arc::new(Mutex::new(Contract::new())), Vec::new(), home.path());
+        let folder = home.path().display().to_string();
+        let operators = IDS.map(|id| id.to_string()).to_vec();
+        let registration = SsvTerms { operators, owner: OWNER.into(), nonce: Some(5) };
+        let keys = SsvKeys {
+            keystores: folder.clone(),
+            password: Secret::from("horse"),
+            file: format!("{folder}/keyshares.json"),
+            confirmed: true,
+            ..SsvKeys::default()
+        };
+        let withdrawal_address = OWNER.into();
+        let ceremony =
+            SsvCeremony { validators: 1, withdrawal_address, amount_eth: 32, folder, ..SsvCeremony::default() };
+        for task in [
+            SsvTask::Split { registration: registration.clone(), keys },
+            SsvTask::Create { registration, ceremony },
+        ] {
+            assert_eq!(perform(&tasks, task).failed.unwrap().error.remedy, "Use the nonce 0.");
+        }
+    }
+
+    #[test]
+    fn file_is_checked_as_far_as_possible_without_an_execution_client() {
+        let home = tempfile::tempdir().unwrap();
+        let file = home.path().join("keyshares.json");
+        let operators = operators().iter().map(|operator| parse_operator(operator).unwrap()).collect();
+        let registration = Registration {
+            operators: Operators::new(operators).unwrap(),
+            owner: OWNER.parse().unwrap(),
+            first_nonce: OwnerNonce::after(3),
+        };
+        let keys = [SecretKey::generate(&mut rand::rng())];
+        split_for_ssv(&keys, &registration, &file, &mut |_, _| true).unwrap();
+        let coverage = SsvCoverage { days: 180, stake_eth: None };
+        let check = SsvTask::Check { file: file.display().to_string(), coverage };
+        let SsvChecked { shares, chain, .. } = perform(&tasks(home.path()), check).checked.unwrap();
+        assert_eq!((shares.owner.as_str(), shares.needed, chain), (OWNER, 3, None));
+        assert_eq!((shares.operators, shares.validators[0].nonce), (vec![1, 2, 3, 4], 3));
+    }
+}

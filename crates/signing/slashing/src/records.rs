@@ -1,0 +1,428 @@
+//! Tables of the signing history, and their queries. Every query uses an index.
+
+use std::collections::BTreeMap;
+
+use hearth_types::{Duty, Epoch, SigningRoot, Slot, ValidatorPubkey};
+use rusqlite::{Connection, OptionalExtension, Row as SqlRow, params};
+
+use crate::StorageError;
+use crate::rules::{BlockRow, LAST_RECORDABLE, Neighbors, Origin, RecordedVote, Row, Watermark};
+
+/// Version of [`SCHEMA`], kept in `user_version`.
+pub(crate) const SCHEMA_VERSION: i64 = SCHEMA.len() as i64;
+
+/// Statements that create a database, by the version that introduced them. An older database is upgraded by
+/// running the missing ones.
+pub(crate) const SCHEMA: [&[&str]; 3] = [&SCHEMA_1, &SCHEMA_2, &SCHEMA_3];
+
+/// Signing history.
+///
+/// Attestations and blocks are ordered by time first, so the entries of a slot are stored together. A batch of
+/// a thousand validators changes a dozen pages instead of a thousand, and pruning removes one contiguous range.
+/// `gaps` indexes only the few attestations before which a validator missed an epoch. It leads to the neighbors
+/// of any target, because between two gaps every epoch has its own row.
+const SCHEMA_1: [&str; 5] = [
+    "CREATE TABLE chain (
+        genesis_validators_root BLOB NOT NULL CHECK (length(genesis_validators_root) = 32)
+    ) STRICT",
+    // One row per group key: its short number, and its watermarks.
+    "CREATE TABLE validators (
+        pubkey       BLOB PRIMARY KEY CHECK (length(pubkey) = 48),
+        id           INTEGER NOT NULL UNIQUE,
+        floor_source INTEGER CHECK (floor_source >= 0),
+        floor_target INTEGER CHECK (floor_target >= 0),
+        floor_slot   INTEGER CHECK (floor_slot >= 0),
+        CHECK ((floor_source IS NULL) = (floor_target IS NULL))
+    ) STRICT, WITHOUT ROWID",
+    // `gap_after`: target of the previous attestation, or of the watermark, if epochs lie between it and this
+    // one. `root`: NULL if imports had no root, or two.
+    "CREATE TABLE attestations (
+        target    INTEGER NOT NULL,
+        validator INTEGER NOT NULL,
+        source    INTEGER NOT NULL CHECK (source BETWEEN 0 AND target),
+        root      BLOB CHECK (length(root) = 32),
+        gap_after INTEGER CHECK (gap_after < target - 1),
+        PRIMARY KEY (target, validator)
+    ) STRICT, WITHOUT ROWID",
+    "CREATE INDEX gaps ON attestations (validator, target) WHERE gap_after IS NOT NULL",
+    "CREATE TABLE blocks (
+        slot      INTEGER NOT NULL CHECK (slot >= 0),
+        validator INTEGER NOT NULL,
+        root      BLOB CHECK (length(root) = 32),
+        PRIMARY KEY (slot, validator)
+    ) STRICT, WITHOUT ROWID",
+];
+
+/// Data that the operators of a cluster keep for each other.
+const SCHEMA_2: [&str; 4] = [
+    // One row. `line`: random name of the history. `starts`: number of starts, and `begun`: epoch of the first
+    // one. `doubt`: reason for a possible gap, whether the fence is above it, and the epoch since which it is
+    // known, or NULL. `slashed`: number of slashed validators when the owner last resumed the others.
+    "CREATE TABLE ledger (
+        line        TEXT NOT NULL,
+        starts      INTEGER NOT NULL CHECK (starts >= 0),
+        begun       INTEGER CHECK (begun >= 0),
+        doubt       INTEGER,
+        doubt_since INTEGER CHECK (doubt_since >= 0),
+        slashed     INTEGER NOT NULL DEFAULT 0 CHECK (slashed >= 0),
+        CHECK ((doubt IS NULL) = (doubt_since IS NULL))
+    ) STRICT",
+    // Proofs of the cluster's decisions: the newest ones of each kind of duty.
+    "CREATE TABLE agreed (
+        kind  INTEGER NOT NULL,
+        slot  INTEGER NOT NULL CHECK (slot >= 0),
+        proof BLOB NOT NULL,
+        PRIMARY KEY (kind, slot)
+    ) STRICT, WITHOUT ROWID",
+    // Newest signatures of other operators, kept for them.
+    "CREATE TABLE seen (
+        share INTEGER NOT NULL CHECK (share BETWEEN 1 AND 255),
+        kind  INTEGER NOT NULL,
+        slot  INTEGER NOT NULL CHECK (slot >= 0),
+        proof BLOB NOT NULL,
+        PRIMARY KEY (share, kind, slot)
+    ) STRICT, WITHOUT ROWID",
+    // Validators for which another program signs with the complete key.
+    "CREATE TABLE stopped (
+        pubkey BLOB PRIMARY KEY CHECK (length(pubkey) = 48)
+    ) STRICT, WITHOUT ROWID",
+];
+
+/// Origin of each message: see [`Origin`]. Earlier versions did not store it, so their entries count as
+/// imported.
+const SCHEMA_3: [&str; 2] = [
+    "ALTER TABLE attestations ADD COLUMN origin INTEGER NOT NULL DEFAULT 0",
+    "ALTER TABLE blocks ADD COLUMN origin INTEGER NOT NULL DEFAULT 0",
+];
+
+const ENROL: &str = "INSERT INTO validators (pubkey, id)
+    VALUES (?1, (SELECT coalesce(max(id), 0) + 1 FROM validators)) RETURNING id";
+const SAVE: &str =
+    "UPDATE validators SET floor_source = ?2, floor_target = ?3, floor_slot = ?4 WHERE pubkey = ?1";
+const VOTE_AT: &str =
+    "SELECT source, root, origin, gap_after FROM attestations WHERE target = ?1 AND validator = ?2";
+const NEXT_GAP: &str = "SELECT target, source, gap_after FROM attestations INDEXED BY gaps
+    WHERE validator = ?1 AND target > ?2 AND gap_after IS NOT NULL ORDER BY target LIMIT 1";
+const INSERT_VOTE: &str = "INSERT INTO attestations (target, validator, source, root, gap_after, origin) VALUES (?1, ?2, ?3, ?4, ?5, ?6)";
+const SET_GAP: &str = "UPDATE attestations SET gap_after = ?3 WHERE target = ?1 AND validator = ?2";
+const FORGET_VOTE_ROOT: &str = "UPDATE attestations SET root = NULL WHERE target = ?1 AND validator = ?2";
+const SET_VOTE_ORIGIN: &str = "UPDATE attestations SET origin = ?3 WHERE target = ?1 AND validator = ?2";
+const BLOCK_AT: &str = "SELECT root, origin FROM blocks WHERE slot = ?1 AND validator = ?2";
+const INSERT_BLOCK: &str = "INSERT INTO blocks (slot, validator, root, origin) VALUES (?1, ?2, ?3, ?4)";
+const FORGET_BLOCK_ROOT: &str = "UPDATE blocks SET root = NULL WHERE slot = ?1 AND validator = ?2";
+const SET_BLOCK_ORIGIN: &str = "UPDATE blocks SET origin = ?3 WHERE slot = ?1 AND validator = ?2";
+
+impl Origin {
+    const fn number(self) -> i64 {
+        match self {
+            Self::Imported => 0,
+            Self::SignedHere => 1,
+            Self::Decided => 2,
+        }
+    }
+
+    /// A number that this version does not know counts as a report of others.
+    fn read(row: &SqlRow<'_>, column: usize) -> rusqlite::Result<Self> {
+        Ok(match row.get::<_, i64>(column)? {
+            1 => Self::SignedHere,
+            2 => Self::Decided,
+            _ => Self::Imported,
+        })
+    }
+}
+
+/// Data about one validator that is available without reading its rows.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) struct SigningProgress {
+    pub(crate) id: i64,
+    pub(crate) watermark: Option<Watermark>,
+    /// Row with the latest target.
+    pub(crate) newest: Option<RecordedVote>,
+    pub(crate) slot_watermark: Option<Slot>,
+}
+
+/// Proof of a decision, stored together with the signatures that follow from it.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct DecisionRecord {
+    /// The duty.
+    pub duty: Duty,
+    /// Not inspected here.
+    pub proof: Vec<u8>,
+}
+
+/// Tables as one transaction sees them.
+pub(crate) struct Records<'c>(pub(crate) &'c Connection);
+
+impl Records<'_> {
+    /// Adds a validator at its first message.
+    pub(crate) fn enrol(&self, validator: &ValidatorPubkey) -> Result<SigningProgress, StorageError> {
+        let id = self.0.prepare_cached(ENROL)?.query_row([validator.as_bytes()], |row| row.get(0))?;
+        Ok(SigningProgress { id, watermark: None, newest: None, slot_watermark: None })
+    }
+
+    /// Writes the watermarks of `validator`. The rest of its progress follows from the rows.
+    pub(crate) fn save(
+        &self,
+        validator: &ValidatorPubkey,
+        progress: &SigningProgress,
+    ) -> Result<(), StorageError> {
+        self.0.prepare_cached(SAVE)?.execute(params![
+            validator.as_bytes(),
+            progress.watermark.map(|watermark| integer(watermark.source.get())),
+            progress.watermark.map(|watermark| integer(watermark.target.get())),
+            progress.slot_watermark.map(|slot| integer(slot.get())),
+        ])?;
+        Ok(())
+    }
+
+    /// Returns the latest target that was signed here, by the number of its validator. Reads from the newest row on,
+    /// until it has found this many validators.
+    pub(crate) fn latest_signed_targets(
+        &self,
+        validators: usize,
+    ) -> Result<BTreeMap<i64, Epoch>, StorageError> {
+        let mut statement = self
+            .0
+            .prepare("SELECT validator, target FROM attestations WHERE origin = ?1 ORDER BY target DESC")?;
+        let mut rows = statement.query([Origin::SignedHere.number()])?;
+        let mut latest = BTreeMap::new();
+        while latest.len() < validators
+            && let Some(row) = rows.next()?
+        {
+            latest.entry(row.get(0)?).or_insert(Epoch::new(number(row, 1)?));
+        }
+        Ok(latest)
+    }
+
+    /// Returns the rows around `target`. At or below the watermark it returns only `at`, since no new row fits
+    /// there.
+    pub(crate) fn neighbors(
+        &self,
+        progress: &SigningProgress,
+        target: Epoch,
+    ) -> Result<Neighbors, StorageError> {
+        let Some(newest) = progress.newest else { return Ok(Neighbors::default()) };
+        if target > newest.target {
+            return Ok(Neighbors { below: Some(newest), ..Neighbors::default() });
+        }
+        if let Some((at, gap_after)) = self.vote_at(progress.id, target)? {
+            if at.origin == Origin::SignedHere {
+                return Ok(Neighbors { at: Some(at), ..Neighbors::default() });
+            }
+            let below = gap_after.or(target.get().checked_sub(1).map(Epoch::new));
+            let below = below.map_or(Ok(None), |below| self.vote_at(progress.id, below))?;
+            let above = if target < newest.target { self.next_vote(progress.id, target)? } else { None };
+            return Ok(Neighbors { below: below.map(|(row, _)| row.vote), at: Some(at), above });
+        }
+        if progress.watermark.is_none_or(|watermark| target <= watermark.target) {
+            return Ok(Neighbors::default());
+        }
+        let (above, gap_after) = self.gap_around(progress.id, target)?;
+        let below = self.vote_at(progress.id, gap_after)?.map(|(row, _)| row.vote);
+        Ok(Neighbors { below, at: None, above: Some(above) })
+    }
+
+    /// Adds a row where [`Self::neighbors`] found none, above the current watermark. Updates the gaps and
+    /// `newest`.
+    pub(crate) fn insert_vote(&self, progress: &mut SigningProgress, row: &Row) -> Result<(), StorageError> {
+        let RecordedVote { source, target } = row.vote;
+        let newest = progress.newest.map(|newest| newest.target);
+        let before = if newest.is_some_and(|newest| target < newest) {
+            let (above, gap_after) = self.gap_around(progress.id, target)?;
+            let gap = gap_between(Some(target), above.target);
+            self.0.prepare_cached(SET_GAP)?.execute(params![integer(above.target.get()), progress.id, gap])?;
+            Some(gap_after)
+        } else {
+            let watermark =
+                progress.watermark.map(|watermark| watermark.target).filter(|watermark| *watermark < target);
+            progress.newest = Some(row.vote);
+            newest.max(watermark)
+        };
+        self.0.prepare_cached(INSERT_VOTE)?.execute(params![
+            integer(target.get()),
+            progress.id,
+            integer(source.get()),
+            row.root.as_ref().map(SigningRoot::as_bytes),
+            gap_between(before, target),
+            row.origin.number(),
+        ])?;
+        Ok(())
+    }
+
+    /// Removes the root of an attestation, so that none with this target may be signed again.
+    pub(crate) fn forget_vote_root(
+        &self,
+        progress: &SigningProgress,
+        target: Epoch,
+    ) -> Result<(), StorageError> {
+        self.0.prepare_cached(FORGET_VOTE_ROOT)?.execute(params![integer(target.get()), progress.id])?;
+        Ok(())
+    }
+
+    /// Changes the origin of an attestation.
+    pub(crate) fn set_vote_origin(
+        &self,
+        progress: &SigningProgress,
+        target: Epoch,
+        origin: Origin,
+    ) -> Result<(), StorageError> {
+        let row = params![integer(target.get()), progress.id, origin.number()];
+        self.0.prepare_cached(SET_VOTE_ORIGIN)?.execute(row)?;
+        Ok(())
+    }
+
+    /// Returns the recorded block of `slot`.
+    pub(crate) fn block_at(
+        &self,
+        progress: &SigningProgress,
+        slot: Slot,
+    ) -> Result<Option<BlockRow>, StorageError> {
+        let mut statement = self.0.prepare_cached(BLOCK_AT)?;
+        let found = statement.query_row(params![integer(slot.get()), progress.id], |row| {
+            Ok(BlockRow { root: root(row, 0)?, origin: Origin::read(row, 1)? })
+        });
+        Ok(found.optional()?)
+    }
+
+    /// Adds a block where [`Self::block_at`] found none.
+    pub(crate) fn insert_block(
+        &self,
+        progress: &SigningProgress,
+        slot: Slot,
+        block: BlockRow,
+    ) -> Result<(), StorageError> {
+        let root = block.root.as_ref().map(SigningRoot::as_bytes);
+        let row = params![integer(slot.get()), progress.id, root, block.origin.number()];
+        self.0.prepare_cached(INSERT_BLOCK)?.execute(row)?;
+        Ok(())
+    }
+
+    /// Changes the origin of a block.
+    pub(crate) fn set_block_origin(
+        &self,
+        progress: &SigningProgress,
+        slot: Slot,
+        origin: Origin,
+    ) -> Result<(), StorageError> {
+        let row = params![integer(slot.get()), progress.id, origin.number()];
+        self.0.prepare_cached(SET_BLOCK_ORIGIN)?.execute(row)?;
+        Ok(())
+    }
+
+    /// Removes the root of a block, so that none for this slot may be signed again.
+    pub(crate) fn forget_block_root(&self, progress: &SigningProgress, slot: Slot) -> Result<(), StorageError> {
+        self.0.prepare_cached(FORGET_BLOCK_ROOT)?.execute(params![integer(slot.get()), progress.id])?;
+        Ok(())
+    }
+
+    /// Returns the attestation of `target`, and the target before the gap that ends with it, if there is one.
+    fn vote_at(&self, validator: i64, target: Epoch) -> Result<Option<(Row, Option<Epoch>)>, StorageError> {
+        let mut statement = self.0.prepare_cached(VOTE_AT)?;
+        let found = statement.query_row(params![integer(target.get()), validator], |row| {
+            let vote = RecordedVote { source: Epoch::new(number(row, 0)?), target };
+            let row_at = Row { vote, root: root(row, 1)?, origin: Origin::read(row, 2)? };
+            Ok((row_at, optional(row, 3)?.map(Epoch::new)))
+        });
+        Ok(found.optional()?)
+    }
+
+    /// Returns the attestation after that of `target`: in the next epoch, or after the next gap.
+    fn next_vote(&self, validator: i64, target: Epoch) -> Result<Option<RecordedVote>, StorageError> {
+        if let Some((next, _)) = self.vote_at(validator, target.next())? {
+            return Ok(Some(next.vote));
+        }
+        Ok(self.gap_after(validator, target)?.map(|(vote, _)| vote))
+    }
+
+    /// Returns the attestation above the gap around `target`, and the target below that gap.
+    fn gap_around(&self, validator: i64, target: Epoch) -> Result<(RecordedVote, Epoch), StorageError> {
+        match self.gap_after(validator, target)? {
+            Some((above, gap_after)) if gap_after < target => Ok((above, gap_after)),
+            _ => Err(StorageError::Damaged {
+                detail: format!("validator number {validator} has neither a vote nor a gap at target {target}"),
+            }),
+        }
+    }
+
+    /// Returns the next attestation above `target` with a gap before it, and the target below that gap.
+    fn gap_after(&self, validator: i64, target: Epoch) -> Result<Option<(RecordedVote, Epoch)>, StorageError> {
+        let mut statement = self.0.prepare_cached(NEXT_GAP)?;
+        let found = statement.query_row(params![validator, integer(target.get())], |row| {
+            let vote =
+                RecordedVote { target: Epoch::new(number(row, 0)?), source: Epoch::new(number(row, 1)?) };
+            Ok((vote, Epoch::new(number(row, 2)?)))
+        });
+        Ok(found.optional()?)
+    }
+}
+
+/// Returns the value of `gap_after` for an attestation of `target` that follows `before`.
+fn gap_between(before: Option<Epoch>, target: Epoch) -> Option<i64> {
+    before.filter(|before| before.next() < target).map(|before| integer(before.get()))
+}
+
+/// The storage engine supports numbers up to 2^63 - 1. Greater ones, which only imports contain, are stored as
+/// this maximum. Every message that they could protect from is out of range.
+pub(crate) fn integer(value: u64) -> i64 {
+    i64::try_from(value.min(LAST_RECORDABLE)).unwrap_or(i64::MAX)
+}
+
+pub(crate) fn number(row: &SqlRow<'_>, column: usize) -> rusqlite::Result<u64> {
+    let value: i64 = row.get(column)?;
+    u64::try_from(value).map_err(|_| rusqlite::Error::IntegralValueOutOfRange(column, value))
+}
+
+pub(crate) fn optional(row: &SqlRow<'_>, column: usize) -> rusqlite::Result<Option<u64>> {
+    let value: Option<i64> = row.get(column)?;
+    value
+        .map(|value| u64::try_from(value).map_err(|_| rusqlite::Error::IntegralValueOutOfRange(column, value)))
+        .transpose()
+}
+
+pub(crate) fn root(row: &SqlRow<'_>, column: usize) -> rusqlite::Result<Option<SigningRoot>> {
+    Ok(row.get::<_, Option<[u8; 32]>>(column)?.map(SigningRoot::new))
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_files::data_format::WRITES;
+
+    use super::*;
+
+    #[test]
+    fn new_tables_come_with_a_new_data_format() {
+        assert_eq!((SCHEMA_VERSION, WRITES), (3, 1), "first read core/files/src/data_format.rs");
+    }
+
+    #[test]
+    fn every_query_uses_an_index() {
+        let conn = Connection::open_in_memory().unwrap();
+        SCHEMA.iter().copied().flatten().for_each(|statement| conn.execute_batch(statement).unwrap());
+        for sql in [
+            ENROL,
+            SAVE,
+            VOTE_AT,
+            NEXT_GAP,
+            INSERT_VOTE,
+            SET_GAP,
+            FORGET_VOTE_ROOT,
+            BLOCK_AT,
+            INSERT_BLOCK,
+            FORGET_BLOCK_ROOT,
+            SET_VOTE_ORIGIN,
+            SET_BLOCK_ORIGIN,
+        ] {
+            let mut statement = conn.prepare(&format!("EXPLAIN QUERY PLAN {sql}")).unwrap();
+            let nulls = vec![rusqlite::types::Null; statement.parameter_count()];
+            let steps: Vec<String> = statement
+                .query_map(rusqlite::params_from_iter(nulls), |row| row.get("detail"))
+                .unwrap()
+                .map(Result::unwrap)
+                .collect();
+            let scans: Vec<_> =
+                steps.iter().filter(|step| step.starts_with("SCAN") && *step != "SCAN CONSTANT ROW").collect();
+            assert!(scans.is_empty(), "{sql}: {scans:?}");
+            assert!(steps.iter().all(|step| !step.contains("TEMP B-TREE")), "{sql}: {steps:?}");
+        }
+    }
+}
