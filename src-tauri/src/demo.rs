@@ -67,7 +67,8 @@ impl ShownNode {
         demo.args(["demo", "--held", "--operators", &OPERATORS.to_string()]);
         demo.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut process = demo.spawn().map_err(failed)?;
-        let (input, output) = (process.stdin.take(), process.stdout.take());
+        let input = process.stdin.take();
+        let output = process.stdout.take();
         let mut running = Running { process, input };
         let first_line = tokio::task::spawn_blocking(move || {
             let mut line = String::new();

@@ -173,7 +173,8 @@ mod tests {
         let folder = home.path().join("new").join("hearth");
         let launcher = Launcher::new("echo".into(), folder.clone());
         launcher.start().unwrap();
-        let (at, log) = (folder.display(), launcher.log());
+        let at = folder.display();
+        let log = launcher.log();
         let expected = format!(
             "run --wait-for-cluster --kept-running-by session --data-dir {at} --log-file {}\n",
             log.display()

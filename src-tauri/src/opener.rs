@@ -236,7 +236,8 @@ mod tests {
     #[tokio::test]
     async fn file_that_the_node_has_not_named_is_not_shown() {
         let home = tempfile::tempdir().unwrap();
-        let (file, named) = (home.path().join("a.json"), NamedFiles::default());
+        let file = home.path().join("a.json");
+        let named = NamedFiles::default();
         std::fs::write(&file, "").unwrap();
         let request = json!({ "path": file });
         assert_eq!(show_file(&request, &named).await.unwrap_err().code, ErrorCode::BadRequest);
@@ -256,7 +257,9 @@ mod tests {
 
     #[tokio::test]
     async fn next_way_is_tried_after_a_failure() {
-        let (absent, fails, works) = (program("/absent", &[]), program("false", &[]), program("true", &[]));
+        let absent = program("/absent", &[]);
+        let fails = program("false", &[]);
+        let works = program("true", &[]);
         assert!(start(vec![absent.clone(), fails.clone(), works]).await.is_ok());
         for ways in [vec![], vec![absent], vec![fails]] {
             let error = start(ways).await.unwrap_err();

@@ -95,7 +95,8 @@ mod tests {
     #[tokio::test]
     async fn saved_report_is_the_one_that_was_shown() {
         let home = tempfile::tempdir().unwrap();
-        let (report, target) = (CollectedReport::default(), home.path().join("saved.zip"));
+        let report = CollectedReport::default();
+        let target = home.path().join("saved.zip");
         let request = json!({ "path": target });
         assert_eq!(report.save(&request).unwrap_err().code, ErrorCode::NotReady);
         let program = program(home.path(), r#"echo "$1 $3 $4" >"$2"; echo '{"files":[]}'"#).unwrap();

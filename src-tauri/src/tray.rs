@@ -52,7 +52,8 @@ impl TrayState {
     }
 
     fn model(&self) -> Model {
-        let (view, now_ms) = (self.view.borrow().clone(), now_ms());
+        let view = self.view.borrow().clone();
+        let now_ms = now_ms();
         model(view.as_deref(), now_ms, self.notifier().is_paused(now_ms))
     }
 

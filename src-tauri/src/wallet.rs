@@ -77,7 +77,8 @@ impl WalletHandle {
         let cancelled = self.begin()?;
         let page = WalletPage::open(&transaction).await;
         let page = page.map_err(|error| UiError::because(ErrorCode::NotReady, error))?;
-        let (url, mut failure) = (page.url(), None);
+        let url = page.url();
+        let mut failure = None;
         let opened = open(url);
         let stop = async {
             tokio::select! {

@@ -155,7 +155,8 @@ mod tests {
     fn link_that_starts_the_app_waits_for_its_window() {
         // macOS passes it before the setup. Without this state, the app would panic.
         let main = include_str!("main.rs");
-        let (state, setup) = (main.find(".manage(PendingNavigation::default())"), main.find(".setup("));
+        let state = main.find(".manage(PendingNavigation::default())");
+        let setup = main.find(".setup(");
         assert!(state.is_some() && state < setup);
 
         let pending = PendingNavigation::default();

@@ -38,10 +38,12 @@ fn duty(epoch: u64) -> DutyRecord {
 fn main() {
     let seat = |number| OperatorStatus { number, ..OperatorStatus::default() };
     let cluster = ClusterView { seats: (1..=4).map(seat).collect(), ..cluster_view() };
-    let (coin, gone) = (Coin::default(), BTreeSet::from([2]));
+    let coin = Coin::default();
+    let gone = BTreeSet::from([2]);
     let duties: Vec<DutyRecord> = (0..MONTH).map(duty).collect();
     let run = |_| {
-        let (duties, start) = (duties.clone(), Instant::now());
+        let duties = duties.clone();
+        let start = Instant::now();
         let reply = what_if(&cluster, &coin, &gone, duties, |_| String::new());
         assert_eq!(u64::from(reply.duties), MONTH);
         start.elapsed()

@@ -20,7 +20,8 @@ type Types<'a> = BTreeMap<&'a str, Type<'a>>;
 
 /// Fields and values of `old` that `new` does not have, each with its path from a command or message.
 pub(crate) fn gone(old: &str, new: &str) -> Vec<String> {
-    let (old, new) = (parsed(old), parsed(new));
+    let old = parsed(old);
+    let new = parsed(new);
     let mut comparison = Comparison { old: &old, new: &new, compared: BTreeSet::new() };
     let roots = ["Commands", "ClientMessage", "ServerMessage"];
     roots.into_iter().flat_map(|root| comparison.gone(&Type::Named(root), &Type::Named(root), root)).collect()
@@ -29,7 +30,8 @@ pub(crate) fn gone(old: &str, new: &str) -> Vec<String> {
 /// Variants and types in messages of the node that `new` has and `old` does not, each with its path. New fields do
 /// not count, because programs ignore those that they do not know.
 pub(crate) fn added(old: &str, new: &str) -> Vec<String> {
-    let (old, new) = (sent_by_node(old), sent_by_node(new));
+    let old = sent_by_node(old);
+    let new = sent_by_node(new);
     let mut comparison = Comparison { old: &new, new: &old, compared: BTreeSet::new() };
     let roots = ["ServerMessage", "Commands"].into_iter();
     let paths = roots.flat_map(|root| comparison.gone(&Type::Named(root), &Type::Named(root), root));
@@ -104,7 +106,8 @@ impl<'a> Comparison<'a> {
         {
             return Vec::new();
         }
-        let (old, new) = (resolved(self.old, old), resolved(self.new, new));
+        let old = resolved(self.old, old);
+        let new = resolved(self.new, new);
         match (&old, &new) {
             (Type::Object(old), Type::Object(new)) => old
                 .iter()
@@ -120,7 +123,8 @@ impl<'a> Comparison<'a> {
                 old.iter().zip(new).flat_map(|(old, new)| self.gone(old, new, &format!("{path}[]"))).collect()
             }
             (Type::AnyOf(_), _) | (_, Type::AnyOf(_)) => {
-                let (old, new) = (variants(self.old, &old), variants(self.new, &new));
+                let old = variants(self.old, &old);
+                let new = variants(self.new, &new);
                 old.iter().flat_map(|old| self.gone_of_variant(old, &new, path)).collect()
             }
             _ if old == new => Vec::new(),
@@ -185,7 +189,8 @@ fn parsed(text: &str) -> Types<'_> {
 
 /// Names, literals and single marks, without comments.
 fn tokens(text: &str) -> Vec<&str> {
-    let (mut tokens, mut rest) = (Vec::new(), text.trim_start());
+    let mut tokens = Vec::new();
+    let mut rest = text.trim_start();
     while let Some(first) = rest.chars().next() {
         let length = if rest.starts_with("/*") {
             rest.find("*/").unwrap() + 2

@@ -34,7 +34,9 @@ fn replay(folder: &Path) {
     let text = |name: &str| {
         fs::read_to_string(folder.join(name)).unwrap_or_else(|error| panic!("{place}/{name}: {error}"))
     };
-    let (messages, secrets, lock) = (text("messages.txt"), text("secrets.txt"), text("cluster-lock.json"));
+    let messages = text("messages.txt");
+    let secrets = text("secrets.txt");
+    let lock = text("cluster-lock.json");
     let (key, seed) = secrets.trim().split_once('\n').unwrap();
     let key = NodeKey::from_hex(key).unwrap();
     let mut rng = StdRng::from_seed(hex::decode(seed).unwrap().try_into().unwrap());
@@ -47,7 +49,8 @@ fn replay(folder: &Path) {
     for line in messages.lines() {
         let (number, message) = line.split_once(' ').unwrap();
         let (protocol, digits) = message.split_once(' ').unwrap();
-        let (from, bytes) = (operator(number.parse::<u8>().unwrap() - 1), hex::decode(digits).unwrap());
+        let from = operator(number.parse::<u8>().unwrap() - 1);
+        let bytes = hex::decode(digits).unwrap();
         let outputs = match protocol {
             SYNC_PROTOCOL => ceremony.report(from, &Report::decode(&bytes).unwrap(), &key),
             "request" => ceremony.request(from, &bytes, &key).map(|_answer| Vec::new()),

@@ -210,7 +210,8 @@ fn the_default_folder_of_that_time_is_used_where_it_is() {
 #[test]
 fn the_recorded_backup_is_tested_and_restored() {
     let work = WorkingFolder::new();
-    let (backup, words) = (recorded("backup.hearthbackup"), recorded("passphrase.txt"));
+    let backup = recorded("backup.hearthbackup");
+    let words = recorded("passphrase.txt");
     let from = [backup.to_str().unwrap(), "--passphrase-file", words.to_str().unwrap()];
     work.succeeds("backup", &[&["practise"], &from[..]].concat());
     work.succeeds("backup restore --yes --data-dir restored", &from);

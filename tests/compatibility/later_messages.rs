@@ -81,9 +81,11 @@ fn notes(all: &mut All) {
 
 /// Writes a note of the first operator, and its entry in the list of known ones.
 fn exchange(all: &mut All, note: Note) {
-    let (mut author, mut other) = (Notes::new(LOCK, operators()), Notes::new(LOCK, operators()));
+    let mut author = Notes::new(LOCK, operators());
+    let mut other = Notes::new(LOCK, operators());
     author.add_own(operator(0), &node_key(0), note.clone()).unwrap();
-    let (news, known) = (author.news().unwrap().request, author.ask());
+    let news = author.news().unwrap().request;
+    let known = author.ask();
     let (_, received) = other.answer(operator(0), &news, NOW).unwrap();
     assert!(received.new, "{note:?}");
     all.insert(format!("notes/{}/new", note.kind), news);
@@ -164,7 +166,8 @@ fn result() -> DrillNote {
 fn switch(all: &mut All) {
     let old = OldCluster { lock: LOCK, operators: operators(), threshold: Threshold::new(3, 4).unwrap() };
     let mut here = SignedSwitch::new(old, OTHER_LOCK, (0..4).map(operator).collect());
-    let (mut there, epoch) = (here.clone(), Epoch::new(12));
+    let mut there = here.clone();
+    let epoch = Epoch::new(12);
     let steps = [
         SwitchStep::Ready,
         SwitchStep::Agreed(epoch),
@@ -213,7 +216,8 @@ fn duty_accounts(all: &mut All) {
 /// Three operators vote for an address, and confirm it a moment later.
 fn fee_recipient(all: &mut All) {
     let mut votes = FeeRecipientVotes::new(LOCK, operators(), Threshold::new(3, 4).unwrap());
-    let (mut other, address) = (votes.clone(), ExecutionAddress::new([0x71; 20]));
+    let mut other = votes.clone();
+    let address = ExecutionAddress::new([0x71; 20]);
     for at in 0..3 {
         votes.vote(operator(at), &node_key(at), address, NOW);
     }

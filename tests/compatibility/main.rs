@@ -331,7 +331,8 @@ fn understands_messages(text: &str) {
             if from_node { rewritten::<ServerMessage>(message) } else { rewritten::<ClientMessage>(message) };
         assert_eq!(lost(message, &new, ""), None, "line {}", at + 1);
         if let Some(call) = message.get("call") {
-            let (command, request) = (call["command"].as_str().unwrap(), &call["request"]);
+            let command = call["command"].as_str().unwrap();
+            let request = &call["request"];
             let read = Request::read(Role::Window, command, request.clone()).map(|_| ());
             let unknown = command == "no_such_command";
             assert_eq!(read.is_err_and(|error| error.code == ErrorCode::UnknownCommand), unknown, "{command}");
@@ -364,7 +365,8 @@ fn messages_in(name: &str) -> messages::All {
 
 #[test]
 fn each_recorded_message_between_nodes_is_read_and_written_to_the_same_bytes() {
-    let (first, later) = (messages_in("messages.txt"), messages_in("2df5f411/messages.txt"));
+    let first = messages_in("messages.txt");
+    let later = messages_in("2df5f411/messages.txt");
     assert!(first.len() > 40 && later.len() > 20);
     let written = [messages::messages(&first), later_messages::messages(&first)];
     for (recorded, written) in [first, later].into_iter().zip(written) {

@@ -209,7 +209,8 @@ fn send(
 }
 
 fn consensus(all: &mut All) {
-    let (spec, protocol) = (spec(), ObolProtocol { several_contributions: true });
+    let spec = spec();
+    let protocol = ObolProtocol { several_contributions: true };
     for (name, kind, agreed) in [
         ("attester", DutyKind::Attester, attestations()),
         ("proposer", DutyKind::Proposer, AgreedValue::Block(validator(0), proposal(true))),
@@ -328,7 +329,8 @@ fn between_nodes(recorded: &All, all: &mut All) {
     all.insert("peerinfo".into(), info.encode());
 
     let ids = (0..4).map(|at| (node_key(at).public(), format!("peer {at}"))).collect();
-    let (codec, duty) = (PriorityCodec::new(ids), Duty { slot: SLOT, kind: DutyKind::InfoSync });
+    let codec = PriorityCodec::new(ids);
+    let duty = Duty { slot: SLOT, kind: DutyKind::InfoSync };
     let topics = hearth_obol::infosync::own_topics(true);
     let lists: Vec<_> =
         (0..3).map(|at| codec.sign(operator(at), (duty, topics.clone()), &node_key(at))).collect();
@@ -360,7 +362,8 @@ fn between_nodes(recorded: &All, all: &mut All) {
 }
 
 fn histories(all: &mut All) {
-    let (spec, cluster) = (spec(), cluster());
+    let spec = spec();
+    let cluster = cluster();
     let query = SigningHistoryQuery { after: 99 };
     assert_eq!(SigningHistoryQuery::decode(&*query.encode_to_vec()), Ok(query));
     all.insert("signing_history/query".into(), query.encode_to_vec());
@@ -414,8 +417,10 @@ fn ceremony(all: &mut All) {
     assert_eq!(frost::decode_round2(&bytes, operator(0).share(), &params(1)), Ok(broadcasts));
     all.insert("dkg/frost/round2".into(), bytes);
 
-    let (topic, digest) = (Broadcast::NodeSignature, [0x80; 32]);
-    let (signed, key) = (node_key(1).sign(&digest), node_key(1).public());
+    let topic = Broadcast::NodeSignature;
+    let digest = [0x80; 32];
+    let signed = node_key(1).sign(&digest);
+    let key = node_key(1).public();
     let response = broadcast::encode_response(topic, &signed);
     assert_eq!(broadcast::decode_response(&response, topic, &digest, (operator(1), &key)), Ok(signed));
     all.insert("dkg/broadcast/response".into(), response);
@@ -449,7 +454,8 @@ fn ceremony(all: &mut All) {
 }
 
 fn pedersen_ceremony(all: &mut All) {
-    let (id, most) = (Root::new([0x90; 32]), pedersen::longest(4));
+    let id = Root::new([0x90; 32]);
+    let most = pedersen::longest(4);
     let keys: Vec<PublicKey> = (1..=4).map(|number| secret(number).public_key()).collect();
     let node_key = pedersen::encode_node_key(&id, &keys[0]);
     assert_eq!(pedersen::decode_node_key(&node_key, &id, most), Ok(keys[0]));
@@ -552,7 +558,8 @@ fn lobby(recorded: &All, all: &mut All) {
         split: None,
     };
     let secret = SeatSecret::generate(&mut ChaCha20Rng::seed_from_u64(1));
-    let (organizer, addresses) = (node_key(0), vec!["192.0.2.1:3610".to_owned()]);
+    let organizer = node_key(0);
+    let addresses = vec!["192.0.2.1:3610".to_owned()];
     let expires = UnixMillis::new(GENESIS_MS + 86_400_000);
     let invite = Invite::new(terms, (&organizer.public(), "Sam".into()), addresses, (2, secret), expires);
     let link = invite.link(&organizer);

@@ -48,7 +48,8 @@ fn scraped(port: u16) -> String {
 
 /// Type and labels of each series by name.
 fn series(text: &str) -> BTreeMap<&str, BTreeSet<&str>> {
-    let (mut all, mut kind) = (BTreeMap::<_, BTreeSet<_>>::new(), "");
+    let mut all = BTreeMap::<_, BTreeSet<_>>::new();
+    let mut kind = "";
     for line in text.lines() {
         if let Some(family) = line.strip_prefix("# TYPE ") {
             kind = family.rsplit(' ').next().unwrap();
@@ -75,7 +76,8 @@ fn each_recorded_metric_has_its_type_and_labels() {
         assert!(Instant::now() < deadline, "{LATE} the node never signs");
         sleep(Duration::from_millis(200));
     }
-    let (settings, port) = (node.join("settings.toml"), free_ports(1)[0]);
+    let settings = node.join("settings.toml");
+    let port = free_ports(1)[0];
     let text = fs::read_to_string(&settings).unwrap();
     fs::write(&settings, format!("metrics = \"127.0.0.1:{port}\"\n{text}")).unwrap();
     demo.toggle(2);

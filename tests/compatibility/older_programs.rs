@@ -49,7 +49,8 @@ async fn received(reply: Value) -> Value {
         for message in [hello, call] {
             program.write_all(&encode(&message).unwrap()).await.unwrap();
         }
-        let (mut decoder, mut chunk) = (Decoder::default(), [0; 1_024]);
+        let mut decoder = Decoder::default();
+        let mut chunk = [0; 1_024];
         loop {
             while let Some(mut message) = decoder.take::<Value>().unwrap() {
                 assert!(message.get("failed").is_none(), "{message}");

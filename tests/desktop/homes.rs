@@ -61,7 +61,8 @@ impl World {
             ));
             return None;
         }
-        let (folder, relays) = (tempfile::tempdir().unwrap(), String::new());
+        let folder = tempfile::tempdir().unwrap();
+        let relays = String::new();
         let mut world = Self { running: Vec::new(), network, folder, relays };
         world.relay();
         Some(world)
@@ -176,7 +177,8 @@ fn homes(network: &mut Network) -> Result<(), String> {
 
 /// Adds a router and a host with the addresses of most homes.
 fn home(network: &mut Network, friend: &str) -> Result<(), String> {
-    let (router, host) = (format!("r{friend}"), format!("h{friend}"));
+    let router = format!("r{friend}");
+    let host = format!("h{friend}");
     network.add(&router)?;
     network.add(&host)?;
     network.connect((&router, "lan"), (&host, "eth"))?;

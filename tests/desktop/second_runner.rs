@@ -126,7 +126,8 @@ struct Node {
 impl Node {
     async fn start(folder: &Path, committee: Committee) -> Self {
         let beacon = Server::start(SharedChain::new(Chain::new(new_chain(12_000, 32), Vec::new())));
-        let (beacon, metrics) = (beacon.await.expect("a port is free"), free_ports(1)[0]);
+        let beacon = beacon.await.expect("a port is free");
+        let metrics = free_ports(1)[0];
         let settings = Settings {
             beacon_nodes: vec![beacon.url()],
             time_servers: Vec::new(),
@@ -134,11 +135,12 @@ impl Node {
             metrics: Some(([127, 0, 0, 1], metrics).into()),
             ..Settings::load(folder).expect("settings")
         };
-        let (stop, home) = (CancellationToken::new(), folder.to_owned());
+        let stop = CancellationToken::new();
+        let home = folder.to_owned();
         let control = Control { stop: stop.clone(), runners: vec![Arc::new(committee)], ..Control::default() };
         let running = tokio::spawn(async move {
-            let (installation, observer) =
-                (Installation::at(home.join("state")), Arc::new(|_, _, _: &NodeEvent| {}));
+            let installation = Installation::at(home.join("state"));
+            let observer = Arc::new(|_, _, _: &NodeEvent| {});
             Box::pin(hearth_node::run(&home, settings, installation, observer, control)).await
         });
         let window = eventually("the socket", async || Client::connect(folder, Role::Window).await.ok()).await;
@@ -146,8 +148,8 @@ impl Node {
     }
 
     async fn metrics(&self) -> Option<String> {
-        let (mut page, mut stream) =
-            (String::new(), tokio::net::TcpStream::connect(("127.0.0.1", self.metrics)).await.ok()?);
+        let mut page = String::new();
+        let mut stream = tokio::net::TcpStream::connect(("127.0.0.1", self.metrics)).await.ok()?;
         stream
             .write_all(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
             .await

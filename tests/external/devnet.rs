@@ -107,7 +107,8 @@ async fn all_duties_are_on_a_real_chain_despite_a_fault() {
         ));
     }
     let mut verdicts = Verdicts::default();
-    let (mut at_once, mut votes) = (0, 0);
+    let mut at_once = 0;
+    let mut votes = 0;
     for forks in forks() {
         for fault in Fault::wanted() {
             let run = format!("{:<14} {:<18}", forks.join(", "), fault.name());
@@ -115,7 +116,8 @@ async fn all_duties_are_on_a_real_chain_despite_a_fault() {
             let verdict = on_lodestar(&forks, fault).await;
             verdicts.0.pop();
             verdicts.0.push(run + &verdict.line);
-            (at_once, votes) = (at_once + verdict.at_once, votes + verdict.votes);
+            at_once = at_once + verdict.at_once;
+            votes = votes + verdict.votes;
         }
     }
     // With fewer votes, one late vote would exceed the limit of 1 %.
@@ -148,7 +150,8 @@ async fn committee_of_ssv_network_has_all_duties_on_a_real_chain_before_and_afte
     // The chain has no execution layer, so a simulated one has the registry.
     let mut registry = Chain::new(spec.clone(), Vec::new());
     registry.logs = logs;
-    let (registry, mut clients) = (SharedChain::new(registry), Vec::new());
+    let registry = SharedChain::new(registry);
+    let mut clients = Vec::new();
     for _ in 0..4 {
         clients.push(Server::start(registry.clone()).await.expect("loopback has a free port"));
     }
@@ -232,7 +235,8 @@ async fn on_lodestar(forks: &[String], fault: Fault) -> Verdict {
     // The client takes no preferences for Gloas in epoch 1.
     let epoch_of =
         |name: &str| later.iter().any(|fork| fork == name).then_some((FIRST_EPOCH + epochs() / 2).max(2));
-    let (fulu_epoch, gloas_epoch) = (epoch_of("fulu"), epoch_of("gloas"));
+    let fulu_epoch = epoch_of("fulu");
+    let gloas_epoch = epoch_of("gloas");
     let slot_ms = if gloas_epoch.is_some() { GLOAS_SLOT_MS } else { SLOT_MS };
     // Two epochs more than the test checks, with eight slots each.
     let max_seconds = 120 + (epochs() + 2) * 8 * slot_ms / 1_000;
@@ -383,14 +387,16 @@ async fn attest(
         node.terminate();
         assert!(node.wait(), "a node did not stop cleanly:\n{}", node.log());
     }
-    let (all, sync) = (format!("{at_once}/{}", votes.len()), format!("{had}/{due}"));
+    let all = format!("{at_once}/{}", votes.len());
+    let sync = format!("{had}/{due}");
     let line = format!(" {all:>10}  {blocks:>6}  {sync:>10}  on chain");
     Verdict { line, at_once, votes: votes.len(), sync_votes: due }
 }
 
 /// Prints the log lines of all operators about a slot.
 fn print_logs(nodes: &[Running], slot: Slot) {
-    let (event, log) = (format!("\"slot\":\"{slot}\""), format!("duty={slot}/"));
+    let event = format!("\"slot\":\"{slot}\"");
+    let log = format!("duty={slot}/");
     for (number, node) in (1..).zip(nodes) {
         let text = node.log();
         let about = text.lines().filter(|line| line.contains(&event) || line.contains(&log));
@@ -410,7 +416,8 @@ async fn exit_validator(cluster: &Path, nodes: &mut [Running], validator: Valida
 async fn print_duties(window: &mut Client, slots: RangeInclusive<Slot>) -> Vec<String> {
     let request = DutiesRequest { limit: Some(500), ..DutiesRequest::default() };
     let duties = window.duties(request).await.expect("the node responds").duties;
-    let (mut kinds, mut missed) = (BTreeMap::<&str, (usize, usize)>::new(), Vec::new());
+    let mut kinds = BTreeMap::<&str, (usize, usize)>::new();
+    let mut missed = Vec::new();
     for duty in duties.iter().filter(|duty| slots.contains(&duty.slot)) {
         let (sent, all) = kinds.entry(duty.kind.name()).or_default();
         *all += 1;
@@ -477,9 +484,12 @@ impl<'a> Watch<'a> {
         let node = BeaconNode::new(node, TIMEOUTS).expect("a node on loopback needs no certificate");
         let validators = node.validators(pubkeys).await.expect("the chain has its validators");
         let ours: Vec<_> = validators.iter().map(|validator| validator.index).collect();
-        let (epochs, votes) = (BTreeSet::new(), BTreeSet::new());
-        let (inclusion, balances) = (InclusionCheck::new(url, &ours), ClientBalances::new(url, &ours));
-        let (places, included) = (BTreeMap::new(), BTreeMap::new());
+        let epochs = BTreeSet::new();
+        let votes = BTreeSet::new();
+        let inclusion = InclusionCheck::new(url, &ours);
+        let balances = ClientBalances::new(url, &ours);
+        let places = BTreeMap::new();
+        let included = BTreeMap::new();
         Self { node, beacon, spec, ours, epochs, places, votes, included, inclusion, balances }
     }
 

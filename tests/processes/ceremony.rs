@@ -183,10 +183,8 @@ fn operator_killed_during_a_ceremony_resumes_it() {
 #[test]
 fn different_withdrawal_address_stops_the_ceremony() {
     let friends = Friends::new();
-    let (ours, theirs) = (
-        friends.plan("plan", BURN_ADDRESS),
-        friends.plan("other", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"),
-    );
+    let ours = friends.plan("plan", BURN_ADDRESS);
+    let theirs = friends.plan("other", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
     let ports = free_ports(OPERATORS);
     let mut ceremony: Vec<Running> = (0..3).map(|operator| friends.dkg(operator, &ports, &ours)).collect();
     for operator in &mut ceremony {

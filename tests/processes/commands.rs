@@ -352,7 +352,8 @@ fn validators_are_split_for_operators_of_ssv_network() {
 
 #[test]
 fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
-    let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
+    let work = WorkingFolder::new();
+    let contract = Arc::new(Mutex::new(ssv_world::Contract::new()));
     let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
     let file = ssv_world::split(work.folder.path(), "keyshares.json", (2, 0));
     let [first, second] = [0, 1].map(|at| file.validators()[at].validator());
@@ -389,7 +390,8 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
     shows(&register, &["value  0.0134619 ETH", "stake  64 ETH (beacon chain), and 2112 ETH"]);
     work.succeeds(&format!("{register} --safe safe.json"));
     let safe = read("safe.json");
-    let (rest, data) = (&safe["transactions"][0], safe["transactions"][0]["data"].as_str().unwrap());
+    let rest = &safe["transactions"][0];
+    let data = safe["transactions"][0]["data"].as_str().unwrap();
     assert_eq!(
         (&safe["meta"]["createdFromSafeAddress"], &rest["value"]),
         (&json!(ADDRESS), &json!("13461900000000000"))
@@ -403,7 +405,8 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
 
 #[test]
 fn check_refuses_a_registration_that_has_paid_for_less_stake() {
-    let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
+    let work = WorkingFolder::new();
+    let contract = Arc::new(Mutex::new(ssv_world::Contract::new()));
     let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
     let key = ssv_world::split(work.folder.path(), "keyshares.json", (1, 0)).validators()[0].validator();
     work.succeeds(&format!("ssv register keyshares.json {chain} --stake 32 --output-file sent.json"));
@@ -429,7 +432,8 @@ fn call_in(file: &std::path::Path) -> hearth_types::ContractCall {
 // Shows: copied-key-shares
 #[test]
 fn ssv_commands_name_key_shares_that_cannot_sign_or_were_copied() {
-    let (work, contract) = (WorkingFolder::new(), Arc::new(Mutex::new(ssv_world::Contract::new())));
+    let work = WorkingFolder::new();
+    let contract = Arc::new(Mutex::new(ssv_world::Contract::new()));
     let chain = format!("--execution-client-rpc-endpoint {}", ssv_world::serve(&contract));
     work.cluster("--cluster-dir c --num-validators 1");
     work.succeeds("combine --cluster-dir c --output-dir keys");
@@ -442,7 +446,8 @@ fn ssv_commands_name_key_shares_that_cannot_sign_or_were_copied() {
     assert!(work.succeeds(&format!("{split} 12")).contains("hearth ssv check keyshares.json"));
 
     let file = hearth_ssv::KeysharesFile::parse(&fs::read(work.path("keyshares.json")).unwrap()).unwrap();
-    let (validator, mut zeros) = (file.validators()[0].validator(), file.validators()[0].data().to_bytes());
+    let validator = file.validators()[0].validator();
+    let mut zeros = file.validators()[0].data().to_bytes();
     zeros[96..].fill(0);
     let parts = (&ssv_world::IDS[..], &validator.as_bytes()[..], &zeros[..]);
     let cluster = ClusterSnapshot { validators: 1, is_active: false, ..ClusterSnapshot::NEW };
@@ -507,7 +512,8 @@ fn commands_find_a_copy(work: &WorkingFolder, shares: &hearth_ssv::KeyShares) {
 fn registration_in_ssv_network_is_unknown_with_a_pruned_history() {
     let work = WorkingFolder::new();
     let shares = ssv_world::split(work.folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
-    let (validator, mut whole) = (shares.validator(), ssv_world::Contract::new());
+    let validator = shares.validator();
+    let mut whole = ssv_world::Contract::new();
     let status = |contract: &ssv_world::Contract| {
         let url = ssv_world::serve(&Arc::new(Mutex::new(contract.clone())));
         let _first = fs::remove_dir_all(work.path("state"));
@@ -519,7 +525,9 @@ fn registration_in_ssv_network_is_unknown_with_a_pruned_history() {
     let parts = (&ssv_world::IDS[..], &validator.as_bytes()[..], &shares.data().to_bytes()[..]);
     let cluster = ClusterSnapshot { validators: 1, is_active: false, ..ClusterSnapshot::NEW };
     whole.emit(vec![ssv_world::logs::validator_added(ssv_world::owner().account(), parts, &cluster)]);
-    let (registered, mut refusing, mut empty) = (whole.head, whole.clone(), whole.clone());
+    let registered = whole.head;
+    let mut refusing = whole.clone();
+    let mut empty = whole.clone();
     assert!(status(&whole).contains("Registered by"), "{}", status(&whole));
 
     // Source: Geth 1.17.5, `GetLogs` in eth/filters/api.go, and `PrunedHistoryError`.
@@ -542,7 +550,8 @@ fn clients_are_stopped_and_removed_without_their_node() {
         fs::create_dir_all(work.path(folder)).unwrap();
     }
     work.refuses("clients remove --yes --data-dir node", "runs no Ethereum clients");
-    let (catalogue, folder) = (hearth_clients::Catalogue::built_in(), work.path("clients"));
+    let catalogue = hearth_clients::Catalogue::built_in();
+    let folder = work.path("clients");
     let program = json!({ "recipe": catalogue.clients[0], "origin": { "owner": "geth" } });
     let client = json!({ "package": { "client": program }, "data": "data/geth-1" });
     let setup = json!({
@@ -560,7 +569,9 @@ fn clients_are_stopped_and_removed_without_their_node() {
     let mut stop = command_in(work.folder.path(), hearth());
     let mut stop = stop.args(["clients", "stop", "--data-dir", "node"]).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(stop.stderr.take().unwrap()).lines().map(Result::unwrap);
-    let (first, _unlocked, second) = (lines.next().unwrap(), supervisor.unlock(), lines.next().unwrap());
+    let first = lines.next().unwrap();
+    let _unlocked = supervisor.unlock();
+    let second = lines.next().unwrap();
     assert!(stop.wait().unwrap().success() && first.starts_with("Waiting for the clients to stop"), "{first}");
     assert!(second.contains(&format!("data stays in {}", folder.display())), "{second}");
     assert_eq!(listing(&folder, 2), ["data", "data/geth-1", "data/mine"]);
@@ -782,7 +793,8 @@ fn monitoring_files_and_handbook_need_no_node() {
 
 #[test]
 fn documented_commands_have_valid_options() {
-    let (work, mut count) = (WorkingFolder::new(), 0);
+    let work = WorkingFolder::new();
+    let mut count = 0;
     let folders = ["docs", "docs/internals"].map(|folder| fs::read_dir(workspace().join(folder)).unwrap());
     for entry in folders.into_iter().flatten() {
         let path = entry.unwrap().path();

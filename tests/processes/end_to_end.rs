@@ -201,7 +201,8 @@ fn commands_show_and_stop_a_running_node() {
 #[test]
 fn commands_find_the_node_of_the_app_before_it_has_a_cluster() {
     let home = tempfile::tempdir().expect("a temporary folder");
-    let (data_dir, here) = (home.path().join(".local/share/hearth"), home.path().join("here"));
+    let data_dir = home.path().join(".local/share/hearth");
+    let here = home.path().join("here");
     for folder in [&data_dir, &here] {
         std::fs::create_dir_all(folder).expect("the folder is ours");
     }
@@ -223,7 +224,8 @@ fn commands_find_the_node_of_the_app_before_it_has_a_cluster() {
     }
     // A script may run in the wrong folder.
     let refused = command(&["stop", "--yes"]).output().expect("hearth starts");
-    let (folder, text) = (data_dir.display().to_string(), output_text(&refused));
+    let folder = data_dir.display().to_string();
+    let text = output_text(&refused);
     assert!(!refused.status.success() && text.contains(&format!("add --data-dir {folder}")), "{text}");
     let stopped = ask(&["stop", "--yes", "--data-dir", &folder]);
     assert!(stopped.contains(&format!("hearth run --data-dir {folder}")), "{stopped}");
@@ -282,9 +284,11 @@ fn signing_history_of_a_stopped_node_is_imported_and_exported() {
             "signed_attestations": [{"source_epoch": "41", "target_epoch": "42"}],
         }],
     });
-    let (source, again) = (folder.path().join("source.json"), folder.path().join("again.json"));
+    let source = folder.path().join("source.json");
+    let again = folder.path().join("again.json");
     std::fs::write(&source, history.to_string()).expect("the folder is ours");
-    let (source, again) = (source.display().to_string(), again.display().to_string());
+    let source = source.display().to_string();
+    let again = again.display().to_string();
 
     let empty = ask(&["slashing", "show"]);
     assert!(output_text(&empty).contains("there is no signing history"), "{}", output_text(&empty));
@@ -362,7 +366,9 @@ fn node_restored_from_a_backup_waits_before_it_signs() {
 
     std::fs::write(path("words"), "amber bridge candle meadow\n").expect("the folder is ours");
     std::fs::write(path("wrong"), "amber bridge candle meadows\n").expect("the folder is ours");
-    let (file, words, wrong) = (path("sam.hearthbackup"), path("words"), path("wrong"));
+    let file = path("sam.hearthbackup");
+    let words = path("words");
+    let wrong = path("wrong");
     let made = run(&["backup", "create", &file, "--data-dir", &node, "--passphrase-file", &words]);
     assert!(made.status.success(), "{}", output_text(&made));
     let refused = run(&["backup", "test", &file, "--passphrase-file", &wrong]);

@@ -300,15 +300,13 @@ impl Owner {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organizer_splits_an_existing_key_also_after_a_restart() {
     let mut friends = Friends::new().await;
-    let (keys, folder) = (
-        [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key")),
-        friends.place.path().join("solo"),
-    );
+    let keys = [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key"));
+    let folder = friends.place.path().join("solo");
     write_keystores(&folder, &keys, "the password");
     let [known, unknown] = keys.each_ref().map(|key| ValidatorPubkey::new(key.public_key().to_bytes()));
     let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), vec![keys[0].public_key()]));
-    let (_watch, beacon) =
-        (SlashingWatch::of(&chain), Server::start(chain.clone()).await.expect("a port is free"));
+    let _watch = SlashingWatch::of(&chain);
+    let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let (proxy, is_stalled) = finality_proxy(&beacon).await;
     friends.all[0].follow_url(proxy).await;
     let root = chain.lock().spec().genesis_validators_root;
@@ -318,7 +316,8 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
         password: Some(password.into()),
         validator: None,
     };
-    let (sam, deadline) = (&mut friends.all[0], Instant::now() + TIMEOUT);
+    let sam = &mut friends.all[0];
+    let deadline = Instant::now() + TIMEOUT;
     let wrong = sam.window.open_keystores(open("another one")).await.expect_err("it opens nothing");
     assert!(wrong.remedy.starts_with("No password opens"), "{wrong:?}");
     let opened = loop {
@@ -548,7 +547,8 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
     let theirs: Vec<String> = (0..4).map(record).collect();
     let plan = |name: &str, records: &[&str]| {
         let folder = place.join(name);
-        let (at, records) = (folder.display().to_string(), records.join(","));
+        let at = folder.display().to_string();
+        let records = records.join(",");
         let mut arguments = vec!["create", "dkg", "--name", "institutions", "--output-dir", &at];
         arguments.extend(["--operator-enrs", &records, "--withdrawal-addresses", BURN_ADDRESS]);
         arguments.extend(["--fee-recipient-addresses", BURN_ADDRESS, "--network", "hoodi"]);

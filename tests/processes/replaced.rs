@@ -12,7 +12,8 @@ use hearth_types::{Epoch, LockHash, ShareIndex};
 fn node_with_replaced_key_shares_signs_nothing_and_says_why() {
     let place = tempfile::tempdir().expect("a temporary folder");
     create_cluster(&place.path().join("cluster"), "friends", 4, GENESIS_FORK_VERSION, &[]);
-    let (old, state) = (place.path().join("cluster/node0"), place.path().join("state"));
+    let old = place.path().join("cluster/node0");
+    let state = place.path().join("state");
     let lock = std::fs::read(old.join("cluster-lock.json")).expect("a lock");
     let replacement = Replacement {
         cluster: stated_lock_hash(&old).expect("a lock"),

@@ -217,7 +217,8 @@ fn process_of_the_signer_is_confined_before_its_first_request() {
         return skip("this kernel has no Landlock: files of the signer are not tested");
     }
     // A signer follows only the links that exist at its start.
-    let (inside, outside) = (folder.path().join("node0/validator_keys"), folder.path().join("outside"));
+    let inside = folder.path().join("node0/validator_keys");
+    let outside = folder.path().join("outside");
     // A copy, because a moved folder keeps its rights.
     assert!(Command::new("cp").arg("-r").args([&inside, &outside]).status().expect("cp starts").success());
     std::fs::remove_dir_all(&inside).expect("the folder is ours");
@@ -243,7 +244,8 @@ fn vote(head: u8) -> AttestationData {
 fn refusal_tells_a_conflict_from_a_missing_key_share() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
-    let (mut signer, ours) = (Signer::start(folder.path()), validator(folder.path()));
+    let mut signer = Signer::start(folder.path());
+    let ours = validator(folder.path());
     let mut refusal = |validator, head| {
         let reply = signer
             .ask(Sign(DutyMessages { messages: vec![(validator, Message::Vote(vote(head)))], decision: None }));
@@ -261,8 +263,9 @@ fn refusal_tells_a_conflict_from_a_missing_key_share() {
 fn signer_signs_deposits_only_for_the_first_withdrawal_credentials() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
-    let (mut signer, pubkey, later) =
-        (Signer::start(folder.path()), validator(folder.path()), Root::new([2; 32]));
+    let mut signer = Signer::start(folder.path());
+    let pubkey = validator(folder.path());
+    let later = Root::new([2; 32]);
     signer.open_shares(folder.path(), later);
     for (credentials, expected) in [(PLANNED, None), (later, Some(Refusal::Deposit))] {
         let deposit =
@@ -316,7 +319,8 @@ fn whole_keys_are_opened_by_a_child_without_a_network() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     create_cluster(folder.path(), "friends", 4, GENESIS_FORK_VERSION, &[]);
     // Any keystore is a key. The program leaves the number of its process.
-    let (keys, program) = (folder.path().join("node0/validator_keys"), folder.path().join("program"));
+    let keys = folder.path().join("node0/validator_keys");
+    let program = folder.path().join("program");
     write_program(
         &program,
         &format!("#!/bin/sh\necho $$ > \"$0.pid\"\nexec '{}' \"$@\"\n", hearth().display()),

@@ -85,7 +85,8 @@ async fn commands_find_the_node_from_its_folder_and_by_an_early_option() {
                 .expect("it starts"),
         )
     };
-    let (elsewhere, data_dir) = (tempfile::tempdir().expect("a folder"), folder.path().display().to_string());
+    let elsewhere = tempfile::tempdir().expect("a folder");
+    let data_dir = folder.path().display().to_string();
     for (place, words) in [
         (folder.path(), &["status"][..]),
         (elsewhere.path(), &["--data-dir", &data_dir, "status"]),

@@ -12,7 +12,8 @@ use hearth_tests::{Running, TIMEOUT, hearth, open_window, wait_for_view};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_runs_a_newer_program_in_the_same_process() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let (program, home) = (folder.path().join("hearth"), folder.path().join("home"));
+    let program = folder.path().join("hearth");
+    let home = folder.path().join("home");
     fs::create_dir(&home).expect("a folder");
     if fs::hard_link(hearth(), &program).is_err() {
         fs::copy(hearth(), &program).expect("the program can be copied");

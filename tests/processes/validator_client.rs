@@ -64,7 +64,8 @@ async fn validator_client_signs_every_kind_of_duty() {
     let client = Arc::new(ValidatorClient::new(port, spec, vec![share]));
 
     let all = ["aggregator", "attester", "proposer", "sync_contribution", "sync_message"].map(str::to_owned);
-    let (deadline, mut refusals) = (Instant::now() + TIMEOUT, Vec::new());
+    let deadline = Instant::now() + TIMEOUT;
+    let mut refusals = Vec::new();
     loop {
         let signed = signed_by_first(&nodes.last().expect("three").log());
         if signed == BTreeSet::from(all.clone()) {

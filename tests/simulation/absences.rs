@@ -56,7 +56,8 @@ fn restarts_by_agreement_cost_no_duty() {
     for seed in seeds(3) {
         let mut world = World::seeded(seed).slots_per_epoch(32).start();
         for restart in restart_at_once(seed).restarts {
-            let (slot, after_ms) = (FIRST_SLOT + restart.after_ms / SLOT_MS, restart.after_ms % SLOT_MS);
+            let slot = FIRST_SLOT + restart.after_ms / SLOT_MS;
+            let after_ms = restart.after_ms % SLOT_MS;
             world.restart(restart.by.share().get(), slot, after_ms, restart.away_ms);
         }
         let end = FIRST_SLOT + HOUR_MS / SLOT_MS + 16;

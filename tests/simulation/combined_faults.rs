@@ -84,7 +84,8 @@ fn disturb(world: &mut World, roles: &Roles, rng: &mut ChaCha20Rng) {
         world.restart(roles.one(rng), moment.0, moment.1, rng.random_range(20..20_000));
     }
     if rng.random_ratio(1, 4) {
-        let (number, set) = (roles.one(rng), rng.random_range(1..FAULTY_SLOTS - 4));
+        let number = roles.one(rng);
+        let set = rng.random_range(1..FAULTY_SLOTS - 4);
         world.set_clock(number, (set, rng.random_range(0..12_000)), rng.random_range(-20_000..20_000));
         world.set_clock(number, (rng.random_range(set + 1..FAULTY_SLOTS), rng.random_range(0..12_000)), 0);
     }

@@ -96,7 +96,8 @@ fn drills_change_no_signed_message() {
             assert_safe(&world);
             world.signed()
         };
-        let (without, with) = (run(0), run(3));
+        let without = run(0);
+        let with = run(3);
         assert_ne!(with, without, "seed {seed}: the drills have no effect");
         for ((validator, root), signers) in &with {
             let known = without.get(&(*validator, *root));

@@ -24,12 +24,14 @@ fn account(world: &World, operator: OperatorIndex, wanted: Duty) -> DutyAccount 
     for (_, event) in world.reports().iter().filter(|(from, _)| *from == operator) {
         match event {
             DutyEvent::Decided { duty, round, leader, after_ms } if *duty == wanted => {
-                (account.leader, account.round) = (Some(leader.share().get()), Some(round.get()));
+                account.leader = Some(leader.share().get());
+                account.round = Some(round.get());
                 account.agreed_ms = Some(*after_ms);
             }
             DutyEvent::Finished { duty, signers, fetched_ms, after_ms, .. } if *duty == wanted => {
                 account.signers = signers.iter().map(|share| share.get()).collect();
-                (account.fetched_ms, account.sent_ms) = (*fetched_ms, *after_ms);
+                account.fetched_ms = *fetched_ms;
+                account.sent_ms = *after_ms;
             }
             _ => {}
         }

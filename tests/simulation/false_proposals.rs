@@ -77,7 +77,8 @@ fn node_signs_nothing_while_its_predecessor_still_runs() {
         let mut world = World::seeded(seed).validators(4).with_history_queries().successor(1, 17).start();
         world.run_until(45);
         world.assert_no_slashable_pair();
-        let (old, new) = (world.voted(1), world.voted(5));
+        let old = world.voted(1);
+        let new = world.voted(5);
         assert!((20..44).all(|slot| old.contains(&slot)), "seed {seed}: {old:?}");
         let both: BTreeSet<u64> = old.intersection(&new).copied().collect();
         assert_eq!(both, BTreeSet::new(), "seed {seed}: slots in which both have signed");

@@ -362,7 +362,8 @@ fn random_faults_cause_no_conflict_and_duties_recover() {
         }
         for _ in 0..rng.random_range(0..6) {
             let number = rng.random_range(1..=operators);
-            let (slot, after_ms) = (rng.random_range(1..6), rng.random_range(0..12_000));
+            let slot = rng.random_range(1..6);
+            let after_ms = rng.random_range(0..12_000);
             world.restart(number, slot, after_ms, rng.random_range(20..6_000));
         }
         world.run_until(11);

@@ -102,7 +102,8 @@ impl Charon {
     pub fn restart(&mut self) {
         self.starts += 1;
         let log = self.folder.with_extension(format!("{}.log", self.starts));
-        (self.process, self.ignored) = (Running::start(copy(&self.command), &log), 0);
+        self.process = Running::start(copy(&self.command), &log);
+        self.ignored = 0;
     }
 
     /// Leaves the errors so far out of [`Self::complaints`].

@@ -117,7 +117,8 @@ impl InclusionCheck {
         fault: Option<Slot>,
         paid: &[(&str, &str)],
     ) -> InclusionResult {
-        let (mut missing, mut wrong) = (Vec::new(), Vec::new());
+        let mut missing = Vec::new();
+        let mut wrong = Vec::new();
         for (slot, validator) in self.proposers.range(slots.clone()) {
             let Some(pays) = self.blocks.get(slot) else {
                 missing.push(format!("validator {validator} has no block in slot {slot}"));

@@ -103,7 +103,8 @@ pub fn run(arguments: &[&str]) -> Output {
 
 /// Exit status, standard output and standard error of a command.
 pub fn output_text(output: &Output) -> String {
-    let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let out = String::from_utf8_lossy(&output.stdout);
+    let err = String::from_utf8_lossy(&output.stderr);
     format!("{}\n{out}{err}", output.status)
 }
 
@@ -342,7 +343,8 @@ pub fn form_cluster(cluster: &Path, nodes: usize, version: &str, validators: usi
     let network = ["--testnet-name", "devnet", "--testnet-fork-version", version];
     let network =
         [&network[..], &["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]].concat();
-    let (place, count) = (cluster.display().to_string(), validators.to_string());
+    let place = cluster.display().to_string();
+    let count = validators.to_string();
     let plan = ["create", "dkg", "--name", "devnet", "--output-dir", &place, "--operator-enrs", &records];
     let plan = [&plan[..], &["--num-validators", &count]].concat();
     let addresses = ["--withdrawal-addresses", BURN_ADDRESS, "--fee-recipient-addresses", BURN_ADDRESS];

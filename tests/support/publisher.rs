@@ -70,7 +70,8 @@ impl Publisher {
 
     /// Serves a file, and returns its entry for a catalogue.
     pub fn file(&self, name: &str, content: Vec<u8>) -> Download {
-        let (bytes, sha256) = (content.len() as u64, hex::encode(Sha256::digest(&content)));
+        let bytes = content.len() as u64;
+        let sha256 = hex::encode(Sha256::digest(&content));
         self.served().files.insert(format!("/files/{name}"), content.into());
         Download { name: name.into(), url: format!("{}/files/{name}", self.url), bytes, sha256 }
     }
@@ -132,7 +133,8 @@ pub fn archive(path: &str, program: &[u8]) -> Vec<u8> {
 }
 
 fn answer(mut stream: TcpStream, served: &Mutex<Served>) -> io::Result<()> {
-    let (mut request, mut head) = (BufReader::new(stream.try_clone()?), String::new());
+    let mut request = BufReader::new(stream.try_clone()?);
+    let mut head = String::new();
     while !head.ends_with("\r\n\r\n") && request.read_line(&mut head)? > 0 {}
     let target = head.split(' ').nth(1).unwrap_or_default();
     let range = head.split_once("bytes=").and_then(|(_, rest)| rest.split('-').next()?.parse::<usize>().ok());
@@ -145,7 +147,8 @@ fn answer(mut stream: TcpStream, served: &Mutex<Served>) -> io::Result<()> {
     served.offsets.extend(range);
     let cuts = range.is_some() && std::mem::take(&mut served.cuts);
     drop(served);
-    let (status, rest) = (if range.is_some() { 206 } else { 200 }, &content[range.unwrap_or(0)..]);
+    let status = if range.is_some() { 206 } else { 200 };
+    let rest = &content[range.unwrap_or(0)..];
     write!(stream, "HTTP/1.1 {status} OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n", rest.len())?;
     stream.write_all(&rest[..if cuts { rest.len() / 2 } else { rest.len() }])
 }

@@ -102,7 +102,9 @@ impl RecordedMessage {
     fn read(line: &str) -> Option<Self> {
         let (name, digits) = line.split_once(' ')?;
         let mut parts = name.rsplitn(3, '/');
-        let (share, slot, kind) = (parts.next()?, parts.next()?, parts.next()?);
+        let share = parts.next()?;
+        let slot = parts.next()?;
+        let kind = parts.next()?;
         let from = ShareIndex::new(share.parse().ok()?)?.operator();
         Some(Self { kind: kind.to_owned(), slot: slot.parse().ok()?, from, bytes: hex::decode(digits).ok()? })
     }
@@ -133,7 +135,8 @@ impl ChainFile {
     fn into_spec(self) -> ChainSpec {
         let fork = |(name, epoch, version)| ScheduledFork { name, epoch, version };
         let forks = ForkSchedule::new(self.forks.into_iter().map(fork).collect(), self.horizon);
-        let (genesis, root) = (self.genesis_time_ms, self.genesis_validators_root);
+        let genesis = self.genesis_time_ms;
+        let root = self.genesis_validators_root;
         let forks = forks.expect("the forks are in order");
         let spec = ChainSpec::new(genesis, root, self.slot_ms, self.slots_per_epoch, forks);
         spec.expect("the chain has valid lengths").with_preset(self.preset)

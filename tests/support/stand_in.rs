@@ -101,7 +101,9 @@ fn attack(node: &Path) {
 
 /// Answers one request.
 fn answer(mut stream: TcpStream, root: &str) -> io::Result<()> {
-    let (mut request, mut head, mut length) = (BufReader::new(stream.try_clone()?), String::new(), 0);
+    let mut request = BufReader::new(stream.try_clone()?);
+    let mut head = String::new();
+    let mut length = 0;
     while !head.ends_with("\r\n\r\n") && request.read_line(&mut head)? > 0 {}
     if let Some((_, rest)) = head.to_lowercase().split_once("content-length: ") {
         length = rest.lines().next().and_then(|number| number.parse().ok()).unwrap_or(0);

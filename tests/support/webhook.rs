@@ -10,7 +10,8 @@ pub fn webhook() -> (String, std::sync::mpsc::Receiver<String>) {
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.expect("a connection");
-            let (mut request, mut byte) = (Vec::new(), [0]);
+            let mut request = Vec::new();
+            let mut byte = [0];
             while !has_complete_body(&request) {
                 match stream.read(&mut byte) {
                     Ok(1) => request.extend_from_slice(&byte),

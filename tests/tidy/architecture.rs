@@ -353,7 +353,8 @@ fn drawn() -> BTreeMap<String, BTreeSet<String>> {
 
 #[test]
 fn drawing_has_only_real_dependencies_and_a_path_for_each() {
-    let (workspace, drawn) = (workspace(), drawn());
+    let workspace = workspace();
+    let drawn = drawn();
     let of_tests = ["hearth-tests", "hearth-testkit", "hearth-soak", "hearth-fuzz", "hearth-world"];
     let is_drawn = |name: &String| name.starts_with("hearth-") && !of_tests.contains(&name.as_str());
     for package in workspace.workspace_packages().into_iter().filter(|package| is_drawn(&package.name)) {

@@ -75,7 +75,8 @@ fn citations(comment: &str) -> Vec<Citation<'_>> {
 
 /// Text of each paragraph of comments.
 fn comments(source: &str) -> Vec<String> {
-    let (mut comments, mut comment) = (Vec::new(), String::new());
+    let mut comments = Vec::new();
+    let mut comment = String::new();
     for line in source.lines().map(str::trim_start) {
         let is_comment = ["//", "/*", "* "].iter().any(|mark| line.starts_with(mark));
         let text = line.trim_start_matches(['/', '!', '*']).trim();
@@ -108,7 +109,8 @@ fn cited_pages_and_chapters_exist() {
     for folder in SOURCES {
         sources(&workspace().join(folder), &mut files);
     }
-    let (mut count, mut faults) = (0, Vec::new());
+    let mut count = 0;
+    let mut faults = Vec::new();
     for file in files {
         let source = std::fs::read_to_string(&file).expect("a source file");
         for comment in comments(&source) {

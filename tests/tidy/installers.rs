@@ -78,7 +78,8 @@ fn update_on_windows_starts_the_always_on_node() {
     assert!(text("windows/always-on.ps1").contains("Register-ScheduledTask -TaskName 'Hearth node'"));
     let script = text("windows/hearth.nsi");
     let update = script.split("Section \"Uninstall\"").next().unwrap();
-    let (files, start) = (update.find(r#"File "*.*""#), update.find(r#"schtasks.exe /Run /TN "Hearth node""#));
+    let files = update.find(r#"File "*.*""#);
+    let start = update.find(r#"schtasks.exe /Run /TN "Hearth node""#);
     // The task starts at boot only, and the installer has stopped its node.
     assert!(files.is_some() && files < start, "{update}");
 }
@@ -88,7 +89,8 @@ fn removal_on_windows_stops_a_node_that_has_just_started() {
     let script = text("windows/hearth.nsi");
     let removal = script.split("Section \"Uninstall\"").nth(1).unwrap();
     let repeated = removal.split("${DoWhile}").nth(1).unwrap().split("${Loop}").next().unwrap();
-    let (stop, delete) = (r#"hearth.exe" stop --yes"#, r#"Delete "$INSTDIR\hearth.exe""#);
+    let stop = r#"hearth.exe" stop --yes"#;
+    let delete = r#"Delete "$INSTDIR\hearth.exe""#;
     assert!(repeated.find(stop) < repeated.find(delete) && repeated.contains(stop), "{repeated}");
 }
 
@@ -176,7 +178,8 @@ mod linux {
             return hearth_testkit::skip("NSIS is not installed (Debian: nsis)");
         }
         let folder = tempfile::tempdir().unwrap();
-        let (programs, installer) = (folder.path().join("the programs"), folder.path().join("setup.exe"));
+        let programs = folder.path().join("the programs");
+        let installer = folder.path().join("setup.exe");
         fs::create_dir(&programs).unwrap();
         for name in ["icon.ico", "icon.png"] {
             fs::copy(workspace().join("src-tauri/icons").join(name), programs.join(name)).unwrap();
@@ -379,7 +382,8 @@ mod macos {
         for folder in ["Contents/Resources", "Contents/MacOS"] {
             fs::create_dir_all(app.path().join(folder)).unwrap();
         }
-        let (script, ran) = (app.path().join("Contents/Resources/always-on.sh"), app.path().join("ran"));
+        let script = app.path().join("Contents/Resources/always-on.sh");
+        let ran = app.path().join("ran");
         fs::write(&script, text("macos/always-on.sh")).unwrap();
         let program = app.path().join("Contents/MacOS/hearth");
         hearth_testkit::write_program(&program, &format!("#!/bin/sh\ntouch '{}'\n", ran.display()));

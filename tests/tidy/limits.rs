@@ -52,7 +52,8 @@ fn links(page: &str) -> Vec<Linked<'_>> {
     let link = |part: &'_ str| part.split_once(')').map(|(constant, _)| constant.len());
     let mut found = Vec::new();
     for (at, _) in page.match_indices("](../") {
-        let (before, after) = (&page[..at], &page[at + 2..]);
+        let before = &page[..at];
+        let after = &page[at + 2..];
         let text = before.rsplit_once('[').unwrap().1;
         let constant = &after[..link(after).unwrap()];
         if constant.contains('#') {
@@ -137,7 +138,9 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn every_protocol_and_local_service_is_on_the_page() {
-    let (page, mut count, mut missing) = (page(), 0, Vec::new());
+    let page = page();
+    let mut count = 0;
+    let mut missing = Vec::new();
     let sources = files(&workspace().join("crates"));
     for file in sources.iter().filter(|file| file.extension().is_some_and(|extension| extension == "rs")) {
         let source = fs::read_to_string(file).unwrap();
@@ -174,8 +177,8 @@ fn memory_of_a_peer_is_enough_for_two_of_the_longest_messages() {
         let constant = &format!("../../crates/obol/obol/src/wire/{constant}");
         Linked { text: "", constant }.in_code()
     };
-    let (block, entry) =
-        (in_code("mod.rs#CONSENSUS_FRAME_BYTES") >> 20, in_code("partial.rs#MAX_ENTRY_BYTES") >> 10);
+    let block = in_code("mod.rs#CONSENSUS_FRAME_BYTES") >> 20;
+    let entry = in_code("partial.rs#MAX_ENTRY_BYTES") >> 10;
     for text in [
         format!("two of the longest messages: {} MiB plus {} KiB for each validator", 2 * block, 2 * entry),
         format!("Partial signatures: {entry} KiB more for each validator"),

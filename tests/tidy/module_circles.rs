@@ -52,7 +52,8 @@ fn add_module<'a>(
     tokens: &[&'a str],
     modules: &mut Vec<Module<'a>>,
 ) {
-    let (mut own, mut rest) = (Vec::new(), tokens);
+    let mut own = Vec::new();
+    let mut rest = tokens;
     while let [first, after @ ..] = rest {
         rest = match rest {
             ["#", "[", "cfg", "(", "test", ..] | ["#", "[", "cfg", "(", "all", "(", "test", ..] => {
@@ -84,7 +85,8 @@ fn add_module<'a>(
 
 /// Names that a module defines or imports, each with the start of its path.
 fn names<'a>(module: &Module<'a>) -> Vec<(&'a str, &'a str)> {
-    let (mut found, mut rest) = (Vec::new(), module.tokens.as_slice());
+    let mut found = Vec::new();
+    let mut rest = module.tokens.as_slice();
     while let [keyword, after @ ..] = rest {
         if matches!(*keyword, "struct" | "enum" | "trait" | "type" | "fn" | "const" | "static") {
             found.extend(after.first().map(|name| (*name, *name)));
@@ -125,7 +127,8 @@ fn root_names<'a>(modules: &[Module<'a>]) -> BTreeMap<&'a str, &'a str> {
 
 /// Paths of a tree such as `{a::X, b::{Y, Z}}`, or the one path at the start.
 fn paths<'t, 'a>(tokens: &'t [&'a str]) -> impl Iterator<Item = &'t [&'a str]> {
-    let (is_tree, mut depth) = (tokens.first() == Some(&"{"), 0_usize);
+    let is_tree = tokens.first() == Some(&"{");
+    let mut depth = 0_usize;
     split_item(tokens).0.split(move |token| {
         match *token {
             "{" => depth += 1,
@@ -138,7 +141,8 @@ fn paths<'t, 'a>(tokens: &'t [&'a str]) -> impl Iterator<Item = &'t [&'a str]> {
 
 /// Uses between the top-level modules of the crate with this root.
 fn edges<'a>(sources: &'a Sources, root: &str) -> Edges<'a> {
-    let (mut edges, mut modules) = (Edges::new(), Vec::new());
+    let mut edges = Edges::new();
+    let mut modules = Vec::new();
     let Some((file, source)) = sources.get_key_value(root) else { return edges };
     add_module(sources, (file, Vec::new()), &tokenize(source), &mut modules);
     let origins = root_names(&modules);
@@ -167,7 +171,8 @@ fn edges<'a>(sources: &'a Sources, root: &str) -> Edges<'a> {
 
 /// Modules that a module uses, also through others.
 fn reached<'a>(edges: &Edges<'a>, from: &'a str) -> BTreeSet<&'a str> {
-    let (mut reached, mut open) = (BTreeSet::new(), vec![from]);
+    let mut reached = BTreeSet::new();
+    let mut open = vec![from];
     while let Some(module) = open.pop() {
         let used = edges.keys().filter(|(user, _)| *user == module).map(|(_, used)| *used);
         open.extend(used.filter(|used| reached.insert(*used)));
@@ -202,7 +207,8 @@ fn read_sources(folder: &Path, above: &str, sources: &mut Sources) {
 fn top_level_modules_use_each_other_without_circles() {
     let mut folders = crate::architecture::folders_of_crates();
     folders.extend(["src-tauri", "xtask"].map(|folder| workspace().join(folder)));
-    let (mut count, mut found) = (0, Vec::new());
+    let mut count = 0;
+    let mut found = Vec::new();
     for folder in folders {
         let mut sources = Sources::new();
         read_sources(&folder.join("src"), "", &mut sources);
@@ -240,7 +246,8 @@ fn reader_finds_each_form_of_use_outside_of_tests_and_text() {
 #[test]
 fn circle_is_shown_with_file_and_name_of_each_use() {
     let root = "mod a; mod b; mod c; pub use a::A;";
-    let (a, inner) = ("use crate::b::{B, C};", "use crate::A;");
+    let a = "use crate::b::{B, C};";
+    let inner = "use crate::A;";
     let files = [("lib.rs", root), ("a.rs", a), ("b.rs", "mod inner;"), ("b/inner.rs", inner), ("c.rs", inner)];
     let sources = Sources::from(files.map(|(file, source)| (file.to_owned(), source.to_owned())));
     let expected = "{\"a\", \"b\"}\n  a uses b (a.rs: b::B)\n  b uses a (b/inner.rs: A)";

@@ -29,7 +29,9 @@ struct Use {
 fn parse(arguments: &str) -> Option<Use> {
     let mut tokens = TOKEN.find_iter(arguments).map(|token| token.as_str());
     let key = tokens.next()?.strip_prefix('"')?.strip_suffix('"')?.to_owned();
-    let (mut depth, mut before, mut values) = (0_usize, "", BTreeSet::new());
+    let mut depth = 0_usize;
+    let mut before = "";
+    let mut values = BTreeSet::new();
     for token in tokens {
         match token {
             "(" | "[" | "{" => depth += 1,
@@ -50,7 +52,8 @@ fn uses(source: &str) -> Vec<Use> {
 
 /// Differences between a language and the uses of its texts.
 fn faults(texts: &Texts, uses: &[Use]) -> Vec<String> {
-    let (mut faults, mut unused) = (Vec::new(), texts.keys().cloned().collect::<BTreeSet<_>>());
+    let mut faults = Vec::new();
+    let mut unused = texts.keys().cloned().collect::<BTreeSet<_>>();
     for Use { key, values } in uses {
         let mut forms = vec![key.clone()];
         let mut needed = BTreeSet::new();
@@ -91,7 +94,8 @@ fn read_sources(folder: &Path, found: &mut impl FnMut(&Path, &str)) {
 /// Reads the event from the arguments of a macro such as `warn!`: the only text without a name. More source may
 /// follow.
 fn event(arguments: &str) -> Option<String> {
-    let (mut depth, mut before) = (0_usize, ",");
+    let mut depth = 0_usize;
+    let mut before = ",";
     for token in TOKEN.find_iter(arguments).map(|token| token.as_str()) {
         match token {
             "(" | "[" | "{" => depth += 1,
@@ -111,7 +115,8 @@ fn event(arguments: &str) -> Option<String> {
 fn events(source: &str) -> Vec<(&str, Option<String>)> {
     let shipped = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let calls = EVENT.captures_iter(shipped).filter_map(|call| {
-        let (macro_name, level) = (call.get(0)?, call.get(1)?);
+        let macro_name = call.get(0)?;
+        let level = call.get(1)?;
         Some((level.as_str(), event(shipped.get(macro_name.end()..)?)))
     });
     calls.collect()
@@ -140,7 +145,8 @@ fn every_language_has_exactly_the_texts_that_are_used() {
 
 #[test]
 fn every_warning_and_error_in_the_log_has_an_explanation() {
-    let (mut urgent, mut others) = (BTreeSet::new(), BTreeSet::new());
+    let mut urgent = BTreeSet::new();
+    let mut others = BTreeSet::new();
     for folder in ["crates", "src-tauri/src"] {
         let folder = workspace().join(folder);
         read_sources(&folder, &mut |path, source| {

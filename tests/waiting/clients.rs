@@ -57,7 +57,8 @@ fn one_command_leads_to_an_attestation_and_a_removal_leaves_only_the_files_of_th
         let mut world = World::new(3).await;
         let home = world.home(0).display().to_string();
         world.catalogue.clients[0].environment.insert("STAND_IN_TRIES".into(), home);
-        let (mut window, direct) = (world.start(&[]).await, world.beacon.url());
+        let mut window = world.start(&[]).await;
+        let direct = world.beacon.url();
         world.start(&["--beacon-node", &direct]).await;
         assert!(!world.home(0).join("clients-catalogue.json").exists(), "a catalogue was requested unasked");
 
@@ -124,7 +125,8 @@ fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_
     isolated(async {
         let mut world = World::new(3).await;
         world.start(&[]).await;
-        let (record, programs) = (world.home(0).join("clients.json"), world.clients(0).join("programs"));
+        let record = world.home(0).join("clients.json");
+        let programs = world.clients(0).join("programs");
         let downloads = world.clients(0).join("downloads");
         let state = || (std::fs::read(&record).unwrap(), names_in(&programs), names_in(&downloads));
         world.install(0);
@@ -218,7 +220,8 @@ fn provider_on_another_chain_is_named_and_its_beacon_node_stays_unused() {
 fn other_operators_expose_a_chain_on_which_all_providers_agree_and_confirm_the_real_one_alone() {
     isolated(async {
         let mut world = World::new(3).await;
-        let (direct, providers) = (world.beacon.url(), ["a", "b", "c"]);
+        let direct = world.beacon.url();
+        let providers = ["a", "b", "c"];
         let named = providers.map(|name| world.publisher.provider(name, FORGED, true));
         let mut window = world.start(&[]).await;
         for _ in 1..3 {

@@ -99,7 +99,8 @@ fn announce(progress: DepositProgress) -> AnnounceDepositRequest {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rest_is_due_once_the_chain_has_the_planned_address() {
     let mut friends = Friends::start().await;
-    let (mut maya, mut sam) = (friends.window(0).await, friends.window(1).await);
+    let mut maya = friends.window(0).await;
+    let mut sam = friends.window(1).await;
     let all_ready = |view: &NodeView| {
         view.clusters.first().is_some_and(|cluster| {
             let mut seats = cluster.seats.iter();

@@ -45,7 +45,8 @@ fn on_chain(friends: &Friends, at_ms: u64) -> [i64; 4] {
 
 /// Difference between an attested and a missed epoch of a validator on the chain.
 fn cost_of_a_miss(friends: &Friends) -> u64 {
-    let (balances, head) = (friends.chain.balances(), friends.head());
+    let balances = friends.chain.balances();
+    let head = friends.head();
     let states: Vec<BTreeMap<ValidatorIndex, Account>> =
         (0..head.get()).filter_map(|slot| balances.at(Slot::new(slot))).collect();
     let changes = states.windows(2).flat_map(|pair| match pair {
@@ -56,7 +57,8 @@ fn cost_of_a_miss(friends: &Friends) -> u64 {
         _ => Vec::new(),
     });
     let changes: Vec<i64> = changes.filter(|change| *change != 0).collect();
-    let (least, most) = (changes.iter().min(), changes.iter().max());
+    let least = changes.iter().min();
+    let most = changes.iter().max();
     least.zip(most).map_or(0, |(least, most)| most.abs_diff(*least))
 }
 
@@ -77,7 +79,8 @@ async fn every_amount_agrees_with_the_chain() {
     };
     friends.until("the cluster earns", gained).await;
     let found = shown(&friends);
-    let (before, now) = (on_chain(&friends, found.since_ms), on_chain(&friends, found.at_ms));
+    let before = on_chain(&friends, found.since_ms);
+    let now = on_chain(&friends, found.at_ms);
     let balance = found.balance.map(|balance| balance.get().cast_signed());
     assert_eq!(balance, Some(now[3]), "balance");
     let total = [found.total.gwei, found.total.withdrawn.get().cast_signed(), 0];

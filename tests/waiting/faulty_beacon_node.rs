@@ -151,7 +151,8 @@ async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn false_source_or_target_leads_to_no_slashable_votes() {
     let mut friends = Friends::new(OPERATORS, (1_000, SLOTS_PER_EPOCH), |chain| chain).await;
-    let (chain, address) = (friends.chain.clone(), friends.url.trim_start_matches("http://").to_owned());
+    let chain = friends.chain.clone();
+    let address = friends.url.trim_start_matches("http://").to_owned();
     let proxy = Arc::new(FaultyProxy { chain, address, state: Mutex::default() });
     let mut urls = Vec::new();
     for operator in 0..OPERATORS {
@@ -252,7 +253,9 @@ impl FaultyProxy {
     /// Changes the fault for all operators.
     fn set_fault(&self, fault: Option<(&'static str, Fault)>) {
         let mut state = self.state();
-        (state.fault, state.number, state.received_by) = (fault, state.number + 1, BTreeSet::new());
+        state.fault = fault;
+        state.number += 1;
+        state.received_by = BTreeSet::new();
     }
 
     fn state(&self) -> MutexGuard<'_, ProxyState> {

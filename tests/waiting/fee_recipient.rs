@@ -195,7 +195,8 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
             let wanted = run(&["fee-recipient", WANTED, "--yes", "--data-dir", &home]);
             assert!(wanted.status.success(), "{}", output_text(&wanted));
         }
-        let (wanted, deadline) = (WANTED.parse().ok(), Instant::now() + TIMEOUT);
+        let wanted = WANTED.parse().ok();
+        let deadline = Instant::now() + TIMEOUT;
         while chain.lock().registered(ValidatorIndex::new(0)) != wanted {
             assert!(Instant::now() < deadline, "{LATE} no registration with {WANTED}");
             tokio::time::sleep(PAUSE).await;

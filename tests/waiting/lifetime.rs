@@ -87,7 +87,8 @@ async fn add_webhook(window: &mut Client, url: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn three_crashes_of_a_node_send_one_alert() {
-    let (home, (url, mut messages)) = (Home::new(), webhook().await);
+    let home = Home::new();
+    let (url, mut messages) = webhook().await;
     let (mut node, mut window) = home.start().await;
     add_webhook(&mut window, &url).await;
     for _ in 0..3 {
@@ -113,7 +114,8 @@ async fn three_crashes_of_a_node_send_one_alert() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for processes: `cargo xtask test --long` runs it"]
 async fn reported_exit_sends_an_alert_that_the_next_start_ends() {
-    let (home, (url, mut messages)) = (Home::new(), webhook().await);
+    let home = Home::new();
+    let (url, mut messages) = webhook().await;
     let (mut node, mut window) = home.start().await;
     add_webhook(&mut window, &url).await;
     let report = |result: &str, status: &str| {

@@ -62,7 +62,8 @@ async fn start_proxy(to: &str, rejects: Arc<AtomicBool>) -> String {
     let url = format!("http://{}", listener.local_addr().expect("a listener has an address"));
     tokio::spawn(async move {
         while let Ok((near, _)) = listener.accept().await {
-            let (to, rejects) = (to.clone(), Arc::clone(&rejects));
+            let to = to.clone();
+            let rejects = Arc::clone(&rejects);
             tokio::spawn(async move { forward(near, &to, &rejects).await.unwrap_or_default() });
         }
     });
@@ -96,11 +97,10 @@ async fn history(friends: &Friends, number: u8) -> HistoryReply {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() {
     let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
-    let (one, others) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
-    let (of_one, of_others) = (
-        start_proxy(&friends.url, Arc::clone(&one)).await,
-        start_proxy(&friends.url, Arc::clone(&others)).await,
-    );
+    let one = Arc::new(AtomicBool::new(false));
+    let others = Arc::new(AtomicBool::new(false));
+    let of_one = start_proxy(&friends.url, Arc::clone(&one)).await;
+    let of_others = start_proxy(&friends.url, Arc::clone(&others)).await;
     friends.start_at(|number| if number == 4 { &of_one } else { &of_others }, |_, _| {});
     friends.until("all sign", |friends| friends.ask(4, &["status"]).contains("ooo ")).await;
     friends.epochs_pass(3).await;
@@ -118,7 +118,8 @@ async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() 
         |friends: &Friends| friends.ask(4, &["duties", "--misses"]).contains("This node took no part");
     friends.until("duties that no operator knew are missed", is_listed).await;
     friends.epochs_pass(5).await;
-    let (total, end) = (history(&friends, 4).await.total, friends.head().get() - 8);
+    let total = history(&friends, 4).await.total;
+    let end = friends.head().get() - 8;
     let lacking =
         end - friends.votes_since(Slot::default()).iter().filter(|(slot, _)| slot.get() < end).count() as u64;
     assert!(

@@ -103,7 +103,8 @@ fn try_all(node: &Path) -> usize {
     if File::create(node.join("left-by-another")).is_ok() {
         println!("reached the folder, to create a file");
     }
-    let (mut folders, mut tried) = (vec![node.to_owned()], 0);
+    let mut folders = vec![node.to_owned()];
+    let mut tried = 0;
     while let Some(folder) = folders.pop() {
         // Files in a folder that cannot be listed may have known names.
         let listed = fs::read_dir(&folder).map(|entries| entries.flatten().map(|entry| entry.path()).collect());

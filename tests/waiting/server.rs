@@ -12,7 +12,8 @@ use crate::friends::Friends;
 
 /// Status of a page on a port of this computer. `None`: nothing responds.
 fn status_of(port: u16, page: &str) -> Option<u16> {
-    let (mut stream, mut response) = (TcpStream::connect(("127.0.0.1", port)).ok()?, String::new());
+    let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
+    let mut response = String::new();
     write!(stream, "GET {page} HTTP/1.0\r\nhost: localhost\r\n\r\n").ok()?;
     stream.read_to_string(&mut response).ok()?;
     response.split(' ').nth(1)?.parse().ok()
@@ -21,7 +22,8 @@ fn status_of(port: u16, page: &str) -> Option<u16> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_survives_signals_and_is_ready_only_with_enough_operators() {
-    let (mut friends, port) = (Friends::new(4, (1_000, 4), |chain| chain).await, free_ports(1)[0]);
+    let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
+    let port = free_ports(1)[0];
     friends.start(|number, command| {
         command.args((number == 1).then(|| format!("--monitoring-address=:{port}")));
     });

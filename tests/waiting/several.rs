@@ -234,8 +234,8 @@ async fn empty_node_starts_a_cluster_from_charon_or_a_backup() {
     let is_left_out = |view: &NodeView| view.left_out.iter().any(|it| it.reason.contains("this cluster needs"));
     let failed = window.move_in(failing()).await.expect("it is imported").folder;
     let view = wait_for_view(&mut window, "the cluster of another network", is_left_out).await;
-    let (cluster, to) =
-        (view.left_out.first().and_then(|it| it.cluster), folder.path().join("other.hearthbackup"));
+    let cluster = view.left_out.first().and_then(|it| it.cluster);
+    let to = folder.path().join("other.hearthbackup");
     let back_up = BackUpRequest { cluster, path: to.display().to_string(), passphrase: passphrase.into() };
     assert_ne!(window.back_up(back_up).await.expect("it can be backed up").cluster, "family");
     std::fs::rename(failed, folder.path().join("removed")).expect("it is moved away");

@@ -134,7 +134,8 @@ async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
 
 /// Starts a copy of a node, as on another computer.
 fn start_clone(friends: &Friends, of: u8) -> Running {
-    let (original, clone) = (friends.home(of), friends.folder().join("clone"));
+    let original = friends.home(of);
+    let clone = friends.folder().join("clone");
     let copied = Command::new("cp").arg("-r").args([&original, &clone]).status();
     assert!(copied.is_ok_and(|status| status.success()));
     let _none = fs::remove_file(clone.join("charon-enr-private-key.lock"));
@@ -193,7 +194,8 @@ async fn node_and_its_clone_both_stop_until_one_has_ended() {
     // The clone waits until the original has sent nothing for three minutes.
     friends.timeout = 3 * TIMEOUT;
     friends.until("the clone signs", |_| !signed_since(&clone.log(), since).is_empty()).await;
-    let (original, copied) = (signed_since(&friends.log(3), from), signed_since(&clone.log(), from));
+    let original = signed_since(&friends.log(3), from);
+    let copied = signed_since(&clone.log(), from);
     assert_eq!(original.intersection(&copied).collect::<Vec<_>>(), Vec::<&Slot>::new(), "signed by both");
     assert_eq!(friends.chain.lock().slashable_pairs(), []);
 }

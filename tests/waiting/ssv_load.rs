@@ -43,7 +43,9 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut registry = Registry::with_nodes(folder.path(), 3).expect("the folder is ours");
-    let (mut subnets, mut validators, mut operators) = (Vec::new(), Vec::new(), 3);
+    let mut subnets = Vec::new();
+    let mut validators = Vec::new();
+    let mut operators = 3;
     while subnets.len() < TOPICS {
         registry.add_operator(new_key().public_key().clone());
         operators += 1;
@@ -61,7 +63,8 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
 
     let mut spec = new_chain(SLOT_MS, 32);
     spec.genesis_time = spec.genesis_time.saturating_sub((HISTORY_BLOCKS + 20) * SLOT_MS);
-    let (mut chains, mut servers) = (Vec::new(), Vec::new());
+    let mut chains = Vec::new();
+    let mut servers = Vec::new();
     for (validators, logs) in
         [(validators, registry.events.logs), (Vec::new(), own_events.clone()), (Vec::new(), own_events)]
     {
@@ -88,10 +91,11 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
         command.env("HEARTH_STATE_DIR", committee::state_folder(folder.path()));
         Running::start(command, &folder.path().join(format!("node{number}.log")))
     };
-    let (began, mut nodes) = (Instant::now(), [0, 1, 2].map(start));
+    let began = Instant::now();
+    let mut nodes = [0, 1, 2].map(start);
     let _logs = hearth_tests::LogsOfFailure { folder: folder.path().to_owned(), name: "ssv-load".into() };
-    let (mut window, node) =
-        (open_window(&folder.path().join("node0"), &mut nodes[0]).await, nodes[0].process());
+    let mut window = open_window(&folder.path().join("node0"), &mut nodes[0]).await;
+    let node = nodes[0].process();
     let view = wait_for_view(&mut window, "all committees", |view| view.clusters.len() == TOPICS).await;
     let mib = |name| {
         let signer: u64 = children(node).into_iter().filter_map(|child| memory_kib(child, "RssAnon:")).sum();
@@ -99,8 +103,11 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     };
     println!("first read of the registry: {} s, at most {} MiB", began.elapsed().as_secs(), mib("VmHWM:"));
 
-    let (address, relayed) = (view.node.ssv_operator.expect("it runs").address, Arc::new(AtomicUsize::new(0)));
-    let (subnets, counter, mut senders) = (Subnets::from_iter(subnets), Arc::clone(&relayed), Vec::new());
+    let address = view.node.ssv_operator.expect("it runs").address;
+    let relayed = Arc::new(AtomicUsize::new(0));
+    let subnets = Subnets::from_iter(subnets);
+    let counter = Arc::clone(&relayed);
+    let mut senders = Vec::new();
     let count = move |_, _, bytes: &[u8]| {
         counter.fetch_add(Crowd::has_sent(bytes).into(), Ordering::Relaxed);
         Verdict::Accept
@@ -116,12 +123,15 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
         let at = spec.slot_start(Slot::new(slot)).saturating_add(thirds * SLOT_MS / 3);
         tokio::time::sleep(Duration::from_millis(at.millis_since(now()))).await;
     };
-    let (crowd, first) = (Arc::new(crowd), spec.first_slot(epoch).get());
+    let crowd = Arc::new(crowd);
+    let first = spec.first_slot(epoch).get();
     let sign = |slot| {
         let crowd = Arc::clone(&crowd);
         tokio::task::spawn_blocking(move || crowd.messages(Slot::new(slot)))
     };
-    let (mut next, mut sent, mut most_mib) = (sign(first), 0, 0);
+    let mut next = sign(first);
+    let mut sent = 0;
+    let mut most_mib = 0;
     until(first, 0).await;
     let before = worked();
     for slot in first..first + SLOTS {
@@ -137,14 +147,16 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
         most_mib = most_mib.max(mib("VmRSS:"));
     }
     until(first + SLOTS, 0).await;
-    let (slot_ms, relayed) = ((worked() - before) / SLOTS, relayed.load(Ordering::Relaxed));
+    let slot_ms = (worked() - before) / SLOTS;
+    let relayed = relayed.load(Ordering::Relaxed);
     println!("{} messages a slot, {relayed} of {sent} relayed", sent as u64 / SLOTS);
     println!(
         "{slot_ms} ms of processor time a slot, which is {} % of 12 s; at most {most_mib} MiB",
         slot_ms / 120
     );
 
-    let (chain, own) = (chains[0].lock(), (0..(TOPICS * OWN) as u64).map(ValidatorIndex::new));
+    let chain = chains[0].lock();
+    let own = (0..(TOPICS * OWN) as u64).map(ValidatorIndex::new);
     let duties: Vec<_> =
         own.flat_map(|own| chain.inclusions(own, Slot::new(first)..=Slot::new(first + SLOTS - 3))).collect();
     let missed: Vec<_> = duties.iter().filter(|duty| duty.included_in != Some(duty.slot.next())).collect();

@@ -81,8 +81,8 @@ fn whole_key(cluster: &Path, validator: usize) -> SecretKey {
         let password = Password::saved(&read("txt")).expect("a text");
         Keystore::parse(&read("json")).and_then(|file| file.decrypt(&password)).expect("a key share")
     };
-    let (shares, points) =
-        ([share(0), share(1)], [1, 2].map(|point| OperatorId::new(point).expect("not zero")));
+    let shares = [share(0), share(1)];
+    let points = [1, 2].map(|point| OperatorId::new(point).expect("not zero"));
     recombine_secret(&[(points[0], &shares[0]), (points[1], &shares[1])]).expect("a quorum")
 }
 
@@ -114,7 +114,8 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
     let mut chain = Chain::new(new_chain(2_000, 2), keys.iter().map(SecretKey::public_key).collect());
     chain.logs.clone_from(&registry.events.logs);
     let chain = SharedChain::new(chain);
-    let (_watch, mut servers) = (SlashingWatch::of(&chain), Vec::new());
+    let _watch = SlashingWatch::of(&chain);
+    let mut servers = Vec::new();
     for _ in 0..NODES {
         servers.push(Server::start(chain.clone()).await.expect("a port is free"));
     }
@@ -133,7 +134,8 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
         has_attested(0) && operator(view).validators > 0
     })
     .await;
-    let (address, from) = (operator(&view).address, epoch() + 1);
+    let address = operator(&view).address;
+    let from = epoch() + 1;
     let flooding = async {
         while !has_attested(3) || epoch() < from + 3 {
             flood(&address, CommitteeId::of(&set(&[1, 2, 3, 4])).subnet()).await;

@@ -105,7 +105,9 @@ impl UnknownPeers {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         // Linux has all of 127.0.0.0/8.
         let sources: Vec<_> = (2..).map(|last| Ipv4Addr::new(127, 0, 0, last)).take(ADDRESSES).collect();
-        let (metrics, validator_api, peers) = (local(ports.metrics), local(ports.validator_api), ports.peers);
+        let metrics = local(ports.metrics);
+        let validator_api = local(ports.validator_api);
+        let peers = ports.peers;
         let (stop, stopped) = oneshot::channel::<()>();
         let thread = std::thread::spawn(move || {
             let runtime = Builder::new_current_thread().enable_all().build().expect("the system has a runtime");

@@ -50,7 +50,8 @@ impl PageServer {
     async fn start(node: u16, page: String, reports: mpsc::UnboundedSender<String>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
         let port = listener.local_addr().expect("it is bound").port();
-        let (seen, mut serving) = (Arc::<Mutex<Vec<Exchange>>>::default(), JoinSet::new());
+        let seen = Arc::<Mutex<Vec<Exchange>>>::default();
+        let mut serving = JoinSet::new();
         let noted = Arc::clone(&seen);
         serving.spawn(async move {
             while let Ok((browser, _)) = listener.accept().await {
@@ -67,7 +68,8 @@ impl PageServer {
 
 /// Reads a request with its body.
 async fn request(browser: &mut TcpStream) -> Option<Vec<u8>> {
-    let (mut request, mut piece) = (Vec::new(), [0; 4_096]);
+    let mut request = Vec::new();
+    let mut piece = [0; 4_096];
     loop {
         let read = browser.read(&mut piece).await.ok().filter(|read| *read > 0)?;
         request.extend_from_slice(&piece[..read]);

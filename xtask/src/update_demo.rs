@@ -133,8 +133,10 @@ fn publish(program: &Path, folder: &Path, address: &str) -> Result<()> {
         publisher(&["certify", "--root", root, "--roots", &roots, first, second, "signing.cert"])?;
     }
 
-    let (current, next) = (folder.join("hearth"), folder.join("files").join(published_program()));
-    let (built_keys, version) = (built_keys(), next_version());
+    let current = folder.join("hearth");
+    let next = folder.join("files").join(published_program());
+    let built_keys = built_keys();
+    let version = next_version();
     fs::create_dir_all(next.parent().context("a program is in a folder")?)?;
     let of_this_run = [(BUILT_ADDRESS, address), (built_keys.as_str(), roots.as_str())];
     copy_with(program, &current, &of_this_run)?;

@@ -50,7 +50,8 @@ impl TestDir {
 fn every_command_rejects_addresses_that_would_lose_money() {
     let dir = TestDir::new();
     let records = ["a", "b", "c"].map(|folder| dir.record(folder)).join(",");
-    let (typo, zero) = (ADDRESS.replace("BeAed", "BeAeb"), format!("0x{}", "0".repeat(40)));
+    let typo = ADDRESS.replace("BeAed", "BeAeb");
+    let zero = format!("0x{}", "0".repeat(40));
     let small = ADDRESS.to_lowercase();
     for (number, (network, withdrawal, fee_recipient, reason)) in [
         ("hoodi", ADDRESS, small.as_str(), None),

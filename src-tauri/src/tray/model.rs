@@ -138,7 +138,8 @@ pub(crate) fn for_chat(view: Option<&NodeView>, now_ms: u64) -> String {
         let offline =
             cluster.seats.iter().filter(|seat| seat.state == hearth_api::view::OperatorState::Offline);
         let offline: Vec<_> = offline.map(hearth_api::view::OperatorStatus::called).collect();
-        let (name, sentence) = (&cluster.name, &cluster.health.sentence);
+        let name = &cluster.name;
+        let sentence = &cluster.health.sentence;
         if offline.is_empty() {
             text!("cluster.sentence", name, sentence)
         } else {

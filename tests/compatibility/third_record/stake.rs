@@ -64,7 +64,8 @@ impl Host for Alone {
 #[tokio::test]
 async fn recorded_transactions_are_shown_and_written_with_all_fields() {
     let folder = tempfile::tempdir().unwrap();
-    let (path, text) = (folder.path().join("stake.json"), text_of("folder/stake.json"));
+    let path = folder.path().join("stake.json");
+    let text = text_of("folder/stake.json");
     fs::write(&path, &text).unwrap();
     let service = StakeService::new(folder.path(), Alone);
 

@@ -41,7 +41,8 @@ impl Cluster {
     fn new(charon: PathBuf, operators: usize) -> Self {
         let place = tempfile::tempdir().expect("a temporary folder");
         let cluster = place.path().join("0");
-        let (folder, nodes) = (cluster.display().to_string(), operators.to_string());
+        let folder = cluster.display().to_string();
+        let nodes = operators.to_string();
         // Charon knows this network, and the names of these keystores.
         let create = ["create", "cluster", "--name", "mixed", "--network", "hoodi", "--num-validators", "2"];
         let size = ["--nodes", &nodes, "--cluster-dir", &folder];
@@ -156,8 +157,8 @@ fn hearth_and_charon_operators_make_each_change() {
     // Hearth is first the new operator, and then one of those that stay.
     for program in [hearth(), charon.clone()] {
         let (newcomer, new) = cluster.newcomer(program);
-        let (old, new) =
-            (format!("--old-operator-enr={}", cluster.record(3)), format!("--new-operator-enr={new}"));
+        let old = format!("--old-operator-enr={}", cluster.record(3));
+        let new = format!("--new-operator-enr={new}");
         let mut participants = std::mem::take(&mut cluster.operators);
         participants[3] = newcomer;
         cluster.change(&["replace-operator", &old, &new], participants, None);

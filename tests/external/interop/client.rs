@@ -39,7 +39,8 @@ impl Client {
     /// Performs the duties of every slot.
     pub(crate) async fn run(self: Arc<Self>) {
         let spec = &self.signer.spec;
-        let (mut known, mut tasks) = (None::<Duties>, JoinSet::new());
+        let mut known = None::<Duties>;
+        let mut tasks = JoinSet::new();
         let mut slot = spec.slot_at(now()).unwrap_or_default().next();
         loop {
             sleep(Duration::from_millis(spec.slot_start(slot).millis_since(now()))).await;
@@ -57,7 +58,8 @@ impl Client {
     }
 
     async fn duties(&self, epoch: Epoch) -> Result<Duties, BeaconError> {
-        let (beacon, spec) = (&self.beacon, &self.signer.spec);
+        let beacon = &self.beacon;
+        let spec = &self.signer.spec;
         let ours: Vec<ValidatorIndex> = self.signer.shares.keys().copied().collect();
         let (attesters, mut proposers, members) = tokio::try_join!(
             beacon.attester_duties(spec, epoch, &ours),
@@ -71,7 +73,8 @@ impl Client {
     /// Begins the duties of a slot.
     fn begin(self: &Arc<Self>, slot: Slot, duties: &Duties, tasks: &mut JoinSet<()>) {
         if let Some(duty) = duties.proposers.iter().find(|duty| duty.slot == slot) {
-            let (client, proposer) = (Arc::clone(self), duty.validator_index);
+            let client = Arc::clone(self);
+            let proposer = duty.validator_index;
             tasks.spawn(async move { client.report(slot, "block", client.propose(slot, proposer).await) });
         }
         let attesters = duties.attesters.iter().filter(|duty| duty.slot == slot);
@@ -83,7 +86,8 @@ impl Client {
             });
         }
         if !duties.members.is_empty() {
-            let (client, members) = (Arc::clone(self), duties.members.clone());
+            let client = Arc::clone(self);
+            let members = duties.members.clone();
             tasks.spawn(async move {
                 client.report(slot, "sync committee", client.signer.serve(slot, &members).await);
             });
@@ -115,7 +119,8 @@ impl Client {
         let (path, body) = if full.is_none() {
             ("/eth/v2/beacon/blinded_blocks", signed)
         } else {
-            let (proofs, blobs) = (&contents["kzg_proofs"], &contents["blobs"]);
+            let proofs = &contents["kzg_proofs"];
+            let blobs = &contents["blobs"];
             let body = json!({ "signed_block": signed, "kzg_proofs": proofs, "blobs": blobs });
             ("/eth/v2/beacon/blocks", body)
         };

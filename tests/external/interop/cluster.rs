@@ -104,7 +104,9 @@ impl Cluster {
             .collect();
         let around = Environment { beacon: &chain.url, relay: &relay, spec: &spec };
         let options = ["--log-format=json", "--log-level=debug", "--builder-api=true"];
-        let (mut charons, mut clients, mut tasks) = (Vec::new(), Vec::new(), JoinSet::new());
+        let mut charons = Vec::new();
+        let mut clients = Vec::new();
+        let mut tasks = JoinSet::new();
         let roots = Arc::new(BlockRoots::start());
         for (number, port) in ports.iter().enumerate().skip(first_charon) {
             let shares = take_shares(&home(number));

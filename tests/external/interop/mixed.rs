@@ -74,7 +74,8 @@ async fn mixed(hearths: usize) -> Option<(Cluster, Tally)> {
     }
     println!("{hearths} of {OPERATORS} run Hearth:");
     let (tally, missing) = count(&mut cluster).await;
-    let (mut complaints, mut pings) = (Vec::new(), Vec::new());
+    let mut complaints = Vec::new();
+    let mut pings = Vec::new();
     for charon in &mut cluster.charons {
         for (warning, count) in charon.warnings() {
             println!("  warning of a Charon, {count} times: {warning}");
@@ -91,7 +92,8 @@ async fn mixed(hearths: usize) -> Option<(Cluster, Tally)> {
 /// Counts the duties of some epochs at the Hearth nodes and on the chain, and prints them. Also returns what is
 /// missing. The cluster must propose full blocks and those of a builder, which it signs blinded.
 async fn count(cluster: &mut Cluster) -> (Tally, Vec<String>) {
-    let (spec, node) = (cluster.spec.clone(), cluster.beacon_node());
+    let spec = cluster.spec.clone();
+    let node = cluster.beacon_node();
     let ours: Vec<ValidatorIndex> = cluster.clients[0].signer.shares.keys().copied().collect();
     let mut chain = InclusionCheck::new(&cluster.chain.url, &ours);
     // Charon stores no signatures for Hearth, so Hearth signs nothing in the epoch of its start and the next one.
@@ -141,7 +143,8 @@ async fn exit(cluster: &mut Cluster) {
     for client in &cluster.clients {
         client.exit(ValidatorIndex::new(0)).await.expect("Charon accepts an exit");
     }
-    let (node, last) = (cluster.beacon_node(), cluster.epoch().saturating_add(LATE_EPOCHS));
+    let node = cluster.beacon_node();
+    let last = cluster.epoch().saturating_add(LATE_EPOCHS);
     while node.validators(&[validator]).await.expect("the beacon node responds")[0].leaves.is_none() {
         assert!(cluster.epoch() < last, "{LATE} the chain has no exit of {validator}");
         sleep(Duration::from_millis(500)).await;

@@ -96,7 +96,8 @@ impl std::fmt::Display for Tally {
             let first = if leaders.is_empty() { "–".to_owned() } else { first.to_string() };
             let leaders: Vec<String> =
                 leaders.iter().map(|(leader, count)| format!("operator {leader}: {count}")).collect();
-            let (due, done) = (all.len(), done.len());
+            let due = all.len();
+            let done = done.len();
             writeln!(f, "  {:<18} {due:>4} {done:>5} {first:>12}  {}", kind.name(), leaders.join(", "))?;
         }
         let (due, first) = self.first_rounds();

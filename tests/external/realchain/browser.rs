@@ -15,7 +15,8 @@ use crate::realchain::wallet;
 pub(crate) fn sign(life: &Life, line: &str) -> (String, Option<Value>) {
     let mut command = life.command(0, &format!("{line} --browser --yes"));
     let mut hearth = command.env("BROWSER", "none").stderr(Stdio::piped()).spawn().expect("hearth starts");
-    let (mut told, mut sent) = (String::new(), None);
+    let mut told = String::new();
+    let mut sent = None;
     for line in BufReader::new(hearth.stderr.take().expect("it is piped")).lines().map_while(Result::ok) {
         if let Some(url) = line.split_whitespace().find(|word| word.starts_with("http://127.0.0.1:")) {
             sent = sent.or_else(|| visit(url));
@@ -30,7 +31,8 @@ fn visit(url: &str) -> Option<Value> {
     command.arg(workspace().join("ui/scripts/wallet.mjs"));
     command.args([url, "--chain", &CHAIN_ID.to_string(), "--account", wallet::ACCOUNT]);
     let mut browser = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("node starts");
-    let (mut answers, mut sent) = (browser.stdin.take().expect("it is piped"), None);
+    let mut answers = browser.stdin.take().expect("it is piped");
+    let mut sent = None;
     for line in BufReader::new(browser.stdout.take().expect("it is piped")).lines().map_while(Result::ok) {
         let request: Value = serde_json::from_str(&line).expect("a line of JSON");
         let result = match request["method"].as_str() {

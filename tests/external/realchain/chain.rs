@@ -140,7 +140,8 @@ impl Chain {
     pub(crate) fn run(&mut self, name: String, line: &str, is_ready: impl Fn() -> bool) {
         self.starts += 1;
         let log = self.folder.join(format!("{name}-{}.log", self.starts));
-        let (mut running, deadline) = (Running::start(self.command(line), &log), Instant::now() + TIMEOUT);
+        let mut running = Running::start(self.command(line), &log);
+        let deadline = Instant::now() + TIMEOUT;
         while !is_ready() {
             running.assert_in_time(deadline, &name);
             std::thread::sleep(PAUSE);

@@ -16,7 +16,8 @@ use crate::realchain::managed::{all_are, await_checkpoint, begin, end, install};
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn clients_from_empty_folders_to_an_update() {
     let (mut life, mut servers) = begin().await;
-    let (publisher, catalogue) = (&servers.publisher, &mut servers.catalogue);
+    let publisher = &servers.publisher;
+    let catalogue = &mut servers.catalogue;
     await_checkpoint(&mut life).await;
     for operator in 0..OPERATORS {
         install(&mut life, operator).await;

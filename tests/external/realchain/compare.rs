@@ -96,7 +96,8 @@ impl Blocks {
             (Vote::Included, found) => found.is_none(),
             (Vote::ForHead, found) => found != head(*slot),
         });
-        let (due, wrong): (_, Vec<_>) = (votes.count(), wrong.map(|((slot, _), _)| *slot).collect());
+        let due = votes.count();
+        let wrong: Vec<_> = wrong.map(|((slot, _), _)| *slot).collect();
         life.row(
             &format!(
                 "{situation}: {}",
@@ -188,7 +189,8 @@ impl Blocks {
 
 /// All duties that a node remembers. Some appear twice.
 pub(crate) async fn records(life: &mut Life, operator: usize) -> Vec<DutyRecord> {
-    let (mut window, mut all) = (life.window(operator).await, Vec::<DutyRecord>::new());
+    let mut window = life.window(operator).await;
+    let mut all = Vec::<DutyRecord>::new();
     loop {
         let before = all.last().map(|oldest| Slot::new(oldest.slot.get() + 1));
         let request = DutiesRequest { before, limit: Some(500), ..DutiesRequest::default() };

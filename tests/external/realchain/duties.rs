@@ -34,7 +34,8 @@ const FEE_CHANGE: u64 = 2 * SLOTS;
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn duties_to_exit() {
     let folder = create(12);
-    let (chain, link) = (Chain::start(folder.path(), &pubkeys(folder.path()), 3, 1), Link::to(BEACON));
+    let chain = Chain::start(folder.path(), &pubkeys(folder.path()), 3, 1);
+    let link = Link::to(BEACON);
     let mut life = Life::begin(folder, chain, [link.port; OPERATORS]);
     life.until_slot(2).await;
     wallet::fund_blobs();

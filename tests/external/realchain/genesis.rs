@@ -37,7 +37,8 @@ pub(crate) enum Fillers {
 /// Adds Geth's system contracts from `development`, and the ether of the test account.
 pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
     let read = |json: &[u8]| serde_json::from_slice::<Value>(json).expect("a genesis is JSON");
-    let (mut genesis, development) = (read(&std::fs::read(path).expect("it was made")), read(development));
+    let mut genesis = read(&std::fs::read(path).expect("it was made"));
+    let development = read(development);
     let accounts = [&genesis, &development].into_iter().filter_map(|file| file["alloc"].as_object()).flatten();
     let contracts = accounts.filter(|(_, account)| account.get("code").is_some());
     genesis["alloc"] = contracts.map(|(address, account)| (address.clone(), account.clone())).collect();

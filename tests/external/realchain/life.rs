@@ -35,8 +35,8 @@ pub(crate) struct Life {
 
 /// Creates a cluster whose validators pay to the test account.
 pub(crate) fn create(validators: usize) -> TempDir {
-    let (folder, account) =
-        (tempfile::tempdir().expect("a temporary folder"), crate::realchain::wallet::ACCOUNT);
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let account = crate::realchain::wallet::ACCOUNT;
     let line = format!(
         "create cluster --name friends --nodes {OPERATORS} --num-validators {validators} --insecure-keys --testnet-name devnet \
          --testnet-fork-version {} --testnet-chain-id {} --testnet-genesis-timestamp 1 --withdrawal-addresses {account} \
@@ -76,7 +76,8 @@ impl Life {
         }
         let log = |operator: usize| folder.path().join(format!("node{operator}.log"));
         let nodes = (0..OPERATORS).map(|at| Running::start(copy(&commands[at]), &log(at))).collect();
-        let (attesters, proposers) = (BTreeMap::new(), BTreeMap::new());
+        let attesters = BTreeMap::new();
+        let proposers = BTreeMap::new();
         println!("\n| slot | test | result | seen |\n| ---: | --- | --- | --- |");
         Self { commands, nodes, chain, folder, keys, attesters, proposers, next_epoch: 0, failed: Vec::new() }
     }

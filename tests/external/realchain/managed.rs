@@ -87,8 +87,10 @@ pub(crate) struct Servers {
 
 /// Starts the chain and the nodes.
 pub(crate) async fn begin() -> (Life, Servers) {
-    let (folder, publisher) = (create(1), Publisher::start());
-    let (place, leftovers) = (folder.path().to_owned(), Leftovers(folder.path().to_owned()));
+    let folder = create(1);
+    let publisher = Publisher::start();
+    let place = folder.path().to_owned();
+    let leftovers = Leftovers(folder.path().to_owned());
     let chain = Chain::start_with(&place, &pubkeys(&place), 3, 1, Fillers::Large);
     let base = format!("http://127.0.0.1:{BEACON}");
     let providers = [Proxy::start(&base).await, Proxy::start(&base).await, Proxy::start(&base).await];
@@ -143,7 +145,8 @@ pub(crate) async fn install(life: &mut Life, operator: usize) {
 /// Keeps the logs of all clients, and fails if a row has.
 pub(crate) fn end(life: Life, name: &str) {
     for operator in 0..OPERATORS {
-        let (file, logs) = (format!("clients{operator}.log"), life.ask(operator, "clients logs -n 2000"));
+        let file = format!("clients{operator}.log");
+        let logs = life.ask(operator, "clients logs -n 2000");
         std::fs::write(life.home(0).with_file_name(file), logs).expect("the folder is ours");
     }
     life.end(name);

@@ -204,7 +204,8 @@ async fn hand_over(life: &mut Life, owner: &mut Owner) {
     start_solo(&mut life.chain);
     life.expect("the cluster attests after two silent epochs", (stop + 5) * SLOTS, async |life| {
         // A vote of the second silent epoch can still be signed in the epoch after it.
-        let (votes, blocks) = (signed(life).await, Blocks::read(life));
+        let votes = signed(life).await;
+        let blocks = Blocks::read(life);
         let is_included = votes.iter().any(|(slot, _)| {
             let position = life.attesters.get(&(*slot, SPLIT as u64));
             position.is_some_and(|position| blocks.vote(*slot, *position).is_some())

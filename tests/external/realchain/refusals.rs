@@ -33,8 +33,8 @@ impl Request {
             ["force-exit", one] => (WITHDRAWAL_CONTRACT, vec![one], amount("0")),
             _ => panic!("{line} is no request"),
         };
-        let (data, validators) =
-            ([key(names[0]), last].concat(), names.into_iter().map(str::to_owned).collect());
+        let data = [key(names[0]), last].concat();
+        let validators = names.into_iter().map(str::to_owned).collect();
         Self { contract, data, validators }
     }
 
@@ -85,7 +85,8 @@ fn queue(name: &str) -> Value {
 pub(crate) async fn expect_ignored(life: &mut Life, requests: &[(String, &str)]) {
     for (line, words) in requests {
         let request = Request::of(line);
-        let (told, before) = (life.ask(0, &format!("stake {line} --yes")), request.state());
+        let told = life.ask(0, &format!("stake {line} --yes"));
+        let before = request.state();
         let is_simulated = request.is_accepted_in_simulation(life);
         let receipt = request.send();
         life.next_slot().await;

@@ -65,7 +65,8 @@ pub(crate) fn execute(safe: &str, path: &Path) {
     assert!(!items(&file["transactions"]).is_empty(), "{file}");
     for transaction in items(&file["transactions"]) {
         let text = |name: &str| transaction[name].as_str().expect("a text");
-        let (wei, data) = (text("value").parse().expect("a number"), sized(&bytes(&transaction["data"])));
+        let wei = text("value").parse().expect("a number");
+        let data = sized(&bytes(&transaction["data"]));
         // The kind 1 stands for the approval of the owner who sends the transaction.
         let signature = sized(&[address(ACCOUNT), word(0), vec![1]].concat());
         // A plain call without a refund of gas. The Safe then reverts if the call fails.

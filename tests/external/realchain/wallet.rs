@@ -80,7 +80,8 @@ fn pay(to: &str, wei: u128, data: &[u8]) {
 
 /// Sends a transaction, and returns its receipt. Without a receiver, it creates a contract.
 pub(crate) fn transact(to: Option<&str>, wei: u128, data: &[u8]) -> Value {
-    let (response, deadline) = (send(to.unwrap_or("0x"), wei, data, 0), Instant::now() + TIMEOUT);
+    let response = send(to.unwrap_or("0x"), wei, data, 0);
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let receipt =
             call(EXECUTION, "eth_getTransactionReceipt", &json!([response["result"]]))["result"].take();

@@ -52,7 +52,8 @@ pub fn duty(input: &[u8]) {
     };
     let Some(kind) = KINDS.get(usize::from(which % 16)).copied() else { return };
     let preset = if *which < 128 { Preset::MAINNET } else { Preset::MINIMAL };
-    let (spec, duty) = (spec.clone().with_preset(preset), Duty { slot: SLOT, kind });
+    let spec = spec.clone().with_preset(preset);
+    let duty = Duty { slot: SLOT, kind };
     signed(&spec, cluster, duty, key, data);
     agreed(&spec, duty, key, data);
 }

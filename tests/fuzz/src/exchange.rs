@@ -42,8 +42,10 @@ fn fee_recipient(cluster: &TestCluster, input: &[u8]) {
 }
 
 fn switch(cluster: &TestCluster, input: &[u8]) {
-    let (operators, threshold) = (cluster.operators(), cluster.config.threshold);
-    let (old, now) = (OldCluster { lock: ID, operators, threshold }, Epoch::new(10));
+    let operators = cluster.operators();
+    let threshold = cluster.config.threshold;
+    let old = OldCluster { lock: ID, operators, threshold };
+    let now = Epoch::new(10);
     let _lock = old_lock_in(input);
     if let Err(rejection) = SignedSwitch::unexpected(old.clone(), input, now) {
         assert_is_a_line(&rejection);
@@ -61,7 +63,8 @@ fn key_shares(cluster: &TestCluster, input: &[u8]) {
     if let Some(challenge) = Challenge::read(input, ID) {
         assert_eq!(Challenge::read(&challenge.ask(ID), ID), Some(challenge));
     }
-    let (config, me) = (&cluster.config, cluster.config.me);
+    let config = &cluster.config;
+    let me = cluster.config.me;
     for operator in OperatorIndex::all(config.operators).filter(|operator| *operator != me) {
         let held = Challenge::new([9; 32]).judge(input, config, ID, operator, me, &cluster.spec);
         assert_ne!(held, KeySharesHeld::Yes, "no key share has signed");

@@ -34,7 +34,8 @@ fn check_conflicts(database: &mut SlashingDb, history: &SigningHistory) {
         SigningRoot::new(root.map(|byte| !byte))
     };
     for signed in history.signed_attestations.iter().take(CHECKED) {
-        let (source, target) = (signed.source_epoch, signed.target_epoch);
+        let source = signed.source_epoch;
+        let target = signed.target_epoch;
         let vote = UnsignedAttestation { slot: Slot::new(0), source, target, root: other(signed.signing_root) };
         let permits = database.permit_attestations(&[(history.pubkey, vote)]).expect("memory does not fail");
         assert!(permits.iter().all(Result::is_err), "target {target} can be voted for twice");

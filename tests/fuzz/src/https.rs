@@ -54,7 +54,8 @@ async fn http2(frames: &[u8]) -> Option<Bytes> {
     let (near, mut far) = duplex(MAX_BYTES);
     let respond = async {
         let _ended = request(&mut far).await;
-        let ((mut reading, mut writing), mut nowhere) = (split(far), sink());
+        let (mut reading, mut writing) = split(far);
+        let mut nowhere = sink();
         let write = async {
             let _refused = writing.write_all(frames).await;
             let _refused = writing.shutdown().await;

@@ -42,7 +42,9 @@ fn check_parsed(json: &[u8], keystore: &Keystore) {
             rounds <= 64
         }
         "scrypt" => {
-            let (n, r, p) = (parameter("n"), parameter("r"), parameter("p"));
+            let n = parameter("n");
+            let r = parameter("r");
+            let p = parameter("p");
             assert!(n >= 2 && n.is_power_of_two() && (1..=32).contains(&r) && (1..=16).contains(&p));
             assert!(n.checked_mul(128 * r).is_some_and(|bytes| bytes <= 256 << 20), "n = {n}, r = {r}");
             n * r * p <= 1024

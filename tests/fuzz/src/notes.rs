@@ -50,7 +50,8 @@ pub fn notes(input: &[u8]) {
     }
     report(input);
     for kind in [ABOUT_NOTE, STATE_NOTE, DEPOSIT_NOTE] {
-        let (subject, until) = (Vec::new(), NOW.saturating_add(60_000));
+        let subject = Vec::new();
+        let until = NOW.saturating_add(60_000);
         let note = Note { kind: kind.into(), subject, at: NOW, until, body: input.to_vec() };
         body(&note);
         let mut author = no_notes();
@@ -70,7 +71,8 @@ pub fn notes(input: &[u8]) {
 fn report(input: &[u8]) {
     let cluster =
         ClusterSize { id: ID, operators: 4, needed: 3, genesis: UnixMillis::new(0), epoch_ms: 384_000 };
-    let (day, number) = (NOW.get() / 86_400_000, 1_u32);
+    let day = NOW.get() / 86_400_000;
+    let number = 1_u32;
     let subjects = [
         (SEEN_NOTE, day.to_be_bytes().to_vec()),
         (ABSENCE_NOTE, number.to_be_bytes().to_vec()),
@@ -159,7 +161,8 @@ mod tests {
             include_bytes!("../corpus/notes/charter").as_slice(),
             include_bytes!("../corpus/notes/charter-that-applies").as_slice(),
         ] {
-            let (subject, body) = (charter_hash(charter), charter.to_vec());
+            let subject = charter_hash(charter);
+            let body = charter.to_vec();
             let note = Note { kind: CHARTER_NOTE.into(), subject, at: NOW, until: NOW, body };
             assert!(CharterNote::read(&note, &ID).is_some());
         }

@@ -57,7 +57,8 @@ pub(crate) fn encrypted(
     number: u32,
     frames: &[u8],
 ) -> Option<Vec<u8>> {
-    let (mut head, mut frames) = ([head, &number.to_be_bytes()].concat(), frames.to_vec());
+    let mut head = [head, &number.to_be_bytes()].concat();
+    let mut frames = frames.to_vec();
     let tag = packet.encrypt_in_place(number.into(), &head, &mut frames).ok()?;
     frames.extend_from_slice(tag.as_ref());
     let (first, rest) = head.split_first_mut()?;

@@ -42,7 +42,9 @@ impl Secret {
         let suite = TLS13_CHACHA20_POLY1305_SHA256.tls13()?;
         let secret = OkmBlock::new(&self.0.lock().unwrap_or_else(PoisonError::into_inner));
         let expander = suite.hkdf_provider.expander_for_okm(&secret);
-        let (mut key, mut header, mut iv) = ([0; 32], [0; 32], [0; 12]);
+        let mut key = [0; 32];
+        let mut header = [0; 32];
+        let mut iv = [0; 12];
         for (name, out) in [("key", key.as_mut_slice()), ("hp", &mut header), ("iv", &mut iv)] {
             let label = format!("tls13 quic {name}");
             let lengths = [0, u8::try_from(out.len()).ok()?, u8::try_from(label.len()).ok()?];
@@ -64,7 +66,8 @@ static SETTINGS: LazyLock<Mutex<Option<Settings>>> = LazyLock::new(|| Mutex::new
 
 impl Settings {
     fn new() -> Option<Self> {
-        let (key, secret) = (node_key()?, Arc::new(Secret::default()));
+        let key = node_key()?;
+        let secret = Arc::new(Secret::default());
         let mut client = tls::make_client_config(&key, None).ok()?;
         client.key_log = secret.clone();
         let client = ClientConfig::new(Arc::new(QuicClientConfig::try_from(client).ok()?));
@@ -140,7 +143,9 @@ impl Side {
 pub(crate) fn after_handshake(frames: &[u8]) -> Option<Vec<u8>> {
     let settings = SETTINGS.lock().unwrap_or_else(PoisonError::into_inner);
     let Settings { client: config, server, secret } = settings.as_ref()?;
-    let (mut client, mut host, mut now) = (Side::new(None), Side::new(Some(server.clone())), Instant::now());
+    let mut client = Side::new(None);
+    let mut host = Side::new(Some(server.clone()));
+    let mut now = Instant::now();
     client.connection = Some(client.endpoint.connect(now, config.clone(), ADDRESS, "l").ok()?.1);
     let mut last = Vec::new();
     // In the last round, the client acknowledges the end of the handshake.
@@ -152,8 +157,10 @@ pub(crate) fn after_handshake(frames: &[u8]) -> Option<Vec<u8>> {
         host.send(now).iter().for_each(|packet| client.receive(packet, now));
         now += PAUSE;
     }
-    let (keys, name) = (secret.keys()?, last.get(1..9)?);
-    let (mut streams, mut read) = (Vec::new(), Vec::new());
+    let keys = secret.keys()?;
+    let name = last.get(1..9)?;
+    let mut streams = Vec::new();
+    let mut read = Vec::new();
     for (number, frames) in (FIRST_NUMBER..).zip(frames.chunks(FRAMES_BYTES)) {
         // Short head with a number of four bytes. Source: RFC 9000, 17.3.
         host.receive(&encrypted(&keys, &[&[0x43], name].concat(), number, frames)?, now);

@@ -71,7 +71,8 @@ pub fn router(input: &[u8]) {
         assert_is_a_line(&reason);
         assert!(reason.chars().count() < 100, "{reason}");
     }
-    let (mut answers, mut rest) = (Vec::new(), input);
+    let mut answers = Vec::new();
+    let mut rest = input;
     while let Some((length, bytes)) = rest.split_first() {
         let (answer, after) = bytes.split_at(bytes.len().min(usize::from(*length)));
         answers.push(answer.to_vec());

@@ -42,7 +42,8 @@ pub fn socket(input: &[u8]) {
 
 /// Returns the messages at the start of a stream, up to the first invalid one.
 fn messages<T: DeserializeOwned + PartialEq + Serialize>(stream: &[u8]) -> Vec<T> {
-    let (mut decoder, mut found) = (Decoder::default(), Vec::new());
+    let mut decoder = Decoder::default();
+    let mut found = Vec::new();
     decoder.push(stream);
     loop {
         match decoder.take::<T>() {

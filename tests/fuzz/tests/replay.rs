@@ -28,7 +28,8 @@ fn inputs_in(file: &Path) -> Vec<(String, Vec<u8>)> {
     let mut archive = zip::ZipArchive::new(std::fs::File::open(file).unwrap()).unwrap();
     let count = archive.len();
     let entry = |position| {
-        let (mut entry, mut input) = (archive.by_index(position).unwrap(), Vec::new());
+        let mut entry = archive.by_index(position).unwrap();
+        let mut input = Vec::new();
         entry.read_to_end(&mut input).unwrap();
         (entry.name().to_owned(), input)
     };

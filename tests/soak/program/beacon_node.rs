@@ -27,7 +27,8 @@ impl BeaconNode {
 
     pub(crate) fn restart(&mut self) -> Result<()> {
         let (mover, hops) = clock::mover();
-        let (chain, port) = (self.chain.clone(), self.port);
+        let chain = self.chain.clone();
+        let port = self.port;
         let serve = async move {
             let _serving = Server::start_at(chain, port).await?;
             std::future::pending::<std::io::Result<()>>().await

@@ -389,7 +389,8 @@ impl Alerts {
         track.must_since = since(track.must_since, expected == Expected::Must);
         track.unwanted_since = since(track.unwanted_since, expected == Expected::No);
         if expected == Expected::No && !track.open {
-            (track.sent, track.faulted) = (0, false);
+            track.sent = 0;
+            track.faulted = false;
         }
         track.allowed_since = since(track.allowed_since, expected != Expected::No);
         // After a sleep or start, the node does not know earlier events.
@@ -501,8 +502,11 @@ mod tests {
                 };
             if let Some(restart_ms) = restart.filter(|restart| minute >= *restart).map(|it| it * MINUTE_MS) {
                 let me = &mut at[0];
-                (me.left_ms, me.returned_ms, me.started_ms) = (restart_ms, restart_ms, restart_ms);
-                (me.interrupted_ms, me.changed_ms) = (restart_ms, restart_ms);
+                me.left_ms = restart_ms;
+                me.returned_ms = restart_ms;
+                me.started_ms = restart_ms;
+                me.interrupted_ms = restart_ms;
+                me.changed_ms = restart_ms;
             }
             let due = messages.iter().filter(|(at, ..)| *at == minute);
             let due = due.map(|(_, state, title)| Message {
@@ -527,7 +531,8 @@ mod tests {
 
     #[test]
     fn alert_must_arrive_once_with_a_cause_and_an_end() {
-        let (begin, end) = ((63, "warning", "Tomás is offline"), (121, "over", "resolved: Tomás is offline"));
+        let begin = (63, "warning", "Tomás is offline");
+        let end = (121, "over", "resolved: Tomás is offline");
         let fine = Count { sent: 1, ..Count::default() };
         for (name, messages, expected) in [
             ("sent and ended", vec![begin, end], fine),
@@ -583,7 +588,8 @@ mod tests {
     #[test]
     fn restart_of_a_node_neither_repeats_nor_forgets_an_alert() {
         let title = "Tomás is offline";
-        let (begin, end) = ((63, "warning", title), (121, "over", "resolved: Tomás is offline"));
+        let begin = (63, "warning", title);
+        let end = (121, "over", "resolved: Tomás is offline");
         let fine = Count { sent: 1, ..Count::default() };
         for (name, restart, messages, expected) in [
             ("it lasts", 90, vec![begin, end], fine),
@@ -611,9 +617,13 @@ mod tests {
                 at[0].awake = !(left..150).contains(&minute);
                 at[3].awake = minute >= 120;
                 if minute >= 150 {
-                    let (me, back_ms) = (&mut at[0], 150 * MINUTE_MS);
-                    (me.left_ms, me.returned_ms, me.started_ms) = (left * MINUTE_MS, back_ms, back_ms);
-                    (me.interrupted_ms, me.changed_ms) = (back_ms, back_ms);
+                    let me = &mut at[0];
+                    let back_ms = 150 * MINUTE_MS;
+                    me.left_ms = left * MINUTE_MS;
+                    me.returned_ms = back_ms;
+                    me.started_ms = back_ms;
+                    me.interrupted_ms = back_ms;
+                    me.changed_ms = back_ms;
                 }
                 let message = Message {
                     title: "Hearth: Tomás is offline".into(),
@@ -634,7 +644,8 @@ mod tests {
         for (are_missing, not_ended) in [(true, 0), (false, 1)] {
             let mut alerts = Alerts::default();
             let mut at = [Facts { awake: true, sees_chain: true, clock_right: true, ..Facts::default() }; 4];
-            (at[2].awake, at[3].awake) = (!are_missing, !are_missing);
+            at[2].awake = !are_missing;
+            at[3].awake = !are_missing;
             for minute in 0..HOURS * 60 {
                 let message = Message {
                     title: "Hearth: Your node does not sign".into(),
@@ -654,7 +665,8 @@ mod tests {
     fn long_absence_must_be_reported_after_the_return() {
         let here = Facts { awake: true, sees_chain: true, clock_right: true, ..Facts::default() };
         for (minutes, is_reported, missing) in [(20, false, 0), (60, false, 1), (60, true, 0)] {
-            let (mut alerts, back_ms) = (Alerts::default(), minutes * MINUTE_MS);
+            let mut alerts = Alerts::default();
+            let back_ms = minutes * MINUTE_MS;
             let me = Facts { returned_ms: back_ms, interrupted_ms: back_ms, changed_ms: back_ms, ..here };
             for minute in minutes..minutes + HOURS * 60 {
                 let report = Message {
@@ -677,7 +689,8 @@ mod tests {
         let here = Facts { awake: true, sees_chain: true, clock_right: true, ..Facts::default() };
         // The clock was set at the beginning.
         let stepped = Facts { interrupted_ms: 2 * DAY * MINUTE_MS, changed_ms: 2 * DAY * MINUTE_MS, ..here };
-        let (missed, slept) = ("Duties are missed", "Your computer slept for 2 min");
+        let missed = "Duties are missed";
+        let slept = "Your computer slept for 2 min";
         for (name, title, me, without_cause) in [
             ("no loss", missed, stepped, 1),
             ("a loss", missed, Facts { lost_ms: stepped.changed_ms, ..stepped }, 0),
@@ -709,7 +722,8 @@ mod tests {
             ("Duties are missed", true),
             ("Not enough operators to sign", true),
         ] {
-            let (mut alerts, title) = (Alerts::default(), format!("Hearth: {title}"));
+            let mut alerts = Alerts::default();
+            let title = format!("Hearth: {title}");
             let message = Message { title, message: String::new(), state: "critical".into(), operator: 1 };
             alerts.check(&at, MINUTE_MS, std::slice::from_ref(&message));
             assert_eq!(alerts.report_losses(&at), reports, "{}", message.title);

@@ -102,7 +102,8 @@ pub(crate) fn plan(seed: u64, operators: usize, length_ms: u64) -> Vec<Turn> {
                 event = Event::Sleep;
             }
             if vacation.take_if(|from| at_ms >= *from).is_some() {
-                (event, lasts) = (Event::Away, 14 * DAY_MS);
+                event = Event::Away;
+                lasts = 14 * DAY_MS;
             }
             // At the end, all operators are online for a while.
             if at_ms + lasts + (2 * HOUR_MS).min(length_ms / 4) > length_ms {

@@ -87,7 +87,8 @@ impl Watch {
     /// Waits until these processes and the other threads of this one are idle.
     pub(crate) fn wait(&mut self, others: &[u32]) -> Result<()> {
         let started = Instant::now();
-        let (mut before, mut pause_us) = (None, PAUSES_US.start);
+        let mut before = None;
+        let mut pause_us = PAUSES_US.start;
         loop {
             match self.states(others) {
                 Ok(seen) if before.as_ref() == Some(&seen) => return Ok(()),

@@ -69,9 +69,12 @@ pub(crate) fn run(start: &str) -> Result<()> {
     settings.listen = vec![start.listen.clone()];
     // QUIC closes idle connections after 10 s, which is less than a step. Routers and time servers are on other
     // computers.
-    (settings.quic, settings.map_ports, settings.time_servers) = (false, false, Vec::new());
+    settings.quic = false;
+    settings.map_ports = false;
+    settings.time_servers = Vec::new();
     // The real computer may sleep, and its battery stops no simulated node.
-    (settings.keep_awake, settings.battery_limit) = (Some(false), 0);
+    settings.keep_awake = Some(false);
+    settings.battery_limit = 0;
     settings.peers = start.peers.clone();
     settings.nickname = start.nickname.clone();
     settings.wait_for_cluster = true;

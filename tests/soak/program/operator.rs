@@ -56,7 +56,9 @@ impl Operator {
         let orders = child.stdin.take().context("no standard input")?;
         let answers = BufReader::new(child.stdout.take().context("no standard output")?);
         self.process = Some(Process { child, orders, answers });
-        (self.asleep, self.frozen, self.stopping) = (false, false, false);
+        self.asleep = false;
+        self.frozen = false;
+        self.stopping = false;
         Ok(())
     }
 
@@ -71,7 +73,8 @@ impl Operator {
 
     /// Sends a command to the node. A computer that is off or asleep does not receive it.
     pub(crate) fn order(&mut self, order: Order) -> Result<()> {
-        let (number, log) = (self.number, self.log());
+        let number = self.number;
+        let log = self.log();
         let Some(process) = self.process.as_mut().filter(|_| !self.asleep) else { return Ok(()) };
         if let Some(status) = process.child.try_wait()? {
             self.process = None;

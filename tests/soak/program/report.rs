@@ -85,7 +85,8 @@ pub(crate) fn end(out: &mut impl Write, options: &Options, outcome: &Outcome, to
         "\n{:<22}{:>12}{:>8}{:>13}{:>9}{:>7}{:>9}",
         "Node", "memory MiB", "files", "connections", "threads", "tasks", "rows"
     )?;
-    let (mut grown, rows_a_day) = (Vec::new(), Sample::rows_a_day(samples));
+    let mut grown = Vec::new();
+    let rows_a_day = Sample::rows_a_day(samples);
     for (operator, samples) in samples.iter().enumerate() {
         let (Some(first), Some(last)) = (samples.first(), samples.last()) else { continue };
         for (when, sample) in [("first day", first), ("end", last)] {

@@ -120,7 +120,8 @@ impl Soak {
 
     /// Runs the test to its end. Writes a line for each day.
     pub(crate) fn run(mut self, out: &mut impl Write) -> Result<Outcome> {
-        let (started, end) = (Instant::now(), self.genesis_ms + self.options.hours * HOUR_MS);
+        let started = Instant::now();
+        let end = self.genesis_ms + self.options.hours * HOUR_MS;
         let day = self.options.day_ms();
         let mut next_day = self.genesis_ms + day;
         while clock::now().get() < end {
@@ -216,7 +217,8 @@ impl Soak {
         }
         match event {
             Event::PowerCut | Event::Away | Event::Sleep => {
-                (facts.awake, facts.returned_ms) = (!begins, now_ms);
+                facts.awake = !begins;
+                facts.returned_ms = now_ms;
                 if begins {
                     facts.left_ms = now_ms;
                 }
@@ -275,8 +277,10 @@ impl Soak {
                 };
                 self.facts.iter_mut().filter(signs).for_each(|operator| operator.signed_ms = at_ms);
             }
-            let (duties, lost) = (&mut self.outcome.duties, due - done);
-            (duties.due, duties.done) = (duties.due + due, duties.done + done);
+            let duties = &mut self.outcome.duties;
+            let lost = due - done;
+            duties.due += due;
+            duties.done += done;
             if lost > 0 {
                 self.facts.iter_mut().for_each(|operator| operator.lost_ms = now_ms);
                 self.unreported.push(now_ms);
@@ -312,7 +316,8 @@ impl Soak {
         let operators = self.world.operators.iter_mut().zip(&self.facts);
         for ((operator, facts), samples) in operators.zip(&mut self.outcome.samples) {
             if let Some(process) = operator.awake() {
-                let (tasks, connections) = (operator.tasks()?, operator.connections()?);
+                let tasks = operator.tasks()?;
+                let connections = operator.connections()?;
                 let process = (process, now_ms.saturating_sub(facts.started_ms));
                 let first = samples.first().map_or(connections, |first| first.connections);
                 if is_settled && connections.exceed_need(first) {

@@ -70,7 +70,8 @@ pub(crate) fn main() -> Result<ExitCode> {
         validators: arguments.validators,
         empty_unsynced: arguments.empty_unsynced,
     };
-    let (started, mut out) = (Instant::now(), std::io::stdout());
+    let started = Instant::now();
+    let mut out = std::io::stdout();
     let outcome = Soak::new(&folder, options.clone())?.run(&mut out)?;
     let passed = report::end(&mut out, &options, &outcome, started.elapsed())?;
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })

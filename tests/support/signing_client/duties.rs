@@ -74,7 +74,8 @@ impl ValidatorClient {
     /// Errors: a request failed.
     pub async fn attest(&self, slot: Slot, validators: &[ValidatorIndex]) -> Result<(), String> {
         let (selected, vote) = tokio::join!(self.select(slot, validators), self.vote(slot, validators));
-        let (selected, vote) = (selected?, vote?);
+        let selected = selected?;
+        let vote = vote?;
         let path = format!(
             "/eth/v2/validator/aggregate_attestation?slot={slot}&committee_index=0&attestation_data_root={}",
             vote.root()
@@ -126,7 +127,8 @@ impl ValidatorClient {
             .iter()
             .map(|SyncDuty { validator_index, .. }| {
                 let message = NonSlashableMessage::SyncCommitteeMessage { slot, beacon_block_root: root };
-                let (validator_index, signature) = (*validator_index, self.sign(*validator_index, message));
+                let validator_index = *validator_index;
+                let signature = self.sign(validator_index, message);
                 SyncCommitteeMessage { slot, beacon_block_root: root, validator_index, signature }
             })
             .collect();

@@ -190,7 +190,9 @@ impl Run {
     /// Lets a node permit requests and continue its own.
     fn poll(&mut self, me: OperatorIndex) {
         let present = self.members.iter().filter(|(_, member)| member.is_online).map(|(operator, _)| *operator);
-        let (present, random, now) = (present.collect::<BTreeSet<_>>(), self.rng.random(), self.now);
+        let present = present.collect::<BTreeSet<_>>();
+        let random = self.rng.random();
+        let now = self.now;
         let epoch = |at: UnixMillis| Epoch::new(at.get() / EPOCH_MS);
         let Some(member) = self.members.get_mut(&me).filter(|member| member.is_online) else { return };
         let situation = Situation {

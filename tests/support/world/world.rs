@@ -328,7 +328,8 @@ impl World {
     fn start(&mut self, program: ProgramIndex) {
         let Some((clock, member)) = self.clocks.get(program).zip(self.members.get_mut(program)) else { return };
         let outputs = member.start(clock.moment(self.now));
-        let (instance, remembers) = (member.instance(), member.is_remembering());
+        let instance = member.instance();
+        let remembers = member.is_remembering();
         if self.reads_blocks {
             let peers: Vec<OperatorIndex> = member.peers().collect();
             peers.into_iter().for_each(|peer| self.send(program, peer, &Frame::Connected, 0));
@@ -356,7 +357,8 @@ impl World {
         let Some(clock) = self.clocks.get_mut(program) else { return };
         let before = clock.shows(self.now);
         clock.set(ahead_ms);
-        let (clock, shown) = (*clock, clock.shows(self.now));
+        let clock = *clock;
+        let shown = clock.shows(self.now);
         let set_back = shown.saturating_add(SLOT_MS) < before;
         let alarms: Vec<_> = self
             .queue
@@ -400,7 +402,9 @@ impl World {
 
     fn perform(&mut self, program: ProgramIndex, outputs: Vec<Output>) {
         let Some((clock, member)) = self.clocks.get(program).zip(self.members.get(program)) else { return };
-        let (instance, operator, clock) = (member.instance(), member.me(), *clock);
+        let instance = member.instance();
+        let operator = member.me();
+        let clock = *clock;
         let now = clock.shows(self.now);
         let mut outputs = VecDeque::from(outputs);
         while let Some(output) = outputs.pop_front() {

@@ -74,7 +74,8 @@ impl World {
         create_cluster(folder.path(), "family", operators, GENESIS_FORK_VERSION, &[]);
         let keys = pubkeys(folder.path()).into_iter().map(|key| PublicKey::from_bytes(key.as_bytes()).unwrap());
         let chain = SharedChain::new(Chain::new(new_chain(2_000, 2), keys.collect()));
-        let (beacon, publisher) = (Server::start(chain.clone()).await.unwrap(), Publisher::start());
+        let beacon = Server::start(chain.clone()).await.unwrap();
+        let publisher = Publisher::start();
         let geth = publisher.file("geth.tar.gz", archive("geth-linux/geth", &stand_in()));
         let geth = Publisher::recipe("Geth", geth, &["--networkid=42"]);
         let mut prysm =

@@ -46,7 +46,8 @@ struct World {
 impl World {
     /// The first validators belong to a cluster with these options. `others` more belong to none.
     fn new(cluster: Option<&[&str]>, others: u8) -> Self {
-        let (folder, mut keys) = (tempfile::tempdir().expect("a temporary folder"), Vec::new());
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let mut keys = Vec::new();
         if let Some(options) = cluster {
             create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, options);
             keys = pubkeys(folder.path());
@@ -96,7 +97,8 @@ impl World {
     fn send(&self, transaction: &Transaction) -> Slot {
         assert!(transaction.from.as_ref().is_none_or(|from| from == BURN_ADDRESS), "{transaction:?}");
         assert_eq!(transaction.chain_id, 3_735_928);
-        let (to, value) = (transaction.to.parse().expect("an address"), transaction.value_wei.parse());
+        let to = transaction.to.parse().expect("an address");
+        let value = transaction.value_wei.parse();
         let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
         self.chain.send(owner(), to, value.expect("a number"), &data).expect("the contract takes it")
     }
@@ -122,7 +124,9 @@ fn owner() -> ExecutionAddress {
 
 /// Constants with which a small and new chain takes every request.
 fn constants(withdrawability_delay: u64) -> Constants {
-    let (shard_committee_period, max_seed_lookahead, min_churn) = (0, 1, 512 * ETH);
+    let shard_committee_period = 0;
+    let max_seed_lookahead = 1;
+    let min_churn = 512 * ETH;
     Constants {
         shard_committee_period,
         max_seed_lookahead,
@@ -133,7 +137,8 @@ fn constants(withdrawability_delay: u64) -> Constants {
 }
 
 fn order(kind: StakeKind, validator: impl ToString, gwei: u64) -> PrepareStakeRequest {
-    let (validator, amount) = (validator.to_string(), (gwei > 0).then_some(Gwei::new(gwei)));
+    let validator = validator.to_string();
+    let amount = (gwei > 0).then_some(Gwei::new(gwei));
     PrepareStakeRequest { kind, validator, amount, target: None, anyway: false, seen: None }
 }
 
@@ -195,7 +200,8 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     let world = World::new(None, 4);
     (0..2).for_each(|validator| world.compound(validator, owner()));
     world.chain.balances().set_constants(constants(6));
-    let (beacon, home) = (world.beacon_node().await, world.home(0).display().to_string());
+    let beacon = world.beacon_node().await;
+    let home = world.home(0).display().to_string();
     std::fs::create_dir(&home).expect("the folder is ours");
     let mut command = Command::new(hearth());
     command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir", &home]);
@@ -247,7 +253,8 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
 async fn lone_operator_makes_both_deposits_and_forces_exits() {
     let world = World::new(Some(&["--num-validators", "2"]), 0);
     world.chain.deposits().expect([world.key(0)]);
-    let (first, second) = (world.beacon_node().await, world.beacon_node().await);
+    let first = world.beacon_node().await;
+    let second = world.beacon_node().await;
     let urls = format!("{},{}", first.url(), second.url());
     let mut command = node_commands(world.folder.path(), OPERATORS, |_| &urls).swap_remove(0);
     command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
@@ -308,7 +315,8 @@ async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert
     let url = beacon.url();
     let mut commands = node_commands(world.folder.path(), OPERATORS, |_| &url).into_iter();
     let mut next = || commands.next().expect("one for each operator");
-    let (first, second) = (next(), next());
+    let first = next();
+    let second = next();
     let ((_maya, mut maya), (_sam, mut sam)) = tokio::join!(world.start(0, &first), world.start(1, &second));
 
     let earnings = |view: &NodeView| view.clusters.first().map(|it| it.earnings.clone()).unwrap_or_default();

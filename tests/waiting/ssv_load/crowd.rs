@@ -54,7 +54,8 @@ impl Crowd {
             );
             crowd.keys.extend(key.map(|key| (id, key)));
         }
-        let (owner, mut nonce) = (OwnerAddress::new(OWNER).expect("not zero"), chain.len() as u64);
+        let owner = OwnerAddress::new(OWNER).expect("not zero");
+        let mut nonce = chain.len() as u64;
         let mut busy = subnets.iter().flat_map(|subnet| [*subnet; BUSY]);
         while nonce < VALIDATORS {
             let wanted = busy.next();
@@ -69,14 +70,13 @@ impl Crowd {
                 wanted.map_or(!subnets.contains(&subnet), |wanted| wanted == subnet)
                     && crowd.committees.iter().all(|(known, _)| known != operators)
             };
-            let (operators, mut members) =
-                (std::iter::repeat_with(draw).find(fits).expect("it never ends"), Vec::new());
+            let operators = std::iter::repeat_with(draw).find(fits).expect("it never ends");
+            let mut members = Vec::new();
             for _ in 0..COMMITTEE_VALIDATORS.min(VALIDATORS - nonce) {
                 let secret = SecretKey::generate(&mut rand::rng());
-                let (key, mut shares) = (
-                    secret.public_key(),
-                    secret.sign(&owner.message(OwnerNonce::after(nonce))).to_bytes().as_bytes().to_vec(),
-                );
+                let key = secret.public_key();
+                let mut shares =
+                    secret.sign(&owner.message(OwnerNonce::after(nonce))).to_bytes().as_bytes().to_vec();
                 shares.resize(SHARES_BYTES, 0);
                 let validator = ValidatorPubkey::new(key.to_bytes());
                 events.block = block(nonce * HISTORY_BLOCKS / VALIDATORS);
@@ -152,7 +152,8 @@ impl Duty<'_> {
 
     fn partials(&self, kind: u64, validators: &[ValidatorIndex]) -> Vec<Message> {
         self.sent(self.operators.ids().iter().map(|id| {
-            let (signature, root) = (SignatureBytes::new([1; 96]), SigningRoot::new([1; 32]));
+            let signature = SignatureBytes::new([1; 96]);
+            let root = SigningRoot::new([1; 32]);
             let items = validators.iter().map(|validator| Partial {
                 signature,
                 root,
@@ -169,7 +170,8 @@ impl Duty<'_> {
 
     /// One round, after which each operator publishes another decision.
     fn consensus(&self, value_bytes: usize) -> Vec<Message> {
-        let (ids, value) = (self.operators.ids(), vec![1; value_bytes]);
+        let ids = self.operators.ids();
+        let value = vec![1; value_bytes];
         let vote = |kind, id: &OperatorId| {
             let qbft_message = QbftMessage {
                 kind,

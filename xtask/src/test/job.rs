@@ -170,7 +170,8 @@ impl Finished {
 
     /// Prints a line if it succeeded, and its output if not.
     pub(crate) fn show(&self) {
-        let (seconds, name) = (self.took.as_secs_f64(), &self.job.name);
+        let seconds = self.took.as_secs_f64();
+        let name = &self.job.name;
         let reason = match &self.status {
             Ok(status) if status.success() => {
                 let Counts { passed, skipped, .. } = self.counts();

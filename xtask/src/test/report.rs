@@ -157,7 +157,8 @@ mod tests {
 
     /// Output of a program whose tests `a` and `b::c` have failed with these outputs.
     fn failed(tests: &[String]) -> String {
-        let (mut outputs, mut names) = (String::new(), String::new());
+        let mut outputs = String::new();
+        let mut names = String::new();
         for (name, output) in ["a", "b::c"].iter().zip(tests) {
             outputs += &format!("\n---- {name} stdout ----\n{output}");
             names += &format!("    {name}\n");

@@ -118,7 +118,8 @@ mod tests {
     }
 
     fn run(script: &str) -> Finished {
-        let (folder, mut command) = (tempfile::tempdir().unwrap(), Command::new("sh"));
+        let folder = tempfile::tempdir().unwrap();
+        let mut command = Command::new("sh");
         command.args(["-c", script]);
         Job::new("nodes", command).run(folder.path())
     }

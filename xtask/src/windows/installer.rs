@@ -136,7 +136,8 @@ impl Place {
     /// Errors: this user has Hearth. The trial would stop its node and remove its programs.
     pub(super) fn find(toolchain: &Toolchain) -> Result<Self> {
         let (local_data, on_windows) = toolchain.local_data()?;
-        let (programs, data) = (local_data.join("Hearth"), local_data.join(DATA));
+        let programs = local_data.join("Hearth");
+        let data = local_data.join(DATA);
         for folder in [&programs, &data] {
             ensure!(!folder.exists(), "{} exists. Use a computer without Hearth.", folder.display());
         }

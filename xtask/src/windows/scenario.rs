@@ -87,8 +87,10 @@ impl<'a> Scenario<'a> {
 
     /// A killed node keeps a record of everything that it has signed.
     fn demo(&self) -> Result<()> {
-        let ((operator, folder), (from, until)) = (KILLED, ABSENCE);
-        let (kill, keep) = (format!("{operator}@{from}-{until}"), self.path("demo"));
+        let (operator, folder) = KILLED;
+        let (from, until) = ABSENCE;
+        let kill = format!("{operator}@{from}-{until}");
+        let keep = self.path("demo");
         let output = self.succeeds(&[
             "demo",
             "--dkg",
@@ -104,7 +106,8 @@ impl<'a> Scenario<'a> {
         let signed = slots_signed_by(operator, &output);
         ensure!(signed.iter().any(|slot| *slot < from), "operator {operator} signed nothing:\n{output}");
 
-        let (file, data_dir) = (self.path("history.json"), self.path(folder));
+        let file = self.path("history.json");
+        let data_dir = self.path(folder);
         let export = ["slashing", "export", "--complete", file.as_str(), "--data-dir", data_dir.as_str()];
         let mut reason = String::new();
         // The processes of the demo are still ending.
@@ -124,7 +127,8 @@ impl<'a> Scenario<'a> {
 
     /// Files have a byte-order mark and the line ends of Windows.
     fn import(&self) -> Result<()> {
-        let (cluster, node) = (self.path("cluster"), self.path("cluster/node0"));
+        let cluster = self.path("cluster");
+        let node = self.path("cluster/node0");
         self.succeeds(&[
             "create",
             "cluster",
@@ -193,7 +197,9 @@ impl<'a> Scenario<'a> {
 
     /// Creates or tests a backup of the node.
     fn backup(&self, task: &str, name: &str) -> Result<()> {
-        let (file, words, data_dir) = (self.path(name), self.path("words.txt"), self.path("node"));
+        let file = self.path(name);
+        let words = self.path("words.txt");
+        let data_dir = self.path("node");
         self.succeeds(&["backup", task, &file, "--passphrase-file", &words, "--data-dir", &data_dir]).map(drop)
     }
 

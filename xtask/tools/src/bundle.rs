@@ -189,7 +189,8 @@ mod tests {
 
     #[test]
     fn menu_entry_opens_links_and_all_names_match() {
-        let (entry, info) = (read("org.hearth.app.desktop"), read("org.hearth.app.metainfo.xml"));
+        let entry = read("org.hearth.app.desktop");
+        let info = read("org.hearth.app.metainfo.xml");
         assert!(entry.contains("Exec=hearth-app %u\n") && entry.contains("MimeType=x-scheme-handler/hearth;"));
         let config: serde_json::Value =
             serde_json::from_str(include_str!("../../../src-tauri/tauri.conf.json")).unwrap();

@@ -170,7 +170,8 @@ pub(crate) fn run(target: Option<Target>, minutes: u64) -> Result<()> {
         let name = target.name();
         runner.step(&format!("Fuzzing {name}, minutes: {minutes}"), campaign.search(minutes)?).with_context(
             || {
-                let (log, found) = (campaign.log.display(), campaign.findings.display());
+                let log = campaign.log.display();
+                let found = campaign.findings.display();
                 format!(
                     "The end of the log {log}:\n{}\nSee {found} and tests/fuzz/README.md.\n",
                     campaign.log_end()
@@ -294,7 +295,8 @@ impl Campaign {
 
     /// Packs the merged inputs of libFuzzer into the repository. Returns the number of all files.
     fn keep(&self) -> Result<usize> {
-        let (mut merged, mut archive) = (files(&self.merged)?, ZipWriter::new(Cursor::new(Vec::new())));
+        let mut merged = files(&self.merged)?;
+        let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
         merged.sort();
         for file in merged.iter().filter(|file| named_by_libfuzzer(file)) {
             archive.start_file(

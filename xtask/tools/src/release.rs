@@ -131,7 +131,8 @@ pub(crate) fn run(Arguments { folder, signing }: &Arguments) -> Result<()> {
 
 /// Checksums of all files and subfolders in the format of `sha256sum`.
 fn checksums(folder: &Path) -> Result<String> {
-    let (mut sums, mut folders) = (BTreeMap::new(), vec![(folder.to_owned(), String::new())]);
+    let mut sums = BTreeMap::new();
+    let mut folders = vec![(folder.to_owned(), String::new())];
     while let Some((folder, above)) = folders.pop() {
         for entry in fs::read_dir(&folder).with_context(|| folder.display().to_string())? {
             let path = entry?.path();
@@ -148,7 +149,9 @@ fn checksums(folder: &Path) -> Result<String> {
 }
 
 pub(crate) fn hash_of(path: &Path) -> Result<String> {
-    let (mut file, mut hash, mut part) = (File::open(path)?, Sha256::new(), vec![0; 1 << 16]);
+    let mut file = File::open(path)?;
+    let mut hash = Sha256::new();
+    let mut part = vec![0; 1 << 16];
     loop {
         match file.read(&mut part)? {
             0 => return Ok(hex::encode(hash.finalize())),

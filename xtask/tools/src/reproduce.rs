@@ -16,7 +16,8 @@ pub(crate) fn release_build(programs: &[&str]) -> Result<Command> {
     let source = root().canonicalize()?;
     let target =
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| source.join("target"), |to| source.join(to));
-    let (toolchain, version) = (rustc("--print=sysroot")?, rustc("-vV")?);
+    let toolchain = rustc("--print=sysroot")?;
+    let version = rustc("-vV")?;
     let commit = version.lines().find_map(|line| line.strip_prefix("commit-hash: ")).unwrap_or_default();
     // The last match counts.
     let folders = [

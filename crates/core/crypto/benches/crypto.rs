@@ -31,7 +31,8 @@ fn sign(bencher: Bencher<'_, '_>) {
 #[divan::bench]
 fn verify_one(bencher: Bencher<'_, '_>) {
     let key = SecretKey::generate(&mut rng());
-    let (public, signature) = (key.public_key(), key.sign(&ROOT));
+    let public = key.public_key();
+    let signature = key.sign(&ROOT);
     bencher.bench(|| assert!(signature.verify(black_box(&public), &ROOT)));
 }
 
@@ -49,13 +50,15 @@ fn claims(count: usize) -> Vec<(PublicKey, Signature)> {
 
 #[divan::bench(args = [4, 16, 64, 256])]
 fn batch_verify(bencher: Bencher<'_, '_>, count: usize) {
-    let (claims, mut rng) = (claims(count), rng());
+    let claims = claims(count);
+    let mut rng = rng();
     bencher.bench_local(|| assert!(find_invalid(&ROOT, black_box(&claims), &mut rng).is_empty()));
 }
 
 #[divan::bench(args = [4, 16, 64, 256])]
 fn batch_with_one_bad(bencher: Bencher<'_, '_>, count: usize) {
-    let (mut claims, mut rng) = (claims(count), rng());
+    let mut claims = claims(count);
+    let mut rng = rng();
     claims[count / 2].1 = claims[0].1;
     bencher.bench_local(|| assert_eq!(find_invalid(&ROOT, black_box(&claims), &mut rng), [count / 2]));
 }
@@ -103,7 +106,8 @@ fn job(count: usize, shares: [u8; 3], own: u8) -> SlotJob {
 
 #[divan::bench(args = [1, 31, 94])]
 fn complete_slot_of_4(bencher: Bencher<'_, '_>, count: usize) {
-    let (job, mut rng) = (job(count, [1, 2, 4], 1), rng());
+    let job = job(count, [1, 2, 4], 1);
+    let mut rng = rng();
     bencher.bench_local(|| {
         assert!(complete_slot(black_box(&job), &mut rng).signatures.iter().all(Option::is_some))
     });
@@ -111,7 +115,8 @@ fn complete_slot_of_4(bencher: Bencher<'_, '_>, count: usize) {
 
 #[divan::bench(args = [1, 31, 94])]
 fn complete_slot_of_4_whole_weights(bencher: Bencher<'_, '_>, count: usize) {
-    let (job, mut rng) = (job(count, [1, 2, 3], 1), rng());
+    let job = job(count, [1, 2, 3], 1);
+    let mut rng = rng();
     bencher.bench_local(|| {
         assert!(complete_slot(black_box(&job), &mut rng).signatures.iter().all(Option::is_some))
     });

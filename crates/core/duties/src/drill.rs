@@ -120,7 +120,9 @@ mod tests {
 
     #[test]
     fn drill_ends_after_eight_duties_or_with_the_first_problem() {
-        let (all, without_fourth, two): (&[u8], &[u8], &[u8]) = (&[2, 3, 4, 5], &[2, 3, 5], &[2, 3]);
+        let all: &[u8] = &[2, 3, 4, 5];
+        let without_fourth: &[u8] = &[2, 3, 5];
+        let two: &[u8] = &[2, 3];
         let none: &[u8] = &[];
         let fourth = ShareIndex::new(4).map(ShareIndex::operator);
         let offline = |operator: Option<OperatorIndex>| operator.map(DrillEnd::OperatorOffline);

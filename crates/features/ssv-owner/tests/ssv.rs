@@ -71,7 +71,8 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
 
     // A value for 32 ETH is below the collateral of a large validator.
     let contract = Arc::new(Mutex::new(Contract::new()));
-    let (url, installation) = (serve(&contract), Installation::at(folder.path().join("another state")));
+    let url = serve(&contract);
+    let installation = Installation::at(folder.path().join("another state"));
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let low = plan_registration(&first, entered(180, 32), source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&low.transaction).unwrap();
@@ -145,7 +146,8 @@ fn file_that_would_be_ignored_is_not_registered() {
     let url = serve(&contract);
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let coverage = entered(30, 32);
-    let (first, second) = (split(folder.path(), "a", (1, 0)), split(folder.path(), "b", (1, 0)));
+    let first = split(folder.path(), "a", (1, 0));
+    let second = split(folder.path(), "b", (1, 0));
     let plan = plan_registration(&first, coverage, source, &mut |_, _| true).unwrap().unwrap();
     let stale = plan_registration(&second, coverage, source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&plan.transaction).unwrap();
@@ -172,7 +174,8 @@ fn only_registrations_with_a_signature_of_the_validator_count() {
     let read = || registered_validators(&validators, &saved, network(), &url, &mut |_, _| true);
     let registered = || read().unwrap().keys().collect::<BTreeSet<_>>();
     let register = |by: &ExecutionAddress, shares: &KeyShares| {
-        let (validator, data) = (shares.validator(), shares.data().to_bytes());
+        let validator = shares.validator();
+        let data = shares.data().to_bytes();
         let log = validator_added(by, (&IDS, validator.as_bytes(), &data), &ClusterSnapshot::NEW);
         contract.lock().unwrap().emit(vec![log]);
     };
@@ -201,7 +204,8 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let (file, saved) = (split(folder.path(), "keyshares.json", (2, 0)), folder.path().join("followed.json"));
+    let file = split(folder.path(), "keyshares.json", (2, 0));
+    let saved = folder.path().join("followed.json");
     let followed = || follow(&[owner()].into(), &saved, &url, &mut |_, _| true).unwrap();
     let nothing = followed();
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
@@ -239,7 +243,8 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
 fn saved_state_follows_a_reorg_to_a_shorter_chain() {
     let folder = tempfile::tempdir().unwrap();
     let contract = Arc::new(Mutex::new(Contract::new()));
-    let (url, saved) = (serve(&contract), folder.path().join("followed.json"));
+    let url = serve(&contract);
+    let saved = folder.path().join("followed.json");
     let followed = || follow(&[owner()].into(), &saved, &url, &mut |_, _| true).map(drop);
     for _ in 0..3 {
         contract.lock().unwrap().advance_days(1);

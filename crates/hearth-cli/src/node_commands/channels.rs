@@ -279,7 +279,8 @@ fn quiet_hours(text: &str) -> anyhow::Result<Option<QuietHours>> {
     }
     let minute = |text: &str| {
         let (hour, minute) = text.split_once(':')?;
-        let (hour, minute): (u16, u16) = (hour.parse().ok()?, minute.parse().ok()?);
+        let hour: u16 = hour.parse().ok()?;
+        let minute: u16 = minute.parse().ok()?;
         (hour < 24 && minute < 60).then_some(hour * 60 + minute)
     };
     // Phone keyboards turn a hyphen into a dash.

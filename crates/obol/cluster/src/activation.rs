@@ -142,7 +142,8 @@ mod tests {
         let small = pending(80, 1);
         let whole = pending(1_204, 32);
         let late = pending(9_600, 32);
-        let (none, one): ([ValidatorStake; 0], _) = ([], [known(1, None, None)]);
+        let none: [ValidatorStake; 0] = [];
+        let one = [known(1, None, None)];
         let eligible = [known(33, Some(999), None), known(33, Some(1_001), None)];
         let fresh = [known(32, None, None)];
         let decided = [known(32, Some(990), Some(1_003))];

@@ -285,7 +285,8 @@ pub(crate) mod tests {
 
     #[test]
     fn interrupted_write_is_completed_only_for_the_same_cluster() {
-        let ((formed, network), (other, _)) = (formed(), formed());
+        let (other, _) = formed();
+        let (formed, network) = formed();
         let key = key();
         let keystores = Keystores { cost: Cost::Insecure, sealing_key: Some(&key) };
         let whole = tempfile::tempdir().unwrap();

@@ -19,7 +19,8 @@ fn definition() -> Definition {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../obol/tests/vectors/cluster-lock-v1.11.0.json");
     let mut definition = Lock::from_json(&std::fs::read(path).unwrap()).unwrap().definition;
     let second = &mut definition.operators[1];
-    (second.config_signature, second.enr_signature) = (vec![0x5a; 130], vec![0x5a; 130]);
+    second.config_signature = vec![0x5a; 130];
+    second.enr_signature = vec![0x5a; 130];
     definition.rehash().unwrap();
     definition
 }
@@ -34,7 +35,8 @@ fn file(folder: &Path) -> PathBuf {
 fn execution_client(chain_id: u64, account: String, returned: Value) -> SocketAddr {
     let (sender, address) = std::sync::mpsc::channel();
     let answer = move |body: String| {
-        let (account, returned) = (account.clone(), returned.clone());
+        let account = account.clone();
+        let returned = returned.clone();
         async move {
             let request: Value = serde_json::from_str(&body).unwrap();
             let result = match request["method"].as_str().unwrap() {

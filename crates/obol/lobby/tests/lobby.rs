@@ -84,7 +84,8 @@ impl Lobby {
 
     fn exchange(&mut self, seat: u8) -> Result<ReplyEffect, JoinError> {
         let reply = self.reply(seat, self.report(seat));
-        let (now, (key, participant)) = (self.now, &mut self.participants[usize::from(seat) - 2]);
+        let now = self.now;
+        let (key, participant) = &mut self.participants[usize::from(seat) - 2];
         participant.receive(reply, &key.public(), (now, now), &mut self.rng)
     }
 
@@ -596,7 +597,8 @@ fn debug_output_hides_the_secret() {
 fn clock_may_differ_from_the_organizers_by_200_milliseconds() {
     let mut lobby = Lobby::seated();
     // The round trip takes 400 ms, which no clock is blamed for.
-    let (asked, heard) = (NOW, UnixMillis::new(NOW.get() + 400));
+    let asked = NOW;
+    let heard = UnixMillis::new(NOW.get() + 400);
     for (organizer_ms, expected) in [
         (NOW.get(), (true, "0 ms")),
         (NOW.get() + 400, (true, "0 ms")),
@@ -645,7 +647,8 @@ fn change_of_a_cluster_needs_its_operators_and_the_same_plan() {
         record: Some(record(&key(number))),
     };
     // The fourth operator is new.
-    let (others, cluster) = (vec![known(2), known(3), ExpectedOperator::default()], LockHash::new([7; 32]));
+    let others = vec![known(2), known(3), ExpectedOperator::default()];
+    let cluster = LockHash::new([7; 32]);
     let of_organizer = (record(&key(1)), "Sam".to_owned());
     lobby.organizer = Organizer::for_change(
         (terms(), cluster),
@@ -667,7 +670,8 @@ fn change_of_a_cluster_needs_its_operators_and_the_same_plan() {
 
     lobby.exchange_all();
     assert_eq!(lobby.organizer.hash(), None, "the organizer's node has not planned the change");
-    let (change, hash) = (ClusterChange { lock: "{}".into(), ..ClusterChange::default() }, Root::new([5; 32]));
+    let change = ClusterChange { lock: "{}".into(), ..ClusterChange::default() };
+    let hash = Root::new([5; 32]);
     lobby.organizer.plan_change(change.clone(), hash);
     lobby.organizer.agree(hash).expect("it is the same");
     lobby.organizer.set_ready(true);

@@ -292,7 +292,8 @@ impl AbsenceTask {
         };
         let progress = self.current_progress(cluster, situation, turn);
         self.progress.send_replace(progress);
-        let (spec, needed): (&ChainSpec, u8) = (&self.cluster.spec, self.cluster.needed);
+        let spec: &ChainSpec = &self.cluster.spec;
+        let needed: u8 = self.cluster.needed;
         let requested = self.planner.requested();
         let shown = AbsencesView {
             current: show::current(self.planner.board(), needed, spec, situation.epoch),

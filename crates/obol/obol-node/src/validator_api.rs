@@ -195,7 +195,8 @@ impl ClientHandle {
     }
 
     fn take_now(&self, offered: Vec<(Part, ClientSignature)>) -> Vec<(usize, &'static str)> {
-        let (mut failures, mut good) = (Vec::new(), BTreeMap::<Duty, Vec<ClientSigned>>::new());
+        let mut failures = Vec::new();
+        let mut good = BTreeMap::<Duty, Vec<ClientSigned>>::new();
         let now = self.0.spec.slot_at(clock::now()).unwrap_or_default();
         for (position, (part, offered)) in offered.into_iter().enumerate() {
             let (wanted, shares) = {

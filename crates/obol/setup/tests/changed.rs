@@ -26,8 +26,10 @@ async fn new_operator_replaces_one_that_is_gone() {
     let home = tempfile::tempdir().unwrap();
     let mut configs = replacement(home.path(), 2, &free_ports());
     // An imported folder has its passwords encrypted for the computer. The others have text files.
-    let (last, imported) = (configs.last_mut().unwrap(), home.path().join("imported"));
-    let (verify, its) = (&last.options.verify, installation(home.path(), 3));
+    let last = configs.last_mut().unwrap();
+    let imported = home.path().join("imported");
+    let verify = &last.options.verify;
+    let its = installation(home.path(), 3);
     import_charon(&last.folder, &imported, None, verify, &its, &mut |_, _| true).unwrap();
     last.folder = imported;
 
@@ -72,7 +74,8 @@ async fn organizer_with_the_added_seat_cannot_combine_the_key() {
     std::fs::copy(folders[0].join(LOCK), second.join(LOCK)).unwrap();
     folders.push(second);
 
-    let (ports, owners) = (free_ports(), ["organizer/first", "others/maya", "others/sam", "organizer/second"]);
+    let ports = free_ports();
+    let owners = ["organizer/first", "others/maya", "others/sam", "organizer/second"];
     ["organizer", "others"].iter().for_each(|owner| std::fs::create_dir(home.path().join(owner)).unwrap());
     let changes = (0..).zip(folders).zip(owners).map(|((me, folder), output)| {
         let plan = plan_change(&folder, &change, &VerifyOptions::default()).unwrap().0;
@@ -91,7 +94,8 @@ async fn organizer_with_the_added_seat_cannot_combine_the_key() {
     });
     futures::future::join_all(changes).await;
 
-    let (cluster, output) = (home.path().join("organizer"), home.path().join("whole"));
+    let cluster = home.path().join("organizer");
+    let output = home.path().join("whole");
     let combination = Combination { cluster, output, force: false, verify: VerifyOptions::default() };
     let refused = combine(&combination, &mut |_, _| true).unwrap_err().to_string();
     assert!(refused.contains('3') && !combination.output.exists(), "{refused}");

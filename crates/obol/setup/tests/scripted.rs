@@ -240,7 +240,9 @@ impl Scripted {
         for output in outputs {
             match output {
                 Output::Ask(frame) => Self::others().for_each(|to| {
-                    let (host, frame, answered) = (self.host.clone(), frame.clone(), self.answered.clone());
+                    let host = self.host.clone();
+                    let frame = frame.clone();
+                    let answered = self.answered.clone();
                     tokio::spawn(async move {
                         if let Ok(answer) = host.request(to, RELEASE.signature_protocol(), frame).await {
                             let _over = answered.send((to, answer));
@@ -273,7 +275,9 @@ impl Scripted {
 
     /// Reports the step to another operator. A negative step sends a report above the size limit.
     fn send_reports(&self, to: OperatorIndex) -> impl Future<Output = ()> + Send + 'static {
-        let (host, step, hello) = (self.host.clone(), self.step.subscribe(), self.hello());
+        let host = self.host.clone();
+        let step = self.step.subscribe();
+        let hello = self.hello();
         async move {
             loop {
                 if let Ok(mut stream) = host.open(to, SYNC_PROTOCOL) {
@@ -298,7 +302,8 @@ impl Scripted {
 /// Results of the honest operators.
 async fn run_with(fault: (i64, Fault)) -> (Vec<Result<DkgResult, CeremonyError>>, tempfile::TempDir) {
     let place = tempfile::tempdir().unwrap();
-    let (definition, ports) = (plan(place.path(), DkgAlgorithm::Default, 1), free_ports());
+    let definition = plan(place.path(), DkgAlgorithm::Default, 1);
+    let ports = free_ports();
     let over = CancellationToken::new();
     let scripted = Scripted::start(place.path(), definition.clone(), (FAULTY, &ports), fault).await;
     let script = tokio::spawn(scripted.run(over.clone()));
@@ -381,7 +386,8 @@ async fn dishonest_operator_is_named_and_no_files_are_written() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn operators_find_out_the_release_of_the_ceremony() {
     let place = tempfile::tempdir().unwrap();
-    let (definition, ports) = (plan(place.path(), DkgAlgorithm::Default, 1), free_ports());
+    let definition = plan(place.path(), DkgAlgorithm::Default, 1);
+    let ports = free_ports();
     let ends = (0..OPERATORS).map(|me| {
         let mut config = dkg_config(place.path(), &definition, (me, &ports), TIMEOUT);
         config.options.release = (me == FAULTY).then_some(Release::V1_10);
@@ -421,7 +427,8 @@ async fn interrupted(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ceremony_does_not_begin_without_an_operator_who_left() {
     let place = tempfile::tempdir().unwrap();
-    let (definition, ports) = (plan(place.path(), DkgAlgorithm::Default, 1), free_ports());
+    let definition = plan(place.path(), DkgAlgorithm::Default, 1);
+    let ports = free_ports();
     let run = |me| honest(place.path(), definition.clone(), me, &ports);
     let last_two = async {
         let first_report = DkgProgress::At(operator(0), 0);
@@ -442,7 +449,8 @@ async fn ceremony_does_not_begin_without_an_operator_who_left() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restart_ends_the_ceremony_for_all_if_one_cannot_resume() {
     let place = tempfile::tempdir().unwrap();
-    let (definition, ports) = (plan(place.path(), DkgAlgorithm::Default, 1), free_ports());
+    let definition = plan(place.path(), DkgAlgorithm::Default, 1);
+    let ports = free_ports();
     let over = CancellationToken::new();
     let silent = (2, Fault::Silence);
     let scripted = Scripted::start(place.path(), definition.clone(), (FAULTY, &ports), silent).await;

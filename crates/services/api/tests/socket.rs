@@ -100,7 +100,8 @@ mod over_a_real_socket {
     impl Node {
         fn start() -> Self {
             let folder = tempfile::tempdir().unwrap();
-            let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+            let sender = ViewSender::new(at(0));
+            let stop = CancellationToken::new();
             let server = Server::bind(folder.path()).unwrap();
             let handler = Fake { sender: sender.clone(), stop: stop.clone() };
             let serving = tokio::spawn(server.serve(sender.watch(), handler, stop.clone()));
@@ -116,7 +117,8 @@ mod over_a_real_socket {
 
 #[tokio::test(start_paused = true)]
 async fn slow_observer_delays_nothing_and_gets_the_whole_view() {
-    let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+    let sender = ViewSender::new(at(0));
+    let stop = CancellationToken::new();
     // Smaller than one event: the node waits in the middle of it.
     let mut observer = raw(&sender, &stop, 64).await;
     observer.send(&json!({"subscribe": {"id": 5}})).await;
@@ -140,7 +142,8 @@ async fn slow_observer_delays_nothing_and_gets_the_whole_view() {
 
 #[tokio::test(start_paused = true)]
 async fn observer_that_reads_nothing_is_disconnected() {
-    let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+    let sender = ViewSender::new(at(0));
+    let stop = CancellationToken::new();
     let mut observer = raw(&sender, &stop, 64).await;
     observer.send(&json!({"subscribe": {"id": 1}})).await;
     let began = Instant::now();
@@ -151,7 +154,8 @@ async fn observer_that_reads_nothing_is_disconnected() {
 
 #[tokio::test(start_paused = true)]
 async fn events_are_sent_at_most_ten_times_a_second() {
-    let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+    let sender = ViewSender::new(at(0));
+    let stop = CancellationToken::new();
     let mut window = client(&sender, &stop, Role::Window).await.follow().unwrap();
     window.next().await.unwrap();
     let publishing = {
@@ -163,7 +167,8 @@ async fn events_are_sent_at_most_ten_times_a_second() {
             }
         })
     };
-    let (began, mut events) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut events = 0;
     while window.view().is_none_or(|view| view.at_ms < 1_000) {
         window.next().await.unwrap();
         events += 1;
@@ -180,8 +185,8 @@ async fn events_are_sent_at_most_ten_times_a_second() {
 async fn client_requests_the_whole_view_after_a_gap() {
     let (ours, mut node) = duplex(1 << 16);
     let serving = tokio::spawn(async move {
-        let (mut decoder, view) =
-            (Decoder::default(), |seq| NodeView { seq, at_ms: seq, ..NodeView::default() });
+        let mut decoder = Decoder::default();
+        let view = |seq| NodeView { seq, at_ms: seq, ..NodeView::default() };
         send(&mut node, &ServerMessage::Hello(Hello::of(Role::Node))).await;
         assert!(receive(&mut node, &mut decoder).await["hello"].is_object());
         let first = receive(&mut node, &mut decoder).await["subscribe"]["id"].as_u64().unwrap() as u32;
@@ -240,7 +245,8 @@ async fn invalid_messages_end_the_connection_with_a_reason() {
         ("garbage after hello", [framed(&hello), vec![0xff; 4]].concat(), "connection_lost"),
         ("nonsense after hello", [framed(&hello), framed(&json!({"dance": 1}))].concat(), "connection_lost"),
     ] {
-        let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+        let sender = ViewSender::new(at(0));
+        let stop = CancellationToken::new();
         let mut program = unread(&sender, &stop, 1 << 16);
         program.stream.write_all(&bytes).await.unwrap();
         assert_eq!(program.receive().await["hello"]["role"], "node", "{name}");
@@ -252,7 +258,8 @@ async fn invalid_messages_end_the_connection_with_a_reason() {
 
 #[tokio::test(start_paused = true)]
 async fn refused_call_does_not_end_the_connection() {
-    let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+    let sender = ViewSender::new(at(0));
+    let stop = CancellationToken::new();
     let mut tray = client(&sender, &stop, Role::Tray).await;
     let refused = tray.stop(StopRequest { confirmed: true }).await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::NotAllowed);
@@ -265,7 +272,8 @@ async fn refused_call_does_not_end_the_connection() {
 
 #[tokio::test(start_paused = true)]
 async fn late_reply_is_not_taken_for_another() {
-    let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+    let sender = ViewSender::new(at(0));
+    let stop = CancellationToken::new();
     let mut cli = client(&sender, &stop, Role::Cli).await;
     let slow = DutiesRequest { limit: Some(1), ..DutiesRequest::default() };
     tokio::time::timeout(Duration::from_secs(1), cli.duties(slow)).await.unwrap_err();
@@ -276,7 +284,8 @@ async fn late_reply_is_not_taken_for_another() {
 
 #[tokio::test(start_paused = true)]
 async fn panicking_handler_ends_only_its_connection() {
-    let (sender, stop) = (ViewSender::new(at(0)), CancellationToken::new());
+    let sender = ViewSender::new(at(0));
+    let stop = CancellationToken::new();
     let mut first = client(&sender, &stop, Role::Cli).await;
     let error = first.duties(DutiesRequest { limit: Some(13), ..DutiesRequest::default() }).await.unwrap_err();
     assert_eq!(error.code, ErrorCode::Internal);

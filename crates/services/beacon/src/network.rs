@@ -153,7 +153,8 @@ pub(crate) fn gas_limit(config: &Config, epoch: Epoch) -> Result<Option<u64>, Sp
         serde_json::from_value(schedule.clone()).map_err(|_| SpecProblem::Unreadable(KEY.into()))?;
     let mut latest = None;
     for entry in &entries {
-        let (from, limit): (Epoch, u64) = (required(entry, "EPOCH")?, required(entry, "GAS_LIMIT")?);
+        let from: Epoch = required(entry, "EPOCH")?;
+        let limit: u64 = required(entry, "GAS_LIMIT")?;
         latest = latest.max((from <= epoch).then_some((from, limit)));
     }
     Ok(latest.map(|(_, limit)| limit))

@@ -82,7 +82,8 @@ impl BeaconNodes {
                 BeaconResponse::Block { slot, proposal }
             }
             BeaconRequest::Aggregates { data, committees } => {
-                let (data, epoch) = (&data, Some(spec.epoch_of(data.slot)));
+                let data = &data;
+                let epoch = Some(spec.epoch_of(data.slot));
                 let of = |committee| async move {
                     let ask = |node: Arc<BeaconNode>| async move { node.aggregate(data, committee).await };
                     Ok((committee, self.ask_until(deadline, epoch, ask).await?))

@@ -61,7 +61,8 @@ async fn strict_server() -> String {
 
 #[tokio::test]
 async fn every_server_accepts_a_message_of_any_length() {
-    let (sender, url) = (AlertSender::new().unwrap(), strict_server().await);
+    let sender = AlertSender::new().unwrap();
+    let url = strict_server().await;
     let long = AlertMessage { text: "- Disk: 2 h 0 min, över_\n".repeat(1_000), ..message() };
     let webhook = ChannelTarget::Webhook { url: format!("{url}/hook").as_str().into() };
     for target in [webhook, ntfy(url.clone()), telegram(url)] {
@@ -71,7 +72,8 @@ async fn every_server_accepts_a_message_of_any_length() {
 
 #[tokio::test]
 async fn new_chat_numbers_and_requested_pauses_are_followed() {
-    let (sender, url) = (AlertSender::new().unwrap(), strict_server().await);
+    let sender = AlertSender::new().unwrap();
+    let url = strict_server().await;
     let chat = |chat: &str| ChannelTarget::Telegram {
         server: url.clone(),
         chat: chat.into(),
@@ -208,7 +210,8 @@ async fn email_has_sender_recipient_and_an_encoded_subject() {
         let (reading, mut writing) = stream.into_split();
         let mut lines = BufReader::new(reading).lines();
         writing.write_all(b"220 here\r\n").await.unwrap();
-        let (mut heard, mut in_data) = (Vec::new(), false);
+        let mut heard = Vec::new();
+        let mut in_data = false;
         while let Some(line) = lines.next_line().await.unwrap() {
             let answer: &[u8] = match line.as_str() {
                 "." => {

@@ -438,7 +438,9 @@ impl StatusTask {
         for cluster in &self.view.clusters {
             let times = cluster.seats.iter().filter_map(|seat| Some((seat.number, seat.rtt_ms?)));
             history.add_latencies(cluster.id, now.get(), times.collect());
-            let (history, cluster, events) = (history.clone(), cluster.id, self.events.of(cluster.id));
+            let history = history.clone();
+            let events = self.events.of(cluster.id);
+            let cluster = cluster.id;
             tokio::spawn(async move {
                 if let Ok(effectiveness) = history.effectiveness(cluster, now.get()).await {
                     events.found(Finding::Effectiveness(effectiveness));

@@ -69,7 +69,9 @@ impl Net {
         network.address(("net", "br0"), &format!("{RELAY}/24"))?;
         network.ip("net", "link set br0 up")?;
         for (home, outside) in [("a", "203.0.113.10/24"), ("b", "203.0.113.20/24")] {
-            let (router, host, cable) = (format!("r{home}"), format!("h{home}"), format!("home{home}"));
+            let router = format!("r{home}");
+            let host = format!("h{home}");
+            let cable = format!("home{home}");
             network.add(&router)?;
             network.add(&host)?;
             network.connect(("net", &cable), (&router, "wan"))?;

@@ -57,7 +57,8 @@ fn scattered_misses_raise_no_alert() {
 
 #[test]
 fn outage_has_one_alert_whatever_its_cause() {
-    let (first, last) = (DAY / 2, DAY / 2 + 30 * MINUTE / SLOT_MS);
+    let first = DAY / 2;
+    let last = DAY / 2 + 30 * MINUTE / SLOT_MS;
     let cases: [(&str, &str, Disturbance); 5] = [
         ("two operators go offline", "not_signing", |view, out| set_offline(view, &[1, 2], out)),
         ("our connection breaks", "not_signing", |view, out| set_offline(view, &[1, 2, 3], out)),
@@ -143,7 +144,8 @@ fn stopped_validator_hides_no_problem_of_the_others() {
         // Two validators attest in each slot, so the stopped one always has the same neighbor.
         let mut owner = Owner::of(2 * SLOTS_PER_EPOCH);
         for slot in 0..9 * SLOTS_PER_EPOCH {
-            let (epoch, position) = (slot / SLOTS_PER_EPOCH, slot % SLOTS_PER_EPOCH);
+            let epoch = slot / SLOTS_PER_EPOCH;
+            let position = slot % SLOTS_PER_EPOCH;
             // The first validator is stopped for six epochs.
             let is_stopped = epoch < 6;
             owner.view.clusters[0].signed_elsewhere = u32::from(is_stopped);
@@ -177,7 +179,8 @@ fn stopped_validator_hides_no_problem_of_the_others() {
 #[test]
 fn alert_about_misses_before_a_stop_does_not_become_critical() {
     let mut owner = Owner::of(1);
-    let (stop, resume) = (3 * SLOTS_PER_EPOCH, 12 * SLOTS_PER_EPOCH);
+    let stop = 3 * SLOTS_PER_EPOCH;
+    let resume = 12 * SLOTS_PER_EPOCH;
     for slot in 0..14 * SLOTS_PER_EPOCH {
         // The owner resumes the validator before its next duty.
         let is_stopped = (stop..resume - 5).contains(&slot);
@@ -230,7 +233,8 @@ fn short_outages_of_another_operator_do_not_repeat_an_alert() {
 
 #[test]
 fn agreed_absence_raises_no_alert_until_it_takes_longer() {
-    let (until, reason) = (2 * SLOTS_PER_EPOCH, AbsenceReason::Restart);
+    let until = 2 * SLOTS_PER_EPOCH;
+    let reason = AbsenceReason::Restart;
     for (is_agreed, raised) in [(true, until), (false, 3 * MINUTE / SLOT_MS)] {
         let mut owner = Owner::of(1);
         owner.view.clusters[0].seats[1].state = OperatorState::Offline;
@@ -413,11 +417,14 @@ fn without_any_duty_no_alert_about_duties_ends() {
 
 #[test]
 fn computer_that_sleeps_every_night_has_one_alert() {
-    let (hour, mut owner) = (60 * MINUTE / SLOT_MS, Owner::of(1));
+    let hour = 60 * MINUTE / SLOT_MS;
+    let mut owner = Owner::of(1);
     for day in 0..5 {
-        let (from, until) = (day * DAY, day * DAY + 8 * hour);
+        let from = day * DAY;
+        let until = day * DAY + 8 * hour;
         if day < 3 {
-            let (from_ms, until_ms) = (from * SLOT_MS, until * SLOT_MS);
+            let from_ms = from * SLOT_MS;
+            let until_ms = until * SLOT_MS;
             let absence = Absence { from_ms, until_ms, asleep: true, open: 75, ..Absence::default() };
             owner.engine.was_away(absence);
             (until..until + 10).for_each(|slot| owner.pass_slot(slot, false));
@@ -453,7 +460,8 @@ fn clock_that_jumped_ahead_is_not_reported_as_sleep() {
 
 #[test]
 fn alert_after_a_start_names_the_hours_without_a_node() {
-    let (start, mut owner) = (6 * 60 * MINUTE / SLOT_MS, Owner::of(1));
+    let start = 6 * 60 * MINUTE / SLOT_MS;
+    let mut owner = Owner::of(1);
     owner.engine.was_away(Absence { until_ms: start * SLOT_MS, ..Absence::default() });
     (start..start + 10).for_each(|slot| owner.pass_slot(slot, false));
     let titles: Vec<String> = owner.engine.current().into_iter().map(|alert| alert.title).collect();
@@ -566,7 +574,8 @@ fn value_between_the_limits_changes_no_alert() {
 
 #[test]
 fn failing_channel_has_an_alert_until_it_delivers() {
-    let (mut engine, mut view) = (AlertEngine::default(), Owner::of(1).view);
+    let mut engine = AlertEngine::default();
+    let mut view = Owner::of(1).view;
     let channel = |error: Option<&str>| ChannelView {
         id: 1,
         kind: ChannelKind::Email,
@@ -599,7 +608,9 @@ fn lasting_problems_of_the_computer_have_alerts() {
     let clock = |offset| Measured::Clock { offset_ms: Some(offset), source: ClockSource::TimeServers };
     let power = |source, minutes_left| Measured::Power { source, minutes_left };
     let disk = |free_mib, full_in_days| Measured::Disk { free_mib: Some(free_mib), full_in_days };
-    let (raised, changed, resolved) = ("raised", "changed", "resolved");
+    let raised = "raised";
+    let changed = "changed";
+    let resolved = "resolved";
     for (name, steps) in [
         (
             "clock_off",
@@ -631,7 +642,8 @@ fn lasting_problems_of_the_computer_have_alerts() {
             ],
         ),
     ] {
-        let (mut engine, mut view) = (AlertEngine::default(), Owner::of(1).view);
+        let mut engine = AlertEngine::default();
+        let mut view = Owner::of(1).view;
         let mut now_ms = 0;
         for (measured, expected) in steps {
             view.checks = vec![check(measured.clone())];
@@ -659,7 +671,8 @@ fn lasting_problems_of_the_computer_have_alerts() {
 
 #[test]
 fn severity_that_keeps_changing_is_reported_three_times() {
-    let (mut engine, mut view) = (AlertEngine::default(), Owner::of(1).view);
+    let mut engine = AlertEngine::default();
+    let mut view = Owner::of(1).view;
     let mut rises = 0;
     // The free space varies around the limit for six hours, and then stays above it.
     for minute in 0..400 {
@@ -770,7 +783,8 @@ fn wrong_withdrawal_address_has_an_alert_at_once() {
     owner.view.clusters[0].stage = ClusterStage::Queued;
     owner.pass_slot(1, false);
     assert!(owner.engine.current().is_empty());
-    let (found, planned) = ("0x5aAe".to_owned(), "0xdEaD".to_owned());
+    let found = "0x5aAe".to_owned();
+    let planned = "0xdEaD".to_owned();
     owner.view.clusters[0].deposit.step = DepositStep::Elsewhere { validators: 1, found, planned };
     owner.pass_slot(2, false);
     owner.view.clusters[0].deposit.step = DepositStep::Unknown;
@@ -787,7 +801,8 @@ fn wrong_withdrawal_address_has_an_alert_at_once() {
 #[test]
 fn slashings_and_unsupported_upgrades_have_alerts() {
     let mut owner = Owner::of(1);
-    let (day_ms, now_ms) = (DAY * SLOT_MS, 100 * DAY * SLOT_MS);
+    let day_ms = DAY * SLOT_MS;
+    let now_ms = 100 * DAY * SLOT_MS;
     for (days, told) in [
         (None, None),
         (Some(28), Some(Severity::Info)),
@@ -835,7 +850,8 @@ fn exiting_validator_has_an_alert_until_all_have_exited() {
     assert_eq!(alerts[0].title, "A validator exits in 3 days");
 
     let cluster = &mut owner.view.clusters[0];
-    (cluster.stage, cluster.leaving) = (ClusterStage::Exited, None);
+    cluster.stage = ClusterStage::Exited;
+    cluster.leaving = None;
     cluster.seats.iter_mut().filter(|seat| !seat.me).for_each(|seat| seat.state = OperatorState::Offline);
     (1..5).for_each(|slot| owner.pass_slot(slot, false));
     assert_eq!(owner.engine.current(), []);

@@ -96,7 +96,8 @@ impl Member {
             assert!(permits[0].is_ok());
         }
         self.agreed.clone_from(&before);
-        (self.signed, self.copy) = (before.clone(), before);
+        self.signed = before.clone();
+        self.copy = before;
     }
 
     fn may_sign(&self) -> bool {
@@ -162,7 +163,8 @@ impl Simulation {
             Loss::Traceless => self.threshold().count() - 1 - usize::from(self.world.liars),
         };
         for member in self.hearths() {
-            let (chance, now) = (self.rng.random_range(0..100), self.clock(now));
+            let chance = self.rng.random_range(0..100);
+            let now = self.clock(now);
             let state = &mut self.members[usize::from(member)];
             // If there is a liar, an unnoticed reset is safe only for a history that was not in use recently.
             let noticed = self.world.loss == Loss::Traced || self.world.liars == 0;
@@ -202,7 +204,8 @@ impl Simulation {
                     let signed = history(signed);
                     let votes = asked.agreed.iter().map(|vote| (validator(1), *vote)).collect();
                     asked.agreed.iter().for_each(|vote| check.see_vote(vote.target));
-                    let (certain, watching) = (asked.may_sign(), asked.begun);
+                    let certain = asked.may_sign();
+                    let watching = asked.begun;
                     let db = &mut self.members[usize::from(me)].db;
                     let forgotten = db.recover_signatures(&signed, now).unwrap();
                     if forgotten.is_some() {

@@ -71,7 +71,8 @@ fn messages_of_charon_operators() {
 
 /// Opens the entries of a journal. An incomplete one at the end is left out.
 fn open(journal: &[u8], key: &SealingKey) -> Vec<Vec<u8>> {
-    let (mut entries, mut rest) = (Vec::new(), &journal[ID_BYTES..]);
+    let mut entries = Vec::new();
+    let mut rest = &journal[ID_BYTES..];
     while let Some((length, after)) = rest.split_first_chunk::<4>() {
         let length = usize::try_from(u32::from_le_bytes(*length)).expect("it fits into memory");
         let Some((sealed, after)) = after.split_at_checked(length) else { break };

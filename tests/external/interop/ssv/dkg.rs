@@ -31,7 +31,8 @@ const PASSWORD: &str = "correct horse";
 #[test]
 fn hearth_holds_ceremonies_with_operators_that_run_ssv_dkg() {
     let Some(operators) = Operators::start() else { return };
-    let (old, new) = (operators.options(0..4), operators.options(2..6));
+    let old = operators.options(0..4);
+    let new = operators.options(2..6);
     operators.hearth(&format!("ssv dkg {} --operator{old}", registration("created", 0)));
     let proofs = operators.check("created", 0).join("proofs.json");
     for (output, nonce, more) in
@@ -84,9 +85,11 @@ impl Operators {
             return None;
         };
         let program = fs::canonicalize(program).unwrap();
-        let (place, ports) = (tempfile::tempdir().unwrap(), free_ports(IDS.len()));
+        let place = tempfile::tempdir().unwrap();
+        let ports = free_ports(IDS.len());
         let client = execution_client();
-        let (mut running, mut listed) = (Vec::new(), Vec::new());
+        let mut running = Vec::new();
+        let mut listed = Vec::new();
         for (position, (id, port)) in IDS.into_iter().zip(&ports).enumerate() {
             let folder = place.path().join(format!("operator{position}"));
             fs::create_dir(&folder).unwrap();
@@ -197,7 +200,8 @@ fn execution_client() -> String {
 }
 
 fn answer(mut connection: &TcpStream) -> io::Result<()> {
-    let (mut reader, mut length) = (BufReader::new(connection), 0);
+    let mut reader = BufReader::new(connection);
+    let mut length = 0;
     loop {
         let mut line = String::new();
         reader.read_line(&mut line)?;

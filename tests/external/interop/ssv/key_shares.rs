@@ -30,8 +30,9 @@ fn key_shares_are_exchanged_with_the_package_of_ssv_network() {
 
 /// Lets both programs split keys for this number of operators, and check the files of the other one.
 fn exchange(place: &Path, package: &Path, count: usize) {
-    let (ours, changed, theirs) =
-        (format!("ours-{count}.json"), format!("changed-{count}.json"), format!("theirs-{count}.json"));
+    let ours = format!("ours-{count}.json");
+    let changed = format!("changed-{count}.json");
+    let theirs = format!("theirs-{count}.json");
     let mut options = String::new();
     let mut operators = Vec::new();
     for (number, position) in (220..).zip(0..count) {

@@ -55,7 +55,8 @@ fn measurement() {
     let charon = std::env::var_os("HEARTH_CHARON").map(|path| Program::Charon(path.into()));
     let ssv_node = std::env::var_os("HEARTH_SSV_NODE").map(|path| Program::SsvNode(path.into()));
 
-    let (mut columns, mut failed) = (Vec::new(), Vec::new());
+    let mut columns = Vec::new();
+    let mut failed = Vec::new();
     for program in [Program::Hearth(hearth())].into_iter().chain(charon).chain(ssv_node) {
         let (folder, keys) = program.create(condition.validators);
         // The figures of one program are still printed if another one fails.
@@ -123,9 +124,11 @@ fn measure(
     // A node reports the result of a duty one slot after it was due.
     chain.sleep_until(chain.slot() + 2);
 
-    let (exchanges, events) = (recorder.exchanges(), stages::Events::read(&nodes.logs()));
+    let exchanges = recorder.exchanges();
+    let events = stages::Events::read(&nodes.logs());
     let column = |period: &Period<'_>| period.column(&chain, &exchanges, &events, condition.delay_ms);
-    let (mut all, mut three) = (column(&all), column(&three));
+    let mut all = column(&all);
+    let mut three = column(&three);
     three.compare_with(&all);
     let seconds = |time_ms: Option<f64>| Some((time_ms? - nodes.started_ms as f64) / 1e3);
     all.add(

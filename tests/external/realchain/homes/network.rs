@@ -67,7 +67,8 @@ impl Homes {
         let devices: Arc<BTreeMap<u8, Tun>> = Arc::new((1..).zip(devices).collect());
         let traffic = Arc::default();
         for home in 0..=RELAY {
-            let (devices, traffic) = (Arc::clone(&devices), Arc::clone(&traffic));
+            let devices = Arc::clone(&devices);
+            let traffic = Arc::clone(&traffic);
             let delay = Duration::from_millis(delay_ms);
             std::thread::spawn(move || forward(home, &devices, delay, loss_percent / 100.0, &traffic));
         }
@@ -87,7 +88,9 @@ impl Homes {
 
 /// Adds a home. Returns its device to the other homes, or the step that failed.
 fn add(network: &mut Network, home: usize) -> Result<Tun, String> {
-    let (place, wan, lan) = (home.to_string(), format!("wan{home}"), format!("lan{home}"));
+    let place = home.to_string();
+    let wan = format!("wan{home}");
+    let lan = format!("lan{home}");
     network.add(&place)?;
     let device =
         Interface::new(&wan).and_then(Tun::new_named).map_err(|error| format!("TUN device: {error}"))?;
@@ -115,7 +118,8 @@ fn forward(home: usize, devices: &BTreeMap<u8, Tun>, delay: Duration, loss: f64,
                 let _home_is_gone = device.send(&packet);
             }
         });
-        let (own, mut buffer) = (devices.values().nth(home).expect("each home has one"), [0; 2_048]);
+        let own = devices.values().nth(home).expect("each home has one");
+        let mut buffer = [0; 2_048];
         while let Ok(length) = own.recv(&mut buffer) {
             let due = Instant::now() + delay;
             let is_ipv4 = buffer[0] >> 4 == 4;

@@ -81,7 +81,8 @@ impl Program {
     }
 
     fn node_line(&self, home: usize, chain: &Chain) -> String {
-        let (own, beacon) = (address(home), format!("http://{}:{BEACON}", beacon_address(home)));
+        let own = address(home);
+        let beacon = format!("http://{}:{BEACON}", beacon_address(home));
         match self {
             Self::Hearth(_) => {
                 let peer = |peer: usize| format!(" --peer {}={}:{PEERS}", peer + 1, address(peer));

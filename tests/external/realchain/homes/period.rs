@@ -45,7 +45,9 @@ impl<'a> Period<'a> {
     /// Watches the nodes until these slots have ended.
     pub(super) fn watch(slots: Range<u64>, chain: &Chain, nodes: &mut Nodes<'a>, homes: &Homes) -> Self {
         let processes = nodes.processes();
-        let (mut attesters, mut proposers, mut busy_percent) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        let mut attesters = BTreeSet::new();
+        let mut proposers = BTreeSet::new();
+        let mut busy_percent = Vec::new();
         chain.sleep_until(slots.start);
         homes.take_traffic();
         let before_ms = nodes_ms(&processes);
@@ -126,7 +128,9 @@ impl<'a> Period<'a> {
             Kind::Block => ("block", &self.proposers, 0),
         };
         let arrivals = arrivals_ms(exchanges, kind);
-        let (mut times, mut own_times, mut stages) = (Vec::new(), Vec::new(), Vec::new());
+        let mut times = Vec::new();
+        let mut own_times = Vec::new();
+        let mut stages = Vec::new();
         for slot in self.slots.clone() {
             let due_ms = (chain.genesis_ms + slot * chain.slot_ms + offset_ms) as f64;
             // The SSV node attests soon after the block of the slot has arrived.

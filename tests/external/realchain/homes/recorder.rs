@@ -63,7 +63,9 @@ impl Recorder {
 
 /// Forwards a connection. Bytes that follow a response begin the next request.
 fn record(home: usize, node: TcpStream, beacon: TcpStream) -> Connection {
-    let (connection, node, beacon) = (Connection::default(), Arc::new(node), Arc::new(beacon));
+    let connection = Connection::default();
+    let node = Arc::new(node);
+    let beacon = Arc::new(beacon);
     forward(&node, &beacon, &connection, move |exchanges, bytes, now_ms| {
         let unanswered = exchanges.pop_if(|exchange| exchange.answered_ms.is_none());
         let mut exchange = unanswered.unwrap_or_default();
@@ -86,9 +88,13 @@ fn forward(
     connection: &Connection,
     note: impl Fn(&mut Vec<Exchange>, &[u8], f64) + Send + 'static,
 ) {
-    let (from, to, connection) = (Arc::clone(from), Arc::clone(to), Arc::clone(connection));
+    let from = Arc::clone(from);
+    let to = Arc::clone(to);
+    let connection = Arc::clone(connection);
     std::thread::spawn(move || {
-        let (mut from, mut to, mut buffer) = (&*from, &*to, vec![0; 1 << 16]);
+        let mut from = &*from;
+        let mut to = &*to;
+        let mut buffer = vec![0; 1 << 16];
         let _closed = to.set_nodelay(true);
         while let Ok(length @ 1..) = from.read(&mut buffer) {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock after 1970");

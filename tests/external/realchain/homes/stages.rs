@@ -17,7 +17,8 @@ impl Events {
     }
 
     fn find(&self, home: usize, name: &str, kind: Kind, slot: u64) -> Option<&Value> {
-        let (kind, slot) = (if kind == Kind::Block { "proposer" } else { "attester" }, slot.to_string());
+        let kind = if kind == Kind::Block { "proposer" } else { "attester" };
+        let slot = slot.to_string();
         self.0[home].iter().find(|event| {
             let duty = &event["duty"];
             event["event"] == name && duty["kind"] == kind && duty["slot"] == slot

@@ -126,7 +126,8 @@ fn percentile_is_one_of_the_values() {
 #[test]
 fn table_has_ratios_to_the_limit_to_all_operators_and_to_the_other_program() {
     let program = |name, all_ms: f64, three_ms: &[f64]| {
-        let (mut all, mut three) = (Column::new(name, 4), Column::new(name, 3));
+        let mut all = Column::new(name, 4);
+        let mut three = Column::new(name, 3);
         all.add_times("block", &[all_ms], 100.0);
         all.add_condition("load", Some(12.34));
         three.add_times("block", three_ms, 100.0);

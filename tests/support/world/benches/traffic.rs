@@ -37,7 +37,8 @@ fn main() {
     // shorter.
     for (name, in_world, duties) in [("1", 1, 1), ("96", 12, SLOTS), ("992", 124, SLOTS)] {
         let [consensus, partials, messages] = slot(in_world, duties.min(WORLDS_SLOTS));
-        let (consensus, partials) = (consensus * duties as f64 / 1e3, partials * duties as f64 / 1e3);
+        let consensus = consensus * duties as f64 / 1e3;
+        let partials = partials * duties as f64 / 1e3;
         let floor = (u64::from(in_world) * duties / duties.min(WORLDS_SLOTS) * SIGNATURE) as f64 / 1e3;
         let together = consensus + partials;
         println!(

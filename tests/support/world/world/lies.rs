@@ -49,7 +49,8 @@ impl Lie {
                 match lie {
                     Self::OldSource(epochs) => votes.values_mut().for_each(|vote| {
                         let source = &mut vote.data.source;
-                        (source.epoch, source.root) = (source.epoch.saturating_sub(epochs), Root::new([0; 32]));
+                        source.epoch = source.epoch.saturating_sub(epochs);
+                        source.root = Root::new([0; 32]);
                     }),
                     Self::SourceIsTarget => {
                         votes.values_mut().for_each(|vote| vote.data.source = vote.data.target);

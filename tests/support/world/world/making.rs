@@ -206,14 +206,17 @@ impl World {
         let spec = chain.spec().clone();
         let keys: Vec<NodeKey> = (0..plan.operators).map(|_| NodeKey::generate(&mut rng)).collect();
         let codec = ConsensusCodec::new(keys.iter().map(NodeKey::public).collect());
-        let (mut members, mut starts) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut starts = Vec::new();
         let programs = plan.programs();
         let runs_hearth =
             |(me, behaviour, _): &(OperatorIndex, _, _)| (*behaviour == Behaviour::Honest).then_some(*me);
         let gullible: Vec<OperatorIndex> = programs.iter().filter_map(runs_hearth).collect();
         for (me, behaviour, slot) in &programs {
             let Some((key, shares)) = keys.get(me.position()).zip(shares.get(me.position())) else { continue };
-            let (me, operators, behaviour) = (*me, plan.operators, *behaviour);
+            let me = *me;
+            let operators = plan.operators;
+            let behaviour = *behaviour;
             members.push(Member::new(MemberConfig {
                 cluster: Cluster { me, operators, threshold, validators: validators.clone() },
                 spec: &spec,

@@ -193,7 +193,9 @@ impl Member {
     pub(super) fn return_to_hearth(&mut self) {
         self.crash();
         if let Some((record, memory)) = self.hearth_state.take() {
-            (self.record, self.memory, self.behaviour) = (record, memory, Behaviour::Honest);
+            self.record = record;
+            self.memory = memory;
+            self.behaviour = Behaviour::Honest;
         }
     }
 
@@ -442,7 +444,8 @@ impl Member {
     /// Objections of the signing history to a proposal. `None` if this operator may not sign.
     pub(super) fn check(&mut self, request: &CheckRequest) -> Option<CheckReply> {
         if self.behaviour.supports_everything() {
-            let (duty, round) = (request.duty, request.round);
+            let duty = request.duty;
+            let round = request.round;
             return Some(CheckReply { duty, round, asked: request.messages.len(), objections: Vec::new() });
         }
         let reply =

@@ -43,7 +43,9 @@ pub(super) struct Tricks {
 
 impl Tricks {
     pub(super) fn new(gullible: Vec<OperatorIndex>) -> Self {
-        let (remembered, held_back, proofs) = (Vec::new(), Vec::new(), Vec::new());
+        let remembered = Vec::new();
+        let held_back = Vec::new();
+        let proofs = Vec::new();
         Self {
             remembered,
             gullible,

@@ -71,7 +71,8 @@ impl World {
     pub fn assert_all_operators_sign(&mut self) {
         let seed = self.seed;
         for member in self.members.iter_mut().filter(|member| member.is_remembering()) {
-            let (me, stopped) = (member.me(), member.stopped());
+            let me = member.me();
+            let stopped = member.stopped();
             assert!(stopped.is_empty(), "seed {seed}: {me} has stopped {stopped:?}");
             assert!(member.may_sign(), "seed {seed}: {me} signs nothing");
         }

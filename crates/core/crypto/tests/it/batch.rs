@@ -124,17 +124,23 @@ fn batch_with_several_roots_detects_one_wrong_claim() {
         ("another root", |claims| claims[3].signed[1].0 = SigningRoot::new([9; 32])),
         ("the signature of another", |claims| claims[3].signed[1].1 = claims[2].signed[1].1),
         ("signatures swapped within a key", |claims| {
-            let (first, second) = (claims[3].signed[0].1, claims[3].signed[1].1);
-            (claims[3].signed[0].1, claims[3].signed[1].1) = (second, first);
+            let first = claims[3].signed[0].1;
+            let second = claims[3].signed[1].1;
+            claims[3].signed[0].1 = second;
+            claims[3].signed[1].1 = first;
         }),
         ("signatures swapped between keys", |claims| {
-            let (first, second) = (claims[0].signed[0].1, claims[6].signed[2].1);
-            (claims[0].signed[0].1, claims[6].signed[2].1) = (second, first);
+            let first = claims[0].signed[0].1;
+            let second = claims[6].signed[2].1;
+            claims[0].signed[0].1 = second;
+            claims[6].signed[2].1 = first;
         }),
         ("another key", |claims| claims[5].key = claims[4].key),
         ("keys swapped", |claims| {
-            let (first, second) = (claims[0].key, claims[1].key);
-            (claims[0].key, claims[1].key) = (second, first);
+            let first = claims[0].key;
+            let second = claims[1].key;
+            claims[0].key = second;
+            claims[1].key = first;
         }),
     ];
     for (name, change) in changes {

@@ -67,7 +67,8 @@ fn wrong_flag_bits_are_rejected() {
 
 #[test]
 fn the_other_sign_is_another_point() {
-    let (key, signature) = (a_key(), a_signature());
+    let key = a_key();
+    let signature = a_signature();
     let other = PublicKey::from_bytes(&with_flags(key, key[0] & 0xe0 ^ SIGN)).unwrap();
     assert_ne!(other, PublicKey::from_bytes(&key).unwrap());
     let negated = Signature::from_bytes(&with_flags(signature, signature[0] & 0xe0 ^ SIGN)).unwrap();
@@ -110,8 +111,10 @@ fn points_outside_the_subgroup_are_rejected() {
 fn small_coordinates_are_rejected() {
     let mut seen = HashSet::new();
     for x in 0..64 {
-        let (mut key, mut signature) = (with_flags([0; 48], COMPRESSED), with_flags([0; 96], COMPRESSED));
-        (key[47], signature[95]) = (x, x);
+        let mut key = with_flags([0; 48], COMPRESSED);
+        let mut signature = with_flags([0; 96], COMPRESSED);
+        key[47] = x;
+        signature[95] = x;
         let answers =
             [PublicKey::from_bytes(&key).unwrap_err(), Signature::from_bytes(&signature).unwrap_err()];
         assert!(
@@ -142,7 +145,8 @@ fn secret_key_is_between_zero_and_the_order() {
 
 #[test]
 fn secrets_do_not_show_in_debug() {
-    let (key, node) = (SecretKey::generate(&mut seeded(4)), NodeKey::generate(&mut seeded(4)));
+    let key = SecretKey::generate(&mut seeded(4));
+    let node = NodeKey::generate(&mut seeded(4));
     assert_eq!(format!("{key:?} {key:#?}"), "SecretKey(..) SecretKey(..)");
     assert_eq!(format!("{node:?} {node:#?}"), "NodeKey(..) NodeKey(..)");
 }
@@ -175,8 +179,10 @@ proptest! {
 
     #[test]
     fn flipped_bit_never_decodes_to_the_original(bit in 0usize..96 * 8) {
-        let (mut key, mut signature) = (a_key(), a_signature());
-        let (good_key, good_signature) = (PublicKey::from_bytes(&key).unwrap(), Signature::from_bytes(&signature).unwrap());
+        let mut key = a_key();
+        let mut signature = a_signature();
+        let good_key = PublicKey::from_bytes(&key).unwrap();
+        let good_signature = Signature::from_bytes(&signature).unwrap();
         signature[bit / 8] ^= 1 << (bit % 8);
         prop_assert!(!Signature::from_bytes(&signature).is_ok_and(|read| read.verify(&good_key, &ROOT)));
         key[bit / 16] ^= 1 << (bit % 8);

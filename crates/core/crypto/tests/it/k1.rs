@@ -62,7 +62,8 @@ fn signatures_and_addresses_equal_the_shared_vectors() {
     let Some(cases) = vector_json("obol-cluster/k1/sign.json") else { return };
     assert!(!list(&cases).is_empty());
     for case in list(&cases) {
-        let (key, digest) = (node_key(&case["private_key"]), bytes::<32>(&case["digest"]));
+        let key = node_key(&case["private_key"]);
+        let digest = bytes::<32>(&case["digest"]);
         let public = NodePublicKey::from_bytes(&bytes(&case["public_key"])).unwrap();
         let expected = bytes::<65>(&case["signature"]);
         assert_eq!(key.public(), public);
@@ -169,7 +170,8 @@ fn malformed_signatures_and_keys_are_rejected() {
 
 #[test]
 fn key_is_recovered_from_every_form_of_v_and_s() {
-    let (key, digest) = (NodeKey::generate(&mut seeded(2)), [9; 32]);
+    let key = NodeKey::generate(&mut seeded(2));
+    let digest = [9; 32];
     let good = key.sign(&digest);
     let mut old_style = good;
     old_style[64] += 27;

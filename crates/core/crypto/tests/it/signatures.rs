@@ -7,7 +7,8 @@ use crate::{OTHER_ROOT, ROOT, list, own, public, root, secret, seeded, signature
 #[test]
 fn keys_and_signatures_match_the_ethereum_test_suite() {
     for case in list(&own("bls.json")["signatures"]) {
-        let (key, root) = (secret(&case["secret"]), root(&case["root"]));
+        let key = secret(&case["secret"]);
+        let root = root(&case["root"]);
         let expected = signature(&case["signature"]);
         assert_eq!(key.public_key(), public(&case["key"]), "{case}");
         assert_eq!(key.sign(&root), expected, "{case}");
@@ -17,7 +18,8 @@ fn keys_and_signatures_match_the_ethereum_test_suite() {
 
 #[test]
 fn signature_with_another_key_or_root_is_rejected() {
-    let (key, other) = (SecretKey::generate(&mut seeded(1)), SecretKey::generate(&mut seeded(2)));
+    let key = SecretKey::generate(&mut seeded(1));
+    let other = SecretKey::generate(&mut seeded(2));
     let signature = key.sign(&ROOT);
     assert!(signature.verify(&key.public_key(), &ROOT));
     assert!(!signature.verify(&other.public_key(), &ROOT));

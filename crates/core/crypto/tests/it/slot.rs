@@ -149,7 +149,8 @@ fn every_combination_for_one_validator_gives_its_result() {
 // Shows: group-signature-check, mixed-partial-signatures
 #[test]
 fn hashed_root_gives_the_same_signature_and_is_kept_only_for_its_root() {
-    let (key, mut known) = (Validator::new(1).whole, None);
+    let key = Validator::new(1).whole;
+    let mut known = None;
     for root in [ROOT, ROOT, OTHER_ROOT] {
         let hashed = hearth_crypto::HashedRoot::of(&root, known);
         assert_eq!(key.sign_hashed(known.insert(hashed)), key.sign(&root));
@@ -158,7 +159,8 @@ fn hashed_root_gives_the_same_signature_and_is_kept_only_for_its_root() {
 
 #[test]
 fn own_wrong_signature_is_neither_used_nor_reported() {
-    let (v, w) = (Validator::new(1), Validator::new(2));
+    let v = Validator::new(1);
+    let w = Validator::new(2);
     let wrong = Partial { origin: PartialOrigin::Own, ..v.wrong(1) };
     let outcome =
         run(vec![v.with(vec![wrong, v.good(2), v.good(3)]), w.with(vec![w.own(1), w.good(2), w.good(3)])]);
@@ -168,7 +170,8 @@ fn own_wrong_signature_is_neither_used_nor_reported() {
 
 #[test]
 fn shares_of_another_key_give_no_signature() {
-    let (v, w) = (Validator::new(1), Validator::new(2));
+    let v = Validator::new(1);
+    let w = Validator::new(2);
     let outcome = run(vec![w.with(vec![v.good(1), v.good(2), v.good(3)])]);
     assert_eq!(outcome, SlotOutcome { signatures: vec![None], invalid: vec![] });
 }

@@ -123,7 +123,8 @@ fn shares_of_a_distributed_key_generation_recombine() {
     let validators = list(&ceremony["validators"]);
     assert!(!validators.is_empty());
     for validator in validators {
-        let (group, root) = (public(&validator["verification_key"]), root(&validator["message"]));
+        let group = public(&validator["verification_key"]);
+        let root = root(&validator["message"]);
         let expected = signature(&validator["threshold_signature"]);
         let participants: Vec<_> = list(&validator["participants"])
             .iter()
@@ -178,7 +179,8 @@ fn except<T>(left_out: usize, all: impl Iterator<Item = T>) -> Vec<T> {
 #[test]
 fn missing_or_repeated_shares_are_rejected() {
     let key = SecretKey::generate(&mut seeded(1));
-    let (partial, public) = (key.sign(&ROOT), key.public_key());
+    let partial = key.sign(&ROOT);
+    let public = key.public_key();
     let twice = RecombineError::Duplicate(share(7).x());
     let no_partials: [(ShareIndex, Signature); 0] = [];
     let no_keys: [(ShareIndex, PublicKey); 0] = [];
@@ -196,7 +198,8 @@ fn shares_with_a_zero_sum_are_rejected() {
     // The line through (1, 1) and (2, 2) is zero at zero.
     let number =
         |last| SecretKey::from_bytes(&std::array::from_fn(|at| if at == 31 { last } else { 0 })).unwrap();
-    let (one, two) = (number(1), number(2));
+    let one = number(1);
+    let two = number(2);
     assert_eq!(recombine_secret(&[(share(1), &one), (share(2), &two)]).err(), Some(RecombineError::Infinity));
     assert_eq!(
         recombine_public(&[(share(1), one.public_key()), (share(2), two.public_key())]),

@@ -136,7 +136,8 @@ fn exchange_with(
     for to in 0..4_u8 {
         for from in (0..4).filter(|from| *from != to) {
             let sender = &rounds[usize::from(from)];
-            let (mut broadcasts, mut shares) = (broadcasts_of(sender), shares_from(sender, operator(to)));
+            let mut broadcasts = broadcasts_of(sender);
+            let mut shares = shares_from(sender, operator(to));
             change_broadcasts(to, from, &mut broadcasts);
             change_shares(to, from, &mut shares);
             let receiver = &mut rounds[usize::from(to)];
@@ -177,8 +178,8 @@ fn share_for_another_operator_is_rejected() {
     let elsewhere = shares_from(&rounds()[usize::from(BAD)], operator(3));
     let mut rounds = rounds();
     for from in 1..4 {
-        let (broadcasts, shares) =
-            (broadcasts_of(&rounds[usize::from(from)]), shares_from(&rounds[usize::from(from)], operator(0)));
+        let broadcasts = broadcasts_of(&rounds[usize::from(from)]);
+        let shares = shares_from(&rounds[usize::from(from)], operator(0));
         rounds[0].receive_broadcasts(operator(from), broadcasts).unwrap();
         let copy = |share: &SecretKey| SecretKey::from_bytes(&share.to_bytes()).unwrap();
         let shares = if from == BAD { elsewhere.iter().map(copy).collect() } else { shares };
@@ -202,7 +203,8 @@ fn shares_for_too_few_validators_are_rejected() {
 #[test]
 fn only_the_first_message_of_each_operator_counts() {
     let mut rounds = rounds();
-    let (honest, other) = (broadcasts_of(&rounds[1]), broadcasts_of(&begin(4, 3, VALIDATORS, 8)[1]));
+    let honest = broadcasts_of(&rounds[1]);
+    let other = broadcasts_of(&begin(4, 3, VALIDATORS, 8)[1]);
     rounds[0].receive_broadcasts(operator(1), honest).unwrap();
     rounds[0].receive_broadcasts(operator(1), vec![]).unwrap();
     rounds[0].receive_broadcasts(operator(1), other.clone()).unwrap();

@@ -44,8 +44,10 @@ fn shares_from(round: &RoundOne, to: OperatorIndex) -> Vec<hearth_crypto::Secret
 fn exchange(mut rounds: Vec<RoundOne>) -> Vec<RoundOne> {
     for to in 0..rounds.len() {
         for from in (0..rounds.len()).filter(|from| *from != to) {
-            let (sender, receiver) = (operator(from as u8), operator(to as u8));
-            let (broadcasts, shares) = (broadcasts_of(&rounds[from]), shares_from(&rounds[from], receiver));
+            let sender = operator(from as u8);
+            let receiver = operator(to as u8);
+            let broadcasts = broadcasts_of(&rounds[from]);
+            let shares = shares_from(&rounds[from], receiver);
             // Both orders of arrival.
             if from > to {
                 rounds[to].receive_broadcasts(sender, broadcasts).unwrap();

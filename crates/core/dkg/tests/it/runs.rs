@@ -58,7 +58,8 @@ fn seed_determines_the_first_broadcasts() {
 #[test]
 fn rounds_do_not_finish_before_all_messages_arrived() {
     let mut rounds = begin(3, 2, 1, 1);
-    let (broadcasts, shares) = (broadcasts_of(&rounds[1]), shares_from(&rounds[1], operator(0)));
+    let broadcasts = broadcasts_of(&rounds[1]);
+    let shares = shares_from(&rounds[1], operator(0));
     rounds[0].receive_broadcasts(operator(1), broadcasts).unwrap();
     assert_eq!(rounds[0].awaited().collect::<Vec<_>>(), [operator(1), operator(2)]);
     rounds[0].receive_shares(operator(1), shares).unwrap();

@@ -23,7 +23,8 @@ const fn offered(signature: SignatureBytes) -> ClientSignature {
 // Shows: own-share-only
 #[test]
 fn attestation_counts_if_requested_and_signed_by_our_share() {
-    let (spec, part) = (spec(), Part::of(duty(5), &vote(1)));
+    let spec = spec();
+    let part = Part::of(duty(5), &vote(1));
     let by = |number, head| signature(number, 0, &super::support::data(5, head));
     let mut work = ClientWork::default();
     assert!(
@@ -47,7 +48,8 @@ fn attestation_counts_if_requested_and_signed_by_our_share() {
 
 #[test]
 fn early_selection_proof_waits_and_client_gets_group_proof() {
-    let (spec, of) = (spec(), Duty { slot: slot(5), kind: DutyKind::PrepareAggregator });
+    let spec = spec();
+    let of = Duty { slot: slot(5), kind: DutyKind::PrepareAggregator };
     let message = DutyMessage::Selection { slot: slot(5), validator_index: index(0) };
     let root = NonSlashableMessage::SelectionProof { slot: slot(5) }.signing_root(&spec).unwrap();
     let part = Part::of(of, &message);
@@ -86,7 +88,8 @@ fn only_valid_signatures_that_are_due_soon_wait() {
     let waits = |(part, offered): &(Part, ClientSignature), known| {
         hearth_duties::may_wait(&spec, &shares(known), slot(5), part, offered)
     };
-    let (end, good) = (spec.first_slot(spec.epoch_of(slot(5)).next().next()).get(), proof(6, 1));
+    let end = spec.first_slot(spec.epoch_of(slot(5)).next().next()).get();
+    let good = proof(6, 1);
     for (name, (part, offered), accepted) in [
         ("in the next slot", good.clone(), true),
         ("at the end of the next epoch", proof(end - 1, 1), true),
@@ -109,7 +112,8 @@ fn only_valid_signatures_that_are_due_soon_wait() {
 
 #[test]
 fn sync_committee_member_signs_the_head_of_its_client() {
-    let (spec, of) = (spec(), Duty::sync_message(slot(5)));
+    let spec = spec();
+    let of = Duty::sync_message(slot(5));
     let head = |byte| Root::new([byte; 32]);
     let message =
         |root| DutyMessage::SyncVote { slot: slot(5), beacon_block_root: root, validator_index: index(0) };

@@ -134,7 +134,8 @@ fn second_partial_of_a_share_is_a_violation_and_first_stays() {
         };
         if proved {
             let validator = second.validator;
-            let (first, second) = (signed_data(partial(2, 0, data(SLOT, 1))), signed_data(second));
+            let first = signed_data(partial(2, 0, data(SLOT, 1)));
+            let second = signed_data(second);
             let proof = Equivocation::Partials { validator, share: share(2), first, second };
             assert_eq!(proofs, [proof], "{name}");
         } else {

@@ -212,7 +212,8 @@ fn no_messages_make_a_node_sign_the_exit_of_a_validator_that_its_owner_did_not_n
         .collect();
     let of_second = |(from, epoch, named): (u8, u64, usize)| {
         let (duty, message, root) = exit(epoch, index(named));
-        let (message, signature) = (DutyMessage::Exit(message), signature_of(from, 1, &root));
+        let message = DutyMessage::Exit(message);
+        let signature = signature_of(from, 1, &root);
         let partials = vec![Partial { validator: validator(1), share: share(from), message, signature }];
         Input::Partials { from: operator(from), set: PartialSet { duty, partials } }
     };

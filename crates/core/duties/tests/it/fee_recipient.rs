@@ -29,7 +29,8 @@ fn registration(fee_recipient: ExecutionAddress, timestamp_s: u64) -> SignedObje
 fn registered() -> Cluster {
     let mut cluster = cluster(1);
     for validator in cluster.validators.values_mut() {
-        (validator.fee_recipient, validator.gas_limit) = (Some(PAID), Some(36_000_000));
+        validator.fee_recipient = Some(PAID);
+        validator.gas_limit = Some(36_000_000);
         validator.registration = Some(registration(PAID, 1_000));
     }
     cluster
@@ -112,7 +113,8 @@ fn first_registration_after_a_change_is_signed_and_stored_without_builders() {
         let root = NonSlashableMessage::ValidatorRegistration(message).signing_root(&spec()).unwrap();
         let mut outputs = operator.step(Input::Signed(support::sign(request)));
         for from in [2, 3] {
-            let (message, signature) = (DutyMessage::Registration(message), signature_of(from, 0, &root));
+            let message = DutyMessage::Registration(message);
+            let signature = signature_of(from, 0, &root);
             let partial = Partial { validator: validator(0), share: share(from), message, signature };
             let set = PartialSet { duty, partials: vec![partial] };
             outputs.extend(operator.step(Input::Partials { from: support::operator(from), set }));

@@ -38,7 +38,8 @@ fn spec() -> ChainSpec {
 fn before_proposal(terms: ProposalTerms) -> (Operator, Vec<Output>) {
     let mut cluster = cluster(1);
     for validator in cluster.validators.values_mut() {
-        (validator.fee_recipient, validator.gas_limit) = (Some(PAID), Some(REGISTERED_GAS));
+        validator.fee_recipient = Some(PAID);
+        validator.gas_limit = Some(REGISTERED_GAS);
     }
     let workflow = Workflow::new(cluster.clone(), spec(), Plain).on_builders(true).with_terms(terms);
     let mut operator = Operator { all_outputs: true, workflow, ..Operator::new(cluster) };
@@ -63,7 +64,8 @@ pub(crate) fn basis(root: u8, scheduled_gas_limit: Option<u64>) -> BeaconRespons
 }
 
 fn preferences(root: u8, target_gas_limit: u64) -> ProposerPreferences {
-    let (dependent_root, proposal_slot) = (Root::new([root; 32]), slot(SLOT));
+    let dependent_root = Root::new([root; 32]);
+    let proposal_slot = slot(SLOT);
     ProposerPreferences {
         dependent_root,
         proposal_slot,
@@ -75,7 +77,8 @@ fn preferences(root: u8, target_gas_limit: u64) -> ProposerPreferences {
 
 fn preferences_of(from: u8, preferences: ProposerPreferences) -> Input {
     let root = NonSlashableMessage::ProposerPreferences(preferences).signing_root(&spec()).unwrap();
-    let (message, signature) = (DutyMessage::Preferences(preferences), signature_of(from, 0, &root));
+    let message = DutyMessage::Preferences(preferences);
+    let signature = signature_of(from, 0, &root);
     let partials = vec![Partial { validator: validator(0), share: share(from), message, signature }];
     Input::Partials {
         from: support::operator(from),
@@ -226,7 +229,8 @@ proptest! {
         last in Just(vec![1_u8, 2, 3]).prop_shuffle(),
     ) {
         let (mut operator, _) = before_proposal(ProposalTerms::default());
-        let (mut all, mut blamed) = (Vec::new(), 0);
+        let mut all = Vec::new();
+        let mut blamed = 0;
         for (from, root, lies) in steps.into_iter().chain(last.into_iter().map(|from| (from, 7, false))) {
             let honest = preferences(root, REGISTERED_GAS);
             let input = match from {
@@ -246,7 +250,8 @@ proptest! {
 #[test]
 fn block_request_names_only_builders_that_enough_operators_list() {
     let builder = |host: &str| Builder { url: format!("https://{host}/"), host: host.into() };
-    let (common, own) = (builder("common.example"), builder("own.example"));
+    let common = builder("common.example");
+    let own = builder("own.example");
     let terms = ProposalTerms {
         builders: vec![own, common.clone()],
         max_execution_payment: Gwei::new(7),
@@ -300,7 +305,8 @@ fn status(blob_data_available: bool) -> PayloadStatus {
 /// An operator whose payload attestation has begun. Operator 2 leads it.
 fn voting() -> Operator {
     let (mut operator, _) = before_proposal(ProposalTerms::default());
-    let (duty, epoch) = (of(DutyKind::PayloadAttestation), spec().epoch_of(slot(SLOT)));
+    let duty = of(DutyKind::PayloadAttestation);
+    let epoch = spec().epoch_of(slot(SLOT));
     let _known = operator.receive(BeaconResponse::PayloadDuties { epoch, duties: Ok(vec![proposer()]) });
     operator.now = alarms(&operator.start_slot(SLOT))[&Alarm::Due(duty)];
     assert_eq!(operator.now, spec().slot_start(slot(SLOT)).saturating_add(6_000));
@@ -345,7 +351,8 @@ fn payload_attestation_is_supported_once_our_own_beacon_node_has_settled_on_the_
 
 #[test]
 fn operator_without_a_beacon_node_supports_the_payload_attestation_when_it_is_due() {
-    let (mut operator, recheck) = (voting(), Alarm::Recheck(of(DutyKind::PayloadAttestation)));
+    let mut operator = voting();
+    let recheck = Alarm::Recheck(of(DutyKind::PayloadAttestation));
     let early = operator.step(about_payload(MessageKind::PrePrepare, 2, status(true)));
     operator.now = alarms(&early)[&recheck];
     assert_eq!((sent_kinds(&early), operator.now), (vec![], spec().due(of(DutyKind::PayloadAttestation))));
@@ -367,7 +374,8 @@ fn only_the_decided_payload_attestation_is_signed() {
 
 #[test]
 fn slot_without_a_block_has_no_missed_payload_attestation() {
-    let (mut operator, duty) = (voting(), of(DutyKind::PayloadAttestation));
+    let mut operator = voting();
+    let duty = of(DutyKind::PayloadAttestation);
     operator.now = spec().due(duty);
     let _nothing = operator.receive(BeaconResponse::PayloadStatus { slot: slot(SLOT), status: Ok(None) });
     assert!(operator.fire(Alarm::Expired(duty)).is_empty());
@@ -375,7 +383,8 @@ fn slot_without_a_block_has_no_missed_payload_attestation() {
 
 #[test]
 fn round_of_a_leader_without_a_connection_ends_at_once_unless_another_program_keeps_its_timers() {
-    let (duty, leader) = (of(DutyKind::Proposer), support::operator(2));
+    let duty = of(DutyKind::Proposer);
+    let leader = support::operator(2);
     let first = Alarm::RoundEnd(duty, Timer { round: Round::FIRST, arming: Arming::First });
     for (name, is_gloas, inputs, at_once) in [
         ("the leader is away", true, vec![Input::Disconnected(leader)], true),

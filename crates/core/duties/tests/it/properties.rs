@@ -278,7 +278,9 @@ proptest! {
         pending.extend((2..=4).flat_map(|from| [Pending::Vote(MessageKind::Prepare, from), Pending::Vote(MessageKind::Commit, from)]));
         pending.push(Pending::Vote(MessageKind::PrePrepare, 2));
         pending.extend((2..=4).flat_map(|from| [Pending::Partials(from, 0), Pending::Partials(from, 1)]));
-        let (mut choices, mut submitted, mut sent) = (choices.into_iter(), Vec::new(), 0);
+        let mut choices = choices.into_iter();
+        let mut submitted = Vec::new();
+        let mut sent = 0;
         while !pending.is_empty() {
             let (at, again) = choices.next().map_or((0, false), |(at, again)| (at.index(pending.len()), again));
             let next = if again { pending[at].clone() } else { pending.remove(at) };

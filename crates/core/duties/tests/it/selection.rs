@@ -63,7 +63,8 @@ fn prove(operator: &mut Operator, subcommittee_index: u64) -> Vec<Output> {
     let root = signed.signing_root(&spec()).unwrap();
     let mut outputs = Vec::new();
     for from in [2, 3] {
-        let (message, signature) = (message.clone(), signature_of(from, 0, &root));
+        let message = message.clone();
+        let signature = signature_of(from, 0, &root);
         let partials = vec![Partial { validator: validator(0), share: share(from), message, signature }];
         let set = PartialSet { duty: SELECTION, partials };
         outputs.extend(operator.step(Input::Partials { from: support::operator(from), set }));

@@ -132,7 +132,8 @@ fn late_randao_reveal_requests_the_block_at_once() {
     let (message, root) = randao();
     let completed = complete_with_peers(&mut operator, &planned, DutyKind::Randao, &message, &root);
     assert_eq!(blocks_asked(&completed).len(), 1);
-    let (epoch, again) = (spec().epoch_of(slot(SLOT)), vec![proposer()]);
+    let epoch = spec().epoch_of(slot(SLOT));
+    let again = vec![proposer()];
     let again = operator.receive(BeaconResponse::ProposerDuties { epoch, duties: Ok(again) });
     assert!(blocks_asked(&again).is_empty() && requests(&again, DutyKind::Randao).is_empty());
 }
@@ -211,7 +212,8 @@ fn gloas_preferences_are_published_before_a_proposal() {
         let mut cluster = cluster(1);
         let signed = SignedObject { message: registration, signature: SignatureBytes::new([0; 96]) };
         for validator in cluster.validators.values_mut().filter(|_| registered) {
-            (validator.fee_recipient, validator.gas_limit) = (Some(PAID), Some(registration.gas_limit));
+            validator.fee_recipient = Some(PAID);
+            validator.gas_limit = Some(registration.gas_limit);
             validator.registration = Some(signed.clone());
         }
         let workflow = Workflow::new(cluster.clone(), spec.clone(), Plain).on_builders(builders);
@@ -226,7 +228,8 @@ fn gloas_preferences_are_published_before_a_proposal() {
             continue;
         }
         let known = operator.receive(basis(4, None));
-        let (kind, message) = (DutyKind::ProposerPreferences, DutyMessage::Preferences(preferences));
+        let kind = DutyKind::ProposerPreferences;
+        let message = DutyMessage::Preferences(preferences);
         let root = NonSlashableMessage::ProposerPreferences(preferences).signing_root(&spec).unwrap();
         let completed = complete_with_peers(&mut operator, &known, kind, &message, &root);
         let signature = group_signature_of(0, &root);
@@ -244,7 +247,8 @@ fn in_gloas_from(epoch: u64) -> (Operator, ChainSpec) {
     spec.forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap();
     let mut cluster = cluster(2);
     for validator in cluster.validators.values_mut() {
-        (validator.fee_recipient, validator.gas_limit) = (Some(PAID), Some(36_000_000));
+        validator.fee_recipient = Some(PAID);
+        validator.gas_limit = Some(36_000_000);
     }
     let workflow = Workflow::new(cluster.clone(), spec.clone(), Plain).on_builders(true);
     (Operator { all_outputs: true, workflow, ..Operator::new(cluster) }, spec)
@@ -300,7 +304,8 @@ fn builders_are_skipped_after_a_fee_recipient_change() {
             fee_recipient: PAID,
             target_gas_limit: 36_000_000,
         };
-        let (kind, message) = (DutyKind::ProposerPreferences, DutyMessage::Preferences(preferences));
+        let kind = DutyKind::ProposerPreferences;
+        let message = DutyMessage::Preferences(preferences);
         let root = NonSlashableMessage::ProposerPreferences(preferences).signing_root(&spec).unwrap();
         // In the epoch before.
         let _asked = operator.start_slot(SLOT - 4);
@@ -342,7 +347,8 @@ fn builders_are_asked_one_epoch_after_their_registration() {
     };
     let mut cluster = cluster(1);
     for validator in cluster.validators.values_mut() {
-        (validator.fee_recipient, validator.gas_limit) = (Some(PAID), Some(message.gas_limit));
+        validator.fee_recipient = Some(PAID);
+        validator.gas_limit = Some(message.gas_limit);
         validator.registration = Some(SignedObject { message, signature: SignatureBytes::new([0; 96]) });
     }
     let of_builder =
@@ -381,7 +387,8 @@ fn builders_are_asked_one_epoch_after_their_registration() {
         let mut outputs = operator.step(Input::Signed(support::sign(request)));
         let enough = others.len() == 2;
         for from in others {
-            let (message, signature) = (DutyMessage::Registration(renewed), signature_of(from, 0, &root));
+            let message = DutyMessage::Registration(renewed);
+            let signature = signature_of(from, 0, &root);
             let partial = Partial { validator: validator(0), share: share(from), message, signature };
             let set = PartialSet { duty, partials: vec![partial] };
             outputs.extend(operator.step(Input::Partials { from: support::operator(from), set }));
@@ -599,7 +606,8 @@ fn restarted_peer_gets_our_selection_proof_again() {
 #[test]
 fn restarted_peer_gets_our_selection_proof_although_it_has_connected_before() {
     let (mut operator, _) = aggregates();
-    let ((message, root), connected) = (selection(), operator.now);
+    let (message, root) = selection();
+    let connected = operator.now;
     let ours = (support::operator(2), of(DutyKind::PrepareAggregator), 1);
     assert_eq!(repeated(&operator.step(Input::Connected(support::operator(2)))), [ours]);
     for (name, after_ms, expected) in [
@@ -633,7 +641,8 @@ fn signer_gets_one_selection_at_a_time() {
 pub(crate) fn about_block(kind: MessageKind, from: u8, value: &Value) -> Input {
     let signed = support::signed(support::vote(kind, from, 1, Some(value)));
     let message = Message { signed, justification: Vec::new() };
-    let (duty, values) = (of(DutyKind::Proposer), vec![value.clone()]);
+    let duty = of(DutyKind::Proposer);
+    let values = vec![value.clone()];
     support::consensus(from, ConsensusMessage { duty, message, values })
 }
 

@@ -449,7 +449,8 @@ impl Operator {
 
     /// Runs every combination that the outputs request, and those that follow.
     pub(crate) fn combine_all(&mut self, outputs: Vec<Output>) -> Vec<Output> {
-        let (mut all, mut fresh) = (Vec::new(), outputs);
+        let mut all = Vec::new();
+        let mut fresh = outputs;
         for _ in 0..100 {
             let answers: Vec<Input> = fresh.iter().filter_map(combination).map(combine).collect();
             all.append(&mut fresh);
@@ -557,7 +558,9 @@ pub(crate) fn objects(request: &CheckRequest, against: &[(usize, bool)]) -> Inpu
         slashable: *slashable,
         reason: "signed before".into(),
     });
-    let (duty, round, asked) = (request.duty, request.round, request.messages.len());
+    let duty = request.duty;
+    let round = request.round;
+    let asked = request.messages.len();
     Input::Checked(CheckReply { duty, round, asked, objections: objections.collect() })
 }
 

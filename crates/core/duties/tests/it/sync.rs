@@ -22,7 +22,8 @@ fn root(head: u8) -> Root {
 }
 
 fn vote(number: u64, head: u8) -> DutyMessage {
-    let (slot, beacon_block_root) = (slot(number), root(head));
+    let slot = slot(number);
+    let beacon_block_root = root(head);
     DutyMessage::SyncVote { slot, beacon_block_root, validator_index: index(0) }
 }
 
@@ -151,7 +152,8 @@ fn many_members_sign_once_after_the_attestation_or_a_twelfth_of_a_slot_and_few_a
     let wait = Alarm::Recheck(Duty::sync_message(slot(SLOT)));
     for (validators, is_submitted) in [(4, true), (5, true), (5, false)] {
         let (mut operator, _) = on_duty(SLOT, validators);
-        let (due, duties) = (operator.now, Ok(vec![support::attester(0, SLOT)]));
+        let due = operator.now;
+        let duties = Ok(vec![support::attester(0, SLOT)]);
         let _planned =
             operator.receive(BeaconResponse::AttesterDuties { epoch: spec().epoch_of(slot(SLOT)), duties });
         let _begun = operator.fire(Alarm::Due(support::duty(SLOT)));

@@ -453,14 +453,16 @@ impl Model {
     }
 
     fn broadcast(&mut self, kind: u8, value: u64, justification: Vec<Wire>) {
-        let (from, round) = (self.cluster.me, self.round);
+        let from = self.cluster.me;
+        let round = self.round;
         let wire = Wire { kind, from, round, value, prepared_round: 0, prepared_value: 0, tag: 0 };
         self.outputs.push(ModelOutput::Broadcast((wire, justification)));
     }
 
     fn broadcast_round_change(&mut self) {
         let (prepared_round, prepared_value, justification) = self.prepared.clone();
-        let (from, round) = (self.cluster.me, self.round);
+        let from = self.cluster.me;
+        let round = self.round;
         let wire = Wire { kind: ROUND_CHANGE, from, round, value: 0, prepared_round, prepared_value, tag: 0 };
         self.outputs.push(ModelOutput::Broadcast((wire, justification)));
     }
@@ -716,7 +718,9 @@ fn justifications(cluster: Cluster, head: Wire) -> impl Strategy<Value = Vec<Wir
             .prop_map(move |(authors, claims, null, prepares)| {
                 let change = |(from, claim): (u8, (u64, u64))| {
                     let (prepared_round, prepared_value) = if null { (0, 0) } else { claim };
-                    let (kind, round, tag) = (ROUND_CHANGE, head.round, 2_000 + u32::from(from));
+                    let kind = ROUND_CHANGE;
+                    let round = head.round;
+                    let tag = 2_000 + u32::from(from);
                     Wire { kind, from, round, value: 0, prepared_round, prepared_value, tag }
                 };
                 authors.into_iter().zip(claims).map(change).chain(prepares).collect()

@@ -51,7 +51,8 @@ impl Cache {
 
 /// Downloads a file into this folder, and returns its path.
 pub(crate) fn fetch(url: &str, folder: &TempDir) -> Result<PathBuf> {
-    let (file, mut curl) = (folder.path().join("download"), Command::new("curl"));
+    let file = folder.path().join("download");
+    let mut curl = Command::new("curl");
     // `--disable` ignores the user's settings, and must come first.
     curl.args(["--disable", "--fail", "--silent", "--show-error", "--globoff"]);
     curl.args(["--location", "--proto-redir", "=https", "--retry", "2", "--connect-timeout", "30"]);
@@ -80,7 +81,9 @@ fn is_local(url: &Url) -> bool {
 }
 
 fn hash_of(path: &Path) -> Result<String> {
-    let (mut file, mut hash, mut part) = (File::open(path)?, Sha256::new(), vec![0; 1 << 16]);
+    let mut file = File::open(path)?;
+    let mut hash = Sha256::new();
+    let mut part = vec![0; 1 << 16];
     loop {
         match file.read(&mut part)? {
             0 => return Ok(hex::encode(hash.finalize())),

@@ -59,7 +59,8 @@ impl Unpacked {
     }
 
     fn prepare(&self, program: &Path, recipe: &Recipe) -> Command {
-        let (mut command, tmp) = (Command::new(program), self.scratch.path());
+        let mut command = Command::new(program);
+        let tmp = self.scratch.path();
         if cfg!(unix) {
             command.env_clear().envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
         }
@@ -69,7 +70,8 @@ impl Unpacked {
     }
 
     fn fill(&self, template: &str) -> String {
-        let (home, tmp) = (self.home.to_string_lossy(), self.scratch.path().to_string_lossy());
+        let home = self.home.to_string_lossy();
+        let tmp = self.scratch.path().to_string_lossy();
         template.replace("{home}", &home).replace("{tmp}", &tmp)
     }
 

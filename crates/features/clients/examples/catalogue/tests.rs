@@ -31,8 +31,10 @@ impl Desk {
             hearth_testkit::missing(format!("{name} is not installed"));
             return None;
         }
-        let (folder, server) = (tempfile::tempdir().unwrap(), TcpListener::bind("127.0.0.1:0").unwrap());
-        let (url, served) = (format!("http://{}", server.local_addr().unwrap()), folder.path().to_owned());
+        let folder = tempfile::tempdir().unwrap();
+        let server = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", server.local_addr().unwrap());
+        let served = folder.path().to_owned();
         std::thread::spawn(move || {
             for mut stream in server.incoming().map(Result::unwrap) {
                 let lines = BufReader::new(&stream).lines().map(Result::unwrap);

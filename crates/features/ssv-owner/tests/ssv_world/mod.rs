@@ -98,7 +98,8 @@ fn snapshot(data: &[u8], at: usize) -> ClusterSnapshot {
 
 impl Contract {
     pub(crate) fn new() -> Self {
-        let (accounts, logs) = (BTreeMap::new(), Vec::new());
+        let accounts = BTreeMap::new();
+        let logs = Vec::new();
         let mut contract = Self {
             chain_id: 560_048,
             head: 250_000,
@@ -120,7 +121,8 @@ impl Contract {
             contract.emit(vec![operator_added(*id, &operator_key(position))]);
         }
         // The contract leaves out no number. The network ignores these operators, because their key is known.
-        let (others, key) = ((1..IDS[3]).filter(|id| !IDS.contains(id)), operator_key(3));
+        let others = (1..IDS[3]).filter(|id| !IDS.contains(id));
+        let key = operator_key(3);
         let last = contract.logs.pop().into_iter().chain(others.map(|id| operator_added(id, &key)));
         let last = place(last.collect(), contract.block(contract.head));
         contract.logs.extend(last);
@@ -211,7 +213,8 @@ impl Contract {
 
     /// Executes a transaction. Fails with the selector of an error.
     pub(crate) fn send(&mut self, call: &ContractCall) -> Result<(), &'static str> {
-        let (selector, data) = (hex::encode(&call.data[..4]), &call.data[4..]);
+        let selector = hex::encode(&call.data[..4]);
+        let data = &call.data[4..];
         let owner = call.from.unwrap();
         match selector.as_str() {
             "b84319fd" => {
@@ -306,7 +309,8 @@ impl Contract {
     /// Returns the result of a call, or the selector of an error.
     fn call(&self, call: &Value) -> Result<Vec<u8>, &'static str> {
         let data = hex::decode(call["data"].as_str().unwrap().trim_start_matches("0x")).unwrap();
-        let (selector, arguments) = (hex::encode(&data[..4]), &data[4..]);
+        let selector = hex::encode(&data[..4]);
+        let arguments = &data[4..];
         let account = || {
             let owner = ExecutionAddress::new(arguments[12..32].try_into().unwrap());
             self.account(&(owner, numbers(arguments, 1)), &snapshot(arguments, 2))
@@ -355,8 +359,8 @@ impl Contract {
                 Ok(json!({ "number": format!("{at:#x}"), "hash": hash, "timestamp": format!("{time:#x}") }))
             }
             "eth_getLogs" => {
-                let (from, to) =
-                    (number(&params[0]["fromBlock"]).unwrap(), number(&params[0]["toBlock"]).unwrap());
+                let from = number(&params[0]["fromBlock"]).unwrap();
+                let to = number(&params[0]["toBlock"]).unwrap();
                 self.requested.push((from, to));
                 if from < self.pruned_before {
                     Err(json!({ "code": self.pruned_code, "message": "pruned history unavailable" }))
@@ -393,7 +397,8 @@ impl Contract {
 
 /// Whether the request has the topics of a log in its lists.
 fn is_selected(log: &ContractLog, lists: &Value) -> bool {
-    let (lists, topics) = (lists.as_array().unwrap(), log.topics.iter().map(ToString::to_string));
+    let lists = lists.as_array().unwrap();
+    let topics = log.topics.iter().map(ToString::to_string);
     let has = |(list, topic): (&Value, String)| {
         list.as_array().unwrap().iter().any(|wanted| wanted.as_str() == Some(topic.as_str()))
     };

@@ -54,7 +54,8 @@ pub(crate) fn public_keys<'a>(digits: impl IntoIterator<Item = &'a str>) -> Resu
 
 pub(crate) fn run(arguments: &Arguments, now: Timestamp) -> Result<String> {
     let Arguments { root, roots, key, threshold, days, published, out } = arguments;
-    let (roots, keys) = (public_keys(roots.split(','))?, public_keys(key.iter().map(String::as_str))?);
+    let roots = public_keys(roots.split(','))?;
+    let keys = public_keys(key.iter().map(String::as_str))?;
     ensure!(roots.len() >= 2, "--roots needs two or more root keys, so that no single one names the signers.");
     ensure!(
         keys.len() >= usize::from(*threshold),

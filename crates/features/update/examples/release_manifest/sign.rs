@@ -67,10 +67,12 @@ struct Published<'a> {
 }
 
 pub(crate) fn run(release: &Arguments, now: Timestamp) -> Result<String> {
-    let (signer, now_ms) = (Signer::new(&release.keys, now)?, millis(now));
+    let signer = Signer::new(&release.keys, now)?;
+    let now_ms = millis(now);
     let Signer { key, certified: own, position, publisher, .. } = &signer;
 
-    let (mut manifest, draft) = (manifest(release, now)?, release.files.join(DRAFT));
+    let mut manifest = manifest(release, now)?;
+    let draft = release.files.join(DRAFT);
     let mut signed = match read_json::<SignedText>(&draft)? {
         Some(begun) => {
             manifest = same_release(&begun, manifest)

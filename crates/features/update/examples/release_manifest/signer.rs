@@ -36,9 +36,11 @@ pub(crate) struct Signer {
 
 impl Signer {
     pub(crate) fn new(keys: &Keys, now: Timestamp) -> Result<Self> {
-        let (file, key) = (read_json(&keys.certificate)?, secret_key(&keys.key)?);
+        let file = read_json(&keys.certificate)?;
+        let key = secret_key(&keys.key)?;
         let CertificateFile { certificates, keys: named } = file.unwrap_or_default();
-        let (publisher, now_ms) = (Publisher::new("", &keys.roots), millis(now));
+        let publisher = Publisher::new("", &keys.roots);
+        let now_ms = millis(now);
         ensure!(
             certificates.check(publisher.roots(), None, now_ms).is_ok(),
             "{} has no valid certificate by a majority of the root keys. The command certify makes one.",

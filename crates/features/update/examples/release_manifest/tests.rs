@@ -57,7 +57,8 @@ impl Desk {
     }
 
     fn certify(&self, root: u8, keys: &[u8]) -> Result<String, String> {
-        let (root, file) = (self.path(&format!("{root}.key")), self.path("signing.cert"));
+        let root = self.path(&format!("{root}.key"));
+        let file = self.path("signing.cert");
         let published = self.published().map(|_| format!("--published={}", self.path("files/updates.json")));
         let keys: Vec<String> =
             keys.iter().map(|key| format!("--key={}", public(*key))).chain(published).collect();
@@ -75,7 +76,8 @@ impl Desk {
 
     /// Writes the draft of a catalogue as `cargo xtask catalogue` does, and returns it.
     fn draft_catalogue(&self, made: Timestamp, days: u16, hash: &str) -> String {
-        let (counter, expires_ms) = (made.as_second(), millis(after(made, days).unwrap()));
+        let counter = made.as_second();
+        let expires_ms = millis(after(made, days).unwrap());
         let text = format!(
             "{{\n  \"counter\": {counter},\n  \"expires_ms\": {expires_ms},\n  \"sha256\": \"{hash}\"\n}}"
         );
@@ -113,7 +115,8 @@ fn release_is_published_only_with_two_root_keys_and_two_signing_keys() {
         assert_eq!(desk.published(), None);
     }
     desk.sign(5, after(NOW, 1).unwrap()).unwrap();
-    let (now_ms, system) = (millis(NOW), "linux-x86_64");
+    let now_ms = millis(NOW);
+    let system = "linux-x86_64";
     let expected = Expected { now_ms, certificate: None, counter: 0, previews: false, system, reads: u32::MAX };
     let (manifest, signers) =
         Manifest::read(&desk.published().unwrap(), &Publisher::new("", &roots()), expected).unwrap();
@@ -139,7 +142,8 @@ fn second_signer_signs_only_what_it_has_itself() {
 
 #[test]
 fn catalogue_is_published_only_with_two_signatures_and_is_no_release() {
-    let (desk, tomorrow) = (Desk::certified(), after(NOW, 1).unwrap());
+    let desk = Desk::certified();
+    let tomorrow = after(NOW, 1).unwrap();
     assert!(desk.sign_catalogue(4, NOW).unwrap_err().contains("no draft"));
     let text = desk.draft_catalogue(NOW, 21, "aa");
     assert!(desk.sign_catalogue(1, NOW).unwrap_err().contains("does not name"));
@@ -149,7 +153,8 @@ fn catalogue_is_published_only_with_two_signatures_and_is_no_release() {
     }
     desk.draft_catalogue(tomorrow, 21, "aa");
     desk.sign_catalogue(5, tomorrow).unwrap();
-    let (signed, publisher) = (desk.catalogue().unwrap(), Publisher::new("", &roots()));
+    let signed = desk.catalogue().unwrap();
+    let publisher = Publisher::new("", &roots());
     let signers = |kind| signed.check_as(kind, publisher.roots(), None, millis(NOW)).map(|keys| keys.len());
     assert_eq!([TextKind::Catalogue, TextKind::Release].map(signers), [Ok(2), Err(Untrusted::Forged)]);
     assert_eq!(signed.manifest, text);
@@ -197,7 +202,8 @@ fn program_of_commit_e52ab44f_finds_its_signatures_in_the_release() {
     desk.sign(6, NOW).unwrap();
     let file: Value = serde_json::from_slice(&desk.published().unwrap()).unwrap();
     let text = |path: &str| file.pointer(path).unwrap().as_str().unwrap();
-    let (key, until) = (text("/certificate/key"), &file["certificate"]["valid_until_ms"]);
+    let key = text("/certificate/key");
+    let until = &file["certificate"]["valid_until_ms"];
     for (signer, signed, signature) in [
         (public(1), format!("hearth signing key 1\n{key} until {until}"), text("/certificate/signature")),
         (key.to_owned(), format!("hearth release manifest 1\n{}", text("/manifest")), text("/signature")),

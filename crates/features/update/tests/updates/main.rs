@@ -105,7 +105,8 @@ impl Installation {
     /// Programs after a restart of the computer.
     fn after_restart(&self, disk: Disk) -> ProgramFiles {
         let folder = self.folder.path();
-        let (node, old) = (folder.join("hearth"), folder.join("hearth.previous-0.1.0"));
+        let node = folder.join("hearth");
+        let old = folder.join("hearth.previous-0.1.0");
         if !node.exists() {
             // As the app and the always-on task do.
             fs::rename(old, &node).unwrap();
@@ -338,7 +339,8 @@ fn node_looks_for_releases_by_itself_unless_that_is_turned_off() {
 
 #[test]
 fn node_looks_for_releases_after_its_clock_was_a_year_ahead() {
-    let (publisher, ahead_ms) = (Some(publisher("http://h")), NOW + 365 * 86_400_000);
+    let publisher = Some(publisher("http://h"));
+    let ahead_ms = NOW + 365 * 86_400_000;
     let mut updater = Updater::new(OLD, publisher, true, Memory::default(), ahead_ms);
     for (hours, looks) in [(0, false), (6, true)] {
         let moment = Moment { now_ms: NOW + hours * 3_600_000, ..MOMENT };
@@ -409,7 +411,8 @@ fn cut_power_at_each_step(of_system: fn(Disk) -> Disk) {
     let mut cuts = 0;
     loop {
         let steps = Arc::new(AtomicUsize::new(0));
-        let (counted, last) = (Arc::clone(&steps), cuts);
+        let counted = Arc::clone(&steps);
+        let last = cuts;
         let installation = Installation::new(of_system(Disk::with_fault(move |_| {
             let is_off = counted.fetch_add(1, Ordering::SeqCst) >= last;
             if is_off { Err(io::Error::other("no power")) } else { Ok(()) }

@@ -75,7 +75,8 @@ fn publisher_sets_the_threshold_and_it_is_never_one() {
 // Shows: revoked-keys
 #[test]
 fn second_certificate_revokes_the_first_and_its_highest_counter() {
-    let (first, mut memory) = (first_certificate(), Memory::default());
+    let first = first_certificate();
+    let mut memory = Memory::default();
     let second = certified(first.clone(), &[2, 3], &[5, 6, 7], 2 * NOW);
     offer(&mut memory, signed_by(&release(u64::MAX), &first, &[4, 5])).unwrap();
     assert!(offer(&mut memory, signed_by(&release(7), &first, &[5, 6])).unwrap_err().contains("older"));
@@ -110,7 +111,8 @@ fn replaced_root_keys_certify_nothing() {
 // Shows: revoked-keys
 #[test]
 fn release_of_a_thief_is_dropped_even_if_the_next_one_is_for_another_system() {
-    let (first, mut updater) = (first_certificate(), updater(Memory::default()));
+    let first = first_certificate();
+    let mut updater = updater(Memory::default());
     let stolen = signed_by(&release(7), &first, &[4, 5]);
     updater.step(&MOMENT, Input::Manifest(Ok(stolen.clone())));
     updater.step(&MOMENT, Input::Update(Timing::GoodTime));
@@ -145,7 +147,8 @@ fn record_of_commit_e52ab44f_opens_and_its_highest_counter_blocks_nothing() {
 fn release_that_calls_itself_urgent_is_not_installed_without_the_owner() {
     let urgent = Manifest { security: true, expires_ms: u64::MAX, ..release(7) };
     let file = signed_by(&urgent, &certified(Certificates::default(), &[1, 2], &[4, 5], 9_000 * NOW), &[4, 5]);
-    let (mut updater, mut outputs) = (updater(Memory::default()), Vec::new());
+    let mut updater = updater(Memory::default());
+    let mut outputs = Vec::new();
     for hours in 0..24 * 30 {
         let moment = Moment { now_ms: NOW + hours * 3_600_000, is_good: true, ..MOMENT };
         outputs.extend(updater.step(&moment, Input::Tick));

@@ -72,7 +72,9 @@ impl ObolApi {
     pub async fn fetch_deposits(self: &Arc<Self>) -> Result<FetchDepositsReply, UiError> {
         let service = self.needed_service()?;
         let fetch = |validator: &ValidatorPubkey| {
-            let (service, validator, request) = (&service, *validator, self.user().fetch_deposits(*validator));
+            let service = &service;
+            let validator = *validator;
+            let request = self.user().fetch_deposits(validator);
             async move {
                 let reply = call(service, "deposits", request).await?;
                 let deposits = reply.map(|reply| read_collected_deposits(&reply, validator)).transpose()?;

@@ -70,8 +70,8 @@ pub(crate) fn dkg_config(
     (me, ports): (u8, &[u16]),
     timeout: Duration,
 ) -> DkgConfig {
-    let (folder, definition) =
-        (folder(place, me), approved(Planned::cluster(definition.clone(), None).unwrap()));
+    let folder = folder(place, me);
+    let definition = approved(Planned::cluster(definition.clone(), None).unwrap());
     DkgConfig {
         folder,
         definition,

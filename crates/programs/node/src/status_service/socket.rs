@@ -25,7 +25,8 @@ pub(super) fn open<H: Handler>(
     events: StatusSender,
     close: CancellationToken,
 ) -> JoinHandle<()> {
-    let (folder, first) = (folder.to_owned(), Server::bind(folder));
+    let first = Server::bind(folder);
+    let folder = folder.to_owned();
     if let Err(error) = &first {
         tracing::warn!(%error, "cannot open the local socket, duties continue");
     }

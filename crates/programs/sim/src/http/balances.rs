@@ -210,8 +210,8 @@ impl Ledger {
             if chain.paid_in(slot).is_some() {
                 self.earn(chain.proposer_of(slot), rates.block);
             }
-            let (members, voters): (Vec<_>, _) =
-                (stakes.keys().copied().collect(), chain.sync_votes(slot.saturating_sub(1)));
+            let members: Vec<_> = stakes.keys().copied().collect();
+            let voters = chain.sync_votes(slot.saturating_sub(1));
             for duty in chain.sync_duties(&members) {
                 let places = i64::try_from(duty.places.len()).unwrap_or(i64::MAX);
                 let voted = voters.contains(&duty.validator_index);

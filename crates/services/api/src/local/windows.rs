@@ -136,7 +136,8 @@ async fn open(path: &Path) -> io::Result<NamedPipeClient> {
 /// Account that owns a pipe or a file.
 #[allow(unsafe_code, reason = "the system has no other way to ask")]
 fn owner_of(handle: BorrowedHandle<'_>, kind: SE_OBJECT_TYPE) -> io::Result<String> {
-    let (mut owner, mut descriptor): (PSID, PSECURITY_DESCRIPTOR) = (null_mut(), null_mut());
+    let mut owner: PSID = null_mut();
+    let mut descriptor: PSECURITY_DESCRIPTOR = null_mut();
     // SAFETY: the handle is open; the two pointers are valid, and outputs that are not needed may be null.
     let failed = unsafe {
         GetSecurityInfo(

@@ -72,7 +72,8 @@ fn block_of_builder() -> Vec<u8> {
 
 /// Requests the block of slot 77.
 async fn block(nodes: &BeaconNodes, budget_ms: u64) -> Result<Arc<Proposal>, BeaconFailure> {
-    let (slot, randao_reveal) = (Slot::new(77), SignatureBytes::new([5; 96]));
+    let slot = Slot::new(77);
+    let randao_reveal = SignatureBytes::new([5; 96]);
     let query = BeaconRequest::Block { slot, randao_reveal, builders_until: None, builders: Vec::new() };
     match ask(nodes, budget_ms, query).await {
         BeaconResponse::Block { proposal, .. } => proposal,
@@ -112,11 +113,13 @@ async fn builders_are_named_only_in_the_request_that_the_own_block_does_not_wait
     let Some(all) = hearth_testkit::vector("gloas/objects.json") else { return };
     let requests = serde_json::from_slice::<Value>(&all).unwrap()["requests"].take();
     let builders: Vec<hearth_types::BuilderPreferences> = read(&requests["builder_preferences"]["json"]);
-    let (node, blocks) = (node_of_gloas().await, "/eth/v4/validator/blocks/77");
+    let node = node_of_gloas().await;
+    let blocks = "/eth/v4/validator/blocks/77";
     node.script(blocks, [Act::Hang, Act::WithPayload(of_gloas("contents"))]);
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
     let nodes = nodes.with_proposals(hearth_beacon::Proposals { graffiti: Root::new([0; 32]), builder: true });
-    let (slot, randao_reveal) = (Slot::new(77), SignatureBytes::new([5; 96]));
+    let slot = Slot::new(77);
+    let randao_reveal = SignatureBytes::new([5; 96]);
     let now = spec.slot_start(slot);
     let answer = |query| nodes.answer(Deadlined { query, until: now.saturating_add(PLENTY_MS) }, now);
 
@@ -152,7 +155,8 @@ async fn slot_without_a_block_is_told_from_a_missing_route() {
 #[tokio::test]
 async fn builder_url_returns_only_to_its_node_with_its_block() {
     const BUILDER: &str = "https://builder.example";
-    let (node, other) = (node_of_gloas().await, node_of_gloas().await);
+    let node = node_of_gloas().await;
+    let other = node_of_gloas().await;
     node.script("/eth/v4/validator/blocks/77", [Act::WithBid(BUILDER, block_of_builder())]);
     let (nodes, _) = connected(&[node.url(), other.url()], Timeouts::default()).await;
     let bid = block(&nodes, PLENTY_MS).await.unwrap();
@@ -184,7 +188,8 @@ async fn block_is_proposed_only_with_its_own_payload() {
 
     let contents = of_gloas("contents");
     let part = |at: usize| u32::from_le_bytes(contents[at..at + 4].try_into().unwrap()) as usize;
-    let (block_alone, envelope) = (&contents[part(0)..part(4)], &contents[part(4)..part(8)]);
+    let block_alone = &contents[part(0)..part(4)];
+    let envelope = &contents[part(4)..part(8)];
     let root = Root::new(of_gloas("block_root").try_into().unwrap());
     let mut other_slot = block_alone.to_vec();
     other_slot[0] += 1;
@@ -231,7 +236,8 @@ async fn payload_requests_support_earlier_drafts() {
     let node = node_of_gloas().await;
     let asked = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
     let (_, spec) = connected(&[node.url()], Timeouts::default()).await;
-    let (slot, root) = (Slot::new(77), Root::new([3; 32]));
+    let slot = Slot::new(77);
+    let root = Root::new([3; 32]);
     let status = json!({ "data": {
         "beacon_block_root": root, "slot": "77", "payload_present": true, "blob_data_available": true,
     } });
@@ -241,7 +247,8 @@ async fn payload_requests_support_earlier_drafts() {
     // Without a committee, which a node may still require.
     let data = "/eth/v1/validator/attestation_data";
     node.change(data, |body| {
-        (body["data"]["slot"], body["data"]["target"]["epoch"]) = (json!("77"), json!("9"));
+        body["data"]["slot"] = json!("77");
+        body["data"]["target"]["epoch"] = json!("9");
     });
     asked.attestation_data(&spec, slot).await.unwrap();
     assert_eq!(node.seen(data)[0].query, "slot=77");
@@ -278,7 +285,9 @@ async fn gloas_node_may_lack_the_route_for_fee_recipients() {
 async fn optimistic_payload_status_and_duties_are_rejected() {
     let node = FakeNode::healthy().await;
     let asked = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
-    let (slot, epoch, root) = (Slot::new(34), Epoch::new(4), Root::new([3; 32]));
+    let slot = Slot::new(34);
+    let epoch = Epoch::new(4);
+    let root = Root::new([3; 32]);
     let status = "/eth/v1/validator/payload_attestation_data";
     node.script(status, [Act::Say(204, String::new())]);
     assert_eq!(asked.payload_status(slot).await, Ok(None), "no block arrived");
@@ -299,7 +308,8 @@ async fn optimistic_payload_status_and_duties_are_rejected() {
 /// Creates a node that repeats responses recorded in Gloas. Its chain data was recorded on the same chain in
 /// Fulu.
 async fn replay_gloas() -> Option<(std::path::PathBuf, FakeNode, BeaconNodes, ChainSpec)> {
-    let (folder, fulu) = (recorded("gloas")?, recorded("fulu")?);
+    let folder = recorded("gloas")?;
+    let fulu = recorded("fulu")?;
     let node = replay(&fulu).await;
     let chain = json_file(&folder.join("chain.json"));
     node.script(SCHEDULE, [missing()]);
@@ -327,7 +337,8 @@ async fn replay_gloas() -> Option<(std::path::PathBuf, FakeNode, BeaconNodes, Ch
 #[tokio::test]
 async fn responses_of_a_real_node_in_gloas_are_read() {
     let Some((folder, node, nodes, spec)) = replay_gloas().await else { return };
-    let (epoch, slot) = (Epoch::new(1), Slot::new(8));
+    let epoch = Epoch::new(1);
+    let slot = Slot::new(8);
     assert!(spec.is_gloas(slot));
     let all: Vec<_> = (0..16).map(ValidatorIndex::new).collect();
     let reply = ask(&nodes, PLENTY_MS, BeaconRequest::AttestationData { slot }).await;

@@ -145,7 +145,8 @@ async fn node_that_does_not_follow_the_head_is_not_used() {
 async fn node_at_the_head_is_used_while_it_loads_old_blocks() {
     let node = FakeNode::healthy().await;
     node.change(SYNCING, |body| {
-        (body["data"]["is_syncing"], body["data"]["sync_distance"]) = (json!(true), json!("0"));
+        body["data"]["is_syncing"] = json!(true);
+        body["data"]["sync_distance"] = json!("0");
     });
     let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
     assert!(nodes.status().borrow()[0].usable());

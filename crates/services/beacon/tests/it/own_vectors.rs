@@ -49,7 +49,8 @@ async fn requests_of_a_duty_are_answered() {
     assert_eq!(sent.method, "POST");
     assert_eq!(sent.body["ids"].as_array().map(Vec::len), Some(4));
 
-    let (epoch, validators) = (Epoch::new(4), [7, 9, 12].map(ValidatorIndex::new).to_vec());
+    let epoch = Epoch::new(4);
+    let validators = [7, 9, 12].map(ValidatorIndex::new).to_vec();
     let reply = ask(&nodes, PLENTY_MS, BeaconRequest::AttesterDuties { epoch, validators }).await;
     let BeaconResponse::AttesterDuties { duties: Ok(duties), .. } = reply else { panic!("{reply:?}") };
     assert_eq!(duties.len(), 2);

@@ -354,7 +354,8 @@ async fn block_is_used_if_its_node_needs_longer_than_usual() {
 #[tokio::test]
 async fn hanging_node_does_not_keep_another_one_from_a_second_attempt() {
     let timeouts = Timeouts { submit: Duration::from_millis(50), ..Timeouts::default() };
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[first.url(), second.url()], timeouts).await;
     let block = Act::Ssz("fulu", least_block(&spec).bytes.to_vec());
     first.script("/eth/v3/validator/blocks/34", [Act::Hang]);
@@ -392,7 +393,9 @@ async fn submissions_have_the_form_of_the_beacon_api() {
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
     let slot = Slot::new(34);
     let bytes = |byte: &str, count: usize| format!("0x{}", byte.repeat(count));
-    let (root, proof, signature) = (bytes("33", 32), bytes("06", 96), bytes("05", 96));
+    let root = bytes("33", 32);
+    let proof = bytes("06", 96);
+    let signature = bytes("05", 96);
     let answer: Value = serde_json::from_str(include_str!("../vectors/attestation_data.json")).unwrap();
     let votes = json!([
         { "slot": "34", "beacon_block_root": root, "validator_index": "7", "signature": signature },
@@ -411,8 +414,8 @@ async fn submissions_have_the_form_of_the_beacon_api() {
     let statuses = json!([{ "validator_index": "7", "signature": signature, "data": {
         "beacon_block_root": root, "slot": "34", "payload_present": true, "blob_data_available": false,
     } }]);
-    let (sync_pool, with_proofs) =
-        ("/eth/v1/beacon/pool/sync_committees", "/eth/v2/validator/aggregate_and_proofs");
+    let sync_pool = "/eth/v1/beacon/pool/sync_committees";
+    let with_proofs = "/eth/v2/validator/aggregate_and_proofs";
     for (kind, path, body, finished) in [
         (DutyKind::SyncMessage, sync_pool, &votes, SignedDuty::SyncVotes(read(&votes))),
         (DutyKind::Aggregator, with_proofs, &aggregates, SignedDuty::Aggregates(read(&aggregates))),
@@ -436,7 +439,8 @@ async fn submissions_have_the_form_of_the_beacon_api() {
     }
     assert_eq!(node.seen(with_proofs)[0].headers["eth-consensus-version"], "fulu");
 
-    let (block, signature) = (least_block(&spec), SignatureBytes::new([5; 96]));
+    let block = least_block(&spec);
+    let signature = SignatureBytes::new([5; 96]);
     let signed = block.signed(&signature);
     node.script("/eth/v2/beacon/blocks", [Act::Say(200, String::new())]);
     let finished = SignedDuty::Block(Arc::new(block), signature);
@@ -454,7 +458,8 @@ async fn subscriptions_and_queries_have_the_form_of_the_beacon_api() {
     let client = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
     let duties: Value = serde_json::from_str(include_str!("../vectors/duties.json")).unwrap();
     let attester: AttesterDuty = read(&duties["data"][0]);
-    let (pubkey, validator_index) = (attester.pubkey, attester.validator_index);
+    let pubkey = attester.pubkey;
+    let validator_index = attester.validator_index;
     let bodies = [
         (
             "/eth/v1/validator/beacon_committee_subscriptions",
@@ -503,7 +508,8 @@ async fn requests_fit_a_real_node_and_its_responses_are_read() {
         let Some(folder) = recorded(name) else { continue };
         let node = replay(&folder).await;
         let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
-        let (epoch, slot) = (Epoch::new(0), Slot::new(2));
+        let epoch = Epoch::new(0);
+        let slot = Slot::new(2);
         let exchange = |name: &str| json_file(&folder.join(format!("{name}.json.http.json")));
 
         let reply = ask(&nodes, PLENTY_MS, BeaconRequest::ProposerDuties { epoch }).await;
@@ -602,7 +608,8 @@ async fn block_of_a_real_node_returns_unchanged_with_its_signature() {
         let (path, recorded) = asked(&json_file(&folder.join("produce_block_v3_ssz.ssz.http.json")));
         assert_eq!(path, BLOCK_5);
         let reveal = recorded.strip_prefix("randao_reveal=").unwrap().split('&').next().unwrap();
-        let (slot, randao_reveal) = (Slot::new(5), read(&json!(reveal)));
+        let slot = Slot::new(5);
+        let randao_reveal = read(&json!(reveal));
         let query = BeaconRequest::Block { slot, randao_reveal, builders_until: None, builders: Vec::new() };
         let BeaconResponse::Block { proposal: Ok(proposal), .. } = ask(&nodes, PLENTY_MS, query).await else {
             panic!("{name}")

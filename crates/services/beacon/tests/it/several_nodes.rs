@@ -132,7 +132,8 @@ async fn block_event_needs_every_healthy_node() {
         let all = [FakeNode::healthy().await, FakeNode::healthy().await, FakeNode::healthy().await];
         all[1].change(SYNCING, |body| body["data"]["head_slot"] = json!(second));
         all[2].change(SYNCING, |body| {
-            (body["data"]["is_syncing"], body["data"]["head_slot"]) = (json!(true), json!("3"));
+            body["data"]["is_syncing"] = json!(true);
+            body["data"]["head_slot"] = json!("3");
         });
         let urls: Vec<NodeUrl> = all.iter().map(FakeNode::url).collect();
         let (nodes, _) = connected(&urls, Timeouts::default()).await;
@@ -167,7 +168,8 @@ async fn found_nodes_are_described_and_silent_ones_have_an_error() {
 
 #[tokio::test]
 async fn search_returns_only_beacon_nodes() {
-    let (node, other) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let node = FakeNode::healthy().await;
+    let other = FakeNode::healthy().await;
     other.script_all(&Act::Say(200, "<html>a printer</html>".into()));
     let address = |url: NodeUrl| -> SocketAddr { url.to_string()["http://".len()..].parse().unwrap() };
     let addresses = vec![address(other.url()), address(unused_url()), address(node.url())];
@@ -178,7 +180,8 @@ async fn search_returns_only_beacon_nodes() {
 
 #[tokio::test]
 async fn only_the_first_healthy_node_is_asked() {
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
     assert!(duties(&nodes).await.is_ok());
     assert_eq!((first.seen(DUTIES).len(), second.seen(DUTIES).len()), (1, 0));
@@ -198,7 +201,8 @@ async fn next_node_is_asked_whatever_is_wrong_with_the_first() {
         ("wrong slot", Act::Say(200, wrong_slot)),
         ("redirect", Act::Redirect("http://127.0.0.1:9/".into())),
     ] {
-        let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+        let first = FakeNode::healthy().await;
+        let second = FakeNode::healthy().await;
         let (nodes, _) = connected(&[first.url(), second.url()], SHORT_TIMEOUTS).await;
         first.script(DATA, [act]);
         let data = data(&nodes).await.unwrap();
@@ -303,7 +307,8 @@ async fn node_on_another_fork_is_asked_last_until_it_agrees() {
 
 #[tokio::test]
 async fn silent_node_is_skipped_until_the_next_check() {
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     let (nodes, _) = connected(&[first.url(), second.url()], SHORT_TIMEOUTS).await;
     let right = Act::Say(200, include_str!("../vectors/duties.json").to_owned());
     first.script(DUTIES, [Act::Hang, right]);
@@ -320,7 +325,8 @@ async fn silent_node_is_skipped_until_the_next_check() {
 
 #[tokio::test]
 async fn unplugged_node_gets_no_requests_until_its_drill_is_over() {
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
     nodes.unplug_first(true);
     for check_first in [false, true] {
@@ -340,7 +346,8 @@ async fn unplugged_node_gets_no_requests_until_its_drill_is_over() {
 #[tokio::test]
 async fn node_with_offline_client_or_old_head_is_second_choice() {
     for (field, value) in [("el_offline", json!(true)), ("head_slot", json!("3"))] {
-        let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+        let first = FakeNode::healthy().await;
+        let second = FakeNode::healthy().await;
         first.change(SYNCING, |body| body["data"][field] = value);
         let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
         assert!(data(&nodes).await.is_ok());
@@ -378,7 +385,8 @@ async fn one_node_that_accepts_a_submission_is_enough() {
         ("breaks off", Act::BreakOff),
         ("rejects all", refusal(&[(0, "bad"), (1, "bad")])),
     ] {
-        let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+        let first = FakeNode::healthy().await;
+        let second = FakeNode::healthy().await;
         let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
         first.script(POOL, [act]);
         assert_eq!(submit(&nodes, PLENTY_MS, 34, &[7, 12]).await, Ok(()), "{name}");
@@ -387,7 +395,8 @@ async fn one_node_that_accepts_a_submission_is_enough() {
 
 #[tokio::test]
 async fn syncing_node_gets_submissions_and_foreign_node_does_not() {
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
     first.change(SYNCING, |body| body["data"]["is_syncing"] = json!(true));
     second.change("/eth/v1/beacon/genesis", |body| body["data"]["genesis_time"] = json!("1"));
@@ -399,7 +408,8 @@ async fn syncing_node_gets_submissions_and_foreign_node_does_not() {
 
 #[tokio::test]
 async fn nodes_may_each_accept_a_part_of_a_submission() {
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     let (nodes, _) = connected(&[first.url(), second.url()], Timeouts::default()).await;
     first.script(POOL, [refusal(&[(0, "bad signature")])]);
     second.script(POOL, [refusal(&[(1, "bad signature"), (0, "PriorAttestationKnown { validator: 7 }")])]);
@@ -442,7 +452,8 @@ async fn attestations_of_unsupported_forks_are_rejected_locally() {
 
 #[tokio::test]
 async fn connect_reports_waiting_and_silent_nodes_join_later() {
-    let (silent, ready) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let silent = FakeNode::healthy().await;
+    let ready = FakeNode::healthy().await;
     let healthy: Vec<Act> = vec![Act::Say(200, include_str!("../vectors/genesis.json").to_owned())];
     silent.script("/eth/v1/beacon/genesis", [Act::Say(503, "starting".into())]);
     ready.script("/eth/v1/beacon/genesis", [Act::Say(503, "starting".into()), healthy[0].clone()]);
@@ -488,7 +499,8 @@ async fn silent_node_joins_a_known_chain_later() {
 
 #[tokio::test]
 async fn nodes_of_different_networks_are_rejected_at_the_start() {
-    let (first, second) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let first = FakeNode::healthy().await;
+    let second = FakeNode::healthy().await;
     second.change("/eth/v1/beacon/genesis", |body| {
         body["data"]["genesis_validators_root"] = json!(format!("0x{}", "99".repeat(32)));
     });
@@ -503,7 +515,8 @@ async fn nodes_of_different_networks_are_rejected_at_the_start() {
 
 #[tokio::test]
 async fn nodes_with_two_dates_for_a_fork_are_one_network_until_it_begins() {
-    let (old, new) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let old = FakeNode::healthy().await;
+    let new = FakeNode::healthy().await;
     old.change(SPEC, |body| body["data"]["GLOAS_FORK_EPOCH"] = json!("9"));
     new.change(SPEC, |body| body["data"]["GLOAS_FORK_EPOCH"] = json!("12"));
     let urls = [old.url(), new.url()];
@@ -521,7 +534,8 @@ async fn nodes_with_two_dates_for_a_fork_are_one_network_until_it_begins() {
 
 #[tokio::test]
 async fn older_node_is_used_until_the_fork_it_does_not_know() {
-    let (old, new) = (FakeNode::healthy().await, FakeNode::healthy().await);
+    let old = FakeNode::healthy().await;
+    let new = FakeNode::healthy().await;
     old.change(SPEC, |body| {
         body["data"].as_object_mut().unwrap().remove("FULU_FORK_EPOCH");
     });

@@ -38,7 +38,8 @@ async fn three_of_four_operators_recreate_accepted_signatures() {
         }
         let aggregates = body("by-fork/aggregate_and_proofs");
         for SignedObject { message, signature } in read::<Vec<SignedObject<AggregateAndProof>>>(&aggregates) {
-            let (by, slot) = (message.aggregator_index, message.aggregate.data.slot);
+            let by = message.aggregator_index;
+            let slot = message.aggregate.data.slot;
             let proof = root_of(NonSlashableMessage::SelectionProof { slot });
             taken.push(("selection proof", by, proof, message.selection_proof));
             let root =
@@ -49,7 +50,8 @@ async fn three_of_four_operators_recreate_accepted_signatures() {
         for SignedObject { message, signature } in
             read::<Vec<SignedObject<ContributionAndProof>>>(&contributions)
         {
-            let (by, slot) = (message.aggregator_index, message.contribution.slot);
+            let by = message.aggregator_index;
+            let slot = message.contribution.slot;
             let subcommittee_index = message.contribution.subcommittee_index;
             let proof = root_of(NonSlashableMessage::SyncCommitteeSelection { slot, subcommittee_index });
             taken.push(("sync selection proof", by, proof, message.selection_proof));
@@ -85,7 +87,8 @@ async fn three_of_four_operators_recreate_accepted_signatures() {
 /// Computed from consensus-specs in Python, with SHA-256 alone. `hearth-signer` has the roots of other messages.
 #[test]
 fn signing_roots_match_an_independent_computation() {
-    let (fulu, gloas) = (chain_spec(ForkName::Fulu, 32), chain_spec(ForkName::Gloas, 32));
+    let fulu = chain_spec(ForkName::Fulu, 32);
+    let gloas = chain_spec(ForkName::Gloas, 32);
     let bytes = |byte: u8, count: usize| format!("0x{}", hex::encode(vec![byte; count]));
     let data = json!({
         "slot": "77", "index": "0", "beacon_block_root": bytes(1, 32),

@@ -106,11 +106,13 @@ impl FakeNode {
         let script: Script =
             Arc::new(Mutex::new(routes.into_iter().map(|(path, act)| (path, [act].into())).collect()));
         let seen = Arc::new(Mutex::new(Vec::new()));
-        let (lines, log) = (Arc::clone(&script), Arc::clone(&seen));
+        let lines = Arc::clone(&script);
+        let log = Arc::clone(&seen);
         let count = Arc::new(watch::Sender::new(0));
         let app = Router::new().fallback(move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
             let path = uri.path().to_owned();
-            let (body, bytes) = (serde_json::from_slice(&body).unwrap_or(Value::Null), body.to_vec());
+            let bytes = body.to_vec();
+            let body = serde_json::from_slice(&body).unwrap_or(Value::Null);
             let query = uri.query().unwrap_or_default().to_owned();
             let act = next(&lines, &method, &path);
             let act = match act {
@@ -124,7 +126,8 @@ impl FakeNode {
             };
             log.lock().unwrap().push(Seen { method, path, query, headers, body, bytes });
             count.send_modify(|count| *count += 1);
-            let (mut others, until) = (count.subscribe(), *count.borrow() + 1);
+            let mut others = count.subscribe();
+            let until = *count.borrow() + 1;
             async move {
                 if matches!(act, Act::OnceAskedAgain(_)) {
                     others.wait_for(|count| *count >= until).await.unwrap();
@@ -258,7 +261,8 @@ pub(crate) async fn ask(nodes: &BeaconNodes, budget_ms: u64, query: BeaconReques
 
 /// Returns the first `count` events of the nodes.
 pub(crate) async fn first_events(nodes: &BeaconNodes, count: usize) -> Vec<ChainEvent> {
-    let (events, enough) = (Mutex::new(Vec::new()), Notify::new());
+    let events = Mutex::new(Vec::new());
+    let enough = Notify::new();
     let on_event = |news| {
         let mut events = events.lock().unwrap();
         if events.len() < count {

@@ -131,7 +131,9 @@ impl Store {
         let mut rows = absences.query(params![number(from), cluster])?;
         while let Some(row) = rows.next()? {
             let hour = u64::try_from(row.get::<_, i64>(0)?).unwrap_or_default();
-            let (operator, duties, unknown): (u8, u32, u32) = (row.get(1)?, row.get(2)?, row.get(3)?);
+            let operator: u8 = row.get(1)?;
+            let duties: u32 = row.get(2)?;
+            let unknown: u32 = row.get(3)?;
             let from_ms = (from + (hour - from) / step * step) * HOUR_MS;
             if unknown > 0 {
                 let step = steps

@@ -144,8 +144,8 @@ impl Store {
             .rows(results, cluster, from, |row| Ok((row.get(0)?, [clamp(row.get(1)?), clamp(row.get(2)?)])))?;
         let earned = "SELECT validator, earned FROM validator_earnings WHERE cluster = ?1 AND since_ms >= ?2";
         let earned = self.rows(earned, cluster, 0, |row| Ok((row.get(0)?, row.get(1)?)))?;
-        let (results, earned) =
-            (BTreeMap::<i64, [u32; 2]>::from_iter(results), BTreeMap::<i64, i64>::from_iter(earned));
+        let results = BTreeMap::<i64, [u32; 2]>::from_iter(results);
+        let earned = BTreeMap::<i64, i64>::from_iter(earned);
         let figures = |(index, balance): (ValidatorIndex, Gwei)| {
             let [done, missed] = results.get(&number(index.get())).copied().unwrap_or_default();
             ValidatorFigures { index, balance, earned: earned.get(&number(index.get())).copied(), done, missed }

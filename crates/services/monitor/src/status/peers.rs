@@ -166,7 +166,8 @@ mod tests {
 
     #[test]
     fn peer_events_do_not_change_our_own_status() {
-        let (mut cluster, before) = (cluster(), cluster());
+        let before = cluster();
+        let mut cluster = cluster();
         away(&mut cluster, operator(0));
         ping(&mut cluster, operator(0), Duration::from_secs(9), true, at(1));
         away(&mut cluster, operator(200));

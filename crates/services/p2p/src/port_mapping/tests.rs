@@ -203,7 +203,8 @@ async fn lost_mapping_is_renewed_and_a_new_address_reported() {
 fn one_internet_protocol_is_enough() {
     use PortMappingState::{NotAsked, Open, Searching, Silent};
     let port = |at: &str| MappedPort { outside: at.parse().unwrap(), udp: false };
-    let (port, pinhole) = (port("203.0.113.7:3610"), port("[2001:db8::2]:3610"));
+    let pinhole = port("[2001:db8::2]:3610");
+    let port = port("203.0.113.7:3610");
     let nested = PortMappingState::Nested([100, 64, 3, 2].into());
     let refuses = |why: &str| PortMappingState::Refuses(why.into());
     for (ipv4, ipv6, both) in [

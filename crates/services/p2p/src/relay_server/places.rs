@@ -166,7 +166,8 @@ mod tests {
         let nothing: Limiter = Box::new(|_: PeerId, _: &Multiaddr, _: Instant| true);
         let refuses: Limiter = Box::new(|_: PeerId, _: &Multiaddr, _: Instant| false);
         let [mut reservations, mut circuits] = places.limiters([vec![nothing], vec![refuses]]);
-        let (from, start): (Multiaddr, _) = ("/ip4/198.51.100.1/tcp/1".parse().unwrap(), Instant::now());
+        let from: Multiaddr = "/ip4/198.51.100.1/tcp/1".parse().unwrap();
+        let start = Instant::now();
         let mut reserves = |peer, now| reservations[0].try_next(peer, &from, now);
         assert!(reserves(first, start) && reserves(second, start));
         assert!(!reserves(third, start), "full");
@@ -183,7 +184,8 @@ mod tests {
     fn host_that_dials_offline_operators_all_day_gets_a_circuit() {
         let places = Places::new(HashSet::new(), RelayBounds::default());
         let [_, mut circuits] = places.limiters([Vec::new(), usual_config().circuit_src_rate_limiters]);
-        let (from, start): (Multiaddr, _) = ("/ip4/198.51.100.1/tcp/1".parse().unwrap(), Instant::now());
+        let from: Multiaddr = "/ip4/198.51.100.1/tcp/1".parse().unwrap();
+        let start = Instant::now();
         let mut requests = |host, now| circuits[0].try_next(host, &from, now);
         let host = PeerId::random();
         for dial in 0..24 * 120 {

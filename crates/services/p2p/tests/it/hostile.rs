@@ -178,7 +178,8 @@ async fn message_flood_is_limited_and_other_peers_get_through() {
     let mut hostile = Raw::dial(&keypair(1), &address[0]).await;
     let flood = async {
         // Kept open until all were sent, as far as the host allows it.
-        let (mut held, mut welcome) = (Vec::new(), true);
+        let mut held = Vec::new();
+        let mut welcome = true;
         for number in 0..10_000 {
             if welcome {
                 match hostile.open_with(NOTE.id, &[200]).await {
@@ -194,7 +195,8 @@ async fn message_flood_is_limited_and_other_peers_get_through() {
         }
     };
     let received = async {
-        let (mut messages, mut capped) = (0, 0);
+        let mut messages = 0;
+        let mut capped = 0;
         until(&mut events, |event| {
             match event {
                 Event::Message { from, .. } => {
@@ -276,7 +278,8 @@ async fn peer_that_never_reads_loses_messages_and_delays_no_other() {
     host.send(operator(2), NOTE.id, "not delayed");
     assert_eq!(message(&mut other_events).await.1, b"not delayed");
 
-    let (mut displaced, mut timed_out) = (0, 0);
+    let mut displaced = 0;
+    let mut timed_out = 0;
     until(&mut events, |event| {
         if let Event::SendFailed { to, reason, .. } = event {
             assert_eq!(to, operator(1));

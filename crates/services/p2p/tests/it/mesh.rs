@@ -84,12 +84,12 @@ async fn four_hosts_form_a_full_mesh() {
 
 #[tokio::test]
 async fn hosts_that_dial_each_other_at_once_settle() {
-    let (at_zero, at_one) = (free_address(), free_address());
-    let (mut first, mut second) = (
-        config(0, vec![peer(1, std::slice::from_ref(&at_one))]),
-        config(1, vec![peer(0, std::slice::from_ref(&at_zero))]),
-    );
-    (first.listen, second.listen) = (vec![at_zero], vec![at_one]);
+    let at_zero = free_address();
+    let at_one = free_address();
+    let mut first = config(0, vec![peer(1, std::slice::from_ref(&at_one))]);
+    let mut second = config(1, vec![peer(0, std::slice::from_ref(&at_zero))]);
+    first.listen = vec![at_zero];
+    second.listen = vec![at_one];
     let ((zero, mut zero_events), (one, mut one_events)) = tokio::join!(started(first), started(second));
     tokio::join!(connected(&mut zero_events, &[1]), connected(&mut one_events, &[0]));
     for round in 0..50u8 {

@@ -265,7 +265,8 @@ async fn has_two_routes((host, events): &mut (Host, Events), other: u8) {
 // Shows: relay-failure
 #[tokio::test]
 async fn hosts_switch_to_the_other_relay_when_one_stops() {
-    let (first, second) = (Relay::start(8, "127.0.0.1:0").await, Relay::start(9, "127.0.0.1:0").await);
+    let first = Relay::start(8, "127.0.0.1:0").await;
+    let second = Relay::start(9, "127.0.0.1:0").await;
     let mut zero = started(hidden(0, 1, &[&first, &second])).await;
     let mut one = started(hidden(1, 0, &[&first, &second])).await;
     // A second route through the other relay is opened before it is needed.
@@ -304,11 +305,13 @@ async fn lossy_proxy(relay: &str) -> (String, Arc<AtomicBool>) {
     tokio::spawn(async move {
         while let Ok((inside, _)) = listener.accept().await {
             let Ok(outside) = TcpStream::connect(("127.0.0.1", port)).await else { continue };
-            let ((from, to), (back_from, back_to)) = (inside.into_split(), outside.into_split());
+            let (from, to) = inside.into_split();
+            let (back_from, back_to) = outside.into_split();
             for (mut from, mut to) in [(from, back_to), (back_from, to)] {
                 let drops_data = drops_data.clone();
                 tokio::spawn(async move {
-                    let (mut bytes, mut passed) = ([0; 4_096], 0);
+                    let mut bytes = [0; 4_096];
+                    let mut passed = 0;
                     while let Ok(length @ 1..) = from.read(&mut bytes).await {
                         passed += length;
                         if drops_data.load(Ordering::Relaxed) && passed > BEGINNING {
@@ -404,7 +407,8 @@ async fn unknown_peer_is_rejected_at_the_end_of_the_circuit() {
 #[tokio::test]
 async fn hosts_follow_the_relay_addresses_on_a_page() {
     const PAGE: &str = "https://relay.example";
-    let (first, second) = (Relay::start(8, "127.0.0.1:0").await, Relay::start(9, "127.0.0.1:0").await);
+    let first = Relay::start(8, "127.0.0.1:0").await;
+    let second = Relay::start(9, "127.0.0.1:0").await;
     let by_page = |position, other| HostConfig { relays: vec![PAGE.into()], ..hidden(position, other, &[]) };
     let mut zero = started(by_page(0, 1)).await;
     let mut one = started(by_page(1, 0)).await;
@@ -429,7 +433,8 @@ async fn hosts_follow_the_relay_addresses_on_a_page() {
 
 #[tokio::test]
 async fn page_without_a_relay_or_with_two_is_rejected() {
-    let (first, second) = (Relay::start(8, "127.0.0.1:0").await, Relay::start(9, "127.0.0.1:0").await);
+    let first = Relay::start(8, "127.0.0.1:0").await;
+    let second = Relay::start(9, "127.0.0.1:0").await;
     let (host, _events) = started(hidden(0, 1, &[])).await;
     let websocket = first.address.replace("/p2p/", "/ws/p2p/");
     for (addresses, expected) in [

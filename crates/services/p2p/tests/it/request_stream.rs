@@ -41,8 +41,10 @@ fn answering(mut events: Events, silent_on: u8) -> tokio::task::JoinHandle<usize
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_are_answered_in_order_in_both_directions() {
     let [zero, one] = pair().await;
-    let (first, second) = (zero.0.clone(), one.0.clone());
-    let (_answers_zero, _answers_one) = (answering(zero.1, 0), answering(one.1, 0));
+    let first = zero.0.clone();
+    let second = one.0.clone();
+    let _answers_zero = answering(zero.1, 0);
+    let _answers_one = answering(one.1, 0);
     let asking = |host: Host, to: u8| async move {
         let mut stream = host.open(operator(to), REQUESTS.id).unwrap();
         for number in 1..=200_u8 {

@@ -135,7 +135,8 @@ async fn frames_of_the_specification_hold_their_messages() {
         let cases = vector["cases"].as_array().map_or(std::slice::from_ref(&vector), Vec::as_slice);
         for case in cases {
             let bytes = |field: &str| hex::decode(case[field].as_str().unwrap()).unwrap();
-            let (framed, message) = (bytes("framed_hex"), bytes(field));
+            let framed = bytes("framed_hex");
+            let message = bytes(field);
             let read = read_frame(&framed, Framing::Single, message.len()).await;
             assert_eq!(read, Ok(message), "{file}: {}", case["name"]);
         }

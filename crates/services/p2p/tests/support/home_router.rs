@@ -53,19 +53,22 @@ const DEVICE: &str = "<root><device><serviceList><service>\
     <controlURL>/firewall</controlURL></service></serviceList></device></root>";
 
 fn between<'t>(text: &'t str, tag: &str) -> &'t str {
-    let (start, end) = (format!("<{tag}>"), format!("</{tag}>"));
+    let start = format!("<{tag}>");
+    let end = format!("</{tag}>");
     text.split_once(&start).and_then(|(_, rest)| rest.split_once(&end)).map_or("", |(found, _)| found)
 }
 
 impl HomeRouter {
     pub(crate) async fn start(manner: Manner) -> Self {
         let address = if manner == Manner::IsNested { [100, 64, 3, 2] } else { [203, 0, 113, 7] };
-        let (ports, pinholes) = (BTreeMap::new(), BTreeMap::new());
+        let ports = BTreeMap::new();
+        let pinholes = BTreeMap::new();
         let state = Arc::new(Mutex::new(State { manner, address, ports, pinholes, openings: 0 }));
         let asked = Arc::new(Notify::new());
         let (http, ipv6) = listeners().await;
         let udp = UdpSocket::bind("127.0.0.1:0").await.unwrap();
-        let (page, finder) = (http.local_addr().unwrap(), udp.local_addr().unwrap());
+        let page = http.local_addr().unwrap();
+        let finder = udp.local_addr().unwrap();
         let mut tasks = tokio::task::JoinSet::new();
         tasks.spawn(async move {
             let mut request = [0; 1024];
@@ -78,7 +81,8 @@ impl HomeRouter {
             }
         });
         for listener in std::iter::once(http).chain(ipv6) {
-            let (served, notify) = (state.clone(), asked.clone());
+            let served = state.clone();
+            let notify = asked.clone();
             tasks.spawn(async move {
                 while let Ok((stream, from)) = listener.accept().await {
                     serve((stream, from.ip()), &served).await;
@@ -186,7 +190,8 @@ fn firewall(request: &str, from: IpAddr, state: &mut State) -> (&'static str, St
             return fault(606, "Action not authorized");
         }
         let number = state.pinholes.keys().max().map_or(1, |last| last + 1);
-        let (protocol, port) = (between(request, "Protocol"), between(request, "InternalPort"));
+        let protocol = between(request, "Protocol");
+        let port = between(request, "InternalPort");
         state.pinholes.insert(number, format!("{protocol} [{client}]:{port}"));
         ("200 OK", envelope(&format!("<AddPinholeResponse><UniqueID>{number}</UniqueID></AddPinholeResponse>")))
     } else if !state.pinholes.contains_key(&number) {
@@ -225,8 +230,8 @@ fn answer(request: &str, from: IpAddr, state: &mut State) -> (&'static str, Stri
             Manner::RefusesUdp if outside.starts_with("UDP") => fault(606, "Action not authorized"),
             Manner::IsInUse if outside.ends_with(" 3610") => fault(718, "ConflictInMappingEntry"),
             _ => {
-                let (client, port) =
-                    (between(request, "NewInternalClient"), between(request, "NewInternalPort"));
+                let client = between(request, "NewInternalClient");
+                let port = between(request, "NewInternalPort");
                 state.openings += 1;
                 state.ports.insert(outside, format!("{client}:{port}"));
                 ("200 OK", envelope("<AddPortMappingResponse/>"))

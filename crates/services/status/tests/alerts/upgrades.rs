@@ -28,7 +28,8 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
     ] {
         let mut owner = Owner::of(1);
         owner.view.network.as_mut().unwrap().unknown_from_ms = Some(FORK_MS);
-        (owner.view.node.updates.release, owner.view.node.updates.checked_ms) = (release, checked_ms);
+        owner.view.node.updates.release = release;
+        owner.view.node.updates.checked_ms = checked_ms;
         let said = format!("{:?}", alert(owner, "new_rules").unwrap());
         assert!(said.contains("2027-01-15 08:00 UTC") && said.contains(expected), "{said}");
     }

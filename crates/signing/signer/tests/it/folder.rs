@@ -456,7 +456,8 @@ fn sealing_key(seed: u64) -> SealingKey {
 
 #[test]
 fn passwords_move_into_a_sealed_file_and_back() {
-    let (original, key) = (written(), sealing_key(1));
+    let original = written();
+    let key = sealing_key(1);
     let place = sealed(&original, &key);
     let folder = place.path().join("keys");
     let keystores = ["keystore-insecure-0.json", "keystore-insecure-1.json", "keystore-insecure-2.json"];
@@ -481,7 +482,8 @@ fn passwords_move_into_a_sealed_file_and_back() {
 
 #[test]
 fn sealed_folder_opens_only_with_its_key() {
-    let (original, key) = (written(), sealing_key(1));
+    let original = written();
+    let key = sealing_key(1);
     let place = sealed(&original, &key);
     let folder = place.path().join("keys");
     let opened = |key: &SealingKey| {
@@ -504,9 +506,11 @@ fn sealed_folder_opens_only_with_its_key() {
 #[test]
 fn nothing_is_copied_if_a_keystore_or_the_target_is_invalid() {
     let key = sealing_key(1);
-    let (broken, place) = (written(), tempfile::tempdir().unwrap());
+    let broken = written();
+    let place = tempfile::tempdir().unwrap();
     fs::write(broken.path().join("keys/keystore-insecure-1.txt"), "other").unwrap();
-    let (from, to) = (broken.path().join("keys"), place.path().join("keys"));
+    let from = broken.path().join("keys");
+    let to = place.path().join("keys");
     let sealed_folder = KeystoreFolder { folder: &to, passwords: Passwords::Sealed(&key) };
     let copied = |from: &Path| {
         transfer(KeystoreFolder::from(from), sealed_folder, &lock(), index(2), &mut rng(3), |_| {})

@@ -62,7 +62,8 @@ fn the_scrypt_keystore_of_charon_opens() {
 fn password_beyond_ascii_opens_in_every_form() {
     let Some(folder) = vectors("obol-cluster/keystore") else { return };
     let vector = json(folder.join("keystore-unicode-password.json"));
-    let (text, secret) = (vector["keystore"].to_string(), vector["secret"].as_str().unwrap());
+    let text = vector["keystore"].to_string();
+    let secret = vector["secret"].as_str().unwrap();
     assert_eq!(opened(&text, vector["password_unnormalised"].as_str().unwrap()).as_deref(), Ok(secret));
     let normalized = hex::decode(vector["password_normalised_utf8_hex"].as_str().unwrap()).unwrap();
     assert_eq!(opened(&text, std::str::from_utf8(&normalized).unwrap()).as_deref(), Ok(secret));
@@ -133,7 +134,8 @@ fn standard_cost_is_two_to_the_eighteenth_rounds() {
 #[test]
 fn generated_passwords_are_unique_and_have_32_hex_digits() {
     let mut rng = rng(1);
-    let (first, second) = (Password::generate(&mut rng), Password::generate(&mut rng));
+    let first = Password::generate(&mut rng);
+    let second = Password::generate(&mut rng);
     assert_ne!(first.reveal(), second.reveal());
     for password in [first, second] {
         assert_eq!(password.reveal().len(), 32);

@@ -191,7 +191,8 @@ fn all_kinds(root: Root) -> Vec<NonSlashableMessage> {
 // Shows: closed-message-list
 #[test]
 fn non_slashable_messages_never_use_a_slashable_domain() {
-    let (root, mut tested) = (Root::new([0x55; 32]), BTreeSet::new());
+    let root = Root::new([0x55; 32]);
+    let mut tested = BTreeSet::new();
     for message in all_kinds(root) {
         for domain in [DomainType::BeaconAttester, DomainType::BeaconProposer] {
             assert_ne!(message.domain_type(), domain, "{message:?}");
@@ -314,7 +315,9 @@ fn attestations_that_differ_only_in_their_index_are_a_double_vote() {
     let spec = hearth_testkit::chain_spec(ForkName::Gloas, 32);
     let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([2; 32]) };
     let answers = [0, 1, 0].map(|index| {
-        let (slot, index, beacon_block_root) = (Slot::new(160), CommitteeIndex::new(index), Root::new([1; 32]));
+        let slot = Slot::new(160);
+        let index = CommitteeIndex::new(index);
+        let beacon_block_root = Root::new([1; 32]);
         let data =
             AttestationData { slot, index, beacon_block_root, source: checkpoint(4), target: checkpoint(5) };
         signer.sign_attestations(&[(validator(0), unsigned_attestation(&spec, &data).unwrap())]).remove(0)

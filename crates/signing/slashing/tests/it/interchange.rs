@@ -40,7 +40,8 @@ fn file_with_unknown_fields_and_greatest_numbers_is_read() {
 
 #[test]
 fn invalid_interchange_files_are_rejected() {
-    let (chain, key) = (CHAIN, validator(1));
+    let chain = CHAIN;
+    let key = validator(1);
     let head =
         format!(r#""metadata":{{"interchange_format_version":"5","genesis_validators_root":"{chain}"}}"#);
     let entry = |votes: &str| {

@@ -72,7 +72,8 @@ struct Lifecycle {
 impl Lifecycle {
     fn begin() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let (votes, blocks) = (Vec::new(), Vec::new());
+        let votes = Vec::new();
+        let blocks = Vec::new();
         let mut lifecycle =
             Self { folder, db: None, mark: None, copy: None, now: BIRTH, check: None, votes, blocks };
         lifecycle.start(BIRTH);
@@ -89,7 +90,8 @@ impl Lifecycle {
         let clock = Epoch::new(clock);
         let taken = db.open_history(self.mark.as_ref(), clock).unwrap();
         self.check = Some(start(&db, (4, Threshold::default_for(4)), taken.gap, clock));
-        (self.mark, self.db) = (Some(taken.mark), Some(db));
+        self.mark = Some(taken.mark);
+        self.db = Some(db);
     }
 
     /// Resumes signing if the answers are enough, or the wait is over.
@@ -114,7 +116,8 @@ impl Lifecycle {
     }
 
     fn happen(&mut self, event: Event) {
-        let (now, path) = (self.now, database(self.folder.path()));
+        let now = self.now;
+        let path = database(self.folder.path());
         let past = |back: u64, root| vote((now - back).saturating_sub(1), now - back, root);
         match event {
             Event::Vote(back, number) if self.check.is_none() => self.sign(vote(now - back, now, number)),

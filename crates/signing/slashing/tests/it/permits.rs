@@ -377,7 +377,8 @@ fn any_event() -> impl Strategy<Value = Event> {
     let root_or_none = || prop_oneof![Just(None), (1..3u8).prop_map(|number| Some(root(number)))];
     let attestation =
         (0..2u16, 0..12u64, 0..12u64, root_or_none()).prop_map(|(key, source, target, signing_root)| {
-            let (source_epoch, target_epoch) = (Epoch::new(source), Epoch::new(target));
+            let source_epoch = Epoch::new(source);
+            let target_epoch = Epoch::new(target);
             (key, SignedAttestation { source_epoch, target_epoch, signing_root })
         });
     let block = (0..2u16, 0..12u64, root_or_none())
@@ -436,7 +437,8 @@ impl SignedMessages {
 
     fn add_reports(&mut self, votes: &[(u16, SignedAttestation)], blocks: &[(u16, SignedBlock)]) {
         for (key, SignedAttestation { source_epoch, target_epoch, signing_root: root }) in votes {
-            let (source, target) = (source_epoch.get(), target_epoch.get());
+            let source = source_epoch.get();
+            let target = target_epoch.get();
             self.reported(*key, Signed::Vote { source, target, root: *root });
         }
         for (key, SignedBlock { slot, signing_root: root }) in blocks {
@@ -451,7 +453,8 @@ fn happen(db: &mut SlashingDb, messages: &mut SignedMessages, event: &Event) {
             let asked: Vec<_> = votes.iter().map(|(key, vote)| (validator(*key), *vote)).collect();
             let answers = db.permit_attestations(&asked).unwrap();
             for ((key, vote), answer) in votes.iter().zip(answers) {
-                let (source, target) = (vote.source.get(), vote.target.get());
+                let source = vote.source.get();
+                let target = vote.target.get();
                 if answer.is_ok() {
                     assert!(source <= target);
                     messages.permitted(*key, Signed::Vote { source, target, root: Some(vote.root) });
@@ -481,7 +484,8 @@ fn happen(db: &mut SlashingDb, messages: &mut SignedMessages, event: &Event) {
             };
             db.close(&decided).unwrap();
             for (key, UnsignedAttestation { source, target, root, .. }) in votes {
-                let (source, target) = (source.get(), target.get());
+                let source = source.get();
+                let target = target.get();
                 messages.reported(*key, Signed::Vote { source, target, root: Some(*root) });
             }
             for (key, slot) in blocks {
@@ -532,7 +536,8 @@ proptest! {
             let now = reach(&db);
             for (validator, (vote, slot)) in reached {
                 let (vote_now, slot_now) = now[&validator];
-                let ((source, target), (source_now, target_now)) = (vote.unzip(), vote_now.unzip());
+                let (source, target) = vote.unzip();
+                let (source_now, target_now) = vote_now.unzip();
                 prop_assert!(source_now >= source && target_now >= target && slot_now >= slot, "it only rises");
             }
             reached = now;
@@ -549,7 +554,8 @@ proptest! {
         let mut lists = BTreeMap::<u16, Vec<Signed>>::new();
         for (key, vote) in votes {
             let list = lists.entry(key).or_default();
-            let (source, target) = (vote.source.get(), vote.target.get());
+            let source = vote.source.get();
+            let target = vote.target.get();
             let signed = Signed::Vote { source, target, root: Some(vote.root) };
             let min = |pick: fn(&Signed) -> u64| list.iter().map(pick).min();
             let min_source = min(|signed| if let Signed::Vote { source, .. } = signed { *source } else { 0 });
@@ -585,7 +591,8 @@ proptest! {
             for target in source..13 {
                 let probe = vote(source, target, 1);
                 let (original, copy) = both.get_or_insert_with(|| (replay(), fresh_copy(&replay())));
-                let (first, second) = (ask(original, validator(0), probe), ask(copy, validator(0), probe));
+                let first = ask(original, validator(0), probe);
+                let second = ask(copy, validator(0), probe);
                 prop_assert!(first.is_ok() || second.is_err(), "{:?}: {:?}, copy {:?}", probe, first, second);
                 let is_unchanged = first.is_err() && second.is_err();
                 if only_permits {

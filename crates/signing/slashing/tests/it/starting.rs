@@ -29,11 +29,13 @@ fn may_vote(check: &StartupCheck, source: u64, target: u64) -> bool {
 #[test]
 fn bound_on_sources_survives_a_restart_and_ends_with_the_last_answer() {
     let folder = tempfile::tempdir().unwrap();
-    let (mut mark, old_source) = (None, vote(2, 20, 1));
+    let mut mark = None;
+    let old_source = vote(2, 20, 1);
     for now in [9, 20].map(Epoch::new) {
         let mut db = SlashingDb::open(&database(folder.path()), CHAIN).unwrap();
         let opened = db.open_history(mark.as_ref(), now).unwrap();
-        let (mut check, later) = (common::start(&db, FOUR, opened.gap, now), Epoch::new(now.get() + 2));
+        let mut check = common::start(&db, FOUR, opened.gap, now);
+        let later = Epoch::new(now.get() + 2);
         mark = Some(opened.mark);
         let statement = PeerStatement { watching: Epoch::new(0), certain: true, forgotten: None };
         (1..3).for_each(|other| check.receive(operator(other), statement, now));
@@ -64,7 +66,8 @@ fn neither_restart_nor_answer_nor_import_ends_the_bound_of_a_split_key() {
     let outdated = Interchange::new(CHAIN, vec![outdated]);
     let mut mark = None;
     for started in [6, 11, 16] {
-        let (now, later) = (Epoch::new(started), Epoch::new(started + 2));
+        let now = Epoch::new(started);
+        let later = Epoch::new(started + 2);
         let mut db = SlashingDb::open(&database(folder.path()), CHAIN).unwrap();
         let opened = db.open_history(mark.as_ref(), now).unwrap();
         let mut check = common::start(&db, FOUR, opened.gap, now);
@@ -88,7 +91,8 @@ fn neither_restart_nor_answer_nor_import_ends_the_bound_of_a_split_key() {
 #[test]
 fn history_that_an_earlier_version_left_in_a_wait_still_waits() {
     for (number, first) in [(1, 12), (2, 12), (3, 12), (4, 12), (5, 14), (6, 12), (7, 12), (8, 12)] {
-        let (folder, now) = (tempfile::tempdir().unwrap(), Epoch::new(10));
+        let folder = tempfile::tempdir().unwrap();
+        let now = Epoch::new(10);
         let path = database(folder.path());
         let mark = SlashingDb::open(&path, CHAIN).unwrap().open_history(None, Epoch::new(0)).unwrap().mark;
         let earlier = rusqlite::Connection::open(&path).unwrap();
@@ -111,7 +115,8 @@ fn history_that_an_earlier_version_left_in_a_wait_still_waits() {
 #[test]
 fn votes_by_new_key_shares_surround_none_of_the_old_ones() {
     for last in 1..10 {
-        let (first, mut check) = (last + 3, start(0));
+        let first = last + 3;
+        let mut check = start(0);
         check.follow_earlier(Some(Epoch::new(first)));
         assert!(!may_vote(&check, first - 2, first - 1));
         for target in first..first + 3 {

@@ -18,8 +18,10 @@ const CALM: u64 = FIRST + 16;
 
 /// Signs a changed copy of a recent message.
 fn forge(world: &mut World, liar: usize) -> Option<SignedSsvMessage> {
-    let (recent, rng) = (&world.log[world.log.len().saturating_sub(40)..], &mut world.rng);
-    let (mut message, me) = (recent.choose(rng)?.clone(), world.seats.operators().ids()[liar].get());
+    let recent = &world.log[world.log.len().saturating_sub(40)..];
+    let rng = &mut world.rng;
+    let mut message = recent.choose(rng)?.clone();
+    let me = world.seats.operators().ids()[liar].get();
     if message.content.kind == CONSENSUS {
         let mut qbft_message = QbftMessage::from_ssz_bytes(&message.content.data).unwrap();
         let bare =
@@ -58,7 +60,8 @@ fn forge(world: &mut World, liar: usize) -> Option<SignedSsvMessage> {
 }
 
 fn disturb(world: &mut World) {
-    let (program, validator) = (world.rng.random_range(0..world.programs.len()), world.rng.random_range(0..2));
+    let program = world.rng.random_range(0..world.programs.len());
+    let validator = world.rng.random_range(0..2);
     match world.rng.random_range(0..40) {
         0..=1 => world.start(program),
         2 => {

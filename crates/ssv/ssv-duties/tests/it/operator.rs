@@ -71,7 +71,8 @@ impl Operator {
         let mut signer = SignerState::new(folder.to_owned(), Installation::at(folder.to_owned()));
         signer.keep_operator_key(copy(key));
         let mut signer = SignerHandle::Here(Box::new(signer));
-        let (chain, epoch) = ((&**spec).into(), spec.epoch_of(spec.slot_at(now).unwrap()));
+        let chain = (&**spec).into();
+        let epoch = spec.epoch_of(spec.slot_at(now).unwrap());
         let open = OpenHistory {
             chain,
             marker: marker.clone(),

@@ -53,7 +53,8 @@ fn log(log: &Value) -> ContractLog {
 
 impl Record {
     pub(crate) fn read() -> Option<Self> {
-        let (keys, chain) = (vector_json("ssv/live/keys.json")?, vector_json("ssv/live/chain.json")?);
+        let keys = vector_json("ssv/live/keys.json")?;
+        let chain = vector_json("ssv/live/chain.json")?;
         let fork = |name: ForkName, key: &str| {
             let version = ForkVersion::new(bytes(&chain["fork_versions"][format!("{key}_FORK_VERSION")]));
             ScheduledFork { name, epoch: Epoch::new(0), version }
@@ -63,7 +64,8 @@ impl Record {
             fork(ForkName::Capella, "CAPELLA"),
             fork(ForkName::Fulu, "FULU"),
         ];
-        let (forks, genesis) = (ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap(), &chain["genesis"]);
+        let forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap();
+        let genesis = &chain["genesis"];
         let time = UnixMillis::new(1_000 * genesis["genesis_time"].as_str().unwrap().parse::<u64>().unwrap());
         let spec =
             ChainSpec::new(time, Root::new(bytes(&genesis["genesis_validators_root"])), 12_000, 32, forks);

@@ -16,7 +16,8 @@ use crate::record::{EXIT_BLOCK, Record, SUBNET, lines};
 #[test]
 fn recorded_messages_decode_verify_and_pass_validation() {
     let Some(record) = Record::read() else { return };
-    let (mut message_validator, mut verdicts) = (record.message_validator(), BTreeMap::new());
+    let mut message_validator = record.message_validator();
+    let mut verdicts = BTreeMap::new();
     for (at, bytes, line) in &record.messages {
         let (verdict, message) = message_validator.validate(*at, line["via"].as_u64().unwrap(), SUBNET, bytes);
         let message = message.unwrap_or_else(|| panic!("{verdict:?}: {line}"));
@@ -65,8 +66,8 @@ fn answer(record: &Record, query: BeaconRequest, submitted: &mut BTreeSet<Signat
                 line["role"] == 0 && line["slot"] == slot.get() && line["kind"] == "decided"
             };
             let data = record.messages.iter().find(is_vote).map(|(_, bytes, _)| {
-                let (task, value) =
-                    (Task::Votes(Vec::new(), Vec::new()), SignedSsvMessage::read(bytes).unwrap().value);
+                let task = Task::Votes(Vec::new(), Vec::new());
+                let value = SignedSsvMessage::read(bytes).unwrap().value;
                 let Ok(Agreed::Vote(data)) = Agreed::read(&record.spec, slot, &task, &value) else {
                     panic!("no vote")
                 };
@@ -107,14 +108,14 @@ fn answer(record: &Record, query: BeaconRequest, submitted: &mut BTreeSet<Signat
 #[test]
 fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signatures() {
     let Some(record) = Record::read() else { return };
-    let (spec, folder, first) = (&record.spec, tempfile::tempdir().unwrap(), Epoch::new(2));
+    let spec = &record.spec;
+    let folder = tempfile::tempdir().unwrap();
+    let first = Epoch::new(2);
     let mut operator = Operator::start(spec, &record.keys[0], (folder.path(), None), spec.genesis_time);
     let state = record.registry(16);
     let held = state.own_registrations().map(|(validator, _, data)| {
-        let (public, encrypted) = (
-            ValidatorPubkey::new(data.shares[0].public_key),
-            HexBytes(data.shares[0].encrypted.as_bytes().to_vec()),
-        );
+        let public = ValidatorPubkey::new(data.shares[0].public_key);
+        let encrypted = HexBytes(data.shares[0].encrypted.as_bytes().to_vec());
         (*validator, HeldShare { public, encrypted, first })
     });
     let shares: BTreeMap<_, _> = held.collect();
@@ -146,7 +147,8 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
     ]);
     inputs.sort_by_key(|(at, _)| *at);
 
-    let (mut submitted, mut sent) = (BTreeSet::new(), BTreeSet::new());
+    let mut submitted = BTreeSet::new();
+    let mut sent = BTreeSet::new();
     let mut step = |operator: &mut Operator, now, input| {
         let effects = operator.step(now, input, |query| (answer(&record, query, &mut submitted), 0));
         sent.extend(effects.sent.iter().map(|(_, message)| message.as_ssz_bytes()));

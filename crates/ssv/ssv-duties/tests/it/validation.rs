@@ -118,7 +118,8 @@ fn message_that_breaks_a_rule_is_not_relayed() {
 #[test]
 fn forged_message_does_not_take_the_place_of_the_real_one() {
     let Some(record) = Record::read() else { return };
-    let ((at, real), mut message_validator) = (first(&record, 0, "proposal"), record.message_validator());
+    let (at, real) = first(&record, 0, "proposal");
+    let mut message_validator = record.message_validator();
     let forged = SignedSsvMessage { signatures: bounded_list([vec![1; 256]]), ..real.clone() };
     let stripped = SignedSsvMessage { value: Vec::new(), ..real.clone() };
     assert_eq!(
@@ -136,7 +137,8 @@ fn forged_message_does_not_take_the_place_of_the_real_one() {
 #[test]
 fn second_vote_of_a_round_counts_only_against_the_peer_that_brought_the_first() {
     let Some(record) = Record::read() else { return };
-    let ((at, mut vote), mut message_validator) = (first(&record, 0, "prepare"), record.message_validator());
+    let (at, mut vote) = first(&record, 0, "prepare");
+    let mut message_validator = record.message_validator();
     assert_eq!(message_validator.validate(at, 1, SUBNET, &vote.as_ssz_bytes()).0, Accept);
     data(&mut vote, |qbft_message: &mut QbftMessage| qbft_message.root = Root::new([1; 32]));
     let second = signed(&record, vote);
@@ -147,8 +149,8 @@ fn second_vote_of_a_round_counts_only_against_the_peer_that_brought_the_first() 
 #[test]
 fn committee_without_stake_or_with_a_large_value_gets_no_memory() {
     let Some(record) = Record::read() else { return };
-    let ((at, mut decision), mut message_validator) =
-        (first(&record, 0, "decided"), record.message_validator());
+    let (at, mut decision) = first(&record, 0, "decided");
+    let mut message_validator = record.message_validator();
     message_validator.facts = std::sync::Arc::default();
     assert_eq!(
         message_validator.validate(at, 1, SUBNET, &decision.as_ssz_bytes()),
@@ -168,7 +170,8 @@ fn leader_leaves_out_a_round_change_that_peers_would_reject_in_its_proposal() {
     let Some(record) = Record::read() else { return };
     let (_, vote) = first(&record, 0, "prepare");
     let Committee { seats, .. } = Committee::all_of(&record.registry(16), |_| Some(Epoch::new(0))).remove(0);
-    let (address, me) = (Address::read(&vote.content.address).unwrap(), seats.operators().ids()[1]);
+    let address = Address::read(&vote.content.address).unwrap();
+    let me = seats.operators().ids()[1];
     let mut leader = Consensus::new(address, Slot::new(64), &seats, me).unwrap();
     leader.start(Some(vec![1]));
     leader.time_out();
@@ -176,7 +179,9 @@ fn leader_leaves_out_a_round_change_that_peers_would_reject_in_its_proposal() {
     let mut proposes = |signer: u64, junk: &[Vec<u8>]| {
         let mut change = SignedSsvMessage { signers: bounded_list([signer]), ..vote.clone() };
         data(&mut change, |qbft_message: &mut QbftMessage| {
-            (qbft_message.kind, qbft_message.round, qbft_message.root) = (3, 2, Root::new([0; 32]));
+            qbft_message.kind = 3;
+            qbft_message.round = 2;
+            qbft_message.root = Root::new([0; 32]);
             qbft_message.round_change_justification = bounded_list(junk.to_vec());
         });
         let change = SignedSsvMessage::read(&signed(&record, change)).unwrap();

@@ -285,7 +285,8 @@ impl World {
 
     /// Passes a request of the owner in the current slot to all programs.
     pub(crate) fn request(&mut self, validator: usize, event: OwnerEvent) {
-        let (slot, validator) = (self.slot(), self.pubkey(validator));
+        let slot = self.slot();
+        let validator = self.pubkey(validator);
         for number in 0..self.programs.len() {
             self.programs[number]
                 .operator
@@ -467,7 +468,8 @@ fn answer(
 ) -> BeaconResponse {
     match query {
         BeaconRequest::PayloadDuties { epoch, .. } => {
-            let (validator_index, first) = (ValidatorIndex::new(0), chain.spec().first_slot(epoch));
+            let validator_index = ValidatorIndex::new(0);
+            let first = chain.spec().first_slot(epoch);
             let duty =
                 PtcDuty { pubkey: chain.pubkey_of(validator_index).unwrap(), validator_index, slot: first };
             BeaconResponse::PayloadDuties { epoch, duties: Ok(vec![duty]) }

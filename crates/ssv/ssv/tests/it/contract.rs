@@ -32,7 +32,8 @@ fn snapshot(validators: u32) -> ClusterSnapshot {
 
 /// Registration of these key shares.
 fn added(shares: &KeyShares, snapshot: &ClusterSnapshot) -> ContractLog {
-    let (validator, data) = (shares.validator(), shares.data().to_bytes());
+    let validator = shares.validator();
+    let data = shares.data().to_bytes();
     validator_added(shares.owner().account(), (&IDS[..4], validator.as_bytes(), &data), snapshot)
 }
 
@@ -75,7 +76,8 @@ fn published_logs_are_decoded() {
         value.as_array().unwrap().iter().map(|id| id.as_u64().unwrap()).collect()
     };
     for vector in vectors.as_array().unwrap() {
-        let (name, fields) = (vector["event"].as_str().unwrap(), &vector["fields"]);
+        let name = vector["event"].as_str().unwrap();
+        let fields = &vector["fields"];
         let topics = vector["log"]["topics"].as_array().unwrap().iter();
         let log = ContractLog {
             block: block(1, 0),
@@ -114,7 +116,8 @@ fn published_logs_are_decoded() {
         };
         assert_eq!(*cluster.owner.account(), address(&fields["owner"]), "{name}");
         assert_eq!(cluster.operators, ids(&fields["operatorIds"]), "{name}");
-        let (found, expected) = (cluster.snapshot, &fields["cluster"]);
+        let found = cluster.snapshot;
+        let expected = &fields["cluster"];
         assert_eq!(u64::from(found.validators), expected["validatorCount"].as_u64().unwrap(), "{name}");
         assert_eq!(found.network_fee_index, expected["networkFeeIndex"].as_u64().unwrap(), "{name}");
         assert_eq!(found.index, expected["index"].as_u64().unwrap(), "{name}");
@@ -159,7 +162,8 @@ fn damaged_logs_are_skipped() {
 #[test]
 fn ignored_registrations_raise_the_nonce_and_have_a_reason() {
     let valid = shares(1, 0);
-    let (validator, data) = (valid.validator(), valid.data().to_bytes());
+    let validator = valid.validator();
+    let data = valid.data().to_bytes();
     let account = *owner().account();
     let with = |operators: &[u64], data: &[u8]| {
         validator_added(&account, (operators, validator.as_bytes(), data), &SNAPSHOT)
@@ -290,7 +294,8 @@ fn state_after_a_reorganization_equals_the_direct_one() {
         };
         let operators = (block(9, 0), place(four_operators(), block(9, 0)));
         let common: Vec<_> = std::iter::once(operators).chain(blocks(10..20, 0)).collect();
-        let (old, new) = (blocks(20..30, 0), blocks(20..40, 1));
+        let old = blocks(20..30, 0);
+        let new = blocks(20..40, 1);
         let mut apply = |state: &mut NetworkState, blocks: &[(BlockRef, Vec<ContractLog>)]| {
             for (block, logs) in blocks {
                 state.apply(*block, logs).unwrap();
@@ -335,7 +340,8 @@ fn only_recent_blocks_can_be_undone() {
 
 #[test]
 fn state_of_some_validators_has_the_same_answer_for_them() {
-    let (mine, other) = (shares(1, 0), shares(2, 1));
+    let mine = shares(1, 0);
+    let other = shares(2, 1);
     let logs = four_operators().into_iter().chain([added(&mine, &snapshot(1)), added(&other, &snapshot(2))]);
     let logs = place(logs.collect(), block(2_000, 0));
     let mut watching = NetworkState::watching([other.validator()]);
@@ -351,7 +357,8 @@ fn state_of_some_validators_has_the_same_answer_for_them() {
 
 #[test]
 fn state_of_an_owner_has_its_removed_validators_until_they_return() {
-    let (mine, again) = (shares(1, 0), shares(1, 1));
+    let mine = shares(1, 0);
+    let again = shares(1, 1);
     let removal = [added(&mine, &snapshot(1)), removed(&mine, &snapshot(0))];
     let logs: Vec<_> = four_operators().into_iter().chain(removal).collect();
     let following = || NetworkState::following([owner()]);
@@ -396,7 +403,8 @@ fn saved_state_is_read_again() {
 
 #[test]
 fn missing_operator_numbers_are_a_gap_only_in_a_network_that_has_all() {
-    let (state, known) = (after(four_operators()), network());
+    let state = after(four_operators());
+    let known = network();
     assert_eq!(state.gap(&known), Some(hearth_ssv::contract::Gap::Operators { numbered: 223, seen: 4 }));
     assert_eq!(state.gap(&SsvNetwork { has_all_numbers: false, ..known }), None);
 }
@@ -414,8 +422,10 @@ fn operator_whose_key_is_no_text_is_counted_and_left_out() {
 /// Source: ssv-keyshares.md 5.1, 5.2.
 #[test]
 fn calls_have_the_published_selectors() {
-    let (file, network) = (file(), network());
-    let (both, keys) = (file.validators(), [ValidatorPubkey::new([1; 48]), ValidatorPubkey::new([2; 48])]);
+    let file = file();
+    let network = network();
+    let both = file.validators();
+    let keys = [ValidatorPubkey::new([1; 48]), ValidatorPubkey::new([2; 48])];
     let of_owner = ClusterId { owner: owner(), operators: operators(4).set().clone() };
     let cluster = (&of_owner, &SNAPSHOT);
     let start = |data: &[u8]| hex::encode(&data[..4]);
@@ -460,7 +470,8 @@ fn registration_repeats_the_state_of_the_cluster() {
     let of_owner = ClusterId { owner: owner(), operators: operators(4).set().clone() };
     let cluster = (&of_owner, &SNAPSHOT);
     let call = network().transaction(OwnerAction::Register(std::slice::from_ref(&shares)), cluster, 0);
-    let (validator, data) = (shares.validator(), shares.data().to_bytes());
+    let validator = shares.validator();
+    let data = shares.data().to_bytes();
     let parts = [Part::Bytes(validator.as_bytes()), Part::Numbers(&IDS[..4]), Part::Bytes(&data)];
     let expected = encode(&parts.into_iter().chain(fields(&SNAPSHOT)).collect::<Vec<_>>());
     assert_eq!(call.data[4..], expected);
@@ -574,13 +585,16 @@ fn file_is_checked_against_the_chain() {
 #[test]
 fn registered_validator_that_cannot_sign_fails_the_check() {
     let file = split_keys(&secrets(1, 1), &registration(4, 0), &mut rng(1), &mut |_, _| true).unwrap();
-    let (shares, four) = (&file.validators()[0], four_operators());
-    let (validator, mut zeros) = (shares.validator(), shares.data().to_bytes());
+    let shares = &file.validators()[0];
+    let four = four_operators();
+    let validator = shares.validator();
+    let mut zeros = shares.data().to_bytes();
     zeros[96..].fill(0);
     let zeros = validator_added(owner().account(), (&IDS[..4], validator.as_bytes(), &zeros), &SNAPSHOT);
     let keys: Vec<_> = operators(4).iter().map(|(_, key)| key.as_str().to_owned()).collect();
     let swapped: Vec<_> = [1, 0, 2, 3].iter().zip(IDS).map(|(at, id)| operator_added(id, &keys[*at])).collect();
-    let (good, left) = (added(shares, &SNAPSHOT), |at: usize| operator_removed(IDS[at]));
+    let good = added(shares, &SNAPSHOT);
+    let left = |at: usize| operator_removed(IDS[at]);
     let liquidated = added(shares, &ClusterSnapshot { is_active: false, ..SNAPSHOT });
     let undecryptable = RegistrationProblem::Undecryptable { number: 1, operator: id(IDS[0]) };
     for (name, operators, events, gives_key, expected) in [
@@ -598,9 +612,8 @@ fn registered_validator_that_cannot_sign_fails_the_check() {
 
 #[test]
 fn saved_state_without_key_shares_is_kept_only_by_nodes() {
-    let (shares, is_kept) = (shares(1, 0), |json: &Value| {
-        NetworkState::from_json(json.to_string().as_bytes(), &network()).is_some()
-    });
+    let shares = shares(1, 0);
+    let is_kept = |json: &Value| NetworkState::from_json(json.to_string().as_bytes(), &network()).is_some();
     for (empty, expected) in [
         (NetworkState::new(), false),
         (NetworkState::watching([shares.validator()]), true),
@@ -617,7 +630,9 @@ fn saved_state_without_key_shares_is_kept_only_by_nodes() {
 
 #[test]
 fn terms_of_new_key_shares_are_checked_against_the_chain() {
-    let (validator, nonce, four) = (shares(1, 0).validator(), OwnerNonce::after, four_operators());
+    let validator = shares(1, 0).validator();
+    let nonce = OwnerNonce::after;
+    let four = four_operators();
     let with = |log| [four.clone(), vec![log]].concat();
     let other_key = [&four[..3], &[operator_added(IDS[3], "LS0t")]].concat();
     let registered = Err(RegistrationProblem::Registered { validator, owner: owner() });
@@ -636,17 +651,22 @@ fn terms_of_new_key_shares_are_checked_against_the_chain() {
 #[test]
 fn key_whose_shares_appear_under_another_key_gets_no_deposit_and_no_new_split() {
     let file = split_keys(&secrets(1, 1), &registration(4, 0), &mut rng(1), &mut |_, _| true).unwrap();
-    let (own, wrong_nonce, other) = (&file.validators()[0], shares(1, 7), shares(2, 0).validator());
-    let (validator, thief) = (own.validator(), ExecutionAddress::new([9; 20]));
+    let own = &file.validators()[0];
+    let wrong_nonce = shares(1, 7);
+    let other = shares(2, 0).validator();
+    let validator = own.validator();
+    let thief = ExecutionAddress::new([9; 20]);
     let signature = secrets(1, 2)[0].sign(&OwnerAddress::new(thief).unwrap().message(OwnerNonce::after(0)));
     let signed = [&signature.to_bytes().as_bytes()[..], &own.data().to_bytes()[96..]].concat();
     let elsewhere = validator_added(&thief, (&IDS[4..8], other.as_bytes(), &signed), &SNAPSHOT);
     let event = |account: &ExecutionAddress, key: ValidatorPubkey, payload: &[u8]| {
         validator_added(account, (&IDS[..4], key.as_bytes(), payload), &SNAPSHOT)
     };
-    let (payload, foreign) = (own.data().to_bytes(), shares(2, 0).data().to_bytes());
-    let (copy, register, remove) =
-        (event(&thief, other, &signed), added(own, &SNAPSHOT), removed(own, &SNAPSHOT));
+    let payload = own.data().to_bytes();
+    let foreign = shares(2, 0).data().to_bytes();
+    let copy = event(&thief, other, &signed);
+    let register = added(own, &SNAPSHOT);
+    let remove = removed(own, &SNAPSHOT);
     let copy_removed = validator_removed(&thief, (&IDS[..4], other.as_bytes()), &SNAPSHOT);
     let cut_off = event(owner().account(), validator, &payload[..400]);
     let framing = vec![event(&thief, other, &foreign), event(&thief, validator, &foreign)];

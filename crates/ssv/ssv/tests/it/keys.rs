@@ -59,7 +59,8 @@ fn operator_key_is_read_from_each_form() {
 #[test]
 fn sealed_key_opens_with_its_password() {
     let vector = &VECTORS["sealed"];
-    let (file, password) = (vector["file"].to_string(), Password::new(text(&vector["password"])));
+    let file = vector["file"].to_string();
+    let password = Password::new(text(&vector["password"]));
     let key = OperatorPrivateKey::open(file.as_bytes(), &password).unwrap();
     assert_eq!(key.public_key(), private_key(0).public_key());
 
@@ -77,7 +78,8 @@ fn sealed_key_opens_with_its_password() {
 
 #[test]
 fn encrypted_share_is_read_from_the_text_of_each_program() {
-    let (vector, key) = (&VECTORS["encrypted_shares"], private_key(0));
+    let vector = &VECTORS["encrypted_shares"];
+    let key = private_key(0);
     let decrypt = |value: &Value| {
         let secret = key.decrypt_share(&EncryptedShare::new(bytes(value)), &mut rng(1));
         secret.map(|secret| *secret.to_bytes())

@@ -51,7 +51,8 @@ fn written_file_has_the_documented_form_and_is_read_again() {
 
 #[test]
 fn file_is_read_in_the_forms_of_editors_and_other_programs() {
-    let (expected, text) = (Ok(file()), file().to_json(CREATED));
+    let expected = Ok(file());
+    let text = file().to_json(CREATED);
     let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     for (name, content) in [
         ("a mark and line breaks of Windows", marked.clone().into_bytes()),
@@ -184,7 +185,8 @@ fn each_check_of_the_key_shares_has_its_own_reason() {
             "damaged operator key",
             |entry| entry["data"]["operators"][1]["operatorKey"] = json!("LS0tLS1C"),
             |error| {
-                let (operator, source) = (id(IDS[1]), InvalidOperatorKey::Text);
+                let operator = id(IDS[1]);
+                let source = InvalidOperatorKey::Text;
                 *error == SharesError::OperatorKey { operator, source }
             },
         ),
@@ -311,7 +313,8 @@ fn split_refuses_no_keys_and_the_same_key_twice() {
 
 #[test]
 fn split_reports_progress_and_can_be_stopped() {
-    let (keys, registration) = (secrets(5, 1), registration(4, 0));
+    let keys = secrets(5, 1);
+    let registration = registration(4, 0);
     let mut heard = Vec::new();
     let mut progress = |done: u64, total: u64| {
         heard.push((done, total));

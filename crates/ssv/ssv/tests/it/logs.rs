@@ -39,7 +39,8 @@ fn word(number: u128) -> [u8; 32] {
 }
 
 pub(crate) fn encode(parts: &[Part<'_>]) -> Vec<u8> {
-    let (mut head, mut tail) = (Vec::new(), Vec::new());
+    let mut head = Vec::new();
+    let mut tail = Vec::new();
     for part in parts {
         let offset = word((32 * parts.len() + tail.len()) as u128);
         match part {

@@ -146,11 +146,13 @@ impl<'a> World<'a> {
             let others = all().filter(|other| *other != operator(HEARTH)).collect();
             let member = Arc::new(member(&params, me).respond_after(others));
             let (run, bundle) = begin(&member, &existing, 1).unwrap();
-            let (session, own) = (run.session(), BTreeSet::from([me]));
+            let session = run.session();
+            let own = BTreeSet::from([me]);
             if with_hearth && me == operator(HEARTH) {
                 world.hearth = Some(run);
             } else {
-                let (arrived, good) = (own.clone(), own);
+                let arrived = own.clone();
+                let good = own;
                 let responses = BTreeMap::new();
                 let charon = Charon { me, session, arrived, good, responses, is_over: false };
                 world.charons.insert(me, charon);

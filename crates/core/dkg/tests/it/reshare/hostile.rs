@@ -71,8 +71,8 @@ fn only_the_receiver_of_a_wrong_share_notices_it_and_does_not_respond() {
 // Shows: different-messages
 #[test]
 fn two_different_bundles_end_the_run_and_repeated_ones_do_not() {
-    let (mut ceremony, other) =
-        (ceremony(), Ceremony::new(&params(4, &[0, 1, 2, 3], &[0, 1, 2, 3], 3), &Existing::new(4, 3), 2));
+    let mut ceremony = ceremony();
+    let other = Ceremony::new(&params(4, &[0, 1, 2, 3], &[0, 1, 2, 3], 3), &Existing::new(4, 3), 2);
     assert!(ceremony.deliver_deals().is_empty());
     assert!(ceremony.deliver_deals().is_empty(), "repeated deals");
     let second = other.deals[&operator(BAD)].clone();

@@ -40,7 +40,8 @@ fn set(positions: impl IntoIterator<Item = u8>) -> BTreeSet<OperatorIndex> {
 /// Parameters for an old cluster of `operators` with the usual threshold.
 fn params(operators: u8, dealers: &[u8], receivers: &[u8], threshold: u64) -> Params {
     let new_threshold = Threshold::new(threshold, u8::try_from(receivers.len()).unwrap()).unwrap();
-    let (dealers, receivers) = (set(dealers.iter().copied()), set(receivers.iter().copied()));
+    let dealers = set(dealers.iter().copied());
+    let receivers = set(receivers.iter().copied());
     Params::new(&dealers, &receivers, Threshold::default_for(operators), new_threshold).unwrap()
 }
 
@@ -69,7 +70,8 @@ struct Ceremony {
 
 impl Ceremony {
     fn new(params: &Params, existing: &Existing, seed: u64) -> Self {
-        let (mut runs, mut deals) = (BTreeMap::new(), BTreeMap::new());
+        let mut runs = BTreeMap::new();
+        let mut deals = BTreeMap::new();
         for me in params.members() {
             let (run, bundle) = begin(&Arc::new(member(params, me)), existing, seed).unwrap();
             runs.insert(me, run);
@@ -137,7 +139,8 @@ fn member(params: &Params, me: OperatorIndex) -> Member {
 
 /// Starts the run of a participant. Holders of a key share deal it.
 fn begin(member: &Arc<Member>, existing: &Existing, seed: u64) -> Option<(Run, Option<DealBundle>)> {
-    let (params, me) = (member.params(), member.me());
+    let params = member.params();
+    let me = member.me();
     let mut rng = ChaCha20Rng::seed_from_u64(seed * 1_000 + u64::from(u8::from(me)));
     let share = existing.shares.get(me.position()).filter(|_| params.deals(me));
     let dealing = share.map(|share| Dealing::draw(copy(share), params, &mut rng));
@@ -165,7 +168,8 @@ fn check(params: &Params, existing: &Existing, shares: &BTreeMap<OperatorIndex, 
         assert_ne!(too_few, existing.validator);
     }
     // Faults 42 of public audits: an old and a new key share never combine.
-    let (index, old) = (held[0].0, &existing.shares[0]);
+    let index = held[0].0;
+    let old = &existing.shares[0];
     let mut mixed: Vec<_> = held[1..threshold].to_vec();
     mixed.push((index, old));
     assert_ne!(recombine_secret(&mixed).unwrap().public_key(), existing.validator);
@@ -216,8 +220,8 @@ proptest! {
         let count = u8::try_from(receivers.len()).unwrap();
         prop_assume!(dealers.len() >= Threshold::default_for(operators).count() && count >= 3);
         let threshold = Threshold::default_for(count).count();
-        let (dealers, receivers): (Vec<u8>, Vec<u8>) =
-            (dealers.into_iter().collect(), receivers.into_iter().collect());
+        let dealers: Vec<u8> = dealers.into_iter().collect();
+        let receivers: Vec<u8> = receivers.into_iter().collect();
         let params = params(operators, &dealers, &receivers, threshold as u64);
         let existing = Existing::new(operators, seed);
         check(&params, &existing, &Ceremony::new(&params, &existing, seed).finish(), threshold);
@@ -252,7 +256,8 @@ fn participant_needs_distinct_keys_and_its_own_key_share() {
     few.pop_last();
     assert!(!joins(1, 2, few), "a missing key");
 
-    let (existing, other) = (Existing::new(4, 1), Existing::new(4, 2));
+    let existing = Existing::new(4, 1);
+    let other = Existing::new(4, 2);
     assert!(OldKey::new(&params, existing.validator, &existing.public).is_some());
     assert!(OldKey::new(&params, other.validator, &existing.public).is_none(), "another validator");
     // A finding of Trail of Bits: a new operator accepted the key shares of another polynomial.
@@ -263,7 +268,8 @@ fn participant_needs_distinct_keys_and_its_own_key_share() {
     let old = || OldKey::new(&params, existing.validator, &existing.public).unwrap();
     let mut rng = ChaCha20Rng::seed_from_u64(1);
     let mut dealing = |share: &SecretKey| Dealing::draw(copy(share), &params, &mut rng);
-    let (own, others) = (dealing(&existing.shares[0]), dealing(&existing.shares[1]));
+    let own = dealing(&existing.shares[0]);
+    let others = dealing(&existing.shares[1]);
     assert!(Run::begin(&member, 0, old(), Some(own)).is_some());
     assert!(Run::begin(&member, 0, old(), Some(others)).is_none(), "the key share of another operator");
     assert!(Run::begin(&member, 0, old(), None).is_none(), "no key share");

@@ -47,7 +47,8 @@ fn transcript_of_a_removal_is_matched_byte_by_byte() {
         nodes.iter().map(|node| secret(&node["old_secret_share"]).public_key()).collect();
     let group = PublicKey::from_bytes(&bytes(&file["final"]["group_public_key_unchanged"])).unwrap();
 
-    let (mut runs, mut deals) = (Vec::<(OperatorIndex, Run)>::new(), Vec::<DealBundle>::new());
+    let mut runs = Vec::<(OperatorIndex, Run)>::new();
+    let mut deals = Vec::<DealBundle>::new();
     for dealer in list(&file["dealers"]) {
         let me = at(&dealer["dealer_index"]);
         let member = Member::new(params.clone(), me, copy(&keys[&me]), public.clone()).unwrap();
@@ -107,7 +108,8 @@ fn transcript_of_a_removal_is_matched_byte_by_byte() {
 #[test]
 fn small_example_gives_the_shares_of_the_specification() {
     let Some(file) = shared("changes/replace-small-numbers.json") else { return };
-    let (old, new) = (&file["old"], &file["new"]);
+    let old = &file["old"];
+    let new = &file["new"];
     let threshold = Threshold::new(number(&old["threshold"]), 4).unwrap();
     let params = Params::new(&set([0, 2, 3]), &set(0..4), threshold, threshold).unwrap();
     let keys: Vec<SecretKey> = list(&file["longterm_secrets"]).iter().map(small).collect();
@@ -115,7 +117,8 @@ fn small_example_gives_the_shares_of_the_specification() {
         (0..).map(operator).zip(keys.iter().map(SecretKey::public_key)).collect();
     let validator = PublicKey::from_bytes(&bytes(&old["validator_key"])).unwrap();
     let dealers = list(&file["dealers"]);
-    let (mut runs, mut deals) = (Vec::new(), Vec::new());
+    let mut runs = Vec::new();
+    let mut deals = Vec::new();
     for (me, key) in (0..).map(operator).zip(&keys) {
         let member = Member::new(params.clone(), me, copy(key), public.clone()).unwrap();
         let dealer = dealers.iter().find(|dealer| at(&dealer["dealer_index"]) == me);

@@ -189,7 +189,8 @@ fn replay(view: &mut ByzantineView<'_>) -> Vec<Action> {
     };
     let mut message = Rc::clone(message);
     if view.rng.random_range(0..3) == 0 {
-        let (signed, justification) = (message.signed.clone(), other.justification.clone());
+        let signed = message.signed.clone();
+        let justification = other.justification.clone();
         message = Rc::new(TestMessage { signed, justification });
     }
     let to = at(view.rng.random_range(0..view.config.operators));

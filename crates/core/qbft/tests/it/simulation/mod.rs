@@ -99,7 +99,10 @@ fn sweep_with(byzantine: impl Fn() -> Byzantine) {
 }
 
 fn sweep(seeds: std::ops::Range<u64>, plan: impl Fn(u8, u64) -> Plan) {
-    let (mut runs, mut beyond_round_one, mut in_several_rounds, mut latest_ms) = (0, 0, 0, 0);
+    let mut runs = 0;
+    let mut beyond_round_one = 0;
+    let mut in_several_rounds = 0;
+    let mut latest_ms = 0;
     for seed in seeds {
         for operators in SIZES.iter().skip((seed % 2) as usize).step_by(2) {
             let outcome = World::new(seed, plan(*operators, seed)).run();

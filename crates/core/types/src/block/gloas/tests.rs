@@ -48,7 +48,9 @@ fn all_objects_have_their_roots_and_signing_roots() {
     let objects = all["objects"].as_array().unwrap();
     let mut signed = 0;
     for object in objects {
-        let (ssz, name, root): (_, _, Root) = (bytes(&object["ssz"]), &object["name"], read(&object["root"]));
+        let ssz = bytes(&object["ssz"]);
+        let name = &object["name"];
+        let root: Root = read(&object["root"]);
         let has_root = |shape: &'static Shape| assert_eq!(shape.root(preset, &ssz), Ok(root), "{name}");
         let signing_root: Option<SigningRoot> = match object["type"].as_str().unwrap() {
             "AttestationData" => {

@@ -147,7 +147,8 @@ fn response_must_match_the_request_and_the_operator() {
 #[test]
 fn one_broadcast_is_signed_per_operator_and_topic() {
     let mut signed_digests = SignedDigests::default();
-    let (first, other) = ([1; 32], [2; 32]);
+    let first = [1; 32];
+    let other = [2; 32];
     assert_eq!(signed_digests.admit(operator(0), Topic::RoundOne, first), Ok(()));
     assert_eq!(signed_digests.admit(operator(0), Topic::RoundOne, first), Ok(()), "the same request");
     assert_eq!(

@@ -78,7 +78,8 @@ fn invalid_bundle_is_rejected_with_the_broken_rule() {
         let entry = [&[0x12, 0x24, 0x08, 0x01, 0x12, 0x20][..], &share].concat();
         let author = SecretKey::from_bytes(&[1; 32]).unwrap();
         let signature = author.sign_message(&[0; 32]).to_bytes();
-        let (tail, signature) = ([0x1a, 0x20], [&[0x22, 0x60][..], signature.as_bytes()].concat());
+        let tail = [0x1a, 0x20];
+        let signature = [&[0x22, 0x60][..], signature.as_bytes()].concat();
         let entries = if twice { [&entry[..], &entry].concat() } else { entry };
         [&entries[..], &tail, &[0; 32], &signature].concat()
     };

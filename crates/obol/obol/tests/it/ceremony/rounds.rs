@@ -62,7 +62,8 @@ fn frost_messages_match_the_specification() {
 
 #[test]
 fn frost_messages_survive_a_round_trip() {
-    let (sender, to): (RoundOne, _) = (round(2), operator(1));
+    let sender: RoundOne = round(2);
+    let to = operator(1);
     let from = operator(2).share();
     let broadcasts = decode_round1(&encode_round1(&params(2), sender.broadcasts()), from, &params(1)).unwrap();
     assert_eq!(broadcasts, sender.broadcasts());

@@ -132,7 +132,8 @@ impl World {
 
     /// One operator reports its step to another.
     fn report(&mut self) -> Result<(), (OperatorIndex, Failure)> {
-        let (from, to) = (self.rng.random_range(0..OPERATORS), self.rng.random_range(0..OPERATORS));
+        let from = self.rng.random_range(0..OPERATORS);
+        let to = self.rng.random_range(0..OPERATORS);
         if from == to {
             return Ok(());
         }

@@ -12,7 +12,8 @@ use super::Cluster;
 use crate::cluster::support::{ADDRESS, networks, own_locks, plan};
 
 fn remove(cluster: &Cluster, leaving: &[usize], participants: &[usize], threshold: Option<u64>) -> Change {
-    let (leaving, participants) = (cluster.records(leaving), cluster.records(participants));
+    let leaving = cluster.records(leaving);
+    let participants = cluster.records(participants);
     Change::RemoveOperators(Removal { leaving, participants, threshold })
 }
 
@@ -55,7 +56,8 @@ fn added_operator_and_the_organizer_do_not_reach_the_threshold() {
 #[test]
 fn no_change_with_real_money_gives_the_key_to_one_operator_unnoticed() {
     for (threshold, operators) in [(2, 3), (3, 3), (2, 4), (3, 4), (4, 5), (4, 6), (5, 7)] {
-        let (cluster, old) = (on_mainnet(threshold, operators), usize::from(operators));
+        let cluster = on_mainnet(threshold, operators);
+        let old = usize::from(operators);
         let mut changes = vec![(0, Change::RenewShares), (0, remove(&cluster, &[1], &[], None))];
         changes.push((1, replace(&cluster, 1, old)));
         for new in 1..=4 {
@@ -64,7 +66,8 @@ fn no_change_with_real_money_gives_the_key_to_one_operator_unnoticed() {
         }
         for (new, change) in changes {
             let Ok(plan) = cluster.plan(&change) else { continue };
-            let (needed, all) = (plan.threshold().count(), plan.definition().operators.len());
+            let needed = plan.threshold().count();
+            let all = plan.definition().operators.len();
             let name = format!("{threshold} of {operators} to {needed} of {all}, {new} new");
             assert!(3 * needed >= 2 * all || (all, needed as u64) == (old, threshold), "{name}");
             assert_eq!(plan.effect().needs_contact(), new > 0, "{name}");
@@ -77,7 +80,9 @@ fn no_change_with_real_money_gives_the_key_to_one_operator_unnoticed() {
 // Shows: unsafe-plan
 #[test]
 fn impossible_change_is_refused_with_its_reason() {
-    let (four, seven, eight) = (Cluster::new(4, 1), Cluster::new(7, 1), Cluster::new(8, 1));
+    let four = Cluster::new(4, 1);
+    let seven = Cluster::new(7, 1);
+    let eight = Cluster::new(8, 1);
     let all_of_three = Cluster::with(Plan { threshold: Some(3), ..plan() }, 3, 1);
     let add = |cluster: &Cluster, nodes: &[usize]| Change::AddOperators(cluster.records(nodes));
     for (name, cluster, change, expected) in [
@@ -200,7 +205,8 @@ fn locks_of_early_versions_are_refused_before_the_start() {
 #[test]
 fn each_change_has_its_participants_and_threshold() {
     use Role::{Joins, Leaves, Stays};
-    let (four, seven) = (Cluster::new(4, 1), Cluster::new(7, 1));
+    let four = Cluster::new(4, 1);
+    let seven = Cluster::new(7, 1);
     for (name, cluster, change, participants, threshold) in [
         (
             "new key shares",
@@ -300,7 +306,8 @@ fn every_difference_of_the_inputs_changes_the_words() {
     let words = |change: &Change| cluster.plan(change).unwrap().words();
     let distinct: BTreeSet<_> = changes.iter().map(words).collect();
     assert_eq!(distinct.len(), changes.len());
-    let (one, other) = (remove(&cluster, &[1, 2], &[], None), remove(&cluster, &[2, 1], &[], None));
+    let one = remove(&cluster, &[1, 2], &[], None);
+    let other = remove(&cluster, &[2, 1], &[], None);
     assert_eq!(words(&one), words(&other), "the order of those who leave has no effect");
 }
 

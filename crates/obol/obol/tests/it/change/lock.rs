@@ -41,7 +41,8 @@ fn only_key_shares_of_one_lock_give_the_validator_key() {
                 shares.map(|(operator, shares)| (operator.share(), shares[operator.position()])).collect();
             recombine_public(&shares).unwrap()
         };
-        let (before, after) = (old.shares.as_slice(), new.shares.as_slice());
+        let before = old.shares.as_slice();
+        let after = new.shares.as_slice();
         assert_eq!((old.group, combined([before; 3])), (new.group, combined([after; 3])));
         assert_eq!(combined([after; 3]), new.group);
         assert_ne!(combined([before, after, after]), new.group);

@@ -42,7 +42,8 @@ fn public(cluster: &Cluster, node: usize) -> Vec<PublicKey> {
 fn key_for_the_ceremony_must_come_with_the_key_shares_of_the_lock() {
     let cluster = Cluster::new(4, 2);
     let change = Change::ReplaceOperator { old: cluster.record(3), new: cluster.record(4) };
-    let (hash, other) = (definition_hash(&cluster), Root::new([1; 32]));
+    let hash = definition_hash(&cluster);
+    let other = Root::new([1; 32]);
     let keys: Vec<PublicKey> = secrets(9).iter().map(hearth_crypto::SecretKey::public_key).collect();
     let own = |node| public(&cluster, node);
     let mut ceremony = first(&cluster, &change);
@@ -80,7 +81,8 @@ fn key_for_the_ceremony_must_come_with_the_key_shares_of_the_lock() {
 #[test]
 fn only_an_operator_that_leaves_can_omit_its_signature() {
     let cluster = Cluster::new(7, 1);
-    let (leaving, participants) = (cluster.records(&[1, 4]), cluster.records(&[0, 2, 3, 4, 5, 6]));
+    let leaving = cluster.records(&[1, 4]);
+    let participants = cluster.records(&[0, 2, 3, 4, 5, 6]);
     let removal = Removal { leaving, participants, threshold: None };
     let mut ceremony = first(&cluster, &Change::RemoveOperators(removal));
     let signature = cluster.keys[2].sign(&[1; 32]);
@@ -114,7 +116,8 @@ fn only_an_operator_that_leaves_can_omit_its_signature() {
 
 #[test]
 fn operator_that_leaves_sends_an_empty_public_share() {
-    let (ceremony, key) = (Root::new([7; 32]), secrets(1)[0].public_key());
+    let ceremony = Root::new([7; 32]);
+    let key = secrets(1)[0].public_key();
     let read = |bytes: &[u8]| decode_receiver_share(bytes, &ceremony, longest(4));
     assert_eq!(read(&encode_public_share(&ceremony, &key)), Ok(Some(key)));
     assert_eq!(read(&encode_no_share(&ceremony)), Ok(None));

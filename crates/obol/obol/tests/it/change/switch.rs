@@ -138,7 +138,8 @@ impl World {
         let threshold = Threshold::new(u64::try_from(threshold).unwrap(), operators).unwrap();
         // An operator leaves, joins or is replaced, or the key shares are renewed.
         let joining = rng.random_range(0..=leaving.max(1)).max(3_u8.saturating_sub(operators - leaving));
-        let (staying, all) = (operators - leaving, operators - leaving + joining);
+        let staying = operators - leaving;
+        let all = operators - leaving + joining;
         let dishonest = if are_honest { 0 } else { faulty };
         let switch = Switch::new(operators, threshold, (0..staying).map(operator).collect());
         assert!(switch.is_possible(), "seed {seed}");
@@ -162,10 +163,16 @@ impl World {
             }
         };
         let nodes: Vec<Node> = (0..operators + joining).map(|position| node(position, &mut rng)).collect();
-        let (starts, is_delayed) = (vec![None; nodes.len()], false);
+        let starts = vec![None; nodes.len()];
+        let is_delayed = false;
         let needed = [threshold.count(), Threshold::default_for(all).count()];
-        let (unknown, loss) = (switch, rng.random_range(0..95));
-        let (lost, missing, gone, second, signed) = (None, None, None, None, Default::default());
+        let unknown = switch;
+        let loss = rng.random_range(0..95);
+        let lost = None;
+        let missing = None;
+        let gone = None;
+        let second = None;
+        let signed = Default::default();
         Self {
             nodes,
             unknown,
@@ -227,7 +234,8 @@ impl World {
                 match second {
                     SecondChange::SetsAside => node.is_set_aside = true,
                     SecondChange::Deletes => {
-                        (node.is_restored, node.switch) = (true, self.unknown.clone());
+                        node.is_restored = true;
+                        node.switch = self.unknown.clone();
                     }
                 }
             }
@@ -282,7 +290,8 @@ impl World {
     }
 
     fn act(&mut self, me: usize, (epoch, next): (u64, u64)) {
-        let (is_online, rule) = (self.is_online(me, epoch), self.rule);
+        let is_online = self.is_online(me, epoch);
+        let rule = self.rule;
         let alone = self.rng.random_range(0..8) == 0;
         let node = &mut self.nodes[me];
         let (Kind::Honest, Some(position), true) = (node.kind, node.old, is_online) else { return };
@@ -315,8 +324,10 @@ impl World {
         let loses = self.lost.is_some_and(|lost| me == 0 && lost.steps <= completed);
         // Any number of the others may know its steps by then.
         if loses && epoch < HEALED && self.rng.random_range(0..ROUNDS) == 0 {
-            (node.switch, node.stopped) = (self.unknown.clone(), None);
-            (node.is_restored, node.offline) = (true, epoch..HEALED);
+            node.switch = self.unknown.clone();
+            node.stopped = None;
+            node.is_restored = true;
+            node.offline = epoch..HEALED;
         }
         let may_vanish = self.missing.is_some() && self.gone.is_none() && completed == 2 && epoch < HEALED;
         if may_vanish && Some(me) == self.last_staying() && self.rng.random_range(0..ROUNDS) == 0 {
@@ -381,7 +392,8 @@ impl World {
     /// Epochs between the last signature by old key shares and the first one by new ones. `None`: one of them
     /// has signed nothing.
     fn pause(&self) -> Option<u64> {
-        let (last, first) = (self.signed[0].last()?, self.signed[1].first()?);
+        let last = self.signed[0].last()?;
+        let first = self.signed[1].first()?;
         Some(first.saturating_sub(last + 1))
     }
 }

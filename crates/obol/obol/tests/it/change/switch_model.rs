@@ -221,7 +221,8 @@ impl Model {
 
     /// Earliest epoch for which enough operators can sign with the key shares of a change.
     fn first_epoch(&mut self, world: &World, at: usize) -> Option<u64> {
-        let (change, signed) = (self.changes[at], world.signed[at]);
+        let change = self.changes[at];
+        let signed = world.signed[at];
         let signs = |node: &&usize| {
             **node >= self.honest || world.nodes[**node].stopped.is_some_and(|stop| stop.0 == at)
         };

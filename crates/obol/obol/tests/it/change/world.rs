@@ -177,7 +177,8 @@ impl World {
     /// Ends nodes whose time limits are over, as the shell around the state machine does.
     fn watch(&mut self) {
         for me in self.participants() {
-            let (now, node) = (self.now, self.nodes.get_mut(&me).unwrap());
+            let now = self.now;
+            let node = self.nodes.get_mut(&me).unwrap();
             if node.end.is_some() {
                 continue;
             }
@@ -421,7 +422,8 @@ fn change(cluster: &Cluster, operators: usize, rng: &mut ChaCha20Rng) -> Change 
         1 if operators > 3 => {
             let helps = rng.random_bool(0.5);
             let all: Vec<usize> = (0..operators).filter(|node| helps || *node != chosen).collect();
-            let (leaving, participants) = (cluster.records(&[chosen]), cluster.records(&all));
+            let leaving = cluster.records(&[chosen]);
+            let participants = cluster.records(&all);
             Change::RemoveOperators(Removal { leaving, participants, threshold: None })
         }
         2 => Change::ReplaceOperator { old: cluster.record(chosen), new: cluster.record(operators) },
@@ -474,7 +476,8 @@ fn change_can_be_interrupted_at_any_action_of_any_operator() {
 /// phases.
 #[test]
 fn unfinished_run_of_another_operator_ends_the_change_before_two_phases() {
-    let (cluster, fault) = (Cluster::new(4, 1), Fault::Mute(PUBLIC_SHARES_PROTOCOL));
+    let cluster = Cluster::new(4, 1);
+    let fault = Fault::Mute(PUBLIC_SHARES_PROTOCOL);
     let mut world = World::new(&cluster, &Change::RenewShares, fault, 1);
     world.run();
     assert!(world.now < 2 * TIMEOUT / 6, "after {} ms", world.now);
@@ -496,7 +499,8 @@ fn operator_that_cannot_store_its_new_key_shares_ends_the_change_for_all() {
 #[test]
 fn each_change_succeeds_without_faults() {
     let cluster = Cluster::new(4, 2);
-    let (leaving, participants) = (cluster.records(&[1]), cluster.records(&[0, 1, 2, 3]));
+    let leaving = cluster.records(&[1]);
+    let participants = cluster.records(&[0, 1, 2, 3]);
     let new = vec![ADDRESS.to_owned()];
     for (seed, change) in (0..).zip([
         Change::RenewShares,

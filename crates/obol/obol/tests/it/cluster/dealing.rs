@@ -280,7 +280,8 @@ fn times_and_identifiers_match_other_tools() {
         assert_eq!(timestamp_text(UnixMillis::new(ms)), text);
     }
     assert!(timestamp_text(UnixMillis::new(u64::MAX)).len() <= 32);
-    let (mut rng, mut again) = (rng(), rng());
+    let mut again = rng();
+    let mut rng = rng();
     let uuid = new_uuid(&mut rng);
     assert_eq!(uuid.len(), 36);
     assert_eq!(&uuid[14..15], "4");

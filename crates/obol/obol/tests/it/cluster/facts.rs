@@ -58,7 +58,8 @@ fn custom_network_needs_every_field_and_takes_precedence() {
 #[test]
 fn default_threshold_matches_the_specification() {
     for row in rows("shamir/thresholds.json") {
-        let (nodes, threshold) = (row["nodes"].as_u64().unwrap() as u8, row["threshold"].as_u64().unwrap());
+        let nodes = row["nodes"].as_u64().unwrap() as u8;
+        let threshold = row["threshold"].as_u64().unwrap();
         // A cluster needs at least two nodes, and our minimum threshold is two.
         if nodes >= 2 {
             assert_eq!(Threshold::default_for(nodes).count() as u64, threshold, "{nodes} nodes");

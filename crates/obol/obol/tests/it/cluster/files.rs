@@ -15,7 +15,8 @@ fn definitions_of_every_version_survive_a_round_trip() {
         assert_eq!(definition.to_json().unwrap(), String::from_utf8(json).unwrap(), "{name}");
     }
     for (name, json) in own_locks() {
-        let (lock, text) = (Lock::from_json(&json).unwrap(), String::from_utf8(json).unwrap());
+        let lock = Lock::from_json(&json).unwrap();
+        let text = String::from_utf8(json).unwrap();
         let alone = lock.definition.to_json().unwrap();
         assert_eq!(Definition::from_json(alone.as_bytes()).unwrap(), lock.definition, "{name}");
         // In the lock, its lines have one more space.

@@ -69,7 +69,8 @@ fn written_file_has_the_newest_registration_of_each_validator() {
     expected.sort_by_key(|signed| signed.message.pubkey);
     assert_eq!(merged, expected);
     assert_eq!(merge_overrides(merged.clone(), &known), merged, "nothing is newer");
-    let (here, mut there) = (read(&[entry(0, 20)]), read(&[entry(0, 20)]));
+    let here = read(&[entry(0, 20)]);
+    let mut there = read(&[entry(0, 20)]);
     there[0].message.fee_recipient = ExecutionAddress::new([1; 20]);
     assert_eq!(merge_overrides(here.clone(), &there), merge_overrides(there, &here), "in the same second");
     let written = write_overrides(&merged);

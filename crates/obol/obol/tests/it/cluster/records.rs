@@ -107,7 +107,8 @@ fn enr_is_found_in_pasted_text() {
 #[test]
 fn all_enrs_are_found_with_any_separator() {
     let own = |seed| Enr::create(&NodeKey::from_bytes(&[seed; 32]).unwrap());
-    let (one, two) = (own(1), own(2));
+    let one = own(1);
+    let two = own(2);
     for separator in [",", ", ", " ", "\n", "\r\n\r\n", ";", "\nSam: "] {
         let text = format!("{}{separator}{}", one.text(), two.text());
         assert_eq!(Enr::find(&text), [Ok(one.clone()), Ok(two.clone())], "{separator:?}");

@@ -305,8 +305,8 @@ fn address_that_loses_money_causes_a_warning() {
             finding.check == Check::Payees && matches!(finding.outcome, Outcome::Warning(Problem::Payee { .. }))
         })
     };
-    let (good, zero) =
-        ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed", "0x0000000000000000000000000000000000000000");
+    let good = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+    let zero = "0x0000000000000000000000000000000000000000";
     for (fee_recipient, network, is_warned_about) in [
         (good, "mainnet", false),
         (&good.to_lowercase(), "mainnet", false),
@@ -434,7 +434,8 @@ fn wallet_signatures_must_be_complete_and_match_accounts() {
 fn contract_can_accept_a_signature_without_a_key() {
     let mut definition = latest().definition;
     let second = &mut definition.operators[1];
-    (second.config_signature, second.enr_signature) = (vec![0x5a; 130], vec![0x5a; 130]);
+    second.config_signature = vec![0x5a; 130];
+    second.enr_signature = vec![0x5a; 130];
     definition.rehash().unwrap();
     let wallets = |networks: &Networks| {
         let findings = definition.verify_all(networks);

@@ -89,7 +89,8 @@ mod vectors {
             .collect();
         let codec = ConsensusCodec::new(keys.iter().map(NodeKey::public).collect());
         for case in cases(&json) {
-            let (name, frame) = (&case["name"], bytes(&case["consensus_msg_hex"]));
+            let name = &case["name"];
+            let frame = bytes(&case["consensus_msg_hex"]);
             let read = decode(&codec, &frame);
             assert_eq!(read.is_err(), case["expect"] == "rejected", "{name}: {read:?}");
             let Ok(read) = read.map(Verified::into_inner) else { continue };
@@ -129,11 +130,14 @@ mod vectors {
         let mut parts = Vec::new();
         let mut rest = frame;
         while let Some((tag, after)) = rest.split_first() {
-            let (mut length, mut shift, mut after) = (0_usize, 0, after);
+            let mut length = 0_usize;
+            let mut shift = 0;
+            let mut after = after;
             loop {
                 let byte = after[0];
                 length |= usize::from(byte & 0x7f) << shift;
-                (shift, after) = (shift + 7, &after[1..]);
+                shift = shift + 7;
+                after = &after[1..];
                 if byte < 0x80 {
                     break;
                 }
@@ -161,7 +165,8 @@ mod our_own {
     fn own_message_equals_the_one_that_peers_decode() {
         let draft = prepared_round_change();
         let (frame, ours) = codec().encode(&checked(draft.clone()), &key(4)).unwrap();
-        let (ours, theirs) = (ours.into_inner(), decode(&codec(), &frame).unwrap().into_inner());
+        let ours = ours.into_inner();
+        let theirs = decode(&codec(), &frame).unwrap().into_inner();
         assert_eq!((ours.duty, &ours.message, &ours.values), (theirs.duty, &theirs.message, &theirs.values));
         assert_eq!(ours.message.signed.vote, draft.draft.vote);
         assert_eq!(ours.message.justification, draft.draft.justification);
@@ -427,7 +432,8 @@ mod received {
 
     #[test]
     fn only_referenced_values_are_required_and_kept() {
-        let (one, two) = (value_of(&[1]), value_of(&[2]));
+        let one = value_of(&[1]);
+        let two = value_of(&[2]);
         let vote = RawVote { value: Some(one.digest), ..RawVote::of(2, 3) }.signed(&key(3));
         let other = RawVote { value: Some(two.digest), ..RawVote::of(2, 2) }.signed(&key(2));
         let prepared = RawVote { value: None, prepared: Some(two.digest), ..RawVote::of(4, 3) }.signed(&key(3));
@@ -536,8 +542,11 @@ mod received {
         let plain = RawVote { value: None, ..RawVote::of(4, 3) };
         let signature = plain.sign(&key(3));
         let usual = plain.with_signature(&signature);
-        let (kind, peer, round) = (pb::number(1, 4), pb::number(3, 2), pb::number(4, 1));
-        let (duty, zeros) = ([pb::number(2, 2), pb::number(1, 123)].concat(), [0; 32]);
+        let kind = pb::number(1, 4);
+        let peer = pb::number(3, 2);
+        let round = pb::number(4, 1);
+        let duty = [pb::number(2, 2), pb::number(1, 123)].concat();
+        let zeros = [0; 32];
         let backwards = [
             pb::bytes(12, &zeros),
             pb::bytes(11, &zeros),
@@ -619,7 +628,8 @@ mod received {
                     let signed = std::iter::once(&message.signed).chain(&message.justification);
                     signed.map(|signed| signed.vote).collect::<Vec<_>>()
                 };
-                let (read, ours) = (votes(&read), votes(&ours));
+                let read = votes(&read);
+                let ours = votes(&ours);
                 prop_assert!(read.iter().all(|vote| ours.contains(vote)));
             }
         }
@@ -708,7 +718,8 @@ fn prepared_round_change() -> ConsensusDraft {
 }
 
 fn vote(kind: MessageKind, author: u8) -> Vote<Digest> {
-    let (from, round) = (operator(author), Round::FIRST);
+    let from = operator(author);
+    let round = Round::FIRST;
     Vote { kind, from, round, value: None, prepared_round: None, prepared_value: None }
 }
 

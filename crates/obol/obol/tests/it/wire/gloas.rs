@@ -36,13 +36,15 @@ fn contains(frame: &[u8], part: &[u8]) -> bool {
 #[test]
 fn payload_attestations_and_preferences_have_the_bytes_of_the_vectors() {
     let Some(all) = hearth_testkit::vector("gloas/objects.json") else { return };
-    let (all, spec): (Value, _) = (serde_json::from_slice(&all).unwrap(), chain_spec(ForkName::Gloas, 32));
+    let all: Value = serde_json::from_slice(&all).unwrap();
+    let spec = chain_spec(ForkName::Gloas, 32);
     let ssz = |name: &str| {
         bytes(&all["objects"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap()["ssz"])
     };
     let PayloadAttestationMessage { validator_index, data: status, signature } =
         PayloadAttestationMessage::from_ssz_bytes(&ssz("payload attestation message")).unwrap();
-    let (slot, signed) = (status.slot, ssz("signed proposer preferences"));
+    let slot = status.slot;
+    let signed = ssz("signed proposer preferences");
     let preferences = SignedProposerPreferences::from_ssz_bytes(&signed).unwrap();
     let vote = DutyMessage::PayloadAttestation { status, validator_index };
     for (number, data, own, signature) in [
@@ -66,16 +68,17 @@ fn whole_envelope_and_its_short_form_are_the_same_partial_signature() {
         serde_json::from_str(include_str!("../../../../../core/types/tests/vectors/gloas.json")).unwrap();
     let spec = chain_spec(ForkName::Gloas, 32).with_preset(Preset::MINIMAL);
     let read = |contents: Vec<u8>| Proposal::read(&spec, ForkName::Gloas, false, contents.into()).unwrap();
-    let (bare, whole) =
-        (read(bytes(&all["contents"])), read([bytes(&all["contents"]), vec![1; 2 << 17]].concat()));
-    let (slot, root) = (whole.header.slot, whole.payload.unwrap().root);
+    let bare = read(bytes(&all["contents"]));
+    let whole = read([bytes(&all["contents"]), vec![1; 2 << 17]].concat());
+    let slot = whole.header.slot;
+    let root = whole.payload.unwrap().root;
     let own = set(
         Duty { slot, kind: DutyKind::Payload },
         DutyMessage::Payload { slot, root },
         SignatureBytes::new([4; 96]),
     );
-    let (short, long) =
-        (partial::encode(&spec, &own).unwrap(), partial::encode_whole_envelope(&own, &whole).unwrap());
+    let short = partial::encode(&spec, &own).unwrap();
+    let long = partial::encode_whole_envelope(&own, &whole).unwrap();
     assert!(short.len() < 1_000 && long.len() > 2 << 17);
     assert_eq!((decode(&spec, slot, &short), decode(&spec, slot, &long)), (Ok(own.clone()), Ok(own.clone())));
     assert_eq!(partial::encode_whole_envelope(&own, &bare), Err(partial::SetRejection::NoBlobs));
@@ -83,7 +86,8 @@ fn whole_envelope_and_its_short_form_are_the_same_partial_signature() {
 
 #[test]
 fn block_in_an_unknown_form_is_logged_without_blame_only_from_gloas_on() {
-    let (slot, frame) = (Slot::new(9), message(&duty_bytes(9, 1), &[entry(1, &[0xab; 500], 2)]));
+    let slot = Slot::new(9);
+    let frame = message(&duty_bytes(9, 1), &[entry(1, &[0xab; 500], 2)]);
     let [before, since] =
         [ForkName::Fulu, ForkName::Gloas].map(|fork| decode(&chain_spec(fork, 32), slot, &frame).unwrap_err());
     assert!(!before.is_innocent() && since.is_innocent());

@@ -42,7 +42,8 @@ fn message_has_the_fields_of_the_protocol() {
 // Shows: missing-fields
 #[test]
 fn every_message_must_follow_the_rules() {
-    let (duty, good) = (duty_bytes(SLOT, 2), entry(1, &data_of(1), 2));
+    let duty = duty_bytes(SLOT, 2);
+    let good = entry(1, &data_of(1), 2);
     let entries = |entries: &[Vec<u8>]| message(&duty, entries);
     let data_set = pb::bytes(2, &good);
     let missing = PartialRejection::Missing;

@@ -63,7 +63,8 @@ fn addresses_of_other_operators_are_sent_with_peerinfo() {
 fn peerinfo_is_decoded_as_specified() {
     let moment = |field| pb::bytes(field, &pb::number(1, 5));
     let git = |text: &str| pb::bytes(4, text.as_bytes());
-    let (sent, started) = (moment(3), moment(5));
+    let sent = moment(3);
+    let started = moment(5);
     let git_hash = Some(PeerInfoRejection::GitHash);
     for (name, fields, refused) in [
         ("only required fields", vec![sent.clone(), started.clone(), git("unknown")], None),

@@ -118,7 +118,8 @@ fn entries_with_the_same_score_are_in_the_order_of_the_first_peer() {
     let list = |peer: &str, versions: &[&str]| {
         preferences(peer, vec![topic("version", versions), topic("proposal", &[peer])])
     };
-    let (one, other) = (["x", "y"], ["y", "x"]);
+    let one = ["x", "y"];
+    let other = ["y", "x"];
     let lists = [list("d", &other), list("c", &other), list("b", &one), list("a", &one)];
     let all: Vec<&Preferences> = lists.iter().collect();
     let expected = [

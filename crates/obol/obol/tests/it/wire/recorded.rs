@@ -38,7 +38,8 @@ fn partial_signatures_match_the_recorded_bytes() {
         let name = &case["name"];
         let kind = DutyKind::from_number(case["duty"]["type"].as_i64().unwrap()).unwrap();
         let duty = Duty { slot: Slot::new(case["duty"]["slot"].as_u64().unwrap()), kind };
-        let (frame, data) = (bytes(&case["msg_hex"]), bytes(&case["data_hex"]));
+        let frame = bytes(&case["msg_hex"]);
+        let data = bytes(&case["data_hex"]);
         assert_eq!(message_with(case, &data), frame, "{name}");
         assert_eq!([pb::varint(frame.len() as u64), frame.clone()].concat(), bytes(&case["framed_hex"]));
 
@@ -198,7 +199,9 @@ fn wrong_blocks_are_rejected_with_a_reason() {
         ("VersionedSignedProposal-blinded.json", json),
     ] {
         let Some(data) = vector(name) else { continue };
-        let (spec, validator, slot) = (spec(), pubkey(1), 20 * 32);
+        let spec = spec();
+        let validator = pubkey(1);
+        let slot = 20 * 32;
         let signed = [pb::bytes(1, &data), pb::number(3, 2)].concat();
         let key = pb::bytes(1, validator.to_string().as_bytes());
         let frame = message(&duty_bytes(slot, 1), &[pb::bytes(1, &[key, pb::bytes(2, &signed)].concat())]);

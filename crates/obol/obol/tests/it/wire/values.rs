@@ -157,7 +157,8 @@ fn values_are_also_accepted_in_json() {
 #[test]
 fn older_peers_receive_only_the_first_contribution() {
     let value = ObolProtocol::default().encode_value(&spec(), &contributions(123, &[1, 2]));
-    let (slot, subcommittee) = (123_u64.to_le_bytes(), 1_u64.to_le_bytes());
+    let slot = 123_u64.to_le_bytes();
+    let subcommittee = 1_u64.to_le_bytes();
     let first = [&slot[..], &[0xbb; 32], &subcommittee, &[1; 16], &[3; 96]].concat();
     let entry = [pb::bytes(1, pubkey(1).to_string().as_bytes()), pb::bytes(2, &first)].concat();
     assert_eq!(value.bytes[..], pb::bytes(1, &entry));

@@ -314,7 +314,8 @@ impl Lobby {
         let home = resources.home.clone();
         let place = folder.clone();
         let cluster = plan.lock();
-        let (cluster, genesis) = (cluster.lock_hash(), cluster.fork_version());
+        let genesis = cluster.fork_version();
+        let cluster = cluster.lock_hash();
         let prepared = run_blocking(move || {
             // The operators may have agreed on an earlier change since the plan.
             if is_being_replaced(&place, cluster) {

@@ -77,9 +77,11 @@ struct Instance {
 impl Instance {
     /// In the cases, the first operator leads every round, except at the height 10. Here it leads `round`.
     fn start(member: &Value, address: &Value, (height, round): (u64, u64), value: &Value) -> Self {
-        let (seats, address) = (seats(member), Address::read(&base64(address).try_into().unwrap()).unwrap());
+        let seats = seats(member);
+        let address = Address::read(&base64(address).try_into().unwrap()).unwrap();
         let me = OperatorId::new(member["OperatorID"].as_u64().unwrap()).unwrap();
-        let (count, leader) = (u64::from(seats.count()), u64::from(height == 10));
+        let count = u64::from(seats.count());
+        let leader = u64::from(height == 10);
         let first = Slot::new(leader + count - (round.max(1) - 1) % count);
         let config = seats.config(seats.position(me).unwrap(), first);
         let mut consensus = Consensus::with_leaders(address, Slot::new(height), me, config);
@@ -89,7 +91,8 @@ impl Instance {
 
     /// Reaches the state before a case.
     fn before(case: &Value) -> Self {
-        let (state, value) = (&case["Pre"]["State"], &case["Pre"]["StartValue"]);
+        let state = &case["Pre"]["State"];
+        let value = &case["Pre"]["StartValue"];
         let accepted = &state["ProposalAcceptedForCurrentRound"]["SignedMessage"];
         let led = items(&case["InputMessages"])
             .filter_map(qbft_message)
@@ -163,7 +166,8 @@ fn changes_round(case: &Value) -> bool {
 }
 
 fn decides(case: &Value) -> bool {
-    let (controller, mut instances) = (&case["Controller"], BTreeMap::new());
+    let controller = &case["Controller"];
+    let mut instances = BTreeMap::new();
     items(&case["RunInstanceData"]).all(|run| {
         // Each duty has its own instance, which gets the messages that came before it.
         for (message, qbft_message) in
@@ -188,8 +192,8 @@ fn decides(case: &Value) -> bool {
 }
 
 fn has_leaders(case: &Value) -> bool {
-    let (seats, numbers) =
-        (seats(&case["Share"]), |name: &str| items(&case[name]).map(|number| number.as_u64().unwrap()));
+    let seats = seats(&case["Share"]);
+    let numbers = |name: &str| items(&case[name]).map(|number| number.as_u64().unwrap());
     numbers("Heights").zip(numbers("Rounds")).zip(numbers("Proposers")).all(|((height, round), leader)| {
         let leader = seats.position(OperatorId::new(leader).unwrap()).unwrap();
         seats.config(leader, Slot::new(height)).leader(Round::new(round).unwrap()) == leader
@@ -199,7 +203,8 @@ fn has_leaders(case: &Value) -> bool {
 /// Leads the round of the case until the own commit. A case without round changes gets those of another one.
 fn created(case: &Value) -> Vec<SignedSsvMessage> {
     let other = cases("qbft/tests.CreateMsgSpecTest_qbft_create_message_create_proposal_not").remove(0);
-    let (round, changes) = (number(&case["Round"]), "RoundChangeJustifications");
+    let round = number(&case["Round"]);
+    let changes = "RoundChangeJustifications";
     let mut instance =
         Instance::start(&other["CommitteeMember"], &case["Identifier"], (0, round), &case["StateValue"]);
     (1..round).for_each(|_| drop(instance.consensus.time_out()));

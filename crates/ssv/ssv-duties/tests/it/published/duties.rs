@@ -139,7 +139,9 @@ fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
     let all = [HAPPY_FLOW, DECIDED].map(cases).concat();
     for case in all.iter().filter(|case| FALSE_BLOCKS.iter().any(|pattern| has_name(case, pattern))) {
         let value = fitted(DutyValue::from_ssz_bytes(&proposed(case)).unwrap());
-        let (slot, index, encoded) = (value.duty.slot, value.duty.index, value.as_ssz_bytes());
+        let slot = value.duty.slot;
+        let index = value.duty.index;
+        let encoded = value.as_ssz_bytes();
         let moved = |Partials { kind, items, .. }| Partials {
             kind,
             slot,
@@ -147,8 +149,11 @@ fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
         };
         let mut setup = Setup::of(case);
         setup.expected = setup.expected.into_iter().map(moved).collect();
-        (setup.slot, setup.validators[0].1, setup.duties) = (slot, index, vec![value.duty]);
-        let (mut node, root) = (Node::start(setup, chain(1)), Root::new(Sha256::digest(&encoded).into()));
+        setup.slot = slot;
+        setup.validators[0].1 = index;
+        setup.duties = vec![value.duty];
+        let mut node = Node::start(setup, chain(1));
+        let root = Root::new(Sha256::digest(&encoded).into());
         for SignedSsvMessage { signers, content, value, .. } in messages(case) {
             let data = match content.kind {
                 CONSENSUS => QbftMessage { slot, root, ..QbftMessage::from_ssz_bytes(&content.data).unwrap() }

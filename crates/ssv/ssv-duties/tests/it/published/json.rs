@@ -80,7 +80,8 @@ pub(super) fn partial(item: &Value) -> Partial {
 }
 
 pub(super) fn partials(message: &Value) -> Partials {
-    let (kind, slot) = (number(&message["Type"]), Slot::new(number(&message["Slot"])));
+    let kind = number(&message["Type"]);
+    let slot = Slot::new(number(&message["Slot"]));
     Partials { kind, slot, items: items(&message["Messages"]).map(partial).collect() }
 }
 

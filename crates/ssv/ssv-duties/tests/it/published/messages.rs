@@ -93,7 +93,8 @@ fn judges_partials(case: &Value) -> bool {
 
 /// A valid message with a quorum is a decision.
 fn counts_signers(case: &Value) -> bool {
-    let (member, seats) = (&case["CommitteeMember"], seats(&case["CommitteeMember"]));
+    let member = &case["CommitteeMember"];
+    let seats = seats(&case["CommitteeMember"]);
     let is_decision = decode(envelope(&case["Message"]).unwrap(), seats.quorum()).is_some();
     is_decision == (is_valid(case) && case["ExpectedHasQuorum"] == true)
         && seats.id().cluster() == LockHash::new(bytes(&member["CommitteeID"]))
@@ -118,7 +119,8 @@ fn keeps_vote(case: &Value) -> bool {
 }
 
 fn has_length(case: &Value) -> bool {
-    let (object, slot) = (&case["Object"], Slot::new(1));
+    let object = &case["Object"];
+    let slot = Slot::new(1);
     let encoded = match text(&case["Name"]) {
         name if name.contains("SignedSSVMessage") => envelope(object).unwrap().as_ssz_bytes(),
         name if name.ends_with("PartialSignatureMessage") => partial(object).as_ssz_bytes(),

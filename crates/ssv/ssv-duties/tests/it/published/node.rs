@@ -106,7 +106,9 @@ pub(super) struct Node {
 impl Node {
     /// Runs until the duty is due.
     pub(super) fn start(setup: Setup, spec: ChainSpec) -> Self {
-        let (spec, slot, committee) = (Arc::new(spec), setup.slot, setup.committee.clone());
+        let spec = Arc::new(spec);
+        let slot = setup.slot;
+        let committee = setup.committee.clone();
         let now = spec.slot_start(slot.saturating_sub(1));
         let mut message_validator = MessageValidator::new(Arc::clone(&spec), CONFIG.domain);
         let listed = (committee.seats.clone(), committee.validators.keys().copied().collect());
@@ -116,7 +118,8 @@ impl Node {
             ..ChainFacts::default()
         });
         let mut inputs = vec![Input::SendsFrom(slot), Input::Committees(vec![committee])];
-        let (request, validator) = (slot.saturating_sub(4), setup.validators[0].0);
+        let request = slot.saturating_sub(4);
+        let validator = setup.validators[0].0;
         message_validator.expect_exit(validator, request);
         let after_ms = match setup.role {
             Role::Proposer => 0,
@@ -128,8 +131,8 @@ impl Node {
                 8 * spec.slot_ms()
             }
         };
-        let (due, workflow) =
-            (spec.slot_start(slot).saturating_add(after_ms), Workflow::new(Arc::clone(&spec), CONFIG, now));
+        let due = spec.slot_start(slot).saturating_add(after_ms);
+        let workflow = Workflow::new(Arc::clone(&spec), CONFIG, now);
         let (has_begun, has_refused, has_continued, sent, submitted) = Default::default();
         let mut node = Self {
             setup,
@@ -225,7 +228,8 @@ impl Node {
             |kinds: &'static [u64]| self.setup.duties.iter().filter(move |duty| kinds.contains(&duty.kind));
         Some(match query {
             BeaconRequest::Validators { .. } => {
-                let (waiting, leaves) = (None, None);
+                let waiting = None;
+                let leaves = None;
                 let record = |&(pubkey, index)| ValidatorRecord {
                     pubkey,
                     index,

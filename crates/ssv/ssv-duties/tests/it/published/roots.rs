@@ -42,7 +42,8 @@ fn of_block(block: &Proposal, signature: SignatureBytes) -> Root {
     static FULU: Shape =
         Container(&[("block", &BLOCK), ("proofs", &List(&Bytes(48), Is(1 << 25))), ("blobs", &BLOBS)]);
     static CONTENTS: Shape = Container(&[("block", &Bytes(32)), ("proofs", &Bytes(32)), ("blobs", &Bytes(32))]);
-    let (alone, preset) = (signed(block.header.root(), signature), &Preset::MAINNET);
+    let alone = signed(block.header.root(), signature);
+    let preset = &Preset::MAINNET;
     let shape = if block.fork == ForkName::Electra { &ELECTRA } else { &FULU };
     let part = |name| shape.part(preset, &block.bytes, name).unwrap().root(preset).unwrap();
     if block.blinded { alone } else { root(&CONTENTS, &(alone, part("proofs"), part("blobs"))) }

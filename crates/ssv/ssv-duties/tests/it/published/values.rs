@@ -73,7 +73,9 @@ fn published_block_without_its_payload_is_the_published_blinded_block() {
         cases("types/validatorconsensusdata.ValidatorConsensusDataTest_validatorconsensusdata_valid_electra");
     let written = all.iter().map(|case| {
         let value = fitted(value(&case["ConsensusData"]));
-        let (spec, slot, task) = (chain(1), value.duty.slot, task(&value.duty).unwrap());
+        let spec = chain(1);
+        let slot = value.duty.slot;
+        let task = task(&value.duty).unwrap();
         let read = Agreed::read(&spec, slot, &task, &value.as_ssz_bytes()).unwrap();
         DutyValue::from_ssz_bytes(&read.write(&spec, slot, &task).unwrap()).unwrap().data
     });
@@ -154,7 +156,8 @@ pub(super) fn fitted(mut value: DutyValue) -> DutyValue {
     let read =
         |blinded| Proposal::read(&chain(1), ForkName::Electra, blinded, value.data.as_slice().into()).ok();
     if let Some(Proposal { header, .. }) = read(true).or_else(|| read(false)) {
-        (value.duty.slot, value.duty.index) = (header.slot, header.proposer_index);
+        value.duty.slot = header.slot;
+        value.duty.index = header.proposer_index;
     }
     value
 }

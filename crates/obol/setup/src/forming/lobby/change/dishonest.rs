@@ -68,8 +68,8 @@ async fn lobby_runs_only_the_change_that_its_owner_has_seen_and_confirmed() {
     std::fs::rename(&folders[3], resources.home.join(CLUSTERS).join("own")).unwrap();
     let (own, key) = OwnCluster::find(&resources, None).await.unwrap().unwrap();
     let records = |numbers: &[usize]| numbers.iter().map(|number| nodes[number - 1].clone()).collect();
-    let (leaving, joining): ([&[usize]; 4], [&[usize]; 4]) =
-        ([&[], &[2], &[4], &[2, 3]], [&[], &[5], &[5, 6], &[1]]);
+    let leaving: [&[usize]; 4] = [&[], &[2], &[4], &[2, 3]];
+    let joining: [&[usize]; 4] = [&[], &[5], &[5, 6], &[1]];
     let changes = leaving.iter().flat_map(|leaving| joining.map(|joining| (*leaving, joining)));
     let changes: Vec<_> = changes.collect();
 
