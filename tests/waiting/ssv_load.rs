@@ -131,7 +131,7 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     };
     let mut next = sign(first);
     let mut sent = 0;
-    let mut most_mib = 0;
+    let mut max_mib = 0;
     until(first, 0).await;
     let before = worked();
     for slot in first..first + SLOTS {
@@ -144,14 +144,14 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
                 senders.iter().for_each(|sender| sender.publish(subnet, bytes.clone()));
             }
         }
-        most_mib = most_mib.max(mib("VmRSS:"));
+        max_mib = max_mib.max(mib("VmRSS:"));
     }
     until(first + SLOTS, 0).await;
     let slot_ms = (worked() - before) / SLOTS;
     let relayed = relayed.load(Ordering::Relaxed);
     println!("{} messages a slot, {relayed} of {sent} relayed", sent as u64 / SLOTS);
     println!(
-        "{slot_ms} ms of processor time a slot, which is {} % of 12 s; at most {most_mib} MiB",
+        "{slot_ms} ms of processor time a slot, which is {} % of 12 s; at most {max_mib} MiB",
         slot_ms / 120
     );
 

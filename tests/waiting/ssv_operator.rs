@@ -44,7 +44,7 @@ pub(crate) async fn unknown_peer(address: &str, subnets: Subnets, judge: Judge) 
         discovery: None,
         peers: vec![address.to_owned()],
         epoch: Duration::from_secs(384),
-        most_bytes: MAX_BYTES,
+        max_bytes: MAX_BYTES,
     };
     let gossip = Gossip::start(config, judge).expect("a port is free");
     gossip.subscribe(subnets);

@@ -18,7 +18,7 @@ use hearth_home::folder::{FolderError, cluster_folders};
 use hearth_node::{Control, LeaderMismatchPolicy, RunError, Updates};
 use hearth_obol_node::{NodeEvent, ObolError, Observer};
 use hearth_types::typed::items;
-use hearth_types::{LockHash, UnixMillis};
+use hearth_types::{ClusterId, UnixMillis};
 use hearth_update::Next;
 use tokio_util::sync::CancellationToken;
 
@@ -206,7 +206,7 @@ fn run_node(arguments: &Arguments, data_dir: &Path, control: Control) -> anyhow:
     let observer: Arc<dyn Observer> = if arguments.events {
         event_printer()
     } else {
-        Arc::new(|_: UnixMillis, _: LockHash, _: &NodeEvent| {})
+        Arc::new(|_: UnixMillis, _: ClusterId, _: &NodeEvent| {})
     };
     let outcome = runtime.block_on(async {
         survive_hangups();
@@ -313,7 +313,7 @@ fn mode(kept_running_by: Option<&str>) -> Mode {
 /// Prints each event as a JSON line.
 fn event_printer() -> Arc<dyn Observer> {
     output::never_wait();
-    Arc::new(move |at: UnixMillis, cluster: LockHash, event: &NodeEvent| {
+    Arc::new(move |at: UnixMillis, cluster: ClusterId, event: &NodeEvent| {
         let Ok(mut line) = serde_json::to_value(event) else { return };
         if let Some(fields) = line.as_object_mut() {
             fields.insert("at_ms".into(), at.get().into());

@@ -6,7 +6,7 @@ import { applyEvent, isMinorChange, isStale, noConnection, shownHealth, type Con
 import { restartSentence } from "./restart";
 
 /** Time for the first response before the window shows that no node responds. */
-export const PATIENCE_MS = 3_000;
+export const FIRST_RESPONSE_TIMEOUT_MS = 3_000;
 
 /** Minimum time between two drawings. Faster updates are drawn together. */
 export const PACE_MS = 100;
@@ -48,7 +48,7 @@ export class NodeModel {
   ) {
     this.#nowMs = this.#sinceMs = this.#touchedMs = clock.now();
     this.opening = $derived(
-      this.#connection.view === null && this.#connection.lost === null && this.#nowMs - this.#sinceMs < PATIENCE_MS,
+      this.#connection.view === null && this.#connection.lost === null && this.#nowMs - this.#sinceMs < FIRST_RESPONSE_TIMEOUT_MS,
     );
   }
 

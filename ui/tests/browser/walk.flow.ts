@@ -27,7 +27,7 @@ async function moveIn(programs: Programs, browser: Browser, name: string, number
   await programs.bridge(folder, BRIDGES + number);
   const page = await browser.newPage({ viewport: DEFAULT, reducedMotion: "reduce" });
   // Nodes report a backup within two minutes.
-  page.setDefaultTimeout(Number(process.env["PATIENCE_MS"] ?? 240_000));
+  page.setDefaultTimeout(Number(process.env["TIMEOUT_MS"] ?? 240_000));
   await page.goto(`http://127.0.0.1:${PORT}/?ws=ws://127.0.0.1:${BRIDGES + number}`);
   const home = { name, page, node, number, folder };
   if (beacon !== null) await addBeacon(home, beacon);

@@ -35,11 +35,11 @@ afterAll(() => Promise.all(browsers.map((browser) => browser.close())));
 export const FAULTS = ["error", "warning"];
 
 /** Time in which everything happens that a test waits for, also on a busy machine. */
-const PATIENCE_MS = Number(process.env["PATIENCE_MS"] ?? 60_000);
+const TIMEOUT_MS = Number(process.env["TIMEOUT_MS"] ?? 60_000);
 
 /** Waits until an assertion holds. `expect.poll` cannot be used, because several tests run at the same time. */
 export function eventually(assert: () => Promise<void>): Promise<void> {
-  return vi.waitFor(assert, { timeout: PATIENCE_MS });
+  return vi.waitFor(assert, { timeout: TIMEOUT_MS });
 }
 
 export type Options = {
@@ -81,7 +81,7 @@ export class Window {
   readonly #faults: string[] = [];
 
   private constructor(readonly page: Page) {
-    page.setDefaultTimeout(PATIENCE_MS);
+    page.setDefaultTimeout(TIMEOUT_MS);
     page.on("console", (message) => {
       if (FAULTS.includes(message.type())) this.#faults.push(`console: ${message.text()}`);
     });

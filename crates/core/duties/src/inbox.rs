@@ -18,7 +18,7 @@ const EPOCHS_AHEAD: u64 = 2;
 /// Most partial signatures for later slots, for each peer and validator. A validator attests once per epoch,
 /// and few are in the sync committee. The minimum is for clusters whose few validators all are.
 const FAR_PER_VALIDATOR: usize = 8;
-const FAR_AT_LEAST: usize = 2_048;
+const MIN_FAR: usize = 2_048;
 
 /// Bounded. Consensus messages: each type of duty in four slots, with the limits of [`Early`] for each peer.
 /// Partial signatures: one for each member in the same slots, and the constants above for later slots.
@@ -67,7 +67,7 @@ impl Inbox {
     ) {
         let duty = set.duty;
         let far = !is_near(now, duty.slot);
-        let most_far = (cluster.validators.len() * FAR_PER_VALIDATOR).max(FAR_AT_LEAST);
+        let max_far = (cluster.validators.len() * FAR_PER_VALIDATOR).max(MIN_FAR);
         let kept = match duty.kind {
             // Blocks are large, and a late operator is not needed for one.
             DutyKind::Proposer => false,
@@ -89,7 +89,7 @@ impl Inbox {
         let of_peer = self.partials.entry(duty).or_default().entry(from).or_default();
         for partial in set.partials {
             let member = partial.message.member(partial.validator);
-            let room = (!far || *count < most_far)
+            let room = (!far || *count < max_far)
                 && (duty.kind != DutyKind::BuilderAuth || of_peer.len() < MAX_BUILDERS);
             if let Some(earlier) =
                 of_peer.get_mut(&member).filter(|_| duty.kind == DutyKind::ProposerPreferences)

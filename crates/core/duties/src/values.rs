@@ -23,9 +23,9 @@ pub struct Values {
     known: BTreeMap<Digest, Value>,
     brought: BTreeMap<OperatorIndex, usize>,
     brought_bytes: BTreeMap<OperatorIndex, usize>,
-    most_each: usize,
-    most_bytes: usize,
-    most_bytes_each: usize,
+    max_each: usize,
+    max_bytes: usize,
+    max_bytes_each: usize,
 }
 
 impl Values {
@@ -36,27 +36,27 @@ impl Values {
             // Each operator proposes its own block. All values of one peer together may take as much as two of
             // the largest.
             DutyKind::Proposer => {
-                Self { most_bytes_each: 2 * BYTES_PER_BLOCK, ..Self::new(cluster.operators, BYTES_PER_BLOCK) }
+                Self { max_bytes_each: 2 * BYTES_PER_BLOCK, ..Self::new(cluster.operators, BYTES_PER_BLOCK) }
             }
             DutyKind::Attester => Self::new(cluster.operators, BYTES_PER_VOTE.saturating_mul(validators)),
             _ => {
                 let longest = BYTES_PER_AGGREGATE.saturating_mul(validators);
-                Self { most_bytes_each: 2 * longest, ..Self::new(cluster.operators, longest) }
+                Self { max_bytes_each: 2 * longest, ..Self::new(cluster.operators, longest) }
             }
         }
     }
 
-    /// Creates a store for values of at most `most_bytes` bytes.
-    pub fn new(operators: u8, most_bytes: usize) -> Self {
+    /// Creates a store for values of at most `max_bytes` bytes.
+    pub fn new(operators: u8, max_bytes: usize) -> Self {
         Self {
             known: BTreeMap::new(),
             brought: BTreeMap::new(),
             brought_bytes: BTreeMap::new(),
             // An honest peer sends its own proposal and those of other leaders. An honest leader sends the same
             // proposal to everyone.
-            most_each: 2 * usize::from(operators),
-            most_bytes,
-            most_bytes_each: usize::MAX,
+            max_each: 2 * usize::from(operators),
+            max_bytes,
+            max_bytes_each: usize::MAX,
         }
     }
 
@@ -76,9 +76,9 @@ impl Values {
         let brought = self.brought.entry(via).or_default();
         let brought_bytes = self.brought_bytes.entry(via).or_default();
         let bytes: usize = new.values().map(|value| value.bytes.len()).sum();
-        let fits = *brought + new.len() <= self.most_each
-            && brought_bytes.saturating_add(bytes) <= self.most_bytes_each
-            && new.values().all(|value| value.bytes.len() <= self.most_bytes);
+        let fits = *brought + new.len() <= self.max_each
+            && brought_bytes.saturating_add(bytes) <= self.max_bytes_each
+            && new.values().all(|value| value.bytes.len() <= self.max_bytes);
         if fits {
             *brought += new.len();
             *brought_bytes += bytes;

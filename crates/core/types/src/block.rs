@@ -274,7 +274,7 @@ impl Proposal {
     }
 
     /// As [`Self::least`], from Gloas on. The proposer has built the payload.
-    pub fn least_of_gloas(
+    pub fn min_of_gloas(
         spec: &ChainSpec,
         header: &BlockHeader,
         paid: ExecutionAddress,

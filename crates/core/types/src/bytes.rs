@@ -152,11 +152,14 @@ byte_string! {
     LogTopic, 32
 }
 byte_string! {
-    /// Hash of a cluster lock, which identifies the cluster.
-    LockHash, 32
+    /// Identifies a cluster of either protocol: the hash of its lock, or the ID of a committee in SSV Network.
+    ClusterId, 32
 }
 
-impl LockHash {
+/// Hash of a cluster lock, which is the ID of a cluster in Obol's protocol.
+pub type LockHash = ClusterId;
+
+impl ClusterId {
     /// Short form such as `0x8d30…9a87`, enough to distinguish the clusters of an operator.
     pub fn abbreviated(&self) -> String {
         let text = self.to_string();

@@ -44,8 +44,8 @@ pub use builder::{
     Builder, BuilderAuth, BuilderPreferences, BuilderRequestAuth, MAX_BUILDERS, SignedBuilderRequestAuth,
 };
 pub use bytes::{
-    BlockHash, Domain, ExecutionAddress, ForkVersion, HexError, LockHash, LogTopic, Root, SignatureBytes,
-    SigningRoot, ValidatorPubkey,
+    BlockHash, ClusterId, Domain, ExecutionAddress, ForkVersion, HexError, LockHash, LogTopic, Root,
+    SignatureBytes, SigningRoot, ValidatorPubkey,
 };
 pub use clients::{
     BeaconClients, CONSENSUS_CLIENTS, EXECUTION_CLIENTS, MAX_MANAGED_CLIENTS, MAX_REPORTED_BEACON_NODES,

@@ -10,8 +10,8 @@ use tree_hash::TreeHash;
 use tree_hash_derive::TreeHash;
 
 use crate::{
-    BuilderAuth, ChainSpec, Domain, DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, LockHash,
-    PayloadStatus, Root, SignatureBytes, SigningRoot, Slot, UnknownFork, ValidatorIndex, ValidatorPubkey,
+    BuilderAuth, ChainSpec, ClusterId, Domain, DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion,
+    Gwei, PayloadStatus, Root, SignatureBytes, SigningRoot, Slot, UnknownFork, ValidatorIndex, ValidatorPubkey,
     VoluntaryExit, compute_domain, compute_signing_root,
 };
 
@@ -150,7 +150,7 @@ pub struct DepositMessage {
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, TreeHash, Serialize, Deserialize)]
 pub struct KeyShareProof {
     /// The cluster.
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Share index of the operator that requests the proof.
     pub asked_by: u64,
     /// Random bytes from that operator, so that no earlier signature is valid.

@@ -19,7 +19,7 @@ use crate::commands::{
     ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, OwnerAddress, Progress,
     RegisteredValidators, follow, short_ether, yearly,
 };
-use crate::reader::{PATIENCE, read_chain};
+use crate::reader::{BACKOFF_FACTOR, read_chain};
 
 /// File in the data folder of the node with the events so far.
 const EVENTS: &str = "ssv-accounts.json";
@@ -50,7 +50,7 @@ impl SsvFollow {
             self.runway.show(&status, clock::now());
             self.events.send(StatusEvent::Ssv(status.clone()));
             // With missing events, each poll reads the whole chain.
-            let patience = if status.unknown.is_some() { began.elapsed() * PATIENCE } else { PAUSE };
+            let patience = if status.unknown.is_some() { began.elapsed() * BACKOFF_FACTOR } else { PAUSE };
             sleep(PAUSE.max(patience)).await;
         }
     }

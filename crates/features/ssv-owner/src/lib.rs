@@ -31,6 +31,6 @@ mod ssv_world;
 pub use ceremony_server::{run_ssv_operator, serve_ceremonies};
 pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use following::SsvFollow;
-pub use reader::{PATIENCE, read_chain};
+pub use reader::{BACKOFF_FACTOR, read_chain};
 pub use splitter::{KeySplitter, run_splitter};
 pub use tasks::SsvTasks;

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::commands::{ChainError, Progress};
 
 /// A read from the start that finds events missing is repeated after this multiple of its duration.
-pub const PATIENCE: u32 = 10;
+pub const BACKOFF_FACTOR: u32 = 10;
 /// Missing blocks from which on the log shows the progress. Fewer take about a minute.
 const LONG_READ: u64 = 100_000;
 

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use hearth_home::Installation;
-use hearth_ssv::contract::{ClusterId, ClusterSnapshot, FollowError, OwnerAction, RegistrationProblem};
+use hearth_ssv::contract::{ClusterSnapshot, FollowError, OwnerAction, RegistrationProblem, SsvClusterId};
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, KeysharesFile, Operators,
     OwnerNonce, StakeSources, StatusReport, Subject, check_on_chain, follow, look_up, operators,
@@ -127,7 +127,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     assert_eq!((runway(&report), report.clusters[0].snapshot.is_active), (None, false));
 
     // Removal.
-    let cluster = ClusterId { owner: owner(), operators: more.validators()[0].operators().set().clone() };
+    let cluster = SsvClusterId { owner: owner(), operators: more.validators()[0].operators().set().clone() };
     let keys: Vec<_> = file.validators().iter().chain(more.validators()).map(|one| one.validator()).collect();
     let latest = report.clusters[0].snapshot;
     let removal = network().transaction(OwnerAction::Remove(&keys), (&cluster, &latest), 0);

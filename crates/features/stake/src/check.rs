@@ -153,7 +153,7 @@ fn may_take(
 
 /// Largest top-up that the chain does not pay out again, in Gwei.
 pub(crate) fn room_of(validator: &ChainValidator, state: &ChainState) -> u64 {
-    let most = if validator.compounds() { state.limits.most_balance } else { state.limits.least_balance };
+    let most = if validator.compounds() { state.limits.max_balance } else { state.limits.min_balance };
     let room = most.saturating_sub(state.stake_of(validator.pubkey));
     // The smallest deposit restores an effective balance that penalties have lowered.
     let restores =
@@ -175,7 +175,7 @@ fn top_up(
     require(!validator.is_leaving(), || Rule::Exiting.words(state))?;
     // The operators tell each other only about the deposits of the plan.
     let has_started = validator.activation_epoch <= state.epoch();
-    let is_funded = has_started || state.stake_of(validator.pubkey) >= state.limits.least_balance;
+    let is_funded = has_started || state.stake_of(validator.pubkey) >= state.limits.min_balance;
     require(own.is_none() || is_funded, || text!("stake.refusal.depositFirst"))?;
     let room = room_of(validator, state);
     require(room >= ETH, || {

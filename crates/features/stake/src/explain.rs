@@ -49,8 +49,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
         let after = state.stake_of(key).saturating_add(gwei);
         warnings.extend((after > MORE_CUSTODY).then(|| text!("stake.warning.custody")));
         warnings.extend(
-            (after > limits.most_balance)
-                .then(|| text!("stake.warning.above", most = state.money(limits.most_balance))),
+            (after > limits.max_balance)
+                .then(|| text!("stake.warning.above", most = state.money(limits.max_balance))),
         );
     };
     let title = match checked.action {
@@ -61,9 +61,9 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
             effects.push(text!("stake.effect.deposit", amount, validator));
             effects.extend(queue());
             if let Action::Deposit(_) = checked.action {
-                let is_short = state.stake_of(key).saturating_add(gwei.get()) < limits.least_balance;
+                let is_short = state.stake_of(key).saturating_add(gwei.get()) < limits.min_balance;
                 effects.extend(
-                    is_short.then(|| text!("stake.effect.short", least = state.money(limits.least_balance))),
+                    is_short.then(|| text!("stake.effect.short", least = state.money(limits.min_balance))),
                 );
                 text!("stake.title.deposit", amount, validator)
             } else {
@@ -75,8 +75,8 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
             }
         }
         Action::Compound => {
-            let least = state.money(limits.least_balance);
-            let most = state.money(limits.most_balance);
+            let least = state.money(limits.min_balance);
+            let most = state.money(limits.max_balance);
             effects.extend([
                 text!("stake.effect.compound", most),
                 text!("stake.effect.surplus", least),
@@ -111,8 +111,7 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
         Action::Move(target) => {
             let gwei = known.map_or(0, |validator| validator.effective_balance.get());
             grows(target, gwei);
-            warnings
-                .extend((!may_have_churn(state, limits.least_balance)).then(|| text!("stake.warning.churn")));
+            warnings.extend((!may_have_churn(state, limits.min_balance)).then(|| text!("stake.warning.churn")));
             let target = called(state, target);
             effects.extend([
                 text!("stake.effect.move", validator, amount = state.money(gwei), target, address),
@@ -153,7 +152,7 @@ fn sender(checked: &Checked) -> String {
 /// Balance and kind of a validator.
 pub(crate) fn summary(validator: &ChainValidator, state: &ChainState) -> String {
     let balance = state.coin().amount(validator.balance.get());
-    let least = state.money(state.limits.least_balance);
+    let least = state.money(state.limits.min_balance);
     match validator.address() {
         _ if validator.exit_epoch <= state.epoch() => text!("stake.summary.exited", balance),
         None => text!("stake.summary.noAddress", balance),

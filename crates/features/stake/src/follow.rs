@@ -249,8 +249,8 @@ impl Request {
             }
             (Action::ForceExit, Some(it)) if it.is_leaving() && moves(it).is_none() => {
                 // A member of the sync committee earns a little after its payout.
-                let is_paid = it.withdrawable_epoch <= state.epoch()
-                    && it.balance.get() < state.limits.least_balance / 32;
+                let is_paid =
+                    it.withdrawable_epoch <= state.epoch() && it.balance.get() < state.limits.min_balance / 32;
                 if is_paid { Effect::Complete } else { Effect::Waiting(Some(it.withdrawable_epoch)) }
             }
             (Action::Move(_), Some(it)) if moves(it).is_some() && moves(it) == self.target => {

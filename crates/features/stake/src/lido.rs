@@ -115,7 +115,7 @@ mod tests {
         };
         let mut script = Script::default();
         script.logs = all.iter().map(log).collect();
-        script.most_blocks = Some(BLOCKS);
+        script.max_blocks = Some(BLOCKS);
         script
     }
 
@@ -155,7 +155,7 @@ mod tests {
     async fn missing_or_refusing_execution_client_raises_a_warning() {
         let state = chain();
         let mut refusing = requests(&[]);
-        refusing.most_blocks = Some(1);
+        refusing.max_blocks = Some(1);
         let running = [&state.validators[0]];
         for client in [None, Some(&refusing)] {
             let mut watch = ExitWatch::default();

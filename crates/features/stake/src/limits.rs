@@ -20,16 +20,16 @@ pub(crate) struct Limits {
     /// `None`: Hearth makes no deposits on this chain.
     pub(crate) deposit_contract: Option<ExecutionAddress>,
     /// Balance that activates a validator, and the most that one with compounding keeps.
-    pub(crate) least_balance: u64,
-    pub(crate) most_balance: u64,
+    pub(crate) min_balance: u64,
+    pub(crate) max_balance: u64,
     /// Epochs between the activation and the first request.
     pub(crate) youth: u64,
     /// Epochs until the next exit, if no other one waits.
     pub(crate) exit_delay: u64,
     /// Epochs between an exit and the move of the balance.
     pub(crate) payout_delay: u64,
-    pub(crate) most_withdrawals: usize,
-    pub(crate) most_consolidations: usize,
+    pub(crate) max_withdrawals: usize,
+    pub(crate) max_consolidations: usize,
     churn: Churn,
 }
 
@@ -65,13 +65,13 @@ impl Limits {
             is_real: public.as_ref().is_some_and(Network::holds_real_money),
             is_ether: !matches!(name, Some("gnosis" | "chiado")),
             deposit_contract: (takes_ether || public.is_none()).then_some(contract),
-            least_balance: number("MIN_ACTIVATION_BALANCE", 32 * ETH)?,
-            most_balance: number("MAX_EFFECTIVE_BALANCE_ELECTRA", 2_048 * ETH)?,
+            min_balance: number("MIN_ACTIVATION_BALANCE", 32 * ETH)?,
+            max_balance: number("MAX_EFFECTIVE_BALANCE_ELECTRA", 2_048 * ETH)?,
             youth: number("SHARD_COMMITTEE_PERIOD", 256)?,
             exit_delay: number("MAX_SEED_LOOKAHEAD", 4)?.saturating_add(1),
             payout_delay: number("MIN_VALIDATOR_WITHDRAWABILITY_DELAY", 256)?,
-            most_withdrawals: count("PENDING_PARTIAL_WITHDRAWALS_LIMIT", 1 << 27)?,
-            most_consolidations: count("PENDING_CONSOLIDATIONS_LIMIT", 1 << 18)?,
+            max_withdrawals: count("PENDING_PARTIAL_WITHDRAWALS_LIMIT", 1 << 27)?,
+            max_consolidations: count("PENDING_CONSOLIDATIONS_LIMIT", 1 << 18)?,
             churn: Churn {
                 least: number("MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA", 128 * ETH)?,
                 quotient: number("CHURN_LIMIT_QUOTIENT", 1 << 16)?,
@@ -86,7 +86,7 @@ impl Limits {
         let Churn { least, quotient, for_exits, gloas_quotient } = self.churn;
         let all = stake.checked_div(if is_gloas { gloas_quotient } else { quotient }).unwrap_or(0);
         let churn = if is_gloas { all } else { all.max(least).saturating_sub(for_exits) };
-        churn - churn % ETH > self.least_balance
+        churn - churn % ETH > self.min_balance
     }
 }
 

@@ -54,9 +54,9 @@ pub(crate) fn accepts(state: &ChainState, key: ValidatorPubkey, action: Action) 
     require(wait == 0, Rule::TooYoung(wait))?;
     if let Action::Withdraw(_) = action {
         require(validator.compounds(), Rule::NotCompounding)?;
-        require(validator.effective_balance.get() >= state.limits.least_balance, Rule::LowBalance)?;
+        require(validator.effective_balance.get() >= state.limits.min_balance, Rule::LowBalance)?;
         require(state.spare_of(validator) > 0, Rule::NothingSpare)?;
-        return require(state.withdrawals.len() < state.limits.most_withdrawals, Rule::WithdrawalQueueFull);
+        return require(state.withdrawals.len() < state.limits.max_withdrawals, Rule::WithdrawalQueueFull);
     }
     require(state.withdrawals_of(validator).next().is_none(), Rule::WithdrawalPending)?;
     match action {
@@ -69,8 +69,8 @@ fn takes_stake(state: &ChainState, target: &ChainValidator) -> Result<(), Rule> 
     require(target.compounds(), Rule::TargetNotCompounding)?;
     require(!target.is_leaving(), Rule::TargetExiting)?;
     require(target.activation_epoch <= state.epoch(), Rule::TargetNotActive)?;
-    require(state.consolidations.len() < state.limits.most_consolidations, Rule::ConsolidationQueueFull)?;
-    require(may_have_churn(state, state.limits.most_balance), Rule::NoChurn)
+    require(state.consolidations.len() < state.limits.max_consolidations, Rule::ConsolidationQueueFull)?;
+    require(may_have_churn(state, state.limits.max_balance), Rule::NoChurn)
 }
 
 /// Whether the chain takes consolidations if each validator has this stake. No request returns their sum.
@@ -82,7 +82,7 @@ pub(crate) fn may_have_churn(state: &ChainState, each: u64) -> bool {
 impl Rule {
     /// The rule in whole sentences.
     pub(crate) fn words(self, state: &ChainState) -> String {
-        let least = state.money(state.limits.least_balance);
+        let least = state.money(state.limits.min_balance);
         match self {
             Self::UnknownKey => text!("stake.rule.unknownKey"),
             Self::NoAddress => text!("stake.rule.noAddress"),

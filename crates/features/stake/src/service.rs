@@ -21,7 +21,7 @@ use hearth_home::clock;
 use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::typed::bare;
-use hearth_types::{LockHash, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, Network, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use crate::book::Book;
@@ -47,7 +47,7 @@ pub trait Host: Send + Sync + 'static {
     /// Details of its clusters.
     fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
     /// Planned stake of a running cluster.
-    fn plan(&self, cluster: LockHash) -> Option<StakePlan>;
+    fn plan(&self, cluster: ClusterId) -> Option<StakePlan>;
     /// Looks for copied key shares of a validator that gets stake. Returns a warning, or the refusal. `is_own`: it
     /// belongs to a cluster of the node.
     fn check_copies(
@@ -56,12 +56,15 @@ pub trait Host: Send + Sync + 'static {
         is_own: bool,
     ) -> impl Future<Output = Result<Option<String>, String>> + Send;
     /// Tells the other operators about a deposit.
-    fn announce_deposit(&self, cluster: LockHash, progress: DepositProgress)
-    -> impl Future<Output = ()> + Send;
+    fn announce_deposit(
+        &self,
+        cluster: ClusterId,
+        progress: DepositProgress,
+    ) -> impl Future<Output = ()> + Send;
     /// Tells them about all current requests. Returns theirs. `None`: the cluster does not run.
     fn announce(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         requests: &[StakeAnnouncement],
     ) -> impl Future<Output = Option<Vec<StakeAnnouncement>>> + Send;
 }

@@ -101,7 +101,7 @@ impl ChainState {
 
     /// Part of a balance that a partial withdrawal can take.
     pub(crate) fn spare_of(&self, validator: &ChainValidator) -> u64 {
-        let above = validator.balance.get().saturating_sub(self.limits.least_balance);
+        let above = validator.balance.get().saturating_sub(self.limits.min_balance);
         self.withdrawals_of(validator).fold(above, |rest, pending| rest.saturating_sub(pending.amount.get()))
     }
 

@@ -8,7 +8,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
 use hearth_api::error::UiError;
-use hearth_types::{DutyKind, LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, ValidatorIndex};
 
 use super::which::ClusterArguments;
 use super::words::{duty, moment, now_ms};
@@ -57,7 +57,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 }
 
 /// Names of the clusters, if the duties belong to more than one.
-async fn names(reply: &DutiesReply, node: &mut Client) -> Result<BTreeMap<LockHash, String>, UiError> {
+async fn names(reply: &DutiesReply, node: &mut Client) -> Result<BTreeMap<ClusterId, String>, UiError> {
     let clusters: BTreeSet<_> = reply.duties.iter().map(|duty| duty.cluster).collect();
     if clusters.len() < 2 {
         return Ok(BTreeMap::new());
@@ -66,7 +66,7 @@ async fn names(reply: &DutiesReply, node: &mut Client) -> Result<BTreeMap<LockHa
     Ok(known.into_iter().map(|cluster| (cluster.id, cluster.name)).collect())
 }
 
-fn text(reply: &DutiesReply, names: &BTreeMap<LockHash, String>, misses: bool, now_ms: u64) -> String {
+fn text(reply: &DutiesReply, names: &BTreeMap<ClusterId, String>, misses: bool, now_ms: u64) -> String {
     if reply.duties.is_empty() {
         let nothing = if misses { "No duty was missed" } else { "There was no duty" };
         return format!("{nothing} in the last month.");

@@ -13,7 +13,7 @@ use hearth_api::forming::{
     LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, SetReadyRequest, TakeSeatRequest,
 };
 use hearth_cluster::disclosure::announcement;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::{agreed, print_json, reach};
 use crate::output;
@@ -45,7 +45,7 @@ pub(super) struct Options {
 /// Part of this operator in a change.
 pub(super) enum Change {
     /// Plans it and invites the others.
-    Plan { cluster: Option<LockHash>, leaving: Vec<u8>, joins: bool },
+    Plan { cluster: Option<ClusterId>, leaving: Vec<u8>, joins: bool },
     /// Plans a new cluster instead.
     NewCluster(Box<PlanClusterRequest>),
     /// Accepts an invitation.
@@ -352,7 +352,7 @@ mod tests {
     #[test]
     fn new_operator_learns_what_the_others_see_before_it_agrees() {
         let change = |is_newcomer| ClusterChangeView {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             leaving: vec![4],
             effect: vec!["Operator 4 leaves.".into()],
             needs_contact: false,

@@ -249,7 +249,7 @@ fn numbers(operators: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use hearth_api::keys::KeyShare;
-    use hearth_types::{LockHash, ValidatorPubkey};
+    use hearth_types::{ClusterId, ValidatorPubkey};
 
     use super::*;
 
@@ -268,7 +268,7 @@ mod tests {
     #[test]
     fn old_key_shares_are_counted_until_they_are_worthless() {
         let generation = |alive, awaited: &[u8], own| KeyGeneration {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             replaced_ms: 0,
             operators: 4,
             needed: 3,
@@ -298,7 +298,7 @@ mod tests {
     #[test]
     fn change_says_what_it_waits_for() {
         let switch = |agreed, awaited: &[u8], client_has_old| {
-            let cluster = LockHash::new([1; 32]);
+            let cluster = ClusterId::new([1; 32]);
             switch_text(&KeySwitch { cluster, agreed, awaited: awaited.to_vec(), client_has_old })
         };
         assert!(switch(false, &[2], true).contains("hearth keys client-cleared"));

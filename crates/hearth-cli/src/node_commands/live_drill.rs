@@ -7,7 +7,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::drill::{DrillChoice, DrillKind, DrillReply, DrillRequest, DrillResult, DrillView};
 use hearth_api::error::UiError;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::which::ClusterArguments;
 use super::words::{moment, now_ms};
@@ -75,7 +75,7 @@ impl Command {
 }
 
 /// Number of this operator.
-async fn own_number(node: &mut Client, cluster: Option<LockHash>) -> Result<Option<u8>, UiError> {
+async fn own_number(node: &mut Client, cluster: Option<ClusterId>) -> Result<Option<u8>, UiError> {
     let view = node.status(StatusRequest {}).await?;
     let clusters = view.clusters.iter().filter(|known| cluster.is_none_or(|wanted| known.id == wanted));
     Ok(clusters.flat_map(|cluster| &cluster.seats).find(|seat| seat.me).map(|seat| seat.number))

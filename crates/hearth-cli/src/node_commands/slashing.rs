@@ -16,7 +16,7 @@ use hearth_api::slashing::{
 use hearth_api::slashings::{KnownSlashing, known_slashings};
 use hearth_cluster::{StoppedNode, StoppedNodeError};
 use hearth_node::{operator_folder, stopped_operator};
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::which::ClusterArguments;
 use super::{Labels, NodeArguments, agreed, asking, print_json};
@@ -188,7 +188,7 @@ enum Source {
 
 impl Source {
     /// Connects to the node, or opens its data folder. Returns the selected cluster as well.
-    async fn open(arguments: &HistoryArguments) -> anyhow::Result<(Self, Option<LockHash>)> {
+    async fn open(arguments: &HistoryArguments) -> anyhow::Result<(Self, Option<ClusterId>)> {
         match arguments.node.connect().await {
             Ok(mut client) => {
                 let cluster = arguments.which.of(&mut client).await?;

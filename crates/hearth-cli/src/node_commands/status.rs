@@ -321,7 +321,7 @@ mod tests {
     use hearth_api::deposit::DepositQueue;
     use hearth_api::disclosure::{NodeCondition, NodeFact, ReportedFact};
     use hearth_status::judge;
-    use hearth_types::LockHash;
+    use hearth_types::ClusterId;
     use serde_json::json;
 
     use super::*;
@@ -375,7 +375,7 @@ mod tests {
         view.alerts = vec![serde_json::from_value(alert).unwrap()];
         let page = text(&view, 5_000);
         assert!(page.contains("warning: Disk ("), "{page}");
-        view.clusters.push(ClusterView { id: LockHash::new([2; 32]), ..view.clusters[0].clone() });
+        view.clusters.push(ClusterView { id: ClusterId::new([2; 32]), ..view.clusters[0].clone() });
         let page = text(&view, 5_000);
         assert!(page.contains("warning: four: Disk ("), "{page}");
     }

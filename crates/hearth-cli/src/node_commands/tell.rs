@@ -7,7 +7,7 @@ use hearth_api::disclosure::{
     DiscloseRequest, DisclosureChange, DisclosureLine, DisclosureReply, DisclosureRequest, NodeFact,
 };
 use hearth_api::error::UiError;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::which::ClusterArguments;
 use super::{NodeArguments, asking, print_json};
@@ -71,7 +71,7 @@ fn subjects(text: &str) -> Result<Subjects, String> {
 
 impl Arguments {
     /// Decisions of the owner. `None`: there are none.
-    fn request(&self, cluster: Option<LockHash>) -> Option<DiscloseRequest> {
+    fn request(&self, cluster: Option<ClusterId>) -> Option<DiscloseRequest> {
         let stopped = self.stop.iter().flat_map(|subjects| &subjects.0).map(|subject| (*subject, false));
         let decisions: Vec<_> = stopped.chain(self.fact.map(|subject| (subject, true))).collect();
         let mut request = DiscloseRequest { cluster, ..DiscloseRequest::default() };

@@ -7,7 +7,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::UiError;
 use hearth_api::view::ClusterView;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use crate::given::FreeText;
 
@@ -21,7 +21,7 @@ pub(crate) struct ClusterArguments {
 
 impl ClusterArguments {
     /// Returns the lock hash of the cluster, or `None` if the option is absent.
-    pub(super) async fn of(&self, node: &mut Client) -> Result<Option<LockHash>, UiError> {
+    pub(super) async fn of(&self, node: &mut Client) -> Result<Option<ClusterId>, UiError> {
         let Some(wanted) = &self.cluster else { return Ok(None) };
         let view = node.status(StatusRequest {}).await?;
         pick(&view.clusters, wanted).map(Some)
@@ -34,7 +34,7 @@ pub(super) struct Names(BTreeMap<u8, String>);
 
 impl Names {
     /// Reads the names of a cluster, or of the node's only one.
-    pub(super) async fn read(node: &mut Client, cluster: Option<LockHash>) -> Result<Self, UiError> {
+    pub(super) async fn read(node: &mut Client, cluster: Option<ClusterId>) -> Result<Self, UiError> {
         let view = node.status(StatusRequest {}).await?;
         let mut clusters = view.clusters.iter();
         let found = clusters.find(|known| cluster.is_none_or(|wanted| known.id == wanted));
@@ -61,7 +61,7 @@ impl Names {
 }
 
 /// Selects a cluster by name, otherwise by hash. Rejects a text that fits several clusters or none.
-fn pick(clusters: &[ClusterView], wanted: &str) -> Result<LockHash, UiError> {
+fn pick(clusters: &[ClusterView], wanted: &str) -> Result<ClusterId, UiError> {
     let hash = wanted.trim_start_matches("0x").to_lowercase();
     let begins = |cluster: &&ClusterView| {
         !hash.is_empty() && cluster.id.to_string().trim_start_matches("0x").starts_with(&hash)
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     fn cluster(id: u8, name: &str) -> ClusterView {
-        ClusterView { id: LockHash::new([id; 32]), name: name.into(), ..cluster_view() }
+        ClusterView { id: ClusterId::new([id; 32]), name: name.into(), ..cluster_view() }
     }
 
     #[test]
@@ -112,7 +112,7 @@ mod tests {
             ("unknown", None),
         ] {
             let picked = pick(&clusters, wanted).ok();
-            assert_eq!(picked, found.map(|id| LockHash::new([id; 32])), "{wanted}");
+            assert_eq!(picked, found.map(|id| ClusterId::new([id; 32])), "{wanted}");
         }
         assert!(pick(&clusters[..2], "x").unwrap_err().remedy.contains("\"family\" (0xabab"));
         assert!(pick(&[], "x").unwrap_err().remedy.contains("this node has none"));

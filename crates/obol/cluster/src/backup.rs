@@ -247,16 +247,16 @@ fn unseal(
 }
 
 /// Decrypts a backup. Also returns whether only the passphrase rules of an earlier version opened it.
-/// `most_work`: largest accepted scrypt exponent.
+/// `max_work`: largest accepted scrypt exponent.
 fn open(
     file: &Path,
     sealed: &[u8],
     passphrase: &Secret,
-    most_work: u8,
+    max_work: u8,
 ) -> Result<(Zeroizing<Vec<u8>>, bool), BackupError> {
     for (attempt, words) in readings(passphrase.reveal()).into_iter().enumerate() {
         let mut key = age::scrypt::Identity::new(SecretString::from(words.to_string()));
-        key.set_max_work_factor(most_work);
+        key.set_max_work_factor(max_work);
         match age::decrypt(&key, sealed) {
             Ok(text) => return Ok((Zeroizing::new(text), attempt > 0)),
             Err(

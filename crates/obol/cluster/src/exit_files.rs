@@ -35,7 +35,7 @@ const EPOCH: Epoch = Epoch::new(0);
 /// Largest file: several generations of some thousand validators.
 const MAX_BYTES: u64 = 16 << 20;
 /// Time limit for each request to the beacon nodes.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Reason why exits were not signed or submitted.
 #[derive(Debug, Error)]
@@ -282,13 +282,13 @@ impl ExitSigner {
 
 async fn connect(urls: &[NodeUrl]) -> Result<(BeaconNodes, ChainSpec), ExitFileError> {
     let connected =
-        connect_within(urls, PATIENCE).await.map_err(|error| ExitFileError::Beacon(error.to_string()))?;
+        connect_within(urls, TIMEOUT).await.map_err(|error| ExitFileError::Beacon(error.to_string()))?;
     connected.ok_or_else(|| ExitFileError::Beacon("none answers".into()))
 }
 
 async fn ask(nodes: &BeaconNodes, query: BeaconRequest) -> BeaconResponse {
     let now = clock::now();
-    nodes.answer(Deadlined { query, until: now.saturating_add(PATIENCE.as_secs() * 1_000) }, now).await
+    nodes.answer(Deadlined { query, until: now.saturating_add(TIMEOUT.as_secs() * 1_000) }, now).await
 }
 
 async fn submit(nodes: &BeaconNodes, validator: ActiveValidator, signature: SignatureBytes) -> ExitOutcome {

@@ -16,7 +16,7 @@ use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv_owner::commands::{
     ChainError, Progress, RegisteredValidators, WATCHED_EVENTS, registered_validators,
 };
-use hearth_ssv_owner::{PATIENCE, read_chain};
+use hearth_ssv_owner::{BACKOFF_FACTOR, read_chain};
 use hearth_types::{ChainSpec, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
@@ -77,7 +77,7 @@ impl SsvWatch {
                 matches!(&checked, Err(error @ ChainError::Incomplete { .. }) if error.is_of_history());
             if has_gap && began >= not_before {
                 checked = self.read_again().await;
-                not_before = Instant::now() + began.elapsed() * PATIENCE + PAUSE * PATIENCE;
+                not_before = Instant::now() + began.elapsed() * BACKOFF_FACTOR + PAUSE * PATIENCE;
             }
             if let Err(error) = &checked
                 && !has_failed
@@ -86,7 +86,7 @@ impl SsvWatch {
             }
             has_failed = checked.is_err();
             let is_blind = matches!(checked, Err(ChainError::NoHistory)) && !has_gap;
-            sleep(if is_blind { PAUSE.max(began.elapsed() * PATIENCE) } else { PAUSE }).await;
+            sleep(if is_blind { PAUSE.max(began.elapsed() * BACKOFF_FACTOR) } else { PAUSE }).await;
         }
     }
 

@@ -184,11 +184,11 @@ impl Infosync {
         let now = self.spec.slot_at(now).unwrap_or_default();
         let near = now.saturating_sub(SLOTS_AROUND)..=now.saturating_add(SLOTS_AROUND);
         self.slots.retain(|slot, _| near.contains(slot));
-        let most_bytes = PRIORITY_FRAME_BYTES.saturating_mul(usize::from(self.operators) + 1);
+        let max_bytes = PRIORITY_FRAME_BYTES.saturating_mul(usize::from(self.operators) + 1);
         let operators = self.operators;
         let empty = || SlotState {
             lists: Vec::new(),
-            stage: Stage::Ahead(Early::new(Values::new(operators, most_bytes))),
+            stage: Stage::Ahead(Early::new(Values::new(operators, max_bytes))),
         };
         near.contains(&slot).then(|| self.slots.entry(slot).or_insert_with(empty))
     }

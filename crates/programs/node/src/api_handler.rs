@@ -89,7 +89,7 @@ use hearth_ssv_owner::{CopyWatch, SsvTasks};
 use hearth_stake::StakeService;
 use hearth_status::{Publisher, checks, compare, without_this_node};
 use hearth_text::text;
-use hearth_types::{Gwei, LockHash};
+use hearth_types::{ClusterId, Gwei};
 use tokio_util::sync::CancellationToken;
 
 use crate::beacon_search::find_beacons;
@@ -139,7 +139,7 @@ impl ApiHandler {
     }
 
     /// Times of the live drills of a cluster. None are known while it starts.
-    async fn drill_times(&self, cluster: Option<LockHash>) -> Result<Vec<Range<u64>>, UiError> {
+    async fn drill_times(&self, cluster: Option<ClusterId>) -> Result<Vec<Range<u64>>, UiError> {
         match self.clusters.running(cluster) {
             Ok(handles) => handles.absence.drill_times().await,
             Err(_) => Ok(Vec::new()),
@@ -150,7 +150,7 @@ impl ApiHandler {
     async fn complete_keys(
         &self,
         mut keys: KeysReply,
-        cluster: Option<LockHash>,
+        cluster: Option<ClusterId>,
     ) -> Result<KeysReply, UiError> {
         let cluster = self.clusters.id(cluster)?;
         if let Some(switch) = &mut keys.switch {

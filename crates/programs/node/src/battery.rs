@@ -10,7 +10,7 @@ use hearth_api::view::NodeView;
 use hearth_monitor::checks::Power;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle, StatusSender};
 use hearth_setup::SettingsHandle;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -92,7 +92,7 @@ impl BatteryWatch {
     /// none starts while they stop. The notification channels then deliver it meanwhile.
     pub(crate) async fn stop_clusters(
         self,
-        running: impl FnOnce() -> Vec<LockHash>,
+        running: impl FnOnce() -> Vec<ClusterId>,
         (events, view): (StatusSender, Watcher),
         stop: CancellationToken,
     ) {
@@ -108,8 +108,8 @@ impl BatteryWatch {
 }
 
 /// Waits until the view has a reason why each of these clusters does not sign, and so their alerts.
-async fn have_reason(clusters: &[LockHash], mut view: Watcher) {
-    let has_reason = |view: &NodeView, id: &LockHash| {
+async fn have_reason(clusters: &[ClusterId], mut view: Watcher) {
+    let has_reason = |view: &NodeView, id: &ClusterId| {
         view.clusters.iter().any(|cluster| cluster.id == *id && cluster.refuses.is_some())
     };
     loop {
@@ -173,7 +173,7 @@ mod tests {
     async fn clusters_stop_once_the_view_has_the_alert() {
         let (measured, power) = watch::channel(Power::default());
         let watch = BatteryWatch::start(power, SettingsHandle::new(Path::new(""), Settings::default()));
-        let id = LockHash::new([7; 32]);
+        let id = ClusterId::new([7; 32]);
         let view = |refuses: Option<String>| {
             let cluster = ClusterView { id, refuses, ..cluster_view() };
             judge(NodeView { clusters: vec![cluster], ..NodeView::default() })

@@ -8,7 +8,7 @@ use hearth_obol_node::{NodeAbsences, RunningHandles};
 use hearth_setup::{KeysHandle, SettingsHandle};
 use hearth_ssv_node::OperatorHistory;
 use hearth_text::{listed, text};
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 /// Handles of all clusters. Cheap to clone.
 #[derive(Clone)]
@@ -19,7 +19,7 @@ pub(crate) struct ClusterHandles {
     pub(crate) absences: NodeAbsences,
     each: Arc<Mutex<Vec<ClusterHandle>>>,
     /// Key shares of clusters that cannot start on this network.
-    left_out: Arc<Mutex<BTreeMap<LockHash, KeysHandle>>>,
+    left_out: Arc<Mutex<BTreeMap<ClusterId, KeysHandle>>>,
     /// Signing history of the operator of SSV Network, since its latest start.
     operator: Arc<Mutex<Option<OperatorHistory>>>,
 }
@@ -31,7 +31,7 @@ pub(crate) enum HistoryHandle {
 }
 
 struct ClusterHandle {
-    id: LockHash,
+    id: ClusterId,
     name: String,
     is_committee: bool,
     /// `None`: its runner has no such commands.
@@ -53,15 +53,15 @@ impl ClusterHandles {
         }
     }
 
-    pub(crate) fn add(&self, id: LockHash, name: &str) {
+    pub(crate) fn add(&self, id: ClusterId, name: &str) {
         self.push(id, name, false);
     }
 
-    pub(crate) fn add_committee(&self, id: LockHash, name: &str) {
+    pub(crate) fn add_committee(&self, id: ClusterId, name: &str) {
         self.push(id, name, true);
     }
 
-    fn push(&self, id: LockHash, name: &str, is_committee: bool) {
+    fn push(&self, id: ClusterId, name: &str, is_committee: bool) {
         self.left_out().remove(&id);
         self.each().push(ClusterHandle {
             id,
@@ -73,29 +73,29 @@ impl ClusterHandles {
         });
     }
 
-    pub(crate) fn remove(&self, id: LockHash) {
+    pub(crate) fn remove(&self, id: ClusterId) {
         self.each().retain(|handle| handle.id != id);
         self.absences.remove(id);
     }
 
     /// Accepts requests about the backup of a cluster after its removal.
-    pub(crate) fn keep_for_backups(&self, id: LockHash) {
+    pub(crate) fn keep_for_backups(&self, id: ClusterId) {
         let keys = self.each().iter().find(|handle| handle.id == id).and_then(|handle| handle.keys.clone());
         self.left_out().extend(keys.map(|keys| (id, keys)));
     }
 
     /// Handle for the backup of such a cluster.
-    pub(crate) fn kept(&self, wanted: Option<LockHash>) -> Option<KeysHandle> {
+    pub(crate) fn kept(&self, wanted: Option<ClusterId>) -> Option<KeysHandle> {
         self.left_out().get(&wanted?).cloned()
     }
 
     /// Handle for the backup of any cluster.
-    pub(crate) fn backups(&self, wanted: Option<LockHash>) -> Result<KeysHandle, UiError> {
+    pub(crate) fn backups(&self, wanted: Option<ClusterId>) -> Result<KeysHandle, UiError> {
         self.kept(wanted).map_or_else(|| self.keys(wanted), Ok)
     }
 
     /// Accepts requests about the files of a cluster.
-    pub(crate) fn set_opened(&self, id: LockHash, keys: KeysHandle, settings: SettingsHandle) {
+    pub(crate) fn set_opened(&self, id: ClusterId, keys: KeysHandle, settings: SettingsHandle) {
         if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
             handle.keys = Some(keys);
             handle.settings = Some(settings);
@@ -103,7 +103,7 @@ impl ClusterHandles {
     }
 
     /// Accepts requests that need a running cluster, such as exits.
-    pub(crate) fn set_running(&self, id: LockHash, handles: RunningHandles) {
+    pub(crate) fn set_running(&self, id: ClusterId, handles: RunningHandles) {
         self.absences.add(id, handles.absence.clone());
         if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
             handle.running = Some(Arc::new(handles));
@@ -111,13 +111,13 @@ impl ClusterHandles {
     }
 
     /// Lock hash of a cluster, or of the only one. `None`: there is no cluster.
-    pub(crate) fn id(&self, wanted: Option<LockHash>) -> Result<Option<LockHash>, UiError> {
+    pub(crate) fn id(&self, wanted: Option<ClusterId>) -> Result<Option<ClusterId>, UiError> {
         let each = self.each();
         Ok(which(&each, wanted)?.map(|handle| handle.id))
     }
 
     /// Handle for the key shares of a cluster.
-    pub(crate) fn keys(&self, wanted: Option<LockHash>) -> Result<KeysHandle, UiError> {
+    pub(crate) fn keys(&self, wanted: Option<ClusterId>) -> Result<KeysHandle, UiError> {
         let each = self.each();
         Ok(which(&each, wanted)?
             .and_then(|handle| handle.keys.clone())
@@ -125,14 +125,14 @@ impl ClusterHandles {
     }
 
     /// Handle for the settings of a cluster. `None`: no cluster was requested.
-    pub(crate) fn settings(&self, wanted: Option<LockHash>) -> Result<Option<SettingsHandle>, UiError> {
+    pub(crate) fn settings(&self, wanted: Option<ClusterId>) -> Result<Option<SettingsHandle>, UiError> {
         let each = self.each();
         let handle = wanted.map(|_| which(&each, wanted)).transpose()?.flatten();
         Ok(handle.and_then(|handle| handle.settings.clone()))
     }
 
     /// Handles of a running cluster.
-    pub(crate) fn running(&self, wanted: Option<LockHash>) -> Result<Arc<RunningHandles>, UiError> {
+    pub(crate) fn running(&self, wanted: Option<ClusterId>) -> Result<Arc<RunningHandles>, UiError> {
         let closed = || UiError::because(ErrorCode::NotReady, text!("node.clusterStarts"));
         let each = self.each();
         match which(&each, wanted)? {
@@ -152,7 +152,7 @@ impl ClusterHandles {
     }
 
     /// Handle for the signing history of a cluster. All committees have the same one.
-    pub(crate) fn history(&self, wanted: Option<LockHash>) -> Result<HistoryHandle, UiError> {
+    pub(crate) fn history(&self, wanted: Option<ClusterId>) -> Result<HistoryHandle, UiError> {
         let is_of_operator = match wanted {
             Some(_) => which(&self.each(), wanted)?.is_some_and(|handle| handle.is_committee),
             None => self.each().iter().all(|handle| handle.is_committee),
@@ -163,7 +163,7 @@ impl ClusterHandles {
         }
     }
 
-    fn left_out(&self) -> MutexGuard<'_, BTreeMap<LockHash, KeysHandle>> {
+    fn left_out(&self) -> MutexGuard<'_, BTreeMap<ClusterId, KeysHandle>> {
         self.left_out.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -173,7 +173,7 @@ impl ClusterHandles {
 }
 
 /// Cluster with this id, or else the only one. Committees count only without own clusters. `None`: there is no cluster.
-fn which(each: &[ClusterHandle], wanted: Option<LockHash>) -> Result<Option<&ClusterHandle>, UiError> {
+fn which(each: &[ClusterHandle], wanted: Option<ClusterId>) -> Result<Option<&ClusterHandle>, UiError> {
     let own: Vec<_> = each.iter().filter(|handle| !handle.is_committee).collect();
     match (wanted, each) {
         (Some(wanted), _) => {
@@ -208,7 +208,7 @@ mod tests {
         let keys = || KeysHandle::new(Path::new(""), None, VerifyOptions::default(), Arc::clone(&installation));
         let settings = || SettingsHandle::new(Path::new(""), Settings::default());
         let handles = ClusterHandles::new(keys());
-        let id = |id| LockHash::new([id; 32]);
+        let id = |id| ClusterId::new([id; 32]);
         let code = |wanted| handles.keys(wanted).err().map(|error| error.code);
         assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
         handles.add(id(1), "one");

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::view::FailedCluster;
 use hearth_monitor::status::{StatusEvent, StatusSender};
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 /// First and longest pause between two attempts.
 const FIRST_PAUSE: Duration = Duration::from_secs(60);
@@ -25,7 +25,7 @@ pub(crate) struct FailedClusters {
     /// Clusters that failed in the current attempt.
     found: BTreeSet<PathBuf>,
     /// Clusters that can be backed up.
-    intact: BTreeMap<PathBuf, LockHash>,
+    intact: BTreeMap<PathBuf, ClusterId>,
 }
 
 impl FailedClusters {
@@ -34,7 +34,7 @@ impl FailedClusters {
     }
 
     /// Notes whether a cluster that is about to fail can be backed up.
-    pub(crate) fn set_intact(&mut self, path: &Path, cluster: Option<LockHash>) {
+    pub(crate) fn set_intact(&mut self, path: &Path, cluster: Option<ClusterId>) {
         self.intact.remove(path);
         self.intact.extend(cluster.map(|cluster| (path.to_owned(), cluster)));
     }

@@ -9,7 +9,7 @@ use hearth_obol_node::ObolError;
 use hearth_runtime::DriverError;
 use hearth_ssv_node::OperatorError;
 use hearth_text::text;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use thiserror::Error;
 
 /// Error that stops a node or a cluster.
@@ -51,7 +51,7 @@ pub enum RunError {
     #[error("{}", text!("start.otherNetwork", cluster, chain))]
     OtherNetwork {
         /// Hash of its lock.
-        id: LockHash,
+        id: ClusterId,
         /// Network of the cluster: its name, or else its genesis fork version.
         cluster: String,
         /// The same for the beacon node.
@@ -99,7 +99,7 @@ impl RunError {
     }
 
     /// Cluster that failed although its files are in order.
-    pub(crate) const fn intact_cluster(&self) -> Option<LockHash> {
+    pub(crate) const fn intact_cluster(&self) -> Option<ClusterId> {
         if let Self::OtherNetwork { id, .. } = self { Some(*id) } else { None }
     }
 }

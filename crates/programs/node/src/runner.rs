@@ -18,7 +18,7 @@ use hearth_monitor::Services;
 use hearth_monitor::inclusion::ChainListener;
 use hearth_monitor::status::{Membership, StatusSender};
 use hearth_runtime::DriverError;
-use hearth_types::{ForkVersion, LockHash};
+use hearth_types::{ClusterId, ForkVersion};
 use tokio_util::sync::CancellationToken;
 
 use crate::run_error::RunError;
@@ -52,7 +52,7 @@ pub enum Clusters {
     One(Box<Membership>, ForkVersion),
     /// Clusters that come and go, through [`hearth_monitor::ClusterHost`]. The runner itself has this id. After a
     /// failure it restarts alone, so it must have released its files and ports when its work ends.
-    Changing(LockHash),
+    Changing(ClusterId),
 }
 
 /// Opened cluster of any protocol.

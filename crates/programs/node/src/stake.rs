@@ -14,7 +14,7 @@ use hearth_setup::SettingsHandle;
 use hearth_ssv_owner::CopyWatch;
 use hearth_stake::Host;
 use hearth_status::Publisher;
-use hearth_types::{LockHash, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, Network, ValidatorPubkey};
 use tokio::sync::watch;
 
 use crate::cluster_handles::ClusterHandles;
@@ -33,7 +33,7 @@ pub(crate) struct StakeHost {
 }
 
 impl StakeHost {
-    fn of_cluster<T>(&self, id: LockHash, read: impl FnOnce(&ClusterView) -> T) -> Option<T> {
+    fn of_cluster<T>(&self, id: ClusterId, read: impl FnOnce(&ClusterView) -> T) -> Option<T> {
         self.view().clusters.iter().find(|cluster| cluster.id == id).map(read)
     }
 }
@@ -69,7 +69,7 @@ impl Host for StakeHost {
         all
     }
 
-    fn plan(&self, cluster: LockHash) -> Option<StakePlan> {
+    fn plan(&self, cluster: ClusterId) -> Option<StakePlan> {
         Some(self.clusters.running(Some(cluster)).ok()?.stake_plan.clone())
     }
 
@@ -79,7 +79,7 @@ impl Host for StakeHost {
         verdict.for_deposit()
     }
 
-    async fn announce_deposit(&self, cluster: LockHash, progress: DepositProgress) {
+    async fn announce_deposit(&self, cluster: ClusterId, progress: DepositProgress) {
         let stake = self.of_cluster(cluster, |cluster| cluster.deposit.stake).unwrap_or_default();
         if let Ok(handles) = self.clusters.running(Some(cluster)) {
             let _stopping =
@@ -89,7 +89,7 @@ impl Host for StakeHost {
 
     async fn announce(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         requests: &[StakeAnnouncement],
     ) -> Option<Vec<StakeAnnouncement>> {
         let me =

@@ -23,7 +23,7 @@ use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
 use hearth_ssv_owner::{CopyWatch, SsvTasks};
 use hearth_status::Publisher;
-use hearth_types::{ChainSpec, LockHash};
+use hearth_types::{ChainSpec, ClusterId};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -192,7 +192,7 @@ impl StatusService {
     /// Parts of the node for the runner of a cluster. Drop them before [`Self::close`].
     pub(crate) fn services(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         metrics: Metrics,
         beacon: &Arc<BeaconNodes>,
         spec: &Arc<ChainSpec>,
@@ -212,13 +212,13 @@ impl StatusService {
     }
 
     /// Removes a cluster.
-    pub(crate) fn remove_cluster(&self, cluster: LockHash) {
+    pub(crate) fn remove_cluster(&self, cluster: ClusterId) {
         self.clusters.remove(cluster);
         self.events.send(StatusEvent::ClusterClosed(cluster));
     }
 
     /// Keeps a stopped cluster in the view, with the last known state. Requests about it get an error.
-    pub(crate) fn keep_in_view(&self, cluster: LockHash) {
+    pub(crate) fn keep_in_view(&self, cluster: ClusterId) {
         self.clusters.remove(cluster);
     }
 

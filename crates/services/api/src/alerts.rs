@@ -5,7 +5,7 @@
 
 mod diff;
 
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
 use crate::beacons::BeaconState;
@@ -23,7 +23,7 @@ pub struct Alert {
     pub kind: AlertKind,
     /// Affected cluster; `None` for all.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Severity of the alert.
     pub severity: Severity,
     /// Start of the problem, before the alert was raised.
@@ -72,7 +72,7 @@ pub struct SetCauseRequest {
     pub kind: AlertKind,
     /// ... its [`Alert::cluster`] ...
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// ... and its [`Alert::since_ms`].
     pub since_ms: u64,
     /// The cause in one line. Empty: the owner does not name one.
@@ -102,7 +102,7 @@ pub struct SnoozeRequest {
     pub kind: AlertKind,
     /// ... and [`Alert::cluster`].
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// End of the snooze; `None` ends it at once.
     pub until_ms: Option<u64>,
 }
@@ -521,7 +521,7 @@ impl AlertKind {
     }
 
     /// Subject of the alert, without values that change while it lasts.
-    pub fn subject(&self, cluster: Option<LockHash>) -> String {
+    pub fn subject(&self, cluster: Option<ClusterId>) -> String {
         let kind = serde_json::to_value(self).unwrap_or_default();
         let about = ALERT_SUBJECT.map(|field| kind.get(field).map(ToString::to_string).unwrap_or_default());
         let cluster = cluster.map(|cluster| cluster.to_string()).unwrap_or_default();

@@ -2,7 +2,7 @@
 //!
 //! The crate `hearth-status` words both.
 
-use hearth_types::{LockHash, Root, UnixMillis};
+use hearth_types::{ClusterId, Root, UnixMillis};
 use serde::{Deserialize, Serialize};
 
 /// Content of a charter.
@@ -96,7 +96,7 @@ pub struct CharterView {
 pub struct CharterRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Charters of a cluster.
@@ -143,7 +143,7 @@ pub struct ChangeCharterRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// The change.
     pub change: CharterChange,
 }
@@ -260,7 +260,7 @@ pub struct ReportNote {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct ReportFile {
     /// Cluster, by the hash of its lock.
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// The report.
     pub report: MonthReport,
     /// All notes that it is made from.
@@ -274,7 +274,7 @@ pub struct ReportFile {
 pub struct ReportRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// The month, such as `2026-11`. Default: the current one.
     pub month: Option<String>,
     /// Position of the first note to return. Default: none are returned.

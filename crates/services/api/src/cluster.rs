@@ -1,6 +1,6 @@
 //! Details of a cluster: facts from its lock, and the state of its validators on the chain.
 
-use hearth_types::{LockHash, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::exit::ExitDetail;
@@ -12,7 +12,7 @@ use crate::exit::ExitDetail;
 pub struct ClusterRequest {
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Details of a cluster.
@@ -21,7 +21,7 @@ pub struct ClusterRequest {
 pub struct ClusterReply {
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Name from the cluster definition.
     pub name: String,
     /// Name of its network, if that is a public one.

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use hearth_types::{DutyKind, ExecutionAddress, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, ExecutionAddress, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -359,7 +359,7 @@ pub(crate) trait TypeScriptList {
 pub struct ResumeRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// In committees of SSV Network: the account whose validators are resumed. Default: the only one that waits.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional, type = "string"))]
@@ -384,7 +384,7 @@ pub struct StatusRequest {}
 pub struct DutiesRequest {
     /// Only duties of this cluster.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Only duties of this validator.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub validator: Option<ValidatorIndex>,
@@ -512,7 +512,7 @@ mod tests {
     #[test]
     fn duties_are_filtered_and_limited_in_one_place() {
         let duty = |slot: u64, validator, missed| DutyRecord {
-            cluster: LockHash::new([slot as u8 % 2; 32]),
+            cluster: ClusterId::new([slot as u8 % 2; 32]),
             slot: Slot::new(slot),
             kind: DutyKind::Attester,
             due_ms: 0,
@@ -541,7 +541,7 @@ mod tests {
             ("all", all.clone(), vec![5, 4, 3, 2], false),
             (
                 "cluster",
-                DutiesRequest { cluster: Some(LockHash::new([1; 32])), ..all.clone() },
+                DutiesRequest { cluster: Some(ClusterId::new([1; 32])), ..all.clone() },
                 vec![5, 3],
                 false,
             ),

@@ -4,7 +4,7 @@
 //! added to the same validator. A small deposit therefore comes first, the node checks the chain, and only then
 //! the rest follows.
 
-use hearth_types::{Gwei, LockHash, Root, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, Root, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::beacons::BeaconState;
@@ -16,7 +16,7 @@ use crate::beacons::BeaconState;
 pub struct DepositRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Deposit files of a cluster. Each was read and checked again: roots, signatures, validators and withdrawal
@@ -181,7 +181,7 @@ pub enum DepositProgress {
 pub struct AnnounceDepositRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// State of the deposit.
     pub progress: DepositProgress,
 }
@@ -198,7 +198,7 @@ pub struct AnnounceDepositReply {}
 pub struct ConfirmOperatorRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Number of the operator.
     pub seat: u8,
     /// `false` withdraws the confirmation.
@@ -222,7 +222,7 @@ pub struct ConfirmOperatorReply {}
 pub struct PlanDepositsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Public keys of the validators. Default: all of the cluster.
     #[cfg_attr(test, ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,
@@ -250,7 +250,7 @@ pub struct PlanDepositsReply {
 pub struct SignDepositsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Public keys of the validators. Default: all of the cluster.
     #[cfg_attr(test, ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,
@@ -280,7 +280,7 @@ pub struct SignDepositsReply {
 pub struct FetchDepositsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Result of combining partial signatures.

@@ -2,7 +2,7 @@
 //!
 //! Facts have no addresses of computers, no names of people and no amounts, except what the owner types in.
 
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
 /// Maximum length of a text that the owner types in, in bytes.
@@ -159,7 +159,7 @@ pub struct DisclosureLine {
 pub struct DisclosureRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Facts about this node that the other operators can see.
@@ -194,7 +194,7 @@ pub struct DisclosureChange {
 pub struct DiscloseRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Decisions. All other facts stay as they are.
     pub changes: Vec<DisclosureChange>,
     /// Whether the node takes no part in agreements about restarts, absences and live drills.

@@ -2,7 +2,7 @@
 //!
 //! The crate `hearth-status` judges them and words the results.
 
-use hearth_types::{Gwei, LockHash};
+use hearth_types::{ClusterId, Gwei};
 use serde::{Deserialize, Serialize};
 
 /// Part that an operator's node depends on.
@@ -177,7 +177,7 @@ impl DiversityView {
 pub struct DiversityRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Change to try out. Nothing is stored.
     pub what_if: Option<OtherPart>,
 }
@@ -227,7 +227,7 @@ pub struct OfflineTogether {
 pub struct WhatIfRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Numbers of operators that are gone.
     pub operators: Vec<u8>,
     /// Client that has failed. All operators that depend on it are gone as well.
@@ -261,7 +261,7 @@ pub struct DescribeOperatorRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Number of the operator.
     pub operator: u8,
     /// The part.

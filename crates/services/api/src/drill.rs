@@ -1,6 +1,6 @@
 //! Live drills: an operator is silent, or a beacon node is unplugged, while the validators run.
 
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
 /// Failure that a drill tests.
@@ -44,7 +44,7 @@ pub struct DrillView {
 pub struct DrillRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// The decision.
     pub choice: DrillChoice,
 }

@@ -1,6 +1,6 @@
 //! Results of duties, with the reason for each miss. The crate `hearth-status` words the reasons.
 
-use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 /// Code of a duty that this node found on the chain afterwards, because it was off or had no beacon node.
@@ -19,7 +19,7 @@ pub const fn is_judged_by_chain(kind: DutyKind) -> bool {
 pub struct DutyRecord {
     /// Cluster that had the duty.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,
@@ -265,7 +265,7 @@ mod tests {
             ("the others did half of it", &both, missed(), chain(&[Some(1), None], 1, false), Mark::Missed),
         ] {
             let record = DutyRecord {
-                cluster: LockHash::new([1; 32]),
+                cluster: ClusterId::new([1; 32]),
                 slot: Slot::new(1),
                 kind: DutyKind::Attester,
                 due_ms: 0,

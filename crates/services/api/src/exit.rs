@@ -1,6 +1,6 @@
 //! Permanent exits of validators.
 
-use hearth_types::{LockHash, ValidatorPubkey};
+use hearth_types::{ClusterId, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 /// Signs the exits of validators for this operator. Once enough operators have signed, the validators exit, and
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub struct ExitRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Public keys of the validators.
     #[cfg_attr(test, ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,

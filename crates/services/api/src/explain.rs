@@ -1,6 +1,6 @@
 //! A missed duty as all operators saw it. The crate `hearth-status` finds the cause.
 
-use hearth_types::{DutyKind, LockHash, Slot};
+use hearth_types::{ClusterId, DutyKind, Slot};
 use serde::{Deserialize, Serialize};
 
 use crate::duty::{DutyStage, Trace};
@@ -12,7 +12,7 @@ use crate::duty::{DutyStage, Trace};
 pub struct ExplainDutyRequest {
     /// Cluster that had the duty.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,

@@ -1,6 +1,6 @@
 //! Fee recipient of a cluster's blocks.
 
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
 /// Proposes a fee recipient for this operator. It changes once enough operators propose the same address.
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct SetFeeRecipientRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// The address, with its checksum.
     pub fee_recipient: String,
     /// Withdraws this operator's open proposal instead. The address is not used.

@@ -158,7 +158,7 @@ pub fn apply(view: &mut NodeView, update: Update) -> Result<(), Gap> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_types::LockHash;
+    use hearth_types::ClusterId;
     use proptest::prelude::*;
 
     use super::*;
@@ -172,7 +172,7 @@ mod tests {
         (0_u8..4, prop::collection::vec(state, 0..4), any::<u32>()).prop_map(|(id, states, validators)| {
             let seat = |(number, state)| OperatorStatus { number, state, ..OperatorStatus::default() };
             ClusterView {
-                id: LockHash::new([id; 32]),
+                id: ClusterId::new([id; 32]),
                 name: format!("cluster {id}"),
                 needed: 2,
                 threshold: 2,

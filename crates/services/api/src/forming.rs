@@ -1,6 +1,6 @@
 //! A cluster that is being formed: planned, joined, confirmed, and created in a key ceremony.
 
-use hearth_types::{LockHash, ValidatorPubkey};
+use hearth_types::{ClusterId, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::reach::Reachability;
@@ -85,7 +85,7 @@ pub struct Forming {
 pub struct ClusterChangeView {
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Numbers of the operators that leave. With an organizer of an earlier version, the others learn them once
     /// all seats are taken.
     pub leaving: Vec<u8>,
@@ -260,7 +260,7 @@ pub enum SeatCheckKind {
 pub struct FormedCluster {
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Six words that identify it. All operators compare them before the first deposit. Not a secret.
     #[serde(default)]
     pub words: Vec<String>,
@@ -309,7 +309,7 @@ pub struct PlanClusterRequest {
 pub struct PlanChangeRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Numbers of the operators that leave. They take no part, so they need not be reachable.
     pub leaving: Vec<u8>,
     /// Whether a new operator joins.
@@ -352,7 +352,7 @@ pub struct ReadInviteRequest {
 pub struct ReadChangeRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Number of that operator.
     pub operator: u8,
 }
@@ -373,7 +373,7 @@ pub struct InviteReply {
     /// Lock hash of the existing cluster that is changed. `None`: the cluster is new.
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub change: Option<LockHash>,
+    pub change: Option<ClusterId>,
     /// Numbers of the operators that leave that cluster.
     #[serde(default)]
     pub leaving: Vec<u8>,

@@ -1,6 +1,6 @@
 //! Totals of the duties of the last days.
 
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 /// Period that a history covers.
@@ -49,7 +49,7 @@ impl Period {
 pub struct HistoryRequest {
     /// Only duties of this cluster.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Period up to now.
     pub period: Period,
 }

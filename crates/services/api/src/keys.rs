@@ -1,6 +1,6 @@
 //! Key shares of a node, and their backup in one file.
 
-use hearth_types::{LockHash, ValidatorPubkey};
+use hearth_types::{ClusterId, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::secret::Secret;
@@ -12,7 +12,7 @@ use crate::secret::Secret;
 pub struct KeysRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Public data of the key shares.
@@ -51,7 +51,7 @@ pub struct KeysReply {
 pub struct KeyGeneration {
     /// Lock hash of their cluster.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Time at which the node continued with newer ones.
     pub replaced_ms: u64,
     /// Number of operators that had one.
@@ -105,7 +105,7 @@ pub enum OldKeyShare {
 pub struct KeySwitch {
     /// Lock hash of the changed cluster.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Whether all operators have agreed on an epoch. It begins within a quarter of an hour.
     pub agreed: bool,
     /// Numbers of the operators that are not ready, or have not agreed on an epoch.
@@ -121,7 +121,7 @@ pub struct KeySwitch {
 pub struct ConfirmClientRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Confirms that the old key share of an operator is lost: it never signs again, on any computer and from any
@@ -132,7 +132,7 @@ pub struct ConfirmClientRequest {
 pub struct ConfirmLostShareRequest {
     /// Cluster that waits with newer ones, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Number of the operator.
     pub operator: u8,
     /// Whether the owner has read the effect and confirms it.
@@ -146,7 +146,7 @@ pub struct ConfirmLostShareRequest {
 pub struct DestroyOldSharesRequest {
     /// Cluster that continues with newer ones, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Whether the owner has read the effect and confirms it.
     pub confirmed: bool,
 }
@@ -180,7 +180,7 @@ pub struct KeyShare {
 pub struct BackUpRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Path of the new file, on the node's computer.
     pub path: String,
     /// Passphrase for the new file.
@@ -195,7 +195,7 @@ pub struct BackUpRequest {
 pub struct TestBackupRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Path of the file, on the node's computer.
     pub path: String,
     /// Passphrase of the file.
@@ -241,7 +241,7 @@ pub struct NewClusterReply {
     pub name: String,
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Number of this node's operator in the cluster.
     pub operator: u8,
     /// Validators, each with a key share.
@@ -264,7 +264,7 @@ pub struct BackupReply {
     pub cluster: String,
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
-    pub lock_hash: LockHash,
+    pub lock_hash: ClusterId,
     /// Number of the operator that made it.
     pub operator: u8,
     /// Validators, each with a key share that was opened and found in the lock.

@@ -4,7 +4,7 @@
 
 use std::ops::{Add, Sub};
 
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 use crate::duty::OnChain;
@@ -93,7 +93,7 @@ impl Sub for VoteSums {
 pub struct PerformanceRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Start of the time to show. Earlier attestations count as before. Default: the first duty of the cluster.
     pub since_ms: Option<u64>,
 }

@@ -1,6 +1,6 @@
 //! Settings of a node that a window can change. The others are only in `settings.toml`.
 
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
 /// Requests the settings.
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct SettingsRequest {
     /// Cluster with its own settings; `None` for those of the node.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Clusters in which this node reports to the other operators when it passed each stage of a missed duty.
@@ -46,7 +46,7 @@ pub struct ChangeSettingsRequest {
     /// Cluster to change. Only its own settings can be changed: where it listens, and the addresses of its
     /// operators.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Beacon nodes in order of preference. An address as shown in [`NodeSettings`] stands for the stored one
     /// with its secrets.
     pub beacon_nodes: Option<Vec<String>>,

@@ -1,6 +1,6 @@
 //! Signing history of attestations and blocks, and its exchange with other programs.
 
-use hearth_types::{Epoch, LockHash, Slot, ValidatorPubkey};
+use hearth_types::{ClusterId, Epoch, Slot, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 /// Requests a summary of the signing history.
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct SlashingRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Summary of the signing history.
@@ -71,7 +71,7 @@ pub struct SlashingExportRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
     #[serde(default)]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Absolute path of the new file.
     pub path: String,
     /// Keys in the file.
@@ -102,7 +102,7 @@ pub struct SlashingImportRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
     #[serde(default)]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Absolute path of the file. It identifies the validators by their group public keys or by those of this
     /// operator's shares.
     pub path: String,

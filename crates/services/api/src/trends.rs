@@ -1,6 +1,6 @@
 //! Earnings, operators and validators of a cluster over time. Days are those of UTC.
 
-use hearth_types::{Gwei, LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, Gwei, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 
 use crate::earnings::Earned;
@@ -12,7 +12,7 @@ use crate::earnings::Earned;
 pub struct TrendsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
     /// Whether to list each validator. That takes a moment for thousands.
     pub validators: bool,
 }

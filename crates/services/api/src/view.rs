@@ -7,7 +7,7 @@
 //! The crate `hearth-status` computes the checks, the alerts and the [`Health`] from the rest.
 
 use hearth_text::{capitalized, text};
-use hearth_types::{DutyKind, LockHash, ManagedClient, Slot};
+use hearth_types::{ClusterId, DutyKind, ManagedClient, Slot};
 use serde::{Deserialize, Serialize};
 
 use crate::absence::AbsencesView;
@@ -210,7 +210,7 @@ pub struct FailedCluster {
     /// Hash of its lock, if it can be backed up: it only belongs to another network than the beacon nodes.
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<LockHash>,
+    pub cluster: Option<ClusterId>,
 }
 
 /// Cluster of the node.
@@ -219,7 +219,7 @@ pub struct FailedCluster {
 pub struct ClusterView {
     /// Hash of its lock.
     #[cfg_attr(test, ts(type = "string"))]
-    pub id: LockHash,
+    pub id: ClusterId,
     /// Name from the cluster definition.
     pub name: String,
     /// State of its validators.
@@ -322,7 +322,7 @@ pub(crate) fn cluster_view() -> ClusterView {
     ClusterView {
         needed_until_ms: None,
         pause: None,
-        id: LockHash::new([1; 32]),
+        id: ClusterId::new([1; 32]),
         name: "four".into(),
         stage: ClusterStage::Active,
         refuses: None,

@@ -221,8 +221,8 @@ pub(crate) fn kept(text: &str) -> String {
     one_line(text, 2_000)
 }
 
-fn one_line(text: &str, most_chars: usize) -> String {
-    text.chars().take(most_chars).map(|c| if c.is_control() { ' ' } else { c }).collect()
+fn one_line(text: &str, max_chars: usize) -> String {
+    text.chars().take(max_chars).map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ mod watched;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use hearth_types::{AttestationData, Duty, Epoch, LockHash, ValidatorIndex};
+use hearth_types::{AttestationData, ClusterId, Duty, Epoch, ValidatorIndex};
 use tokio::sync::mpsc;
 
 use crate::history::{Balances, Whose};
@@ -85,7 +85,7 @@ pub struct DutyQuery {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct EpochsQuery {
     /// Cluster of the validators.
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// Epochs without results.
     pub epochs: RangeInclusive<Epoch>,
     /// Validators with a duty in each epoch.
@@ -96,7 +96,7 @@ pub struct EpochsQuery {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BalancesQuery {
     /// Cluster of the validators.
-    pub cluster: LockHash,
+    pub cluster: ClusterId,
     /// All validators of the cluster, instead of those of an earlier request.
     pub validators: Vec<ValidatorIndex>,
     /// Balances before this start. Only the first request of a cluster uses them.

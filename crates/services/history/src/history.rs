@@ -33,7 +33,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::history::{Effectiveness, HistoryReply, HistoryRequest};
 use hearth_api::performance::{PerformanceReply, VoteSums, WatchRequest, WatchedValidator};
 use hearth_text::text;
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 use tokio::sync::oneshot;
 
 pub use absence::{Checked, Missing};
@@ -61,11 +61,11 @@ enum Job {
     Read(Read),
     Duties(DutiesRequest, oneshot::Sender<rusqlite::Result<DutiesReply>>),
     DutyHistory(HistoryRequest, u64, oneshot::Sender<rusqlite::Result<HistoryReply>>),
-    Effectiveness(LockHash, u64, oneshot::Sender<rusqlite::Result<Effectiveness>>),
-    Checked(LockHash, oneshot::Sender<rusqlite::Result<Option<Checked>>>),
-    Nicknames(LockHash, oneshot::Sender<rusqlite::Result<Nicknames>>),
-    Balances(LockHash, oneshot::Sender<rusqlite::Result<Option<Balances>>>),
-    Earnings(LockHash, u64, oneshot::Sender<rusqlite::Result<EarningsView>>),
+    Effectiveness(ClusterId, u64, oneshot::Sender<rusqlite::Result<Effectiveness>>),
+    Checked(ClusterId, oneshot::Sender<rusqlite::Result<Option<Checked>>>),
+    Nicknames(ClusterId, oneshot::Sender<rusqlite::Result<Nicknames>>),
+    Balances(ClusterId, oneshot::Sender<rusqlite::Result<Option<Balances>>>),
+    Earnings(ClusterId, u64, oneshot::Sender<rusqlite::Result<EarningsView>>),
     Alerts(oneshot::Sender<rusqlite::Result<Vec<Alert>>>),
 }
 
@@ -96,27 +96,27 @@ impl DutyHistory {
     }
 
     /// Stores the last checked epoch. Never waits.
-    pub fn set_checked(&self, cluster: LockHash, checked: Checked) {
+    pub fn set_checked(&self, cluster: ClusterId, checked: Checked) {
         self.note(move |store| store.set_checked(cluster, &checked));
     }
 
     /// Adds duties during an absence of this operator, by hour since 1970. Never waits.
-    pub fn add_absence(&self, of: (LockHash, u8), hours: BTreeMap<u64, Missing>) {
+    pub fn add_absence(&self, of: (ClusterId, u8), hours: BTreeMap<u64, Missing>) {
         self.note(move |store| store.add_absence(of, &hours));
     }
 
     /// Adds results from the chain for attestations of an hour. Never waits.
-    pub fn settle_absence(&self, of: (LockHash, u64), asked: u32, results: BTreeMap<ValidatorIndex, bool>) {
+    pub fn settle_absence(&self, of: (ClusterId, u64), asked: u32, results: BTreeMap<ValidatorIndex, bool>) {
         self.note(move |store| store.settle_absence(of, asked, &results));
     }
 
     /// Stores the nickname of an operator. Never waits.
-    pub fn set_nickname(&self, cluster: LockHash, number: u8, nickname: String) {
+    pub fn set_nickname(&self, cluster: ClusterId, number: u8, nickname: String) {
         self.note(move |store| store.set_nickname(cluster, number, &nickname));
     }
 
     /// Stores new balances with the earnings since the last ones. Never waits.
-    pub fn store_balances(&self, cluster: LockHash, update: BalanceUpdate) {
+    pub fn store_balances(&self, cluster: ClusterId, update: BalanceUpdate) {
         self.note(move |store| store.store_balances(cluster, &update));
     }
 
@@ -155,22 +155,22 @@ impl DutyHistory {
     }
 
     /// Last checked epoch before this start.
-    pub async fn checked(&self, cluster: LockHash) -> Result<Option<Checked>, UiError> {
+    pub async fn checked(&self, cluster: ClusterId) -> Result<Option<Checked>, UiError> {
         self.ask(|reply| Job::Checked(cluster, reply)).await
     }
 
     /// Nicknames of the operators before this start.
-    pub async fn nicknames(&self, cluster: LockHash) -> Result<Nicknames, UiError> {
+    pub async fn nicknames(&self, cluster: ClusterId) -> Result<Nicknames, UiError> {
         self.ask(|reply| Job::Nicknames(cluster, reply)).await
     }
 
     /// Balances of the validators before this start.
-    pub async fn balances(&self, cluster: LockHash) -> Result<Option<Balances>, UiError> {
+    pub async fn balances(&self, cluster: ClusterId) -> Result<Option<Balances>, UiError> {
         self.ask(|reply| Job::Balances(cluster, reply)).await
     }
 
     /// Balance and earnings of a cluster, without their texts.
-    pub async fn earnings(&self, cluster: LockHash, now_ms: u64) -> Result<EarningsView, UiError> {
+    pub async fn earnings(&self, cluster: ClusterId, now_ms: u64) -> Result<EarningsView, UiError> {
         self.ask(|reply| Job::Earnings(cluster, now_ms, reply)).await
     }
 
@@ -187,7 +187,7 @@ impl DutyHistory {
     /// Result of `read` for the duties of a cluster since a time, oldest first.
     pub async fn read_duties<A: Send + 'static>(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         since_ms: u64,
         read: impl FnOnce(&mut dyn Iterator<Item = DutyRecord>) -> A + Send + 'static,
     ) -> Result<A, UiError> {
@@ -200,14 +200,14 @@ impl DutyHistory {
     }
 
     /// Effectiveness of a cluster in the last day, week and month.
-    pub async fn effectiveness(&self, cluster: LockHash, now_ms: u64) -> Result<Effectiveness, UiError> {
+    pub async fn effectiveness(&self, cluster: ClusterId, now_ms: u64) -> Result<Effectiveness, UiError> {
         self.ask(|reply| Job::Effectiveness(cluster, now_ms, reply)).await
     }
 
     /// Attestations of a cluster since a time or its first one, and those from before, without their words.
     pub async fn performance(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         times: (Option<u64>, u64),
     ) -> Result<PerformanceReply, UiError> {
         compared::check_start(times)?;

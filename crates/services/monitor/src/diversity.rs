@@ -11,7 +11,7 @@ use hearth_history::DutyHistory;
 use hearth_home::clock::day;
 use hearth_status::{offline_together, offline_without, typed_parts, what_if, with_other_part};
 use hearth_text::text;
-use hearth_types::{LockHash, UnixMillis};
+use hearth_types::{ClusterId, UnixMillis};
 
 /// Knowledge of a node about the past of its clusters.
 #[derive(Clone, Copy)]
@@ -112,7 +112,7 @@ fn since(view: &NodeView) -> u64 {
 }
 
 /// Cluster with this id, or the only one if no id is given.
-fn find(view: &NodeView, wanted: Option<LockHash>) -> Result<&ClusterView, UiError> {
+fn find(view: &NodeView, wanted: Option<ClusterId>) -> Result<&ClusterView, UiError> {
     let mut clusters = view.clusters.iter().filter(|cluster| wanted.is_none_or(|wanted| cluster.id == wanted));
     match (clusters.next(), clusters.next()) {
         (Some(only), None) => Ok(only),

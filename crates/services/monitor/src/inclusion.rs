@@ -19,7 +19,7 @@ use hearth_history::chain_search::{
 };
 use hearth_history::{DutyHistory, Whose};
 use hearth_home::clock;
-use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, LockHash, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis, ValidatorIndex};
 use tokio::sync::{mpsc, watch};
 
 use crate::metrics::Metrics;
@@ -52,21 +52,21 @@ struct Receiver {
 
 /// Receivers in the running clusters. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct ClusterReceivers(Arc<Mutex<BTreeMap<LockHash, Receiver>>>);
+pub struct ClusterReceivers(Arc<Mutex<BTreeMap<ClusterId, Receiver>>>);
 
 impl ClusterReceivers {
     /// Adds a cluster that runs.
-    pub fn add(&self, cluster: LockHash, listener: ChainListener, metrics: Metrics) {
+    pub fn add(&self, cluster: ClusterId, listener: ChainListener, metrics: Metrics) {
         self.all().insert(cluster, Receiver { listener, metrics });
     }
 
     /// Removes a cluster that has ended.
-    pub fn remove(&self, cluster: LockHash) {
+    pub fn remove(&self, cluster: ClusterId) {
         self.all().remove(&cluster);
     }
 
     /// Running clusters.
-    pub fn ids(&self) -> Vec<LockHash> {
+    pub fn ids(&self) -> Vec<ClusterId> {
         self.all().keys().copied().collect()
     }
 
@@ -75,11 +75,11 @@ impl ClusterReceivers {
         self.all().values().for_each(|receiver| (receiver.listener)(ChainNews::Event(event)));
     }
 
-    fn find(&self, cluster: LockHash) -> Option<Receiver> {
+    fn find(&self, cluster: ClusterId) -> Option<Receiver> {
         self.all().get(&cluster).cloned()
     }
 
-    fn all(&self) -> MutexGuard<'_, BTreeMap<LockHash, Receiver>> {
+    fn all(&self) -> MutexGuard<'_, BTreeMap<ClusterId, Receiver>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -313,7 +313,7 @@ async fn add_proposals(search: &mut Search, balances: &BalanceSearch, beacon: &B
     }
 }
 
-const fn unseen(cluster: LockHash, duty: Duty, validators: Vec<ValidatorIndex>) -> DutyQuery {
+const fn unseen(cluster: ClusterId, duty: Duty, validators: Vec<ValidatorIndex>) -> DutyQuery {
     DutyQuery { whose: Whose::Cluster(cluster), duty, validators, is_ours: false }
 }
 

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_status::Publisher;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use prometheus_client::registry::Registry;
 
 pub use cluster::Fraction;
@@ -26,12 +26,12 @@ pub(crate) use status::severity_label;
 #[derive(Clone, Default)]
 pub struct Registered {
     registry: Arc<Mutex<Registry>>,
-    clusters: Arc<Mutex<BTreeMap<LockHash, Metrics>>>,
+    clusters: Arc<Mutex<BTreeMap<ClusterId, Metrics>>>,
 }
 
 impl Registered {
     /// Adds a cluster. Another attempt to start it gets the same metrics.
-    pub fn cluster(&mut self, id: LockHash, name: &str) -> Metrics {
+    pub fn cluster(&mut self, id: ClusterId, name: &str) -> Metrics {
         let register = || {
             let labels = [("cluster_hash", id.to_string()), ("cluster_name", name.to_owned())];
             let labels = labels.map(|(label, value)| (Cow::Borrowed(label), Cow::Owned(value)));
@@ -71,7 +71,7 @@ mod tests {
     #[test]
     fn another_attempt_to_start_a_cluster_adds_no_second_metrics() {
         let mut registered = Registered::default();
-        let mut start = || registered.cluster(LockHash::new([1; 32]), "office");
+        let mut start = || registered.cluster(ClusterId::new([1; 32]), "office");
         start().readiness(&hearth_slashing::SigningReadiness::Halted { slashed: 1 });
         start().readiness(&hearth_slashing::SigningReadiness::Ready);
         let text = registered.text();
@@ -86,7 +86,7 @@ mod tests {
         let duty = Duty { slot: Slot::new(5), kind: DutyKind::Proposer };
         let leader = operator(1);
         let event = DutyEvent::PrepareWithheld { duty, leader, reason: "another chain".into() };
-        registered.cluster(LockHash::new([1; 32]), "office").duty(&event);
+        registered.cluster(ClusterId::new([1; 32]), "office").duty(&event);
         let text = registered.text();
         let name = "hearth_consensus_withheld_total{";
         let shown: Vec<_> = text.lines().filter(|line| line.starts_with(name)).collect();

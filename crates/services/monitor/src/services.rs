@@ -7,7 +7,7 @@ use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
 use hearth_history::DutyHistory;
 use hearth_runtime::TaskMonitor;
-use hearth_types::{ChainSpec, LockHash, ValidatorPubkey};
+use hearth_types::{ChainSpec, ClusterId, ValidatorPubkey};
 
 use crate::metrics::Metrics;
 use crate::status::{ClusterStatusSender, DutyFinder, Membership};
@@ -43,5 +43,5 @@ pub trait ClusterHost: Send + Sync {
     fn open(&self, membership: Membership) -> (ClusterStatusSender, Metrics);
 
     /// Removes such a cluster.
-    fn close(&self, cluster: LockHash);
+    fn close(&self, cluster: ClusterId);
 }

@@ -38,7 +38,7 @@ use hearth_home::clock;
 use hearth_runtime::{Mailbox, TaskMonitor, join_within};
 use hearth_status::{Machine, Publisher, checks, judge, restart_time};
 use hearth_text::text;
-use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, LockHash, Network, UnixMillis};
+use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, ForkName, Network, UnixMillis};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -168,7 +168,7 @@ struct StatusTask {
     add_up_at: Instant,
     view: NodeView,
     /// State of each cluster in the view.
-    states: BTreeMap<LockHash, ClusterState>,
+    states: BTreeMap<ClusterId, ClusterState>,
     publisher: Publisher,
     alerts: AlertTracker,
     alert_store: AlertStore,
@@ -285,7 +285,7 @@ impl StatusTask {
     }
 
     /// Handles an event of a cluster. Ignores clusters that are not in the view.
-    fn handle_cluster(&mut self, id: LockHash, event: ClusterEvent, now: UnixMillis) {
+    fn handle_cluster(&mut self, id: ClusterId, event: ClusterEvent, now: UnixMillis) {
         match &event {
             ClusterEvent::SsvRead(is_read) => self.alerts.read_ssv(id, *is_read),
             ClusterEvent::ConnectionsRejected(count, source) => {
@@ -316,7 +316,7 @@ impl StatusTask {
     }
 
     /// Handles the result of a search. Ignores clusters that are not in the view.
-    fn handle_finding(&mut self, id: LockHash, finding: Finding, now: UnixMillis) {
+    fn handle_finding(&mut self, id: ClusterId, finding: Finding, now: UnixMillis) {
         let finding = match finding {
             Finding::Attested(attested) => return self.handle_attested(id, attested),
             Finding::BalancesUpdated(update) => return self.store_balances(id, *update),
@@ -337,7 +337,7 @@ impl StatusTask {
     }
 
     /// Starts the search for the balances of a cluster, once its validators and their last balances are known.
-    fn search_balances(&self, id: LockHash) {
+    fn search_balances(&self, id: ClusterId) {
         if let Some(Followed { chain_search: Some(chain_search), .. }) = &self.followed
             && let Some(query) = self.states.get(&id).and_then(ClusterState::balances_query)
         {
@@ -406,7 +406,7 @@ impl StatusTask {
     }
 
     /// Loads duties, nicknames and balances from before this start.
-    fn load_history(&self, cluster: LockHash) {
+    fn load_history(&self, cluster: ClusterId) {
         let events = self.events.of(cluster);
         let Some(history) = self.history.clone() else { return events.found(Finding::Checked(None)) };
         tokio::spawn(async move {
@@ -421,7 +421,7 @@ impl StatusTask {
     }
 
     /// Stores balances and earnings. The view shows them at once.
-    fn store_balances(&mut self, cluster: LockHash, update: BalanceUpdate) {
+    fn store_balances(&mut self, cluster: ClusterId, update: BalanceUpdate) {
         if let Some(history) = &self.history {
             history.store_balances(cluster, update);
             self.add_up_at = Instant::now();

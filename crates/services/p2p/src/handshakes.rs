@@ -19,7 +19,7 @@ pub(crate) struct Handshakes {
     most: usize,
     pending: HashMap<ConnectionId, IpAddr>,
     /// Limit for connections after the handshake.
-    most_established: usize,
+    max_established: usize,
     established: HashMap<ConnectionId, IpAddr>,
 }
 
@@ -35,8 +35,8 @@ impl Handshakes {
     }
 
     /// Creates the limits of a host that accepts every peer.
-    pub(crate) fn for_all(most: usize, most_established: usize) -> Self {
-        Self { most, pending: HashMap::new(), most_established, established: HashMap::new() }
+    pub(crate) fn for_all(most: usize, max_established: usize) -> Self {
+        Self { most, pending: HashMap::new(), max_established, established: HashMap::new() }
     }
 }
 
@@ -95,7 +95,7 @@ impl NetworkBehaviour for Handshakes {
     ) -> Result<THandler<Self>, ConnectionDenied> {
         self.pending.remove(&connection);
         if let Some(home) = home_of(from) {
-            if self.established.values().filter(|other| **other == home).count() >= self.most_established {
+            if self.established.values().filter(|other| **other == home).count() >= self.max_established {
                 return Err(ConnectionDenied::new(TooMany(home)));
             }
             self.established.insert(connection, home);

@@ -29,9 +29,9 @@ use hearth_api::view::{
 };
 use hearth_status::{Absence, AlertEngine, Machine, Miss, Transition, check, checks, judge};
 use hearth_testkit::cluster_view;
-use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
 
-const CLUSTER: LockHash = LockHash::new([7; 32]);
+const CLUSTER: ClusterId = ClusterId::new([7; 32]);
 const SLOT_MS: u64 = 12_000;
 const SLOTS_PER_EPOCH: u64 = 32;
 const MINUTE: u64 = 60_000;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use hearth_files::write::replace_private;
 use hearth_slashing::RollbackMarker;
 use hearth_text::text;
-use hearth_types::{Epoch, LockHash, ShareIndex};
+use hearth_types::{ClusterId, Epoch, ShareIndex};
 use thiserror::Error;
 
 use crate::Installation;
@@ -30,7 +30,7 @@ impl RollbackMarkerFile {
     /// Opens the marker of one operator. A computer may run several operators of a cluster.
     ///
     /// Errors: [`CopyRuns`].
-    pub fn of(installation: &Installation, cluster: LockHash, share: ShareIndex) -> Result<Self, CopyRuns> {
+    pub fn of(installation: &Installation, cluster: ClusterId, share: ShareIndex) -> Result<Self, CopyRuns> {
         let cluster = cluster.to_string();
         let path = installation.records().join(format!("{}-{share}.json", cluster.trim_start_matches("0x")));
         let lock = lock(&path.with_extension("lock"))?;
@@ -85,7 +85,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let installation = Installation::at(folder.path().join("state"));
         let take = |cluster, share| {
-            RollbackMarkerFile::of(&installation, LockHash::new([cluster; 32]), ShareIndex::new(share).unwrap())
+            RollbackMarkerFile::of(
+                &installation,
+                ClusterId::new([cluster; 32]),
+                ShareIndex::new(share).unwrap(),
+            )
         };
         let first = take(1, 1).unwrap();
         assert!(take(1, 1).unwrap_err().to_string().contains("another copy"));

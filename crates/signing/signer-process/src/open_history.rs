@@ -177,7 +177,7 @@ mod tests {
     use hearth_home::folder::{BACKUP_MARK, CHANGED_MARK};
     use hearth_slashing::{EpochStart, FenceUpdate};
     use hearth_testkit::chain_spec;
-    use hearth_types::{LockHash, SigningRoot, UnsignedAttestation};
+    use hearth_types::{ClusterId, SigningRoot, UnsignedAttestation};
 
     use super::*;
 
@@ -331,8 +331,8 @@ mod tests {
             let mut home = Home::new();
             let folder = home.place.path().join("cluster");
             let previous = PreviousCluster {
-                lock: LockHash::new([1; 32]),
-                next: LockHash::new([2; 32]),
+                lock: ClusterId::new([1; 32]),
+                next: ClusterId::new([2; 32]),
                 threshold: 3,
                 operators: Vec::new(),
                 was_member: true,

@@ -3,7 +3,7 @@
 //! Source: ssv-network.md 3.
 
 use hearth_ssv::OperatorSet;
-use hearth_types::{ChainSpec, LockHash, Slot, ValidatorPubkey};
+use hearth_types::{ChainSpec, ClusterId, Slot, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 
 /// Name of a set of operators.
@@ -25,8 +25,8 @@ impl CommitteeId {
     }
 
     /// Its id among the clusters of a node.
-    pub const fn cluster(self) -> LockHash {
-        LockHash::new(self.0)
+    pub const fn cluster(self) -> ClusterId {
+        ClusterId::new(self.0)
     }
 }
 

@@ -207,14 +207,14 @@ impl Consensus {
     ) -> Option<Message<Root, Proof>> {
         let is_change = kind == MessageKind::RoundChange;
         let prepared_round = Round::new(qbft_message.prepared_round);
-        let most_bytes = match kind {
+        let max_bytes = match kind {
             MessageKind::Prepare => MAX_PREPARE_BYTES,
             MessageKind::RoundChange => MAX_ROUND_CHANGE_BYTES,
             _ => usize::MAX,
         };
         // All COMMITs of a decision must have the same bytes.
         if (prepared_round.is_some() && !is_change)
-            || envelope.ssz_bytes_len() - envelope.value.len() > most_bytes
+            || envelope.ssz_bytes_len() - envelope.value.len() > max_bytes
             || qbft_message.prepared_round > qbft_message.round
             || envelope.content.address != self.address.to_bytes()
         {

@@ -151,7 +151,7 @@ impl MessageValidator {
         }
         ignore_if(now < timely_from(spec, role, slot), "early")?;
         ignore_if(now >= late_from(spec, role, slot), "late")?;
-        self.sent.check_duties(spec, envelope, &address, slot, || self.most_duties(role, slot, listed))
+        self.sent.check_duties(spec, envelope, &address, slot, || self.max_duties(role, slot, listed))
     }
 
     fn check_items(&self, address: &Address, partials: &Partials, listed: &Listed) -> Judged {
@@ -178,7 +178,7 @@ impl MessageValidator {
     }
 
     /// Most slots of an epoch in which an executor has this role.
-    fn most_duties(&self, role: Role, slot: Slot, listed: &Listed) -> usize {
+    fn max_duties(&self, role: Role, slot: Slot, listed: &Listed) -> usize {
         let syncs =
             || listed.validators.iter().any(|validator| self.facts.may_sync(&self.spec, slot, validator));
         match role {

@@ -107,7 +107,7 @@ fn gossip(peer: libp2p::PeerId, config: &Config) -> Result<Gossipsub, StartError
         .duplicate_cache_time(550 * HEARTBEAT)
         // With room for the topic, the author and the frame. The library applies the limit to all that it has read,
         // which includes up to 8 KiB of the next messages, and then drops the stream.
-        .max_transmit_size(config.most_bytes + (9 << 10))
+        .max_transmit_size(config.max_bytes + (9 << 10))
         // An SSV node may announce 32 lists of 1,500 ids at once. The library's own limit is below one list.
         .max_control_message_size(32 * (1_500 * 14 + 64))
         .validation_mode(gossipsub::ValidationMode::Permissive)

@@ -24,7 +24,7 @@ pub struct Config {
     /// Length of an epoch.
     pub epoch: Duration,
     /// Largest message, in bytes.
-    pub most_bytes: usize,
+    pub max_bytes: usize,
 }
 
 /// Settings of the search for peers.

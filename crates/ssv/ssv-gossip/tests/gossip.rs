@@ -24,7 +24,7 @@ fn config(key: u8, peers: &[&Gossip]) -> Config {
         discovery: None,
         peers: peers.iter().map(|peer| peer.status().borrow().address.clone()).collect(),
         epoch: Duration::from_secs(384),
-        most_bytes: 1_000,
+        max_bytes: 1_000,
     }
 }
 

@@ -21,7 +21,7 @@ use hearth_ssv::contract::{
 };
 use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
 use hearth_ssv_duties::{Directory, Input, MessageValidator, OwnerEvent};
-use hearth_ssv_owner::PATIENCE;
+use hearth_ssv_owner::BACKOFF_FACTOR;
 use hearth_ssv_owner::commands::{ChainError, WATCHED_BLOCKS, advance};
 use hearth_types::{ChainSpec, ContractLog, UnixMillis, ValidatorPubkey};
 use tokio::sync::watch;
@@ -133,7 +133,7 @@ impl Registry {
                     }
                     followed.state = NetworkState::of_operator(&self.key);
                     followed.has_changed = true;
-                    pause = pause.max(began.elapsed() * PATIENCE);
+                    pause = pause.max(began.elapsed() * BACKOFF_FACTOR);
                     Reading::Gap(error.to_string())
                 }
                 Err(Stop::Chain(error)) => Reading::Failed(error.to_string()),

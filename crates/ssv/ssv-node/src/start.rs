@@ -19,7 +19,7 @@ use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
 use hearth_ssv_gossip::{self as gossip, Gossip};
 use hearth_ssv_owner::serve_ceremonies;
-use hearth_types::{ChainSpec, LockHash, OperatorIndex};
+use hearth_types::{ChainSpec, ClusterId, OperatorIndex};
 use sha2::{Digest, Sha256};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinSet, spawn_blocking};
@@ -101,7 +101,7 @@ impl OpenOperator {
     }
 
     /// Name of the operator among the runners of a node.
-    pub fn id(&self) -> LockHash {
+    pub fn id(&self) -> ClusterId {
         id_of(&self.key)
     }
 
@@ -246,8 +246,8 @@ async fn run(
     duties.await.unwrap_or(Err(DriverError::Fault))
 }
 
-fn id_of(key: &OperatorPublicKey) -> LockHash {
-    LockHash::new(Sha256::digest(key.as_str()).into())
+fn id_of(key: &OperatorPublicKey) -> ClusterId {
+    ClusterId::new(Sha256::digest(key.as_str()).into())
 }
 
 /// SSV network on the chain of the beacon nodes. A private one counts on a chain that Hearth does not know, too.
@@ -286,7 +286,7 @@ fn gossip_config(
         }),
         peers: own.peers.clone(),
         epoch: Duration::from_millis(spec.slot_ms().saturating_mul(spec.slots_per_epoch())),
-        most_bytes: wire::MAX_BYTES,
+        max_bytes: wire::MAX_BYTES,
     })
 }
 

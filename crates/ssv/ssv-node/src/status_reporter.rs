@@ -16,7 +16,7 @@ use hearth_ssv_duties::{Committee, CommitteeId};
 use hearth_ssv_gossip::{Status, Subnets};
 use hearth_text::{listed, text};
 use hearth_types::typed::checksum_address;
-use hearth_types::{LockHash, OperatorIndex};
+use hearth_types::{ClusterId, OperatorIndex};
 
 use crate::operator::{Operator, Reading, Standing};
 
@@ -31,7 +31,7 @@ pub enum Progress<'a> {
 }
 
 /// Receives these events. It must return at once.
-pub type Observer = Arc<dyn Fn(LockHash, Progress<'_>) + Send + Sync>;
+pub type Observer = Arc<dyn Fn(ClusterId, Progress<'_>) + Send + Sync>;
 
 /// Committee in the view.
 struct Open {

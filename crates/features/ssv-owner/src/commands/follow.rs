@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hearth_home::clock;
-use hearth_ssv::contract::{AnnouncedFee, ClusterId, IgnoredBecause, NetworkState, OperatorFacts};
+use hearth_ssv::contract::{AnnouncedFee, IgnoredBecause, NetworkState, OperatorFacts, SsvClusterId};
 use hearth_ssv::{OperatorId, OwnerAddress};
 
 use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
@@ -93,7 +93,7 @@ impl Chain {
     }
 
     /// Number of validators that were removed within a day, by their cluster.
-    fn recently_removed(&self) -> BTreeMap<ClusterId, u32> {
+    fn recently_removed(&self) -> BTreeMap<SsvClusterId, u32> {
         let newest = self.state.position().map_or(0, |block| block.number);
         let is_recent = |block: u64| block.saturating_add(REPORTED_BLOCKS) > newest;
         let mut removed: BTreeMap<_, u32> = BTreeMap::new();

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use hearth_files::state::{SSV_VALIDATORS, StateFile};
-use hearth_ssv::contract::{ClusterId, Registration};
+use hearth_ssv::contract::{Registration, SsvClusterId};
 use hearth_ssv::{OperatorId, OperatorSet, OwnerAddress, OwnerNonce};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ impl SavedRegistration {
     fn read(self) -> Option<(ValidatorPubkey, Registration)> {
         let owner = OwnerAddress::new(self.owner)?;
         let operators = OperatorSet::new(self.operators).ok()?;
-        Some((self.validator, Registration { cluster: ClusterId { owner, operators }, nonce: self.nonce }))
+        Some((self.validator, Registration { cluster: SsvClusterId { owner, operators }, nonce: self.nonce }))
     }
 }
 
@@ -93,7 +93,7 @@ mod tests {
     fn registered(validator: u8) -> (ValidatorPubkey, Registration) {
         let owner = OwnerAddress::new(ExecutionAddress::new([7; 20])).unwrap();
         let operators = (1..5).map(|id| OperatorId::new(id).unwrap()).collect();
-        let cluster = ClusterId { owner, operators: OperatorSet::new(operators).unwrap() };
+        let cluster = SsvClusterId { owner, operators: OperatorSet::new(operators).unwrap() };
         (ValidatorPubkey::new([validator; 48]), Registration { cluster, nonce: OwnerNonce::after(3) })
     }
 

@@ -7,7 +7,7 @@ use hearth_api::wallet::{DataPart, Transaction};
 use hearth_beacon::{BeaconError, CallOutcome, Problem};
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_ssv::contract::{
-    self, ClusterId, ClusterSnapshot, ContractRefusal, Costs, Currency, Funding, OwnerAction,
+    self, ClusterSnapshot, ContractRefusal, Costs, Currency, Funding, OwnerAction, SsvClusterId,
     check_registration, first_transaction,
 };
 use hearth_ssv::keyshares::Registration;
@@ -171,7 +171,7 @@ impl Chain {
     }
 
     /// Validators of a cluster that its operators know.
-    pub(super) fn members(&self, cluster: &ClusterId) -> Vec<ValidatorPubkey> {
+    pub(super) fn members(&self, cluster: &SsvClusterId) -> Vec<ValidatorPubkey> {
         let members = self.state.registrations().filter(|(_, known)| known.cluster == *cluster);
         members.map(|(validator, _)| *validator).collect()
     }
@@ -179,7 +179,7 @@ impl Chain {
     /// Stake that the contract counts for a cluster, in ETH.
     pub(super) async fn reported_stake(
         &self,
-        cluster: (&ClusterId, &ClusterSnapshot),
+        cluster: (&SsvClusterId, &ClusterSnapshot),
     ) -> Result<u64, ChainError> {
         if cluster.1.validators == 0 {
             return Ok(0);
@@ -189,7 +189,11 @@ impl Chain {
     }
 
     /// Balance of a cluster, and its costs with this stake in ETH.
-    async fn costs(&self, cluster: (&ClusterId, &ClusterSnapshot), stake: u64) -> Result<Funding, ChainError> {
+    async fn costs(
+        &self,
+        cluster: (&SsvClusterId, &ClusterSnapshot),
+        stake: u64,
+    ) -> Result<Funding, ChainError> {
         let network = self.network;
         let (id, snapshot) = cluster;
         let mut fees = self.answer(&network.network_fee()).await?;

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{
-    ClusterId, ClusterSnapshot, CopiedShares, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
-    RegistrationProblem, USUAL_DAYS, ether,
+    ClusterSnapshot, CopiedShares, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
+    RegistrationProblem, SsvClusterId, USUAL_DAYS, ether,
 };
 use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey, OwnerAddress, OwnerNonce};
 use hearth_text::text;
@@ -61,7 +61,7 @@ impl FromStr for Subject {
 #[derive(Clone, Debug)]
 pub struct ClusterReport {
     /// Owner and operators.
-    pub cluster: ClusterId,
+    pub cluster: SsvClusterId,
     /// State after the latest event.
     pub snapshot: ClusterSnapshot,
     /// Balance and costs. `None`: the cluster was liquidated, or has no validator.
@@ -241,7 +241,7 @@ impl Chain {
         copies.iter().take(MAX_VALIDATORS).map(|copied| sentence(&copied.to_string())).collect()
     }
 
-    pub(super) async fn report(&self, cluster: ClusterId) -> Result<ClusterReport, ChainError> {
+    pub(super) async fn report(&self, cluster: SsvClusterId) -> Result<ClusterReport, ChainError> {
         let snapshot = self.state.cluster(&cluster);
         let is_running = snapshot.is_active && snapshot.validators > 0;
         let funding = if is_running { Some(self.funding((&cluster, &snapshot)).await?) } else { None };
@@ -289,7 +289,10 @@ impl Chain {
         Ok(warnings)
     }
 
-    async fn balance(&self, cluster: (&ClusterId, &ClusterSnapshot)) -> Result<(Currency, u128), ChainError> {
+    async fn balance(
+        &self,
+        cluster: (&SsvClusterId, &ClusterSnapshot),
+    ) -> Result<(Currency, u128), ChainError> {
         let network = self.network;
         // The contract refuses the question for a cluster with the other currency.
         Ok(match self.try_answer(&network.balance(cluster, Currency::Eth)).await? {
@@ -300,7 +303,7 @@ impl Chain {
 
     async fn funding(
         &self,
-        cluster: (&ClusterId, &ClusterSnapshot),
+        cluster: (&SsvClusterId, &ClusterSnapshot),
     ) -> Result<(Currency, Funding), ChainError> {
         let network = self.network;
         let (currency, balance) = self.balance(cluster).await?;

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use hearth_home::folder::LOCK;
-use hearth_ssv::contract::{ClusterId, ClusterSnapshot, OwnerAction};
+use hearth_ssv::contract::{ClusterSnapshot, OwnerAction, SsvClusterId};
 use hearth_types::ContractCall;
 
 use super::*;
@@ -31,7 +31,7 @@ fn transaction(
     snapshot: ClusterSnapshot,
     value: u128,
 ) -> ContractCall {
-    let cluster = ClusterId { owner: owner(), operators: shares.operators().set().clone() };
+    let cluster = SsvClusterId { owner: owner(), operators: shares.operators().set().clone() };
     network().transaction(action, (&cluster, &snapshot), value)
 }
 
@@ -119,7 +119,7 @@ fn accounts_that_registered_validators_of_this_node_are_followed() {
     std::fs::write(cluster.join("settings.toml"), "execution-client = 'http://127.0.0.1:8545'").unwrap();
     let shares = &split(folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
     let registration = hearth_ssv::contract::Registration {
-        cluster: ClusterId { owner: owner(), operators: shares.operators().set().clone() },
+        cluster: SsvClusterId { owner: owner(), operators: shares.operators().set().clone() },
         nonce: shares.nonce(),
     };
     RegisteredValidators::from_iter([(shares.validator(), registration)]).save(&cluster).unwrap();

@@ -45,7 +45,7 @@ pub(crate) struct Contract {
     /// Age of the newest block.
     pub(crate) age_ms: u64,
     /// Largest range of blocks for logs.
-    most_blocks: u64,
+    max_blocks: u64,
     /// Whether the client has lost the events of removed validators.
     pub(crate) omits_removals: bool,
     /// Blocks whose events the client leaves out without an error.
@@ -105,7 +105,7 @@ impl Contract {
             head: 250_000,
             fork: u64::MAX,
             age_ms: 0,
-            most_blocks: 60_000,
+            max_blocks: 60_000,
             omits_removals: false,
             lost: BTreeSet::new(),
             pruned_before: 0,
@@ -364,7 +364,7 @@ impl Contract {
                 self.requested.push((from, to));
                 if from < self.pruned_before {
                     Err(json!({ "code": self.pruned_code, "message": "pruned history unavailable" }))
-                } else if to - from < self.most_blocks {
+                } else if to - from < self.max_blocks {
                     let logs = self.logs.iter().filter(|log| (from..=to).contains(&log.block.number));
                     let is_lost = |log: &&ContractLog| {
                         self.lost.contains(&log.block.number)

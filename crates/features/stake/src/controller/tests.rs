@@ -42,7 +42,7 @@ pub(crate) struct Script {
     calls: BTreeMap<Vec<u8>, Vec<u8>>,
     pub(crate) logs: Vec<ContractLog>,
     /// Largest range of blocks that it searches.
-    pub(crate) most_blocks: Option<u64>,
+    pub(crate) max_blocks: Option<u64>,
 }
 
 impl Script {
@@ -94,7 +94,7 @@ impl Reader for Script {
         let matches = |log: &&ContractLog| {
             log.contract == filter.contract && (filter.from..=filter.to).contains(&log.block.number)
         };
-        let is_allowed = self.most_blocks.is_none_or(|most| filter.to - filter.from < most);
+        let is_allowed = self.max_blocks.is_none_or(|most| filter.to - filter.from < most);
         is_allowed.then(|| self.logs.iter().filter(matches).cloned().collect())
     }
 }
@@ -195,11 +195,11 @@ async fn manager_names_its_owner_and_each_role_that_can_take_the_stake() {
 
 #[tokio::test]
 async fn manager_without_an_owner_names_its_recipient_only_with_all_its_history() {
-    let mut script = Script { most_blocks: Some(5_000), ..manager(NO_ONE, &[(1, 0x01)]) };
+    let mut script = Script { max_blocks: Some(5_000), ..manager(NO_ONE, &[(1, 0x01)]) };
     let shown = script.shown(manager_address()).await;
     assert!(shown.warning && shown.summary.contains("can only go") && names(&shown.summary, 0x77), "{shown:?}");
 
-    let refusing = Script { most_blocks: Some(10), ..manager(NO_ONE, &[(1, 0x01)]) };
+    let refusing = Script { max_blocks: Some(10), ..manager(NO_ONE, &[(1, 0x01)]) };
     script.logs.retain(|log| log.block.number > CREATION);
     script.log(CREATION, factory(), CREATED, ADDRESS);
     for script in [script, refusing] {

@@ -28,7 +28,7 @@ pub(crate) fn cases() -> Vec<Case> {
         (
             SOURCE,
             take,
-            |it| (it.limits.most_withdrawals, it.withdrawals) = (1, vec![pending(9, 1)]),
+            |it| (it.limits.max_withdrawals, it.withdrawals) = (1, vec![pending(9, 1)]),
             Rule::WithdrawalQueueFull,
         ),
         (SOURCE, moving, |it| it.withdrawals.push(pending(SOURCE, 1)), Rule::WithdrawalPending),

@@ -306,7 +306,7 @@ mod tests {
     use hearth_api::deposit::{DepositDetail, DepositReply, DepositView};
     use hearth_api::view::ClusterStage;
     use hearth_testkit::cluster_view;
-    use hearth_types::{LockHash, ValidatorPubkey};
+    use hearth_types::{ClusterId, ValidatorPubkey};
 
     use super::*;
 
@@ -341,7 +341,7 @@ mod tests {
             ..DepositReply::default()
         };
         let cluster = ClusterView {
-            id: LockHash::new([7; 32]),
+            id: ClusterId::new([7; 32]),
             name: "Supper".into(),
             stage: ClusterStage::Queued,
             needed: 2,

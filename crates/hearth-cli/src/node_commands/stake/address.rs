@@ -12,7 +12,7 @@ use crate::node_commands::{NodeArguments, print_json};
 use crate::output;
 
 /// Time for which another command waits for the summaries.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Addresses for which it shows one.
 const MAX_ADDRESSES: usize = 4;
 
@@ -50,7 +50,7 @@ pub(in crate::node_commands) async fn mention(node: &NodeArguments, addresses: &
         }
         Some(())
     };
-    let _finished = timeout(PATIENCE, Box::pin(ask)).await;
+    let _finished = timeout(TIMEOUT, Box::pin(ask)).await;
     if shown < addresses.len() {
         let network = network.map(|name| format!(" --network {}", output::plain(name))).unwrap_or_default();
         let command = node.command(&format!("hearth stake address ADDRESS{network}"));

@@ -91,7 +91,7 @@ impl BroadcastExchange {
         frame: &[u8],
         is_early: bool,
     ) -> Result<Option<BroadcastContent>, Reason> {
-        let most = self.signer.most_content();
+        let most = self.signer.max_content();
         let content = broadcast::decode_message(frame, most, &self.session, &self.operators)?;
         if self.delivered.contains(&(from, content.topic)) {
             return Ok(None);

@@ -106,7 +106,7 @@ pub enum SignatureRejection {
 }
 
 /// Length limit of a message with this number of validators.
-pub(super) const fn most_bytes(validators: usize) -> usize {
+pub(super) const fn max_bytes(validators: usize) -> usize {
     64 + validators.saturating_mul(MAX_ENTRY_BYTES)
 }
 
@@ -138,7 +138,7 @@ pub fn decode_partials<'a>(
     amounts: u16,
     validators: impl Fn(Purpose) -> &'a [ValidatorPubkey],
 ) -> Result<(Purpose, BTreeMap<ValidatorPubkey, Signature>), SignatureRejection> {
-    let most = most_bytes(validators(Purpose::Lock).len());
+    let most = max_bytes(validators(Purpose::Lock).len());
     if frame.len() > most {
         return Err(SignatureRejection::TooLong { bytes: frame.len(), most });
     }

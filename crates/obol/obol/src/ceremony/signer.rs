@@ -72,7 +72,7 @@ impl BroadcastSigner {
         frame: &[u8],
         key: &NodeKey,
     ) -> Result<(SignedBroadcast, Vec<u8>), Reason> {
-        let content = broadcast::decode_request(frame, self.most_content())?;
+        let content = broadcast::decode_request(frame, self.max_content())?;
         // Otherwise two colluding operators could have us sign the content of one for the other.
         let node_key = match self.read(from, &content)? {
             BroadcastContent::NodeKey(node_key) => Some(node_key),
@@ -114,7 +114,7 @@ impl BroadcastSigner {
             }
             (Topic::NodeKey, Kind::Reshare(ceremony, plan)) => {
                 let shares = plan.key_shares_of(from);
-                let most = self.most_content();
+                let most = self.max_content();
                 BroadcastContent::NodeKey(pedersen::decode_holder_key(value, ceremony, &shares, most)?)
             }
             (Topic::NodeSignature, Kind::Reshare(_, plan)) => {
@@ -134,7 +134,7 @@ impl BroadcastSigner {
     }
 
     /// Length limit of a broadcast's content.
-    pub(super) fn most_content(&self) -> usize {
+    pub(super) fn max_content(&self) -> usize {
         let FrostParams { threshold, validators, .. } = self.params;
         1_024 + validators.saturating_mul(2 * (80 + (threshold.count() + 1) * 50).max(140))
     }

@@ -496,14 +496,14 @@ impl Ceremony {
 
     /// Length limit of the ceremony's messages, except step reports. Longer ones are invalid.
     pub fn frame_bytes(&self) -> usize {
-        let broadcast = self.broadcasts.signer.most_content() + self.operators().len() * 80;
+        let broadcast = self.broadcasts.signer.max_content() + self.operators().len() * 80;
         let bundle = pedersen::longest(self.params.operators);
         let all = usize::try_from(self.definition.num_validators).unwrap_or(usize::MAX);
-        broadcast.max(bundle).max(signatures::most_bytes(all))
+        broadcast.max(bundle).max(signatures::max_bytes(all))
     }
 
     /// Limit of different messages, requests and answers per operator, with some reserve.
-    pub fn most_messages(&self) -> usize {
+    pub fn max_messages(&self) -> usize {
         let runs = if self.runs.is_some() { self.params.validators } else { 0 };
         32 + self.definition.deposit_amounts.as_ref().map_or(0, Vec::len) + runs.saturating_mul(5)
     }

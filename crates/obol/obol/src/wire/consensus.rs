@@ -210,8 +210,8 @@ impl ConsensusCodec {
         if frame.len() > CONSENSUS_FRAME_BYTES {
             return Err(ConsensusRejection::TooLong { bytes: frame.len() });
         }
-        let most_justifications = 2 * self.operators.len();
-        let Parts { message, justifications, values } = Parts::read(frame, most_justifications)?;
+        let max_justifications = 2 * self.operators.len();
+        let Parts { message, justifications, values } = Parts::read(frame, max_justifications)?;
 
         let message = self.claim(message).map_err(ConsensusRejection::Message)?;
         gate.admit_consensus(message.duty)?;
@@ -293,7 +293,7 @@ impl ConsensusCodec {
         let justification = &draft.justification;
         for (what, count, most) in [
             ("justifications", justification.len(), 2 * self.operators.len()),
-            ("values", values.len(), most_values(justification.len())),
+            ("values", values.len(), max_values(justification.len())),
         ] {
             if count > most {
                 return Err(DraftRejection::TooMuch { what, count, most });
@@ -369,7 +369,7 @@ struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    fn read(frame: &'a [u8], most_justifications: usize) -> Result<Self, ConsensusRejection> {
+    fn read(frame: &'a [u8], max_justifications: usize) -> Result<Self, ConsensusRejection> {
         let mut message = None;
         let mut justifications = Vec::new();
         let mut values = Vec::new();
@@ -383,15 +383,15 @@ impl<'a> Parts<'a> {
                 // Fields of later versions.
                 _ => {}
             }
-            if justifications.len() > most_justifications {
-                return Err(ConsensusRejection::TooManyJustifications { most: most_justifications });
+            if justifications.len() > max_justifications {
+                return Err(ConsensusRejection::TooManyJustifications { most: max_justifications });
             }
             // Values may precede the justifications.
-            if values.len() > most_values(most_justifications) {
-                return Err(ConsensusRejection::TooManyValues { most: most_values(most_justifications) });
+            if values.len() > max_values(max_justifications) {
+                return Err(ConsensusRejection::TooManyValues { most: max_values(max_justifications) });
             }
         }
-        let most = most_values(justifications.len());
+        let most = max_values(justifications.len());
         if values.len() > most {
             return Err(ConsensusRejection::TooManyValues { most });
         }
@@ -400,7 +400,7 @@ impl<'a> Parts<'a> {
 }
 
 /// Every vote refers to at most two values.
-const fn most_values(justifications: usize) -> usize {
+const fn max_values(justifications: usize) -> usize {
     2 * (justifications + 1)
 }
 

@@ -358,10 +358,10 @@ impl Notes {
         notes: Vec<Entry>,
         now: UnixMillis,
     ) -> Result<(Vec<NoteKey>, ReceivedNotes), NoteRejection> {
-        let most_checked = if from.is_some() { MAX_CHECKED } else { usize::MAX };
+        let max_checked = if from.is_some() { MAX_CHECKED } else { usize::MAX };
         let mut intake = Intake::new(self, from, now);
         let mut notes = notes.into_iter();
-        while intake.checked < most_checked
+        while intake.checked < max_checked
             && let Some(entry) = notes.next()
         {
             intake.take(entry)?;

@@ -179,12 +179,12 @@ pub fn decode(frame: &[u8], cluster: &Cluster, gate: &DutyGater<'_>) -> Result<P
         return Err(PartialRejection::NotPerformed(duty));
     }
     // A slot has only one block, which may be as long as a frame.
-    let (most, most_bytes) = match duty.kind {
+    let (most, max_bytes) = match duty.kind {
         DutyKind::Proposer | DutyKind::Payload => (1, PARTIALS_FRAME_BYTES),
         DutyKind::Aggregator => (cluster.validators.len(), MAX_ENTRY_BYTES),
         _ => (cluster.validators.len(), MAX_VOTE_BYTES),
     };
-    check_length(set, most.saturating_mul(most_bytes))?;
+    check_length(set, most.saturating_mul(max_bytes))?;
     let ParSignedDataSet { set } = ParSignedDataSet::decode(set).map_err(|_| PartialRejection::Undecodable)?;
     if set.is_empty() {
         return Err(PartialRejection::Empty);

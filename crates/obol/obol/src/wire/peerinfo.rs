@@ -247,8 +247,8 @@ pub(crate) fn release_of(version: &str) -> Option<(u64, u64)> {
 }
 
 /// Shortens a text and removes characters that could disturb a screen or a log.
-fn shortened(text: &str, most_chars: usize) -> String {
-    text.chars().filter(|c| !c.is_control()).take(most_chars).collect()
+fn shortened(text: &str, max_chars: usize) -> String {
+    text.chars().filter(|c| !c.is_control()).take(max_chars).collect()
 }
 
 fn write_addresses((operator, addresses): (&OperatorIndex, &Vec<String>)) -> PeerAddresses {

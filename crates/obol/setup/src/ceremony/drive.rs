@@ -483,7 +483,7 @@ impl<'a> Driver<'a> {
             Ok::<_, CeremonyError>(done)
         })?;
         if let Some(operator) = entry.operator()
-            && self.notes().of(operator) > self.ceremony.most_messages()
+            && self.notes().of(operator) > self.ceremony.max_messages()
             && let Some(culprit) = by_share(operator)
         {
             return Err(self.failed(culprit, Reason::TooMany).into());

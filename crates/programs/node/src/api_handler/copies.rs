@@ -6,7 +6,7 @@ use hearth_api::split::OpenKeystoresReply;
 use hearth_monitor::status::Question;
 use hearth_ssv_owner::CopyVerdict;
 use hearth_text::text;
-use hearth_types::{LockHash, ValidatorPubkey};
+use hearth_types::{ClusterId, ValidatorPubkey};
 
 use super::ApiHandler;
 
@@ -14,7 +14,7 @@ impl ApiHandler {
     /// Checks validators of a cluster before a deposit with a file. `chosen` is empty for all of them.
     pub(super) async fn check_copies_for_deposit(
         &self,
-        cluster: Option<LockHash>,
+        cluster: Option<ClusterId>,
         chosen: &[ValidatorPubkey],
     ) -> Result<(), UiError> {
         let details =

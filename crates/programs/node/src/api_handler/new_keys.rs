@@ -16,14 +16,14 @@ pub(super) fn count_signed(duties: &[DutyRecord], from_ms: u64) -> u32 {
 #[cfg(test)]
 mod tests {
     use hearth_api::duty::{DutyOutcome, Trace};
-    use hearth_types::{DutyKind, LockHash, Slot};
+    use hearth_types::{ClusterId, DutyKind, Slot};
 
     use super::*;
 
     #[test]
     fn only_duties_that_the_new_key_share_signed_count() {
         let duty = |due_ms, signed_ms, outcome| DutyRecord {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             slot: Slot::new(due_ms),
             kind: DutyKind::Attester,
             due_ms,

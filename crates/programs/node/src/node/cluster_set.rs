@@ -23,7 +23,7 @@ use hearth_monitor::recent_log::CLUSTER_SPAN;
 use hearth_monitor::status::{Followed, StatusEvent, StatusSender};
 use hearth_runtime::DriverError;
 use hearth_setup::ClusterImporter;
-use hearth_types::{ChainSpec, LockHash, OperatorIndex};
+use hearth_types::{ChainSpec, ClusterId, OperatorIndex};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -46,7 +46,7 @@ pub(super) enum Ended {
     /// A restart is needed to learn a new fork, or for a setting or a cluster that came before any duty.
     Restart,
     /// The battery is nearly empty. These clusters are still in the view.
-    LowBattery(Vec<LockHash>),
+    LowBattery(Vec<ClusterId>),
 }
 
 /// Runs several clusters in parallel. A cluster that fails to start is skipped and shown, and tried again.
@@ -77,7 +77,7 @@ pub(super) struct News<'a> {
 /// Runner that the host has admitted.
 struct Admitted {
     folder: RunnerFolder,
-    id: LockHash,
+    id: ClusterId,
     /// Name of its only cluster. `None`: its clusters come and go.
     name: Option<String>,
     runner: Box<dyn Runner>,

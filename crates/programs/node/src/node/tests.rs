@@ -11,7 +11,7 @@ use hearth_cluster::{Creation, Keys, create_cluster};
 use hearth_monitor::Services;
 use hearth_monitor::status::StatusSender;
 use hearth_testkit::chain_spec;
-use hearth_types::{ForkName, ForkVersion, LockHash};
+use hearth_types::{ClusterId, ForkName, ForkVersion};
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
@@ -150,7 +150,7 @@ async fn failed_cluster_starts_while_another_runs() {
     let (started, mut starts) = mpsc::unbounded_channel();
     let task_monitor = TaskMonitor::default();
     let loops = task_monitor.clone();
-    let observer = Arc::new(move |_, cluster: LockHash, event: &hearth_obol_node::NodeEvent| {
+    let observer = Arc::new(move |_, cluster: ClusterId, event: &hearth_obol_node::NodeEvent| {
         if matches!(event, hearth_obol_node::NodeEvent::Started { .. }) {
             // The duties begin when all clusters are open.
             std::thread::sleep(Duration::from_millis(5));
@@ -193,7 +193,7 @@ impl RunnerKind for Controlled {
 
 impl Runner for Controlled {
     fn clusters(&self) -> Clusters {
-        Clusters::Changing(LockHash::new([7; 32]))
+        Clusters::Changing(ClusterId::new([7; 32]))
     }
 
     fn start(

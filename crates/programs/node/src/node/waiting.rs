@@ -9,7 +9,7 @@ use hearth_monitor::inclusion::{ClusterReceivers, ResultReceivers, run_searches}
 use hearth_monitor::lifetime::Lifetime;
 use hearth_monitor::status::{Followed, StatusEvent};
 use hearth_setup::ClusterImporter;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use tokio_util::sync::CancellationToken;
 
 use super::beacon_connection::{Connection, connect, watch};
@@ -80,7 +80,7 @@ pub(super) async fn wait(
 
 /// Waits until the power is back or the node is stopped. These clusters stay in the view until then.
 pub(super) async fn wait_for_power(
-    clusters: Vec<LockHash>,
+    clusters: Vec<ClusterId>,
     status: &StatusService,
     lifetime: &Lifetime,
     stop: &CancellationToken,

@@ -14,7 +14,7 @@ use hearth_setup::forming::{FormingHandle, LobbyResources};
 use hearth_setup::{ClusterImporter, SettingsHandle};
 use hearth_status::{AlertEngine, Publisher, judge};
 use hearth_testkit::cluster_view;
-use hearth_types::{DutyKind, LockHash, Slot};
+use hearth_types::{ClusterId, DutyKind, Slot};
 use hearth_update::{Before, Input, KnownVersions, Timing, UpdateTurn, Version};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -82,7 +82,7 @@ impl Node {
     fn record(&mut self, now_ms: u64, signers: &[u8]) {
         let signed_ms = signers.contains(&self.number).then_some(300);
         let duty = DutyRecord {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             slot: Slot::new(now_ms / SLOT_MS),
             kind: DutyKind::Attester,
             due_ms: now_ms,

@@ -10,7 +10,7 @@ use hearth_api::commands::{DutiesRequest, MAX_DUTIES};
 use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeView};
 use hearth_home::clock::SLEPT_MS;
-use hearth_types::{DutyKind, LockHash};
+use hearth_types::{ClusterId, DutyKind};
 use hearth_update::Before;
 
 /// Length of an epoch on a chain that is not known.
@@ -54,7 +54,7 @@ pub(super) struct Trial {
     /// Time from which on the duties are not judged yet.
     from_ms: u64,
     /// Last time at which a cluster could not sign with any version.
-    unable_ms: BTreeMap<LockHash, u64>,
+    unable_ms: BTreeMap<ClusterId, u64>,
 }
 
 /// Epochs that are over.
@@ -62,7 +62,7 @@ pub(super) struct Trial {
 pub(super) struct Window {
     time: Range<u64>,
     before: Before,
-    unable_ms: BTreeMap<LockHash, u64>,
+    unable_ms: BTreeMap<ClusterId, u64>,
 }
 
 impl Trial {
@@ -126,7 +126,7 @@ impl Window {
         if !self.before.duties || self.compare(duties, |_| true) == Ordering::Greater {
             return Some(true);
         }
-        let is_able = |id: &LockHash| self.unable_ms.get(id).is_none_or(|last_ms| *last_ms < self.time.start);
+        let is_able = |id: &ClusterId| self.unable_ms.get(id).is_none_or(|last_ms| *last_ms < self.time.start);
         if !view.clusters.is_empty() && !view.clusters.iter().any(|cluster| is_able(&cluster.id)) {
             return None;
         }
@@ -138,7 +138,7 @@ impl Window {
     }
 
     /// Compares the duties that this node did with those that it missed. Without any, it knows none and fails.
-    fn compare(&self, duties: &[DutyRecord], is_judged: impl Fn(&LockHash) -> bool) -> Ordering {
+    fn compare(&self, duties: &[DutyRecord], is_judged: impl Fn(&ClusterId) -> bool) -> Ordering {
         let own = duties.iter().filter(|duty| {
             duty.kind == DutyKind::Attester
                 && duty.outcome != DutyOutcome::Waiting
@@ -171,7 +171,7 @@ mod tests {
     /// Duty at that time, which this node has signed or not.
     fn duty(due_ms: u64, signed: bool) -> DutyRecord {
         DutyRecord {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             slot: Slot::new(due_ms),
             kind: DutyKind::Attester,
             due_ms,

@@ -208,7 +208,7 @@ impl Chain {
         let paid = builder.or(self.service.paid.get(&validator_index).copied());
         let paid = paid.unwrap_or(ExecutionAddress::new([0; 20]));
         if self.spec.is_gloas(slot) {
-            return Ok(Proposal::least_of_gloas(&self.spec, &header, paid)?);
+            return Ok(Proposal::min_of_gloas(&self.spec, &header, paid)?);
         }
         let bytes = Proposal::least(&self.spec, &header, paid, builder.is_some());
         let fork = self.spec.forks.at(epoch).map_err(|_| Rejection::Elsewhere("fork"))?.name;

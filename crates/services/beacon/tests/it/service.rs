@@ -240,7 +240,7 @@ async fn builders_are_asked_only_in_addition_to_an_own_block() {
 }
 
 /// Returns the smallest possible block of slot 34.
-fn least_block(spec: &ChainSpec) -> Proposal {
+fn min_block(spec: &ChainSpec) -> Proposal {
     let header = BlockHeader {
         slot: Slot::new(34),
         proposer_index: ValidatorIndex::new(7),
@@ -266,7 +266,7 @@ async fn block_is_accepted_if_a_node_imports_or_has_it() {
         let node = FakeNode::healthy().await;
         let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
         node.script("/eth/v2/beacon/blocks", [Act::Say(status, words.into())]);
-        let finished = SignedDuty::Block(Arc::new(least_block(&spec)), SignatureBytes::new([5; 96]));
+        let finished = SignedDuty::Block(Arc::new(min_block(&spec)), SignatureBytes::new([5; 96]));
         let query =
             BeaconRequest::Submit { duty: Duty { slot: Slot::new(34), kind: DutyKind::Proposer }, finished };
         let outcome = answered(ask(&nodes, PLENTY_MS, query).await);
@@ -279,7 +279,7 @@ async fn block_is_accepted_if_a_node_imports_or_has_it() {
 async fn node_is_asked_whether_it_has_a_block_that_it_did_not_import() {
     let node = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
-    let block = least_block(&spec);
+    let block = min_block(&spec);
     let root = block.header.root();
     let header = json!({ "data": {
         "root": root, "canonical": true, "header": { "message": { "slot": "34", "parent_root": root } },
@@ -296,7 +296,7 @@ async fn block_of_a_builder_is_accepted_before_its_import() {
     let node = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
     node.script("/eth/v2/beacon/blinded_blocks", [Act::Say(202, String::new())]);
-    let Proposal { header, fee_recipient, .. } = least_block(&spec);
+    let Proposal { header, fee_recipient, .. } = min_block(&spec);
     let bytes = Proposal::least(&spec, &header, fee_recipient, true);
     let block = Proposal::read(&spec, ForkName::Fulu, true, bytes).unwrap();
     let finished = SignedDuty::Block(Arc::new(block), SignatureBytes::new([5; 96]));
@@ -310,7 +310,7 @@ async fn request_to_a_slow_node_stays_open_while_it_is_repeated() {
     let node = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[node.url()], timeouts).await;
     node.script("/eth/v2/beacon/blocks", [Act::OnceAskedAgain(200), Act::Hang]);
-    let finished = SignedDuty::Block(Arc::new(least_block(&spec)), SignatureBytes::new([5; 96]));
+    let finished = SignedDuty::Block(Arc::new(min_block(&spec)), SignatureBytes::new([5; 96]));
     let query =
         BeaconRequest::Submit { duty: Duty { slot: Slot::new(34), kind: DutyKind::Proposer }, finished };
     assert_eq!(answered(ask(&nodes, 5_000, query).await), Ok(()));
@@ -343,7 +343,7 @@ async fn block_is_used_if_its_node_needs_longer_than_usual() {
     let timeouts = Timeouts { submit: Duration::from_millis(50), ..Timeouts::default() };
     let node = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[node.url()], timeouts).await;
-    let block = least_block(&spec).bytes.to_vec();
+    let block = min_block(&spec).bytes.to_vec();
     node.script("/eth/v3/validator/blocks/34", [Act::Late(Duration::from_millis(400), "fulu", block)]);
     let randao_reveal = SignatureBytes::new([5; 96]);
     let query =
@@ -357,7 +357,7 @@ async fn hanging_node_does_not_keep_another_one_from_a_second_attempt() {
     let first = FakeNode::healthy().await;
     let second = FakeNode::healthy().await;
     let (nodes, spec) = connected(&[first.url(), second.url()], timeouts).await;
-    let block = Act::Ssz("fulu", least_block(&spec).bytes.to_vec());
+    let block = Act::Ssz("fulu", min_block(&spec).bytes.to_vec());
     first.script("/eth/v3/validator/blocks/34", [Act::Hang]);
     second.script("/eth/v3/validator/blocks/34", [Act::Say(503, String::new()), block]);
     let randao_reveal = SignatureBytes::new([5; 96]);
@@ -439,7 +439,7 @@ async fn submissions_have_the_form_of_the_beacon_api() {
     }
     assert_eq!(node.seen(with_proofs)[0].headers["eth-consensus-version"], "fulu");
 
-    let block = least_block(&spec);
+    let block = min_block(&spec);
     let signature = SignatureBytes::new([5; 96]);
     let signed = block.signed(&signature);
     node.script("/eth/v2/beacon/blocks", [Act::Say(200, String::new())]);

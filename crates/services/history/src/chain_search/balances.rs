@@ -11,7 +11,7 @@ use std::sync::Arc;
 use hearth_api::earnings::{SyncCommitteeTerm, UpcomingDuties};
 use hearth_beacon::{Block, Committee, ValidatorBalance};
 use hearth_status::{Account, InBlocks, Interval, RewardRates, Settlement};
-use hearth_types::{ChainSpec, Epoch, Gwei, LockHash, Slot, SyncDuty, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, Slot, SyncDuty, UnixMillis, ValidatorIndex};
 
 use crate::chain_search::BalancesQuery;
 use crate::history::{BalanceUpdate, Balances};
@@ -42,7 +42,7 @@ pub enum BalanceQuestion {
 /// Balances of all clusters.
 pub struct BalanceSearch {
     chain: ChainFacts,
-    clusters: BTreeMap<LockHash, Accounts>,
+    clusters: BTreeMap<ClusterId, Accounts>,
     /// Watched validators. Only their effective balances are needed.
     watched: Vec<ValidatorIndex>,
     /// Last known effective balances.
@@ -119,7 +119,7 @@ impl BalanceSearch {
     }
 
     /// Cluster of a validator.
-    pub fn cluster_of(&self, validator: ValidatorIndex) -> Option<LockHash> {
+    pub fn cluster_of(&self, validator: ValidatorIndex) -> Option<ClusterId> {
         let mut clusters = self.clusters.iter();
         clusters.find(|(_, accounts)| accounts.validators.contains(&validator)).map(|(cluster, _)| *cluster)
     }
@@ -236,7 +236,7 @@ impl BalanceSearch {
     }
 
     /// Takes new balances for which no more blocks are needed, with the earnings since the last ones.
-    pub fn take_updates(&mut self) -> Vec<(LockHash, BalanceUpdate)> {
+    pub fn take_updates(&mut self) -> Vec<(ClusterId, BalanceUpdate)> {
         let chain = &self.chain;
         let updated =
             self.clusters.iter_mut().map(|(cluster, accounts)| (cluster, accounts.take_update(chain)));
@@ -244,8 +244,8 @@ impl BalanceSearch {
     }
 
     /// Next sync committee and mean time between two blocks for each cluster, without the next block.
-    pub fn outlook(&self, now: Slot) -> Vec<(LockHash, UpcomingDuties)> {
-        let of = |(cluster, accounts): (&LockHash, &Accounts)| (*cluster, self.chain.outlook(accounts, now));
+    pub fn outlook(&self, now: Slot) -> Vec<(ClusterId, UpcomingDuties)> {
+        let of = |(cluster, accounts): (&ClusterId, &Accounts)| (*cluster, self.chain.outlook(accounts, now));
         self.clusters.iter().map(of).collect()
     }
 }

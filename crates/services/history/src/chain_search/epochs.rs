@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_beacon::REWARDS_FINAL_AFTER;
-use hearth_types::{Epoch, LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, Epoch, ValidatorIndex};
 
 use crate::chain_search::{EpochsQuery, EpochsResult};
 
@@ -28,7 +28,7 @@ impl EpochSearch {
     }
 
     /// Next request. `None`: there is none yet.
-    pub fn question(&mut self, now: Epoch) -> Option<(LockHash, Epoch, &[ValidatorIndex])> {
+    pub fn question(&mut self, now: Epoch) -> Option<(ClusterId, Epoch, &[ValidatorIndex])> {
         let is_due = |query: &EpochsQuery| query.epochs.end().saturating_add(REWARDS_FINAL_AFTER) <= now;
         let position = self.queries.iter().rposition(is_due)?;
         self.queries.get_mut(position..)?.rotate_left(1);
@@ -36,7 +36,10 @@ impl EpochSearch {
     }
 
     /// Handles the response to that request. `None`: it failed.
-    pub fn answer(&mut self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> Vec<(LockHash, EpochsResult)> {
+    pub fn answer(
+        &mut self,
+        results: Option<BTreeMap<ValidatorIndex, bool>>,
+    ) -> Vec<(ClusterId, EpochsResult)> {
         let Some(results) = results else {
             self.errors += 1;
             let given_up =
@@ -59,7 +62,7 @@ impl EpochSearch {
 }
 
 impl EpochsQuery {
-    fn answered(self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> (LockHash, EpochsResult) {
+    fn answered(self, results: Option<BTreeMap<ValidatorIndex, bool>>) -> (ClusterId, EpochsResult) {
         let asked = u32::try_from(self.validators.len()).unwrap_or(u32::MAX);
         (self.cluster, EpochsResult { epochs: self.epochs, asked, results })
     }
@@ -69,7 +72,7 @@ impl EpochsQuery {
 mod tests {
     use super::*;
 
-    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const CLUSTER: ClusterId = ClusterId::new([1; 32]);
 
     fn query(first: u64, last: u64) -> EpochsQuery {
         let validators = [7, 8].map(ValidatorIndex::new).to_vec();

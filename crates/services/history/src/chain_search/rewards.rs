@@ -9,7 +9,7 @@ use std::sync::Arc;
 use hearth_api::performance::VoteSums;
 use hearth_beacon::{AttestationRewards, REWARDS_FINAL_AFTER};
 use hearth_status::vote_rewards;
-use hearth_types::{ChainSpec, DutyKind, Epoch, Gwei, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, DutyKind, Epoch, Gwei, Slot, ValidatorIndex};
 
 use crate::chain_search::DutyQuery;
 use crate::history::Whose;
@@ -67,7 +67,7 @@ impl DueRewards {
     /// Attestations of an epoch in which this node was offline or did not know the duties.
     pub fn without_us(
         epoch: Epoch,
-        cluster: LockHash,
+        cluster: ClusterId,
         validators: impl Iterator<Item = ValidatorIndex>,
     ) -> Self {
         let whose = Whose::Cluster(cluster);
@@ -109,9 +109,9 @@ mod tests {
 
     use super::*;
 
-    const LOCK: LockHash = LockHash::new([1; 32]);
+    const LOCK: ClusterId = ClusterId::new([1; 32]);
     const CLUSTER: Whose = Whose::Cluster(LOCK);
-    const OTHER: Whose = Whose::Cluster(LockHash::new([2; 32]));
+    const OTHER: Whose = Whose::Cluster(ClusterId::new([2; 32]));
     const STAKE: Gwei = Gwei::new(32_000_000_000);
     /// With 36 million staked ether. A missed attestation costs 15,839 Gwei.
     const IDEAL: AttestationReward =

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use hearth_api::history::{OperatorTally, Step};
-use hearth_types::{Epoch, LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, Epoch, ValidatorIndex};
 use rusqlite::{OptionalExtension as _, params};
 
 use super::store::{HOUR_MS, Store, clamp, number};
@@ -41,7 +41,7 @@ pub struct Missing {
 }
 
 impl Store {
-    pub(crate) fn checked(&self, cluster: LockHash) -> rusqlite::Result<Option<Checked>> {
+    pub(crate) fn checked(&self, cluster: ClusterId) -> rusqlite::Result<Option<Checked>> {
         let row = self.connection.query_row(
             "SELECT next, validators, epochs FROM checked LEFT JOIN unsearched USING (cluster) WHERE cluster = ?1",
             params![cluster.as_bytes().as_slice()],
@@ -54,7 +54,7 @@ impl Store {
         }))
     }
 
-    pub(crate) fn set_checked(&self, cluster: LockHash, checked: &Checked) -> rusqlite::Result<()> {
+    pub(crate) fn set_checked(&self, cluster: ClusterId, checked: &Checked) -> rusqlite::Result<()> {
         let unwritable = |error| rusqlite::Error::ToSqlConversionFailure(Box::new(error));
         let validators = serde_json::to_string(&checked.validators).map_err(unwritable)?;
         let epochs = serde_json::to_string(&checked.unsearched).map_err(unwritable)?;
@@ -69,7 +69,7 @@ impl Store {
     /// Adds duties during an absence, by hour since 1970. Their results are unknown.
     pub(crate) fn add_absence(
         &mut self,
-        (cluster, operator): (LockHash, u8),
+        (cluster, operator): (ClusterId, u8),
         hours: &BTreeMap<u64, Missing>,
     ) -> rusqlite::Result<()> {
         let transaction = self.connection.transaction()?;
@@ -86,7 +86,7 @@ impl Store {
     /// Adds results from the chain for `asked` attestations of an hour.
     pub(crate) fn settle_absence(
         &mut self,
-        (cluster, hour): (LockHash, u64),
+        (cluster, hour): (ClusterId, u64),
         asked: u32,
         results: &BTreeMap<ValidatorIndex, bool>,
     ) -> rusqlite::Result<()> {
@@ -107,7 +107,7 @@ impl Store {
     }
 
     /// Attestations without a result since an hour.
-    pub(super) fn unknown_since(&self, from: u64, cluster: Option<LockHash>) -> rusqlite::Result<u32> {
+    pub(super) fn unknown_since(&self, from: u64, cluster: Option<ClusterId>) -> rusqlite::Result<u32> {
         let cluster = cluster.as_ref().map(|cluster| cluster.as_bytes().as_slice());
         let sum = "SELECT total(unknown) FROM absences WHERE hour >= ?1 AND (?2 IS NULL OR cluster = ?2)";
         self.connection
@@ -119,7 +119,7 @@ impl Store {
         &self,
         from: u64,
         step: u64,
-        cluster: Option<LockHash>,
+        cluster: Option<ClusterId>,
         steps: Vec<Step>,
         operators: &mut [OperatorTally],
     ) -> rusqlite::Result<Vec<Step>> {
@@ -155,7 +155,7 @@ mod tests {
 
     use super::*;
 
-    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const CLUSTER: ClusterId = ClusterId::new([1; 32]);
 
     #[test]
     fn absence_counts_as_unknown_until_the_chain_has_results() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_api::duty::DutyRecord;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use rusqlite::{Transaction, params};
 
 use super::records::{self, COLUMNS};
@@ -16,9 +16,9 @@ const CHUNK: usize = 500;
 #[derive(Clone, Debug)]
 pub struct ClusterReplacement {
     /// Cluster before the change.
-    pub old: LockHash,
+    pub old: ClusterId,
     /// Cluster that replaced it.
-    pub new: LockHash,
+    pub new: ClusterId,
     /// Numbers of the operators in the new cluster, by their old ones. Those who left have none.
     pub numbers: BTreeMap<u8, u8>,
 }
@@ -108,9 +108,9 @@ mod tests {
     fn history_continues_with_the_new_numbers_of_the_operators() {
         let folder = tempfile::tempdir().unwrap();
         let mut store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        let old = LockHash::new([1; 32]);
-        let new = LockHash::new([2; 32]);
-        let other = LockHash::new([3; 32]);
+        let old = ClusterId::new([1; 32]);
+        let new = ClusterId::new([2; 32]);
+        let other = ClusterId::new([3; 32]);
         let due_ms = 480_000 * HOUR_MS;
         let duty = |cluster, slot| DutyRecord {
             cluster,

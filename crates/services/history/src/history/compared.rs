@@ -9,7 +9,7 @@ use std::ops::Range;
 use hearth_api::error::UiError;
 use hearth_api::performance::{PerformanceReply, VoteStep, VoteSums};
 use hearth_text::text;
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 use rusqlite::{Connection, Row, params};
 
 use super::store::{HOUR_MS, Store, number};
@@ -41,7 +41,7 @@ const WEEK: u64 = 7 * 24;
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Whose {
     /// Cluster of this node.
-    Cluster(LockHash),
+    Cluster(ClusterId),
     /// Watched validator, whose key this node does not need.
     Watched(ValidatorIndex),
 }
@@ -80,7 +80,7 @@ impl Store {
     /// words.
     pub(crate) fn performance(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         (since_ms, now_ms): (Option<u64>, u64),
     ) -> rusqlite::Result<PerformanceReply> {
         let whose = Whose::Cluster(cluster);
@@ -130,7 +130,7 @@ impl Store {
 
     /// Validators that were watched before an hour. If some of them joined the cluster, the others do not
     /// count.
-    fn watched_before(&self, cluster: LockHash, hour: u64) -> rusqlite::Result<Vec<ValidatorIndex>> {
+    fn watched_before(&self, cluster: ClusterId, hour: u64) -> rusqlite::Result<Vec<ValidatorIndex>> {
         let mut rows = self.connection.prepare(
             "SELECT DISTINCT whose FROM compared WHERE length(whose) = 8 AND hour < ?1 AND votes > 0",
         )?;
@@ -221,7 +221,7 @@ mod tests {
     use super::*;
     use crate::history::{BalanceUpdate, Balances};
 
-    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const CLUSTER: ClusterId = ClusterId::new([1; 32]);
     const OURS: Whose = Whose::Cluster(CLUSTER);
     /// A full week since 1970, so that steps of every length begin here.
     const START: u64 = 2_900 * WEEK;
@@ -253,7 +253,7 @@ mod tests {
 
     #[test]
     fn sums_are_divided_at_the_start_of_the_shown_time() {
-        let other = Whose::Cluster(LockHash::new([2; 32]));
+        let other = Whose::Cluster(ClusterId::new([2; 32]));
         let (_folder, store) =
             store_with(&[(OURS, 0, 10), (OURS, 0, 20), (OURS, 3, 30), (OURS, 8, 40), (other, 0, 99)]);
         let now_ms = (START + 9) * HOUR_MS + 5;

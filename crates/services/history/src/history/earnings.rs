@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use hearth_api::earnings::{Earned, EarningsView, MissCost};
 use hearth_api::history::Period;
 use hearth_status::Settlement;
-use hearth_types::{DutyKind, Gwei, LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Gwei, ValidatorIndex};
 use rusqlite::{OptionalExtension as _, params};
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +66,7 @@ pub struct BalanceUpdate {
 
 impl Store {
     /// Last balances.
-    pub(crate) fn balances(&self, cluster: LockHash) -> rusqlite::Result<Option<Balances>> {
+    pub(crate) fn balances(&self, cluster: ClusterId) -> rusqlite::Result<Option<Balances>> {
         let balances = "SELECT balances FROM balances WHERE cluster = ?1";
         let cluster = params![cluster.as_bytes().as_slice()];
         let text: Option<String> = self.connection.query_row(balances, cluster, |row| row.get(0)).optional()?;
@@ -75,7 +75,11 @@ impl Store {
 
     /// Stores balances with the earnings since the last ones. If an update between them was lost, the time
     /// since then is unknown.
-    pub(crate) fn store_balances(&mut self, cluster: LockHash, update: &BalanceUpdate) -> rusqlite::Result<()> {
+    pub(crate) fn store_balances(
+        &mut self,
+        cluster: ClusterId,
+        update: &BalanceUpdate,
+    ) -> rusqlite::Result<()> {
         self.earned.remove(&cluster);
         let BalanceUpdate { balances, from_ms, result, each } = update;
         let text = serde_json::to_string(balances)
@@ -125,7 +129,7 @@ impl Store {
     }
 
     /// Balance and earnings, without their texts.
-    pub(crate) fn earnings(&mut self, cluster: LockHash, now_ms: u64) -> rusqlite::Result<EarningsView> {
+    pub(crate) fn earnings(&mut self, cluster: ClusterId, now_ms: u64) -> rusqlite::Result<EarningsView> {
         let Some(Balances { at_ms, validators, miss, .. }) = self.balances(cluster)? else {
             return Ok(EarningsView::default());
         };
@@ -148,7 +152,7 @@ impl Store {
     }
 
     /// Earnings since the first balances. Reads them only after a change, because a node runs for years.
-    fn earned_in_total(&mut self, cluster: LockHash) -> rusqlite::Result<Earned> {
+    fn earned_in_total(&mut self, cluster: ClusterId) -> rusqlite::Result<Earned> {
         if let Some(known) = self.earned.get(&cluster) {
             return Ok(*known);
         }
@@ -158,7 +162,7 @@ impl Store {
     }
 
     /// Earnings since the start of an hour.
-    fn earned_since(&self, cluster: LockHash, from: u64) -> rusqlite::Result<Earned> {
+    fn earned_since(&self, cluster: ClusterId, from: u64) -> rusqlite::Result<Earned> {
         let range = params![cluster.as_bytes().as_slice(), number(from)];
         let sums = "SELECT coalesce(sum(earned), 0), coalesce(sum(withdrawn), 0), coalesce(sum(deposited), 0),
              coalesce(sum(moved), 0)
@@ -175,7 +179,7 @@ impl Store {
         })
     }
 
-    fn missed_blocks(&self, cluster: LockHash, from: u64) -> rusqlite::Result<u32> {
+    fn missed_blocks(&self, cluster: ClusterId, from: u64) -> rusqlite::Result<u32> {
         let missed = "SELECT count(*) FROM duties INDEXED BY missed_duties
              WHERE cluster = ?1 AND hour >= ?2 AND kind = ?3 AND missed > 0";
         let block = params![cluster.as_bytes().as_slice(), number(from), DutyKind::Proposer.number()];
@@ -187,7 +191,7 @@ impl Store {
 mod tests {
     use super::*;
 
-    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const CLUSTER: ClusterId = ClusterId::new([1; 32]);
     /// A full day since 1970.
     const DAY: u64 = 20_000 * 24 * HOUR_MS;
     const EPOCH_MS: u64 = 384_000;

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use hearth_api::error::UiError;
 use hearth_api::performance::VoteSums;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use rusqlite::params;
 
 use super::DutyHistory;
@@ -27,7 +27,7 @@ impl DutyHistory {
     /// Counts of a cluster for each hour since 1970 that has any.
     pub async fn hours(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         hours: Range<u64>,
     ) -> Result<BTreeMap<u64, HourCounts>, UiError> {
         self.read(move |store| store.hours(cluster, hours)).await
@@ -35,7 +35,7 @@ impl DutyHistory {
 }
 
 impl Store {
-    fn hours(&self, cluster: LockHash, hours: Range<u64>) -> rusqlite::Result<BTreeMap<u64, HourCounts>> {
+    fn hours(&self, cluster: ClusterId, hours: Range<u64>) -> rusqlite::Result<BTreeMap<u64, HourCounts>> {
         let key = cluster.as_bytes().as_slice();
         let range = params![key, number(hours.start), number(hours.end)];
         let hour = |hour: i64| u64::try_from(hour).unwrap_or_default();
@@ -73,8 +73,8 @@ mod tests {
     fn hour_has_its_duties_signatures_and_votes() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        let cluster = LockHash::new([1; 32]);
-        let other = LockHash::new([2; 32]);
+        let cluster = ClusterId::new([1; 32]);
+        let other = ClusterId::new([2; 32]);
         for (cluster, hour, duties) in [(cluster, 10, 9), (cluster, 12, 8), (other, 10, 7), (cluster, 20, 6)] {
             let key = cluster.as_bytes().as_slice();
             let run =

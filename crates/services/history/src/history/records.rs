@@ -7,7 +7,7 @@
 use std::mem::replace;
 
 use hearth_api::duty::{DutyOutcome, DutyRecord, NetworkVotes, OnChain, Trace};
-use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
 use rusqlite::Row;
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +42,7 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Option<DutyRecord>> {
     if !text.starts_with('[') {
         return Ok(serde_json::from_str(&text).ok());
     }
-    let cluster = LockHash::new(row.get(0)?);
+    let cluster = ClusterId::new(row.get(0)?);
     let slot = u64::try_from(row.get::<_, i64>(1)?);
     let kind = row.get(2).map(|stored: u8| DutyKind::ALL.into_iter().find(|kind| column(*kind) == stored));
     let kind = kind.ok().flatten();
@@ -86,7 +86,7 @@ impl Short {
         )
     }
 
-    fn complete(self, cluster: LockHash, slot: Slot, kind: DutyKind) -> DutyRecord {
+    fn complete(self, cluster: ClusterId, slot: Slot, kind: DutyKind) -> DutyRecord {
         let Self(due_ms, steps, stages, leader, round, signers, on_chain) = self;
         let [fetched_ms, agreed_ms, signed_ms, complete_ms, sent_ms] = stages;
         let mut index = 0_i64;
@@ -130,7 +130,7 @@ mod tests {
     use super::super::store::{HOUR_MS, Store};
     use super::*;
 
-    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const CLUSTER: ClusterId = ClusterId::new([1; 32]);
     const SLOTS_AN_HOUR: u64 = 300;
     const NETWORK: NetworkVotes = NetworkVotes { on_time: 29_876, of: 30_211 };
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hearth_api::earnings::Earned;
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 use rusqlite::{Connection, ErrorCode};
 
 use super::{absence, alerts, compared, earnings, hour_totals, nicknames, watched};
@@ -68,7 +68,7 @@ pub(crate) struct Store {
     /// Watched validators whose votes from before their cluster no beacon node has.
     pub(super) without_past: BTreeSet<ValidatorIndex>,
     /// Earnings of clusters in total, until they change.
-    pub(super) earned: BTreeMap<LockHash, Earned>,
+    pub(super) earned: BTreeMap<ClusterId, Earned>,
 }
 
 impl Store {

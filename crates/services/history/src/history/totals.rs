@@ -5,7 +5,7 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::history::{
     Effectiveness, HistoryReply, HistoryRequest, OperatorTally, Period, Step, Tally, ValidatorTally,
 };
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 use rusqlite::params;
 
 use super::records::{self, COLUMNS};
@@ -47,7 +47,7 @@ impl Store {
     /// because a month can have hundreds of thousands.
     pub(crate) fn read_duties<A>(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         since_ms: u64,
         read: impl FnOnce(&mut dyn Iterator<Item = DutyRecord>) -> A,
     ) -> rusqlite::Result<A> {
@@ -123,7 +123,7 @@ impl Store {
     ///
     /// Each period begins [`LATE_MS`] earlier, at a full hour. So a result that was too late for one daily
     /// digest is in the next.
-    pub(crate) fn effectiveness(&self, cluster: LockHash, now_ms: u64) -> rusqlite::Result<Effectiveness> {
+    pub(crate) fn effectiveness(&self, cluster: ClusterId, now_ms: u64) -> rusqlite::Result<Effectiveness> {
         let mut statement = self
             .connection
             .prepare_cached(&format!("SELECT {SUMS} FROM hour_totals WHERE hour >= ?1 AND cluster = ?2"))?;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use hearth_api::earnings::Earned;
 use hearth_api::error::UiError;
 use hearth_api::trends::{EarnedDay, OperatorDay, TrendsReply, ValidatorFigures};
-use hearth_types::{Gwei, LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, Gwei, ValidatorIndex};
 use rusqlite::{Connection, Row, params};
 
 use super::DutyHistory;
@@ -31,14 +31,14 @@ const DAYS: u64 = 30;
 
 impl DutyHistory {
     /// Adds round-trip times to operators, by their numbers. Never waits.
-    pub fn add_latencies(&self, cluster: LockHash, now_ms: u64, times: BTreeMap<u8, u32>) {
+    pub fn add_latencies(&self, cluster: ClusterId, now_ms: u64, times: BTreeMap<u8, u32>) {
         self.note(move |store| store.add_latencies(cluster, now_ms, &times));
     }
 
     /// Trends of a cluster. `validators`: whether to list each of them.
     pub async fn trends(
         &self,
-        cluster: LockHash,
+        cluster: ClusterId,
         validators: bool,
         now_ms: u64,
     ) -> Result<TrendsReply, UiError> {
@@ -64,7 +64,12 @@ pub(super) fn add_earnings(
 }
 
 impl Store {
-    fn add_latencies(&self, cluster: LockHash, now_ms: u64, times: &BTreeMap<u8, u32>) -> rusqlite::Result<()> {
+    fn add_latencies(
+        &self,
+        cluster: ClusterId,
+        now_ms: u64,
+        times: &BTreeMap<u8, u32>,
+    ) -> rusqlite::Result<()> {
         let mut add = self.connection.prepare_cached(
             "INSERT INTO latencies (cluster, hour, number, samples, sum_ms) VALUES (?1, ?2, ?3, 1, ?4)
              ON CONFLICT DO UPDATE SET samples = samples + 1, sum_ms = sum_ms + ?4",
@@ -75,7 +80,7 @@ impl Store {
         Ok(())
     }
 
-    fn trends(&self, cluster: LockHash, validators: bool, now_ms: u64) -> rusqlite::Result<TrendsReply> {
+    fn trends(&self, cluster: ClusterId, validators: bool, now_ms: u64) -> rusqlite::Result<TrendsReply> {
         let from = number((now_ms / DAY_MS).saturating_sub(DAYS - 1) * 24);
         let since = "SELECT min(since_ms) FROM validator_earnings WHERE cluster = ?1";
         let since: Option<i64> =
@@ -92,14 +97,14 @@ impl Store {
     fn rows<T>(
         &self,
         query: &str,
-        cluster: LockHash,
+        cluster: ClusterId,
         from: i64,
         read: impl FnMut(&Row<'_>) -> rusqlite::Result<T>,
     ) -> rusqlite::Result<Vec<T>> {
         self.connection.prepare(query)?.query_map(params![cluster.as_bytes().as_slice(), from], read)?.collect()
     }
 
-    fn earned_days(&self, cluster: LockHash) -> rusqlite::Result<Vec<EarnedDay>> {
+    fn earned_days(&self, cluster: ClusterId) -> rusqlite::Result<Vec<EarnedDay>> {
         let days = "SELECT hour / 24, sum(earned), sum(withdrawn), sum(deposited), sum(moved),
                 sum((unknown > 0) * (hour - since + 1)), min(since)
              FROM earnings WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1 ORDER BY 1";
@@ -115,7 +120,7 @@ impl Store {
         })
     }
 
-    fn operator_days(&self, cluster: LockHash, from: i64) -> rusqlite::Result<Vec<OperatorDay>> {
+    fn operator_days(&self, cluster: ClusterId, from: i64) -> rusqlite::Result<Vec<OperatorDay>> {
         // An operator without a signature on a day has a row too. Duties in an absence count for this operator.
         let days = "WITH
             counts (hour, number, signed, absent, samples, sum_ms) AS (
@@ -138,7 +143,7 @@ impl Store {
         })
     }
 
-    fn validator_figures(&self, cluster: LockHash, from: i64) -> rusqlite::Result<Vec<ValidatorFigures>> {
+    fn validator_figures(&self, cluster: ClusterId, from: i64) -> rusqlite::Result<Vec<ValidatorFigures>> {
         let results = "SELECT validator, sum(done), sum(missed) FROM validators WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1";
         let results = self
             .rows(results, cluster, from, |row| Ok((row.get(0)?, [clamp(row.get(1)?), clamp(row.get(2)?)])))?;
@@ -165,7 +170,7 @@ mod tests {
     use super::super::{BalanceUpdate, Balances, ClusterReplacement};
     use super::*;
 
-    const CLUSTER: LockHash = LockHash::new([1; 32]);
+    const CLUSTER: ClusterId = ClusterId::new([1; 32]);
     const DAY: u64 = 20_000 * DAY_MS;
 
     fn store() -> (tempfile::TempDir, Store) {
@@ -192,7 +197,7 @@ mod tests {
             };
             store.store_balances(CLUSTER, &update).unwrap();
         }
-        let new = LockHash::new([2; 32]);
+        let new = ClusterId::new([2; 32]);
         store.follow(&ClusterReplacement { old: CLUSTER, new, numbers: BTreeMap::new() }).unwrap();
         let trends = store.trends(new, true, from_ms).unwrap();
         let days: Vec<_> =

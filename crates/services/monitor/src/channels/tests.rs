@@ -8,7 +8,7 @@ use hearth_api::view::ClusterView;
 use hearth_files::state::CHANNELS;
 use hearth_status::{AlertEngine, Publisher, judge};
 use hearth_testkit::cluster_view;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use serde_json::{Value, json};
 
 use super::*;
@@ -149,13 +149,13 @@ async fn only_a_delivery_that_was_not_stored_is_repeated() {
 #[test]
 fn message_names_the_cluster_if_there_are_several() {
     let cluster =
-        |id, name: &str| ClusterView { id: LockHash::new([id; 32]), name: name.into(), ..cluster_view() };
+        |id, name: &str| ClusterView { id: ClusterId::new([id; 32]), name: name.into(), ..cluster_view() };
     let one = vec![cluster(1, "family")];
     let two = vec![cluster(1, "family"), cluster(2, "office")];
     for (clusters, title) in [(one, "Hearth: Disk"), (two, "Hearth: family: Disk")] {
         let target = ChannelTarget::Webhook { url: "https://example.org".into() };
         let mut channel = Channel::new(Kept { id: 1, least: Severity::Warning, target }, Vec::new());
-        let alerts = vec![Alert { cluster: Some(LockHash::new([1; 32])), ..alert("critical") }];
+        let alerts = vec![Alert { cluster: Some(ClusterId::new([1; 32])), ..alert("critical") }];
         channel.update(1, QuietPolicy::Nothing, &NodeView { clusters, alerts, ..NodeView::default() });
         assert_eq!(channel.outbox.take(1).unwrap().title, title);
     }

@@ -12,7 +12,7 @@ use hearth_api::view::NodeView;
 use hearth_duties::{DutyEvent, Failure, Round, Stage};
 use hearth_status::{Publisher, judge};
 use hearth_testkit::{cluster_view, operator, skip};
-use hearth_types::{Duty, LockHash, Slot};
+use hearth_types::{ClusterId, Duty, Slot};
 use serde_json::{Value, json};
 use tokio::process::Command;
 use tokio::time::{Instant, sleep};
@@ -31,7 +31,7 @@ const DURING: u32 = 30;
 /// Metrics of a node that has missed a duty and has an alert. A metric without a value is not shown.
 async fn registered() -> Registered {
     let mut registered = Registered::default();
-    let cluster = registered.cluster(LockHash::new([1; 32]), "home");
+    let cluster = registered.cluster(ClusterId::new([1; 32]), "home");
     let duty = Duty::attester(Slot::new(5));
     let leader = operator(0);
     let failure = Failure { stage: Stage::Submit, code: "broadcast_bn_error", detail: String::new() };

@@ -9,7 +9,7 @@ use hearth_api::view::NodeState;
 use hearth_history::Missing;
 use hearth_history::chain_search::{EpochsQuery, EpochsResult};
 use hearth_status::Absence;
-use hearth_types::{ChainSpec, Epoch, LockHash, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, Epoch, UnixMillis, ValidatorIndex};
 
 use super::epochs::{Pause, Unchecked};
 use super::{Followed, StatusTask};
@@ -101,7 +101,7 @@ impl StatusTask {
 
     fn end_search(
         &mut self,
-        cluster: LockHash,
+        cluster: ClusterId,
         epochs: &RangeInclusive<Epoch>,
         validators: Option<&[ValidatorIndex]>,
     ) {
@@ -113,7 +113,7 @@ impl StatusTask {
     }
 
     /// Handles the result of an absence on the chain.
-    pub(super) fn handle_attested(&mut self, cluster: LockHash, attested: EpochsResult) {
+    pub(super) fn handle_attested(&mut self, cluster: ClusterId, attested: EpochsResult) {
         let EpochsResult { epochs, asked, results } = attested;
         self.end_search(cluster, &epochs, None);
         let Some(Followed { spec, .. }) = &self.followed else { return };

@@ -11,7 +11,7 @@ use hearth_api::view::{NodeView, StartStep};
 use hearth_status::{Absence, AlertEngine, Situation, SsvCopy, SsvStatus, Transition, runbook, waiting};
 use hearth_text::text;
 use hearth_types::system::System;
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 
 /// Longest snooze: a week.
 const LONGEST_MS: u64 = 7 * 24 * 3_600_000;
@@ -40,12 +40,12 @@ impl AlertTracker {
     }
 
     /// Keeps the alerts of a cluster that stops until its next start.
-    pub(super) fn close(&mut self, now_ms: u64, cluster: LockHash) {
+    pub(super) fn close(&mut self, now_ms: u64, cluster: ClusterId) {
         self.engine.close(now_ms, cluster);
     }
 
     /// Ends the alerts of a cluster that a change has replaced.
-    pub(super) fn end_replaced(&mut self, cluster: LockHash) {
+    pub(super) fn end_replaced(&mut self, cluster: ClusterId) {
         self.engine.end_replaced(cluster);
     }
 
@@ -59,17 +59,17 @@ impl AlertTracker {
     }
 
     /// Records why the signer refused an attestation.
-    pub(super) fn refused(&mut self, cluster: LockHash, reason: &str) {
+    pub(super) fn refused(&mut self, cluster: ClusterId, reason: &str) {
         self.engine.refused(cluster, reason);
     }
 
     /// Records whether this node signs nothing for a cluster because of a planned change.
-    pub(super) fn plan_pause(&mut self, cluster: LockHash, is_planned: bool) {
+    pub(super) fn plan_pause(&mut self, cluster: ClusterId, is_planned: bool) {
         self.engine.plan_pause(cluster, is_planned);
     }
 
     /// Records the validators of a cluster for which nothing is signed, because another program signs for them.
-    pub(super) fn set_stopped(&mut self, cluster: LockHash, validators: BTreeSet<ValidatorIndex>) {
+    pub(super) fn set_stopped(&mut self, cluster: ClusterId, validators: BTreeSet<ValidatorIndex>) {
         self.engine.set_stopped(cluster, validators);
     }
 
@@ -108,12 +108,12 @@ impl AlertTracker {
     }
 
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
-    pub(super) fn read_ssv(&mut self, cluster: LockHash, is_read: bool) {
+    pub(super) fn read_ssv(&mut self, cluster: ClusterId, is_read: bool) {
         self.engine.read_ssv(cluster, is_read);
     }
 
     /// Stores the connections to a cluster that this node rejected in the last minute.
-    pub(super) fn store_rejections(&mut self, cluster: LockHash, count: u32, source: Option<String>) {
+    pub(super) fn store_rejections(&mut self, cluster: ClusterId, count: u32, source: Option<String>) {
         self.engine.store_rejections(cluster, count, source);
     }
 

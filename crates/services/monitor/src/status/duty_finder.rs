@@ -6,7 +6,7 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::publish::Watcher;
 use hearth_history::DutyHistory;
 use hearth_runtime::Mailbox;
-use hearth_types::{Duty, DutyKind, LockHash};
+use hearth_types::{ClusterId, Duty, DutyKind};
 
 use super::question::Question;
 
@@ -26,7 +26,7 @@ impl DutyFinder {
     }
 
     /// Record of a duty. `None`: the node does not know it, or it has no result yet.
-    pub async fn find(&self, cluster: LockHash, duty: Duty) -> Option<DutyRecord> {
+    pub async fn find(&self, cluster: ClusterId, duty: Duty) -> Option<DutyRecord> {
         let request = DutiesRequest {
             cluster: Some(cluster),
             before: Some(duty.slot.next()),

@@ -10,7 +10,7 @@ use hearth_api::duty::{
 use hearth_api::view::{OperatorStatus, STRIP_DUTIES};
 use hearth_duties::{DutyEvent, Stage};
 use hearth_status::Miss;
-use hearth_types::{ChainSpec, Duty, DutyKind, LockHash, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Slot, UnixMillis, ValidatorIndex};
 
 use super::membership::Membership;
 
@@ -36,7 +36,7 @@ pub(super) enum DutyResult {
 /// Latest duties of a cluster.
 #[derive(Debug)]
 pub(super) struct DutyLog {
-    cluster: LockHash,
+    cluster: ClusterId,
     needed: u8,
     /// Boxed, because about half of the space in the nodes of a map is free.
     records: BTreeMap<Duty, Box<DutyRecord>>,
@@ -235,7 +235,7 @@ impl DutyLog {
 }
 
 /// New record of a duty.
-fn begun(cluster: LockHash, spec: &ChainSpec, duty: Duty) -> DutyRecord {
+fn begun(cluster: ClusterId, spec: &ChainSpec, duty: Duty) -> DutyRecord {
     DutyRecord {
         cluster,
         slot: duty.slot,
@@ -288,7 +288,7 @@ mod tests {
     fn submitted_exit_is_not_pending() {
         let spec = chain_spec(ForkName::Fulu, 32);
         let mut duty_log = DutyLog {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             needed: 3,
             records: BTreeMap::new(),
             unreported: BTreeSet::new(),
@@ -326,7 +326,7 @@ mod tests {
             ),
         ] {
             let mut duty_log = DutyLog {
-                cluster: LockHash::new([1; 32]),
+                cluster: ClusterId::new([1; 32]),
                 needed: 3,
                 records: BTreeMap::new(),
                 unreported: BTreeSet::new(),

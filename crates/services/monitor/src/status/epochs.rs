@@ -215,7 +215,7 @@ impl EpochCheck {
 #[cfg(test)]
 mod tests {
     use hearth_testkit::chain_spec;
-    use hearth_types::{ForkName, LockHash, Slot, ValidatorPubkey};
+    use hearth_types::{ClusterId, ForkName, Slot, ValidatorPubkey};
 
     use super::*;
 
@@ -240,7 +240,7 @@ mod tests {
 
     fn result(slot: u64, validators: &[u64]) -> DutyRecord {
         DutyRecord {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             slot: Slot::new(slot),
             kind: DutyKind::Attester,
             due_ms: slot * SLOT_MS + 4_000,

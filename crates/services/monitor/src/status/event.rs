@@ -18,7 +18,7 @@ use hearth_history::chain_search::ChainSearch;
 use hearth_slashing::SigningReadiness;
 use hearth_status::{Machine, SsvCopy, SsvStatus};
 use hearth_text::text;
-use hearth_types::{ChainSpec, Duty, ExecutionAddress, LockHash, OperatorIndex, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, ClusterId, Duty, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::finding::Finding;
@@ -38,7 +38,7 @@ pub enum StatusEvent {
     /// The same for a committee of SSV Network.
     CommitteeOpened(Box<Membership>),
     /// A cluster was closed.
-    ClusterClosed(LockHash),
+    ClusterClosed(ClusterId),
     /// All clusters that failed to start.
     LeftOut(Vec<FailedCluster>),
     /// Progress of connecting to a beacon node.
@@ -50,7 +50,7 @@ pub enum StatusEvent {
     /// The beacon nodes follow the network of no cluster. The text says so.
     OtherNetwork(String),
     /// A change has replaced this cluster.
-    Replaced(LockHash),
+    Replaced(ClusterId),
     /// The node performs duties, or has no cluster.
     Running,
     /// The node finishes its last duty.
@@ -76,9 +76,9 @@ pub enum StatusEvent {
     /// State of this node as an operator of SSV Network. `None`: it runs none.
     SsvOperator(Option<Box<SsvOperatorView>>),
     /// Event of a cluster.
-    Cluster(LockHash, ClusterEvent),
+    Cluster(ClusterId, ClusterEvent),
     /// Result of a search for a cluster.
-    Found(LockHash, Finding),
+    Found(ClusterId, Finding),
 }
 
 impl StatusEvent {
@@ -225,7 +225,7 @@ impl StatusSender {
     }
 
     /// Sender for events of a cluster.
-    pub fn of(&self, cluster: LockHash) -> ClusterStatusSender {
+    pub fn of(&self, cluster: ClusterId) -> ClusterStatusSender {
         ClusterStatusSender { node: self.clone(), cluster }
     }
 }
@@ -234,7 +234,7 @@ impl StatusSender {
 #[derive(Clone, Debug)]
 pub struct ClusterStatusSender {
     node: StatusSender,
-    cluster: LockHash,
+    cluster: ClusterId,
 }
 
 impl ClusterStatusSender {
@@ -266,7 +266,7 @@ mod tests {
     #[test]
     fn flood_of_events_displaces_no_fact() {
         let (sender, mut received) = StatusSender::new();
-        let cluster = sender.of(LockHash::new([1; 32]));
+        let cluster = sender.of(ClusterId::new([1; 32]));
         for _ in 0..2 * EVENT_CAPACITY {
             cluster.send(ClusterEvent::Ping(hearth_testkit::operator(1), Duration::ZERO, false));
         }

@@ -79,7 +79,7 @@ impl Membership {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use hearth_types::LockHash;
+    use hearth_types::ClusterId;
 
     use super::*;
 
@@ -97,7 +97,7 @@ pub(super) mod tests {
     /// Details from the lock.
     pub(in crate::status) fn facts() -> ClusterReply {
         ClusterReply {
-            cluster: LockHash::new([1; 32]),
+            cluster: ClusterId::new([1; 32]),
             name: "four".into(),
             network: None,
             created: String::new(),

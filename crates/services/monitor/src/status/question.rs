@@ -7,7 +7,7 @@ use hearth_api::cluster::{ClusterReply, ClusterRequest};
 use hearth_api::commands::{AlertsReply, AlertsRequest, DutiesReply, DutiesRequest};
 use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use tokio::sync::oneshot;
 
 use super::alert_tracker::AlertTracker;
@@ -35,7 +35,7 @@ pub enum Question {
 
 impl Question {
     /// Replies to the request. The client may have disconnected.
-    pub(super) fn answer(self, states: &BTreeMap<LockHash, ClusterState>, alerts: &mut AlertTracker) {
+    pub(super) fn answer(self, states: &BTreeMap<ClusterId, ClusterState>, alerts: &mut AlertTracker) {
         let duty_logs = || states.values().map(ClusterState::duty_log);
         match self {
             Self::Duties(request, reply) => {

@@ -20,7 +20,7 @@ use super::*;
 const SLOT_MS: u64 = 12_000;
 const SLOTS: u64 = 32;
 const HOUR: u64 = 3_600_000 / SLOT_MS;
-const ID: LockHash = LockHash::new([1; 32]);
+const ID: ClusterId = ClusterId::new([1; 32]);
 
 fn spec() -> ChainSpec {
     chain_spec(ForkName::Fulu, SLOTS)

@@ -14,7 +14,7 @@ use hearth_api::text::plain;
 use hearth_api::view::{
     ClusterStage, ClusterView, NodeState, NodeView, OperatorState, OperatorStatus, StartStep,
 };
-use hearth_types::{LockHash, ValidatorIndex};
+use hearth_types::{ClusterId, ValidatorIndex};
 
 use super::away::{self, Absence};
 use super::duties::{DutyWatch, MissedStages};
@@ -87,30 +87,30 @@ impl Verdict {
 /// Identifies a problem across views.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) enum Cause {
-    NotSigning(LockHash),
-    DutiesMissed(LockHash),
-    BudgetUsed(LockHash),
-    OperatorOffline(LockHash, u8),
-    OperatorNotSigning(LockHash, u8),
-    PeerSlow(LockHash, u8),
-    RelayOnly(LockHash, u8),
-    OperatorEquivocated(LockHash, u8),
-    IncompatibleVersion(LockHash, u8),
+    NotSigning(ClusterId),
+    DutiesMissed(ClusterId),
+    BudgetUsed(ClusterId),
+    OperatorOffline(ClusterId, u8),
+    OperatorNotSigning(ClusterId, u8),
+    PeerSlow(ClusterId, u8),
+    RelayOnly(ClusterId, u8),
+    OperatorEquivocated(ClusterId, u8),
+    IncompatibleVersion(ClusterId, u8),
     NoBeaconNode,
     BeaconNodeDown(String),
     BeaconNodeSlow(String),
     ChannelFails(u32),
     LeftOut(String),
-    Slashed(LockHash),
-    SignedElsewhere(LockHash),
-    OtherWithdrawalAddress(LockHash),
-    OtherChain(LockHash),
-    Leaving(LockHash),
-    FeesWanted(LockHash),
-    ChangeRequested(LockHash, u8),
+    Slashed(ClusterId),
+    SignedElsewhere(ClusterId),
+    OtherWithdrawalAddress(ClusterId),
+    OtherChain(ClusterId),
+    Leaving(ClusterId),
+    FeesWanted(ClusterId),
+    ChangeRequested(ClusterId, u8),
     NewRules,
-    OperatorsNotReady(LockHash),
-    NoBuilders(LockHash),
+    OperatorsNotReady(ClusterId),
+    NoBuilders(ClusterId),
     ClockOff,
     DiskLow,
     Clients(ClientsTopic),
@@ -128,7 +128,7 @@ pub(super) enum Cause {
 /// Result for one possible problem.
 pub(super) struct Finding {
     pub(super) cause: Cause,
-    pub(super) cluster: Option<LockHash>,
+    pub(super) cluster: Option<ClusterId>,
     pub(super) kind: AlertKind,
     pub(super) severity: Severity,
     pub(super) verdict: Verdict,
@@ -144,19 +144,19 @@ pub(super) struct Finding {
 #[derive(Debug, Default)]
 pub struct AlertEngine {
     pub(super) tracks: BTreeMap<Cause, Track>,
-    duties: BTreeMap<LockHash, DutyWatch>,
-    pub(super) signatures: BTreeMap<LockHash, SignatureWatch>,
-    stages: BTreeMap<LockHash, MissedStages>,
+    duties: BTreeMap<ClusterId, DutyWatch>,
+    pub(super) signatures: BTreeMap<ClusterId, SignatureWatch>,
+    stages: BTreeMap<ClusterId, MissedStages>,
     /// Latest absence of this node.
     absence: Option<Absence>,
     /// Latest step of this node's start.
     start_step: StartStep,
     pub(super) ssv: SsvReports,
-    pub(super) rejected: BTreeMap<LockHash, Rejected>,
+    pub(super) rejected: BTreeMap<ClusterId, Rejected>,
     /// Clusters whose missed duties are explained by another problem.
-    excused: BTreeSet<LockHash>,
+    excused: BTreeSet<ClusterId>,
     /// Clusters for which this node signs nothing because of a planned change.
-    pausing: BTreeSet<LockHash>,
+    pausing: BTreeSet<ClusterId>,
     past: VecDeque<Alert>,
     updated_ms: Option<u64>,
 }
@@ -186,12 +186,12 @@ impl AlertEngine {
     }
 
     /// Stores why this node's signer refused an attestation.
-    pub fn refused(&mut self, cluster: LockHash, reason: &str) {
+    pub fn refused(&mut self, cluster: ClusterId, reason: &str) {
         self.signatures.entry(cluster).or_default().refuse(reason);
     }
 
     /// Stores whether this node signs nothing for a cluster because of a planned change. This needs no alert.
-    pub fn plan_pause(&mut self, cluster: LockHash, is_planned: bool) {
+    pub fn plan_pause(&mut self, cluster: ClusterId, is_planned: bool) {
         if is_planned {
             self.pausing.insert(cluster);
         } else {
@@ -201,7 +201,7 @@ impl AlertEngine {
 
     /// Stores the validators of a cluster for which nothing is signed, because another program signs for them.
     /// Their missed duties need no alert.
-    pub fn set_stopped(&mut self, cluster: LockHash, validators: BTreeSet<ValidatorIndex>) {
+    pub fn set_stopped(&mut self, cluster: ClusterId, validators: BTreeSet<ValidatorIndex>) {
         self.duties.entry(cluster).or_default().set_stopped(validators);
     }
 
@@ -261,7 +261,7 @@ impl AlertEngine {
             transitions.extend(track.vanish(now_ms));
             !track.is_empty()
         });
-        let is_there = |cluster: &LockHash| view.clusters.iter().any(|known| known.id == *cluster);
+        let is_there = |cluster: &ClusterId| view.clusters.iter().any(|known| known.id == *cluster);
         self.duties.retain(|cluster, _| is_there(cluster));
         self.signatures.retain(|cluster, _| is_there(cluster));
         self.stages.retain(|cluster, _| is_there(cluster));
@@ -306,7 +306,7 @@ impl AlertEngine {
     }
 
     /// Stage at which most of the latest missed duties of a cluster stopped.
-    pub fn stopped_at(&self, cluster: LockHash) -> Option<DutyStage> {
+    pub fn stopped_at(&self, cluster: ClusterId) -> Option<DutyStage> {
         self.stages.get(&cluster)?.most()
     }
 

@@ -5,7 +5,7 @@
 
 use hearth_api::alerts::{Alert, AlertKind};
 use hearth_api::view::{ClusterView, NodeState, NodeView};
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::AlertEngine;
 use super::engine::{Cause, Finding, MINUTE};
@@ -30,14 +30,14 @@ impl AlertEngine {
     }
 
     /// Keeps the alerts of a cluster that stops until its next start.
-    pub fn close(&mut self, now_ms: u64, cluster: LockHash) {
+    pub fn close(&mut self, now_ms: u64, cluster: ClusterId) {
         let is_affected =
             |track: &&mut Track| track.alert().is_some_and(|alert| alert.cluster == Some(cluster));
         self.tracks.values_mut().filter(is_affected).for_each(|track| track.recall(now_ms));
     }
 
     /// Ends the alerts of a cluster that a change has replaced. It does not start again.
-    pub fn end_replaced(&mut self, cluster: LockHash) {
+    pub fn end_replaced(&mut self, cluster: ClusterId) {
         let is_affected =
             |track: &&mut Track| track.alert().is_some_and(|alert| alert.cluster == Some(cluster));
         self.tracks.values_mut().filter(is_affected).for_each(Track::confirm);
@@ -69,8 +69,9 @@ impl AlertEngine {
 /// Whether the view cannot show yet that the problem of an alert is over.
 pub(super) fn is_hidden(alert: &Alert, view: &NodeView, ssv: &SsvReports) -> bool {
     // A cluster that fails to start is not in the view.
-    let is_left_out =
-        |cluster: LockHash| !view.left_out.is_empty() && !view.clusters.iter().any(|known| known.id == cluster);
+    let is_left_out = |cluster: ClusterId| {
+        !view.left_out.is_empty() && !view.clusters.iter().any(|known| known.id == cluster)
+    };
     let is_about_ssv = matches!(
         alert.kind,
         AlertKind::SsvBalanceLow { .. }

@@ -1,7 +1,7 @@
 //! Alert about unknown computers that keep connecting.
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::AlertEngine;
 use super::engine::{Cause, Delays, Finding, MINUTE, Verdict};
@@ -23,7 +23,7 @@ pub(super) struct Rejected {
 impl AlertEngine {
     /// Stores how many connections to a cluster the node rejected within the last minute, and the address from which
     /// most of them came.
-    pub fn store_rejections(&mut self, cluster: LockHash, connections: u32, source: Option<String>) {
+    pub fn store_rejections(&mut self, cluster: ClusterId, connections: u32, source: Option<String>) {
         self.rejected.insert(cluster, Rejected { connections, source });
     }
 

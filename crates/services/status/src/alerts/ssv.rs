@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_types::{LockHash, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
+use hearth_types::{ClusterId, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
 
 use super::AlertEngine;
 use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
@@ -86,7 +86,7 @@ pub(super) enum SsvCause {
     Registry,
     LeftOut,
     Unknown,
-    Unread(LockHash),
+    Unread(ClusterId),
 }
 
 /// Latest reports about SSV Network.
@@ -96,7 +96,7 @@ pub(super) struct SsvReports {
     /// `None`: the node has not read them since its start.
     copies: Option<Vec<SsvCopy>>,
     /// Clusters of this node for which the registrations are not known yet.
-    unread: BTreeSet<LockHash>,
+    unread: BTreeSet<ClusterId>,
     /// Why the operator of this node cannot read the registry.
     registry: Option<String>,
     /// Number of validators that this operator does not sign for.
@@ -125,7 +125,7 @@ impl AlertEngine {
     }
 
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
-    pub fn read_ssv(&mut self, cluster: LockHash, is_read: bool) {
+    pub fn read_ssv(&mut self, cluster: ClusterId, is_read: bool) {
         if is_read {
             self.ssv.unread.remove(&cluster);
         } else {
@@ -206,7 +206,7 @@ impl SsvReports {
     }
 
     /// Finding for a cluster of this node whose validators may run in SSV Network.
-    pub(super) fn unread(&self, cluster: LockHash) -> Option<Finding> {
+    pub(super) fn unread(&self, cluster: ClusterId) -> Option<Finding> {
         let finding = found(SsvCause::Unread(cluster), Severity::Info, AlertKind::SsvUnread);
         self.unread.contains(&cluster).then_some(Finding { cluster: Some(cluster), ..finding })
     }

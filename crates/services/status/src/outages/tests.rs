@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use hearth_api::duty::{DutyOutcome, DutyStage, Trace};
 use hearth_api::view::OperatorStatus;
 use hearth_testkit::cluster_view;
-use hearth_types::{LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, Slot, ValidatorIndex};
 use proptest::prelude::*;
 
 use super::*;
@@ -36,7 +36,7 @@ fn duty(kind: DutyKind, epoch: u64, signers: Vec<u8>) -> DutyRecord {
         DutyOutcome::Sent
     };
     DutyRecord {
-        cluster: LockHash::new([1; 32]),
+        cluster: ClusterId::new([1; 32]),
         slot: Slot::new(epoch * SLOTS_PER_EPOCH + 5),
         kind,
         due_ms: 0,
@@ -120,17 +120,17 @@ proptest! {
         let lists = [&one, &other].map(|list| list.iter().copied().collect::<Vec<_>>());
         let found = matches(&lists[0], &lists[1], apart);
         prop_assert_eq!(found, matches(&lists[1], &lists[0], apart));
-        prop_assert_eq!(found, most_pairs(&lists[0], &other, apart));
+        prop_assert_eq!(found, max_pairs(&lists[0], &other, apart));
     }
 }
 
 /// Most pairs, found by trying all.
-fn most_pairs(one: &[u64], other: &BTreeSet<u64>, apart: u64) -> usize {
+fn max_pairs(one: &[u64], other: &BTreeSet<u64>, apart: u64) -> usize {
     let Some((first, rest)) = one.split_first() else { return 0 };
     let partners = other.iter().filter(|partner| partner.abs_diff(*first) <= apart);
     let with_first = partners.map(|partner| {
         let left = other.iter().copied().filter(|left| left != partner).collect();
-        1 + most_pairs(rest, &left, apart)
+        1 + max_pairs(rest, &left, apart)
     });
-    with_first.max().unwrap_or(0).max(most_pairs(rest, other, apart))
+    with_first.max().unwrap_or(0).max(max_pairs(rest, other, apart))
 }

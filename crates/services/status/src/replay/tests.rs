@@ -4,7 +4,7 @@ use hearth_api::duty::{DUTY_UNKNOWN, DutyOutcome, DutyStage, OnChain, Trace};
 use hearth_api::earnings::{EarningsView, MissCost};
 use hearth_api::view::OperatorStatus;
 use hearth_testkit::cluster_view;
-use hearth_types::{LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, Slot, ValidatorIndex};
 use proptest::prelude::*;
 
 use super::*;
@@ -36,7 +36,7 @@ fn cluster() -> ClusterView {
 fn duty(epoch: u64, signers: &[u8]) -> DutyRecord {
     let slot = epoch * 32;
     DutyRecord {
-        cluster: LockHash::new([1; 32]),
+        cluster: ClusterId::new([1; 32]),
         slot: Slot::new(slot),
         kind: DutyKind::Attester,
         due_ms: slot * SLOT_MS,

@@ -1,6 +1,6 @@
 //! Commands of the steps, for each system. They contain no text of a peer, and every argument is quoted.
 
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use hearth_types::system::System;
 
 /// Programs of beacon nodes, as a regular expression.
@@ -66,7 +66,7 @@ pub(super) const fn find_large_folders(system: System) -> &'static str {
 }
 
 /// Resumes signing. `cluster`: one of several.
-pub(super) fn resume(system: System, cluster: Option<LockHash>) -> String {
+pub(super) fn resume(system: System, cluster: Option<ClusterId>) -> String {
     match cluster {
         None => "hearth resume".into(),
         Some(cluster) => {
@@ -96,7 +96,7 @@ mod tests {
     #[test]
     fn one_of_several_clusters_is_named_by_its_hash() {
         assert_eq!(resume(System::Linux, None), "hearth resume");
-        let cluster = LockHash::new([0xab; 32]);
+        let cluster = ClusterId::new([0xab; 32]);
         assert_eq!(resume(System::Linux, Some(cluster)), "hearth resume --cluster '0xababababab'");
     }
 }

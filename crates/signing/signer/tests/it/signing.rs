@@ -9,7 +9,7 @@ use hearth_signer::{
 };
 use hearth_slashing::SlashingDb;
 use hearth_types::{
-    DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, KeyShareProof, LockHash, PayloadStatus,
+    ClusterId, DomainType, Epoch, ExecutionAddress, ForkName, ForkVersion, Gwei, KeyShareProof, PayloadStatus,
     ProposerPreferences, Root, ScheduledFork, SignatureBytes, SigningRoot, Slot, UnsignedAttestation,
     ValidatorIndex, ValidatorPubkey, compute_signing_root,
 };
@@ -104,7 +104,7 @@ fn messages() -> Vec<(&'static str, NonSlashableMessage)> {
 }
 
 fn proof(challenge: [u8; 32]) -> KeyShareProof {
-    KeyShareProof { cluster: LockHash::new([5; 32]), asked_by: 3, challenge: Root::new(challenge) }
+    KeyShareProof { cluster: ClusterId::new([5; 32]), asked_by: 3, challenge: Root::new(challenge) }
 }
 
 fn verifies(signature: &SignatureBytes, key: u64, root: &SigningRoot) -> bool {

@@ -56,7 +56,7 @@ impl Pair {
             discovery: None,
             peers: Vec::new(),
             epoch: Duration::from_secs(384),
-            most_bytes: 1 << 20,
+            max_bytes: 1 << 20,
         };
         let judged = Arc::<Mutex<Vec<Vec<u8>>>>::default();
         let seen = Arc::clone(&judged);

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use hearth_types::ValidatorPubkey;
 use thiserror::Error;
 
-use super::cluster::ClusterId;
+use super::cluster::SsvClusterId;
 use super::state::NetworkState;
 use super::tables::Change;
 use crate::shares_data::{OperatorShare, SharesData};
@@ -74,7 +74,7 @@ impl NetworkState {
     /// ignored, because it publishes the key shares all the same.
     pub(super) fn bind(
         &self,
-        cluster: &ClusterId,
+        cluster: &SsvClusterId,
         validator: ValidatorPubkey,
         payload: &[u8],
     ) -> Option<Change> {
@@ -84,7 +84,7 @@ impl NetworkState {
         is_first.then_some(Change::Binding(share, Some(validator)))
     }
 
-    fn own_share(&self, cluster: &ClusterId, data: &SharesData) -> Option<OperatorShare> {
+    fn own_share(&self, cluster: &SsvClusterId, data: &SharesData) -> Option<OperatorShare> {
         let position = cluster.operators.ids().iter().position(|operator| self.is_own(*operator))?;
         data.shares.get(position).copied()
     }

@@ -4,7 +4,7 @@
 
 use hearth_types::{ContractCall, ExecutionAddress, ValidatorPubkey};
 
-use super::cluster::{ClusterId, ClusterSnapshot};
+use super::cluster::{ClusterSnapshot, SsvClusterId};
 use super::network::SsvNetwork;
 use crate::abi::{Value, encode, selector};
 use crate::keyshares::KeyShares;
@@ -35,7 +35,7 @@ impl SsvNetwork {
     pub fn transaction(
         &self,
         action: OwnerAction<'_>,
-        (cluster, snapshot): (&ClusterId, &ClusterSnapshot),
+        (cluster, snapshot): (&SsvClusterId, &ClusterSnapshot),
         value_wei: u128,
     ) -> ContractCall {
         let (signature, mut values) = arguments(action, cluster);
@@ -52,7 +52,7 @@ impl SsvNetwork {
 }
 
 /// Signature of the function, and its arguments without the state of the cluster.
-fn arguments(action: OwnerAction<'_>, cluster: &ClusterId) -> (&'static str, Vec<Value>) {
+fn arguments(action: OwnerAction<'_>, cluster: &SsvClusterId) -> (&'static str, Vec<Value>) {
     let ids = cluster.ids();
     match action {
         OwnerAction::Register([one]) => {

@@ -9,14 +9,14 @@ use crate::owner::OwnerAddress;
 /// Validators of one owner with the same operators. The contract calls them a cluster, and pays their operators
 /// from one balance.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub struct ClusterId {
+pub struct SsvClusterId {
     /// Account that registered the validators.
     pub owner: OwnerAddress,
     /// Operators of all validators.
     pub operators: OperatorSet,
 }
 
-impl ClusterId {
+impl SsvClusterId {
     /// Cluster of an event. `None`: a validator cannot have these operators.
     pub(super) fn of_event(owner: OwnerAddress, operators: &[u64]) -> Option<Self> {
         let ids = operators.iter().map(|id| OperatorId::new(*id)).collect::<Option<_>>()?;

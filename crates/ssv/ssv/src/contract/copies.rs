@@ -12,7 +12,7 @@ use hearth_crypto::k1::keccak256;
 use hearth_types::ValidatorPubkey;
 use thiserror::Error;
 
-use super::cluster::ClusterId;
+use super::cluster::SsvClusterId;
 use super::scope::Scope;
 use super::state::NetworkState;
 use super::tables::{Change, Published, RegisteredShares};
@@ -130,7 +130,7 @@ impl NetworkState {
     /// the signature of the validator key.
     pub(super) fn publish(
         &self,
-        (cluster, validator): (&ClusterId, ValidatorPubkey),
+        (cluster, validator): (&SsvClusterId, ValidatorPubkey),
         payload: &[u8],
         is_signed: bool,
     ) -> Option<Change> {

@@ -112,7 +112,7 @@ pub struct Follower {
     /// Number of blocks in a range.
     range: u64,
     /// Maximum number of blocks in a range.
-    most_blocks: u64,
+    max_blocks: u64,
     /// Successful ranges since the last change of their size.
     successes: u32,
     /// Replaced heads in a row.
@@ -132,7 +132,7 @@ impl Follower {
             distance: 0,
             newest_time: None,
             range: MAX_BLOCKS,
-            most_blocks: MAX_BLOCKS,
+            max_blocks: MAX_BLOCKS,
             successes: 0,
             restarts: 0,
         }
@@ -162,7 +162,7 @@ impl Follower {
     #[must_use]
     pub fn in_ranges_of(mut self, blocks: u64) -> Self {
         self.range = blocks;
-        self.most_blocks = blocks;
+        self.max_blocks = blocks;
         self
     }
 
@@ -331,7 +331,7 @@ impl Follower {
         self.successes = self.successes.saturating_add(1);
         self.restarts = 0;
         if self.successes >= SUCCESSES {
-            self.range = self.range.saturating_mul(2).min(self.most_blocks);
+            self.range = self.range.saturating_mul(2).min(self.max_blocks);
             self.successes = 0;
         }
         self.step = if end.number >= self.head.number { Step::Done } else { Step::ReadLogs };

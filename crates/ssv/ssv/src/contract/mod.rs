@@ -43,7 +43,7 @@ mod view;
 
 pub use bindings::LeftOutBecause;
 pub use call::OwnerAction;
-pub use cluster::{ClusterId, ClusterSnapshot};
+pub use cluster::{ClusterSnapshot, SsvClusterId};
 pub use copies::{CopiedShares, CopyRisk, FoundCopy};
 pub use event::{ClusterEvent, Event};
 pub use follower::{FollowError, Follower, Request, Response};

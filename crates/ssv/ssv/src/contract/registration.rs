@@ -8,7 +8,7 @@ use hearth_crypto::k1::keccak256;
 use hearth_types::{Root, ValidatorPubkey};
 use thiserror::Error;
 
-use super::cluster::ClusterId;
+use super::cluster::SsvClusterId;
 use super::copies::CopiedShares;
 use super::funding::Funding;
 use super::state::NetworkState;
@@ -201,7 +201,7 @@ pub fn check_registration(
 fn check_registered(
     number: usize,
     shares: &KeyShares,
-    cluster: &ClusterId,
+    cluster: &SsvClusterId,
     state: &NetworkState,
 ) -> Result<(), RegistrationProblem> {
     let hash = Root::new(keccak256(&shares.data().to_bytes()));
@@ -234,7 +234,7 @@ fn check_operators(operators: &Operators, state: &NetworkState) -> Result<(), Re
 /// is empty.
 ///
 /// Source: ssv-keyshares.md 5.1.
-pub fn first_transaction(missing: &[KeyShares]) -> Option<(ClusterId, &[KeyShares])> {
+pub fn first_transaction(missing: &[KeyShares]) -> Option<(SsvClusterId, &[KeyShares])> {
     let first = missing.first()?;
     let owner = first.owner();
     let set = first.operators().set();
@@ -246,7 +246,7 @@ pub fn first_transaction(missing: &[KeyShares]) -> Option<(ClusterId, &[KeyShare
     };
     let alike = missing.iter().take_while(|next| next.owner() == owner && next.operators().set() == set);
     let fitting = missing.get(..alike.take(most).count())?;
-    Some((ClusterId { owner, operators: set.clone() }, fitting))
+    Some((SsvClusterId { owner, operators: set.clone() }, fitting))
 }
 
 /// Fees of a cluster for one block and 32 ETH of stake, and the stake for which they are due.

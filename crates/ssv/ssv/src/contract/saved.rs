@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_types::{BlockRef, ExecutionAddress, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
-use super::cluster::{ClusterId, ClusterSnapshot};
+use super::cluster::{ClusterSnapshot, SsvClusterId};
 use super::network::SsvNetwork;
 use super::scope::Scope;
 use super::state::NetworkState;
@@ -84,7 +84,7 @@ impl SavedRemoval {
     fn read(self) -> Option<(ValidatorPubkey, Removal)> {
         let owner = OwnerAddress::new(self.owner)?;
         let operators = OperatorSet::new(self.operators).ok()?;
-        Some((self.validator, Removal { cluster: ClusterId { owner, operators }, block: self.block }))
+        Some((self.validator, Removal { cluster: SsvClusterId { owner, operators }, block: self.block }))
     }
 }
 
@@ -119,11 +119,11 @@ impl NetworkState {
             Scope::Validators(validators) => (Some(validators), None),
             Scope::Owners(owners) => (None, Some(owners.iter().map(|owner| *owner.account()).collect())),
         };
-        let mut members: BTreeMap<ClusterId, Vec<_>> = BTreeMap::new();
+        let mut members: BTreeMap<SsvClusterId, Vec<_>> = BTreeMap::new();
         for (validator, Registration { cluster, nonce }) in validators {
             members.entry(cluster).or_default().push((validator, nonce));
         }
-        let cluster = |(id, snapshot): (ClusterId, ClusterSnapshot)| {
+        let cluster = |(id, snapshot): (SsvClusterId, ClusterSnapshot)| {
             let validators = members.remove(&id).unwrap_or_default();
             SavedCluster {
                 shares: validators.iter().filter_map(|(validator, _)| shares.get(validator).copied()).collect(),
@@ -179,7 +179,7 @@ impl NetworkState {
         for (owner, operators, count) in saved.cluster_counts {
             let owner = OwnerAddress::new(owner)?;
             let operators = OperatorSet::new(operators).ok()?;
-            tables.cluster_counts.insert(ClusterId { owner, operators }, count);
+            tables.cluster_counts.insert(SsvClusterId { owner, operators }, count);
         }
         for (id, owner, key) in saved.operators {
             tables.operators.insert(id, RegisteredOperator { owner, key });
@@ -190,7 +190,7 @@ impl NetworkState {
         for SavedCluster { owner, operators, snapshot, validators, shares } in saved.clusters {
             let owner = OwnerAddress::new(owner)?;
             let operators = OperatorSet::new(operators).ok()?;
-            let id = ClusterId { owner, operators };
+            let id = SsvClusterId { owner, operators };
             tables.shares.extend(validators.iter().map(|(validator, _)| *validator).zip(shares));
             for (validator, nonce) in validators {
                 tables.validators.insert(validator, Registration { cluster: id.clone(), nonce });

@@ -10,7 +10,7 @@ use hearth_types::{BlockRef, ContractLog, ExecutionAddress, ValidatorPubkey};
 use rayon::prelude::*;
 use thiserror::Error;
 
-use super::cluster::{ClusterId, ClusterSnapshot};
+use super::cluster::{ClusterSnapshot, SsvClusterId};
 use super::event::{ClusterEvent, Event};
 use super::scope::{EventFilter, Scope};
 use super::tables::{
@@ -183,13 +183,13 @@ impl NetworkState {
     }
 
     /// Operators of a cluster that have left the network.
-    pub fn left(&self, cluster: &ClusterId) -> Vec<OperatorId> {
+    pub fn left(&self, cluster: &SsvClusterId) -> Vec<OperatorId> {
         let has_left = |operator: &&OperatorId| !self.tables.operators.contains_key(*operator);
         cluster.operators.ids().iter().filter(has_left).copied().collect()
     }
 
     /// Whether enough operators of a cluster are part of the network to sign.
-    pub fn has_quorum(&self, cluster: &ClusterId) -> bool {
+    pub fn has_quorum(&self, cluster: &SsvClusterId) -> bool {
         cluster.operators.ids().len() - self.left(cluster).len() >= cluster.operators.threshold().count()
     }
 
@@ -209,12 +209,12 @@ impl NetworkState {
     }
 
     /// State of a cluster. New if it has no event.
-    pub fn cluster(&self, cluster: &ClusterId) -> ClusterSnapshot {
+    pub fn cluster(&self, cluster: &SsvClusterId) -> ClusterSnapshot {
         self.tables.clusters.get(cluster).copied().unwrap_or(ClusterSnapshot::NEW)
     }
 
     /// Clusters of an owner.
-    pub fn clusters_of(&self, owner: OwnerAddress) -> impl Iterator<Item = (&ClusterId, &ClusterSnapshot)> {
+    pub fn clusters_of(&self, owner: OwnerAddress) -> impl Iterator<Item = (&SsvClusterId, &ClusterSnapshot)> {
         self.tables.clusters.iter().filter(move |(id, _)| id.owner == owner)
     }
 
@@ -286,7 +286,7 @@ impl NetworkState {
             Event::ValidatorRemoved { cluster, .. } => (cluster, -1),
             _ => return None,
         };
-        let id = ClusterId::of_event(cluster.owner, &cluster.operators)?;
+        let id = SsvClusterId::of_event(cluster.owner, &cluster.operators)?;
         let seen =
             self.tables.cluster_counts.get(&id).map_or(0, |count| count.seen).saturating_add_signed(step);
         let count = Count { reported: cluster.snapshot.validators.into(), seen };
@@ -333,9 +333,9 @@ impl NetworkState {
             changes.extend(self.update(cluster));
             return changes;
         };
-        let id = ClusterId::of_event(cluster.owner, &cluster.operators);
+        let id = SsvClusterId::of_event(cluster.owner, &cluster.operators);
         // Any account can name a watched validator. A stored cluster means that it may have had key shares here.
-        let is_relevant = |id: &ClusterId| {
+        let is_relevant = |id: &SsvClusterId| {
             !matches!(self.scope, Scope::Validators(_))
                 || content.is_ok()
                 || RegisteredShares::of(&validator, &id.operators, shares).gives_key
@@ -372,9 +372,9 @@ impl NetworkState {
     fn accept(
         &self,
         validator: &ValidatorPubkey,
-        cluster: Option<ClusterId>,
+        cluster: Option<SsvClusterId>,
         content: Content,
-    ) -> Result<ClusterId, IgnoredBecause> {
+    ) -> Result<SsvClusterId, IgnoredBecause> {
         let cluster = cluster.ok_or(IgnoredBecause::Operators)?;
         let unknown = |id: &&OperatorId| !self.tables.operators.contains_key(*id);
         if let Some(operator) = cluster.operators.ids().iter().find(unknown) {
@@ -404,7 +404,7 @@ impl NetworkState {
 
     /// New state of a cluster. A state of some validators has only their clusters.
     fn update(&self, event: &ClusterEvent) -> Option<Change> {
-        let id = ClusterId::of_event(event.owner, &event.operators)?;
+        let id = SsvClusterId::of_event(event.owner, &event.operators)?;
         let is_stored = !matches!(self.scope, Scope::Validators(_)) || self.tables.clusters.contains_key(&id);
         is_stored.then_some(Change::Cluster(id, Some(event.snapshot)))
     }
@@ -428,7 +428,7 @@ fn bounded(key: String) -> String {
 }
 
 fn summary(cluster: &ClusterEvent, validator: &[u8], shares: &[u8]) -> Option<RegisteredShares> {
-    let operators = ClusterId::of_event(cluster.owner, &cluster.operators)?.operators;
+    let operators = SsvClusterId::of_event(cluster.owner, &cluster.operators)?.operators;
     Some(RegisteredShares::of(&public_key(validator)?, &operators, shares))
 }
 

@@ -8,7 +8,7 @@ use hearth_types::{ExecutionAddress, Root, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::cluster::{ClusterId, ClusterSnapshot};
+use super::cluster::{ClusterSnapshot, SsvClusterId};
 use crate::keyshares::gives_key;
 use crate::operators::{OperatorId, OperatorSet};
 use crate::owner::{OwnerAddress, OwnerNonce};
@@ -27,7 +27,7 @@ pub struct RegisteredOperator {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Registration {
     /// Owner and operators.
-    pub cluster: ClusterId,
+    pub cluster: SsvClusterId,
     /// Number of the registration, which the validator key signed.
     pub nonce: OwnerNonce,
 }
@@ -57,7 +57,7 @@ impl RegisteredShares {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Removal {
     /// Owner and operators.
-    pub cluster: ClusterId,
+    pub cluster: SsvClusterId,
     /// Number of the block with the removal.
     pub block: u64,
 }
@@ -123,7 +123,7 @@ impl Count {
 pub(super) struct Tables {
     pub(super) operators: BTreeMap<OperatorId, RegisteredOperator>,
     pub(super) owners: BTreeMap<OwnerAddress, Owner>,
-    pub(super) clusters: BTreeMap<ClusterId, ClusterSnapshot>,
+    pub(super) clusters: BTreeMap<SsvClusterId, ClusterSnapshot>,
     pub(super) validators: BTreeMap<ValidatorPubkey, Registration>,
     /// Key shares of these validators. The state of the whole network has all, and that of an operator its own.
     pub(super) shares: BTreeMap<ValidatorPubkey, RegisteredShares>,
@@ -143,7 +143,7 @@ pub(super) struct Tables {
     /// Operators that have ever registered.
     pub(super) operator_count: Count,
     /// Validators in each cluster that has any, including ignored ones.
-    pub(super) cluster_counts: BTreeMap<ClusterId, Count>,
+    pub(super) cluster_counts: BTreeMap<SsvClusterId, Count>,
 }
 
 /// New entry of a table; `None` removes it.
@@ -151,7 +151,7 @@ pub(super) struct Tables {
 pub(super) enum Change {
     Operator(OperatorId, Option<RegisteredOperator>),
     Owner(OwnerAddress, Option<Owner>),
-    Cluster(ClusterId, Option<ClusterSnapshot>),
+    Cluster(SsvClusterId, Option<ClusterSnapshot>),
     Validator(ValidatorPubkey, Option<Registration>),
     Shares(ValidatorPubkey, Option<RegisteredShares>),
     Payload(ValidatorPubkey, Option<String>),
@@ -160,7 +160,7 @@ pub(super) enum Change {
     Ignored((ValidatorPubkey, OwnerAddress), Option<IgnoredBecause>),
     Removed(ValidatorPubkey, Option<Removal>),
     OperatorCount(Count),
-    ClusterCount(ClusterId, Option<Count>),
+    ClusterCount(SsvClusterId, Option<Count>),
 }
 
 impl Tables {

@@ -5,7 +5,7 @@
 use hearth_types::{ContractCall, ExecutionAddress, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
-use super::cluster::{ClusterId, ClusterSnapshot};
+use super::cluster::{ClusterSnapshot, SsvClusterId};
 use super::network::SsvNetwork;
 use crate::abi::{Encoded, Value, address, encode, selector};
 use crate::operators::OperatorId;
@@ -153,21 +153,21 @@ impl SsvNetwork {
     }
 
     /// Balance of an active cluster. The contract refuses the call for a cluster with another currency.
-    pub fn balance(&self, cluster: (&ClusterId, &ClusterSnapshot), currency: Currency) -> View<u128> {
+    pub fn balance(&self, cluster: (&SsvClusterId, &ClusterSnapshot), currency: Currency) -> View<u128> {
         self.of_cluster(&format!("getBalance{}", currency.suffix()), cluster)
     }
 
     /// Fees of all validators of a cluster for one block.
-    pub fn burn_rate(&self, cluster: (&ClusterId, &ClusterSnapshot), currency: Currency) -> View<u128> {
+    pub fn burn_rate(&self, cluster: (&SsvClusterId, &ClusterSnapshot), currency: Currency) -> View<u128> {
         self.of_cluster(&format!("getBurnRate{}", currency.suffix()), cluster)
     }
 
     /// Stake of all validators of a cluster, in ETH.
-    pub fn effective_balance(&self, cluster: (&ClusterId, &ClusterSnapshot)) -> View<u128> {
+    pub fn effective_balance(&self, cluster: (&SsvClusterId, &ClusterSnapshot)) -> View<u128> {
         self.of_cluster("getEffectiveBalance", cluster)
     }
 
-    fn of_cluster(&self, function: &str, (id, snapshot): (&ClusterId, &ClusterSnapshot)) -> View<u128> {
+    fn of_cluster(&self, function: &str, (id, snapshot): (&SsvClusterId, &ClusterSnapshot)) -> View<u128> {
         let mut values = vec![Value::address(id.owner.account()), id.ids()];
         values.extend(snapshot.values());
         self.amount(&format!("{function}(address,uint64[],cluster)"), &values)

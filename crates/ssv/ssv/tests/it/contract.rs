@@ -1,9 +1,9 @@
 //! Events, state and calls of the contract.
 
 use hearth_ssv::contract::{
-    AnnouncedFee, ClusterId, ClusterSnapshot, ContractRefusal, CopiedShares, CopyRisk, Currency, Event,
-    IgnoredBecause, NetworkState, OwnerAction, RegistrationProblem, SsvNetwork, check_registration,
-    check_terms, first_transaction,
+    AnnouncedFee, ClusterSnapshot, ContractRefusal, CopiedShares, CopyRisk, Currency, Event, IgnoredBecause,
+    NetworkState, OwnerAction, RegistrationProblem, SsvClusterId, SsvNetwork, check_registration, check_terms,
+    first_transaction,
 };
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{KeyShares, OwnerAddress, OwnerNonce};
@@ -230,7 +230,7 @@ fn validator_belongs_to_its_first_valid_owner_until_it_is_removed() {
 
 #[test]
 fn cluster_has_the_state_of_its_latest_event() {
-    let cluster = ClusterId { owner: owner(), operators: operators(4).set().clone() };
+    let cluster = SsvClusterId { owner: owner(), operators: operators(4).set().clone() };
     let account = owner();
     let changed = |topic, values: &[u128], snapshot: &ClusterSnapshot| {
         cluster_changed(topic, (account.account(), &IDS[..4]), values, snapshot)
@@ -426,7 +426,7 @@ fn calls_have_the_published_selectors() {
     let network = network();
     let both = file.validators();
     let keys = [ValidatorPubkey::new([1; 48]), ValidatorPubkey::new([2; 48])];
-    let of_owner = ClusterId { owner: owner(), operators: operators(4).set().clone() };
+    let of_owner = SsvClusterId { owner: owner(), operators: operators(4).set().clone() };
     let cluster = (&of_owner, &SNAPSHOT);
     let start = |data: &[u8]| hex::encode(&data[..4]);
     for (action, expected) in [
@@ -467,7 +467,7 @@ fn calls_have_the_published_selectors() {
 #[test]
 fn registration_repeats_the_state_of_the_cluster() {
     let shares = shares(1, 0);
-    let of_owner = ClusterId { owner: owner(), operators: operators(4).set().clone() };
+    let of_owner = SsvClusterId { owner: owner(), operators: operators(4).set().clone() };
     let cluster = (&of_owner, &SNAPSHOT);
     let call = network().transaction(OwnerAction::Register(std::slice::from_ref(&shares)), cluster, 0);
     let validator = shares.validator();

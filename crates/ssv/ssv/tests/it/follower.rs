@@ -21,7 +21,7 @@ struct Client {
     /// Blocks from this number on belong to the second branch.
     fork: u64,
     /// Largest range that it accepts.
-    most_blocks: u64,
+    max_blocks: u64,
     /// Age of the newest block. Each earlier one is a slot older.
     age_ms: u64,
     /// Changes the logs of each response.
@@ -31,7 +31,7 @@ struct Client {
 
 impl Client {
     fn new(head: u64) -> Self {
-        Self { head, fork: u64::MAX, most_blocks: u64::MAX, age_ms: 0, lie: |_| {}, requests: 0 }
+        Self { head, fork: u64::MAX, max_blocks: u64::MAX, age_ms: 0, lie: |_| {}, requests: 0 }
     }
 
     fn block(&self, number: u64) -> BlockRef {
@@ -57,7 +57,7 @@ impl Client {
         match request {
             Request::Head => Some(Response::Block(Some(found(self.head)))),
             Request::Block(number) => Some(Response::Block((number <= self.head).then(|| found(number)))),
-            Request::Logs { from, to } if to - from >= self.most_blocks => None,
+            Request::Logs { from, to } if to - from >= self.max_blocks => None,
             Request::Logs { from, to } => Some(Response::Logs(self.logs(from, to))),
         }
     }
@@ -90,18 +90,18 @@ fn keys(state: &NetworkState) -> Vec<&str> {
 fn limits_on_ranges_do_not_change_the_result() {
     let expected = Client::new(50_000).follow(NetworkState::new()).unwrap();
     assert_eq!((expected.position(), expected.operators().len()), (Some(block(50_000, 0)), 490));
-    for most_blocks in [1_000, 10_000, 48_935, 48_936] {
-        let mut client = Client { most_blocks, ..Client::new(50_000) };
+    for max_blocks in [1_000, 10_000, 48_935, 48_936] {
+        let mut client = Client { max_blocks, ..Client::new(50_000) };
         let state = client.follow(NetworkState::new()).unwrap();
-        assert_eq!(state.operators(), expected.operators(), "{most_blocks}");
-        assert!(client.requests < 300, "{} requests for ranges of {most_blocks}", client.requests);
+        assert_eq!(state.operators(), expected.operators(), "{max_blocks}");
+        assert!(client.requests < 300, "{} requests for ranges of {max_blocks}", client.requests);
     }
 }
 
 #[test]
 fn ranges_stay_within_the_limit_of_the_caller() {
     let mut follower = Follower::new(network(), NetworkState::new()).in_ranges_of(1_000);
-    let mut client = Client { most_blocks: 1_000, ..Client::new(50_000) };
+    let mut client = Client { max_blocks: 1_000, ..Client::new(50_000) };
     while let Some(request) = follower.request() {
         let response = client.answer(request).unwrap();
         follower.receive(response, NOW).unwrap();

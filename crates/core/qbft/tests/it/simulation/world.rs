@@ -355,8 +355,8 @@ impl World {
         }
         let copies = if percent(self.network.duplicated_percent) { 2 } else { 1 };
         for _ in 0..copies {
-            let most_ms = if healed { 55 } else { self.network.delay_up_to_ms };
-            let at_ms = self.now_ms + 5 + self.rng.random_range(0..=most_ms);
+            let max_ms = if healed { 55 } else { self.network.delay_up_to_ms };
+            let at_ms = self.now_ms + 5 + self.rng.random_range(0..=max_ms);
             self.schedule(at_ms, Event::Delivered(to, Rc::clone(&message)));
         }
     }

@@ -8,7 +8,7 @@ use hearth_monitor::ClusterHost;
 use hearth_monitor::inclusion::ClusterReceivers;
 use hearth_monitor::metrics::{Metrics, Registered};
 use hearth_monitor::status::{ClusterStatusSender, Membership, StatusEvent, StatusSender};
-use hearth_types::{LockHash, ValidatorPubkey};
+use hearth_types::{ClusterId, ValidatorPubkey};
 
 use crate::cluster_handles::ClusterHandles;
 
@@ -59,7 +59,7 @@ impl ClusterHost for Admission {
         (self.events.of(id), metrics)
     }
 
-    fn close(&self, cluster: LockHash) {
+    fn close(&self, cluster: ClusterId) {
         self.handles.remove(cluster);
         self.receivers.remove(cluster);
         self.events.send(StatusEvent::ClusterClosed(cluster));

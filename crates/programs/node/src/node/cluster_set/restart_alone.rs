@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use hearth_runtime::DriverError;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -20,7 +20,7 @@ const STABLE: Duration = Duration::from_hours(1);
 /// End of a runner that must start again.
 pub(super) struct Failure {
     pub(super) folder: RunnerFolder,
-    pub(super) id: LockHash,
+    pub(super) id: ClusterId,
     pub(super) error: DriverError,
     /// Whether it had worked for long.
     pub(super) was_stable: bool,
@@ -29,14 +29,14 @@ pub(super) struct Failure {
 /// Watches one run of a runner. Dropping it stops all tasks of that run.
 pub(super) struct Supervisor {
     folder: RunnerFolder,
-    id: LockHash,
+    id: ClusterId,
     failures: mpsc::UnboundedSender<Failure>,
     runner_stop: CancellationToken,
     _stops: DropGuard,
 }
 
 impl Supervisor {
-    pub(super) fn new(folder: RunnerFolder, id: LockHash, shared: &Shared) -> Self {
+    pub(super) fn new(folder: RunnerFolder, id: ClusterId, shared: &Shared) -> Self {
         let runner_stop = shared.stop.child_token();
         let stops = runner_stop.clone().drop_guard();
         Self { folder, id, failures: shared.failures.clone(), runner_stop, _stops: stops }

@@ -4,7 +4,7 @@ use hearth_types::{CommitteeIndex, ForkName, Root, ValidatorPubkey};
 
 use super::*;
 
-const CLUSTER: LockHash = LockHash::new([1; 32]);
+const CLUSTER: ClusterId = ClusterId::new([1; 32]);
 const STAKE: u64 = 32_000_000_000;
 const SLOT_MS: u64 = 12_000;
 /// Validator of the cluster.

@@ -2,14 +2,14 @@ use hearth_api::duty::NetworkVotes;
 use hearth_api::performance::{PerformanceReply, VoteSums};
 use hearth_beacon::BlockAttestation;
 use hearth_status::compare;
-use hearth_types::{ForkSchedule, ForkVersion, LockHash, Root, ScheduledFork, UnixMillis};
+use hearth_types::{ClusterId, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis};
 use serde_json::json;
 
 use super::super::in_first_block;
 use super::super::rewards::RewardSearch;
 use super::*;
 
-const CLUSTER: Whose = Whose::Cluster(LockHash::new([1; 32]));
+const CLUSTER: Whose = Whose::Cluster(ClusterId::new([1; 32]));
 const OTHER: Whose = Whose::Watched(ValidatorIndex::new(3));
 const SLOTS_PER_EPOCH: u64 = 4;
 

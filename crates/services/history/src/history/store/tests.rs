@@ -2,15 +2,15 @@ use hearth_api::commands::{DutiesReply, DutiesRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, NetworkVotes, OnChain, Trace};
 use hearth_api::history::{Effectiveness, HistoryRequest, Period, Tally};
 use hearth_status::Miss;
-use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
 use rusqlite::params;
 
 use super::super::duties::KEPT_HOURS;
 use super::super::totals::list_query;
 use super::*;
 
-const CLUSTER: LockHash = LockHash::new([1; 32]);
-const OTHER: LockHash = LockHash::new([2; 32]);
+const CLUSTER: ClusterId = ClusterId::new([1; 32]);
+const OTHER: ClusterId = ClusterId::new([2; 32]);
 /// A full day since 1970, so that steps of every length begin here.
 const DAY: u64 = 20_000 * 24 * HOUR_MS;
 

@@ -1,7 +1,7 @@
 //! Permission of this node to sign, and other keys that can sign for its validators.
 
 use hearth_slashing::SigningReadiness;
-use hearth_types::LockHash;
+use hearth_types::ClusterId;
 
 use super::{GenerationLabel, Metrics};
 
@@ -15,7 +15,7 @@ impl Metrics {
     }
 
     /// Sets the number of key shares that can still exist, by the lock of each earlier cluster.
-    pub fn key_generations(&self, alive: impl Iterator<Item = (LockHash, usize)>) {
+    pub fn key_generations(&self, alive: impl Iterator<Item = (ClusterId, usize)>) {
         for (lock, alive) in alive {
             let generation = lock.to_string().chars().take(GENERATION_NAME).collect();
             let gauge = self.key_generations.get_or_create(&GenerationLabel { generation });

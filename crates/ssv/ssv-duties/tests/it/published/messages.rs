@@ -6,7 +6,7 @@ use hearth_ssv_duties::wire::{
 };
 use hearth_ssv_duties::{Address, Agreed, Executor, Role, Task};
 use hearth_testkit::bytes;
-use hearth_types::{DepositMessage, ForkVersion, Gwei, LockHash, Root, SigningRoot, Slot, ValidatorPubkey};
+use hearth_types::{ClusterId, DepositMessage, ForkVersion, Gwei, Root, SigningRoot, Slot, ValidatorPubkey};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;
@@ -97,7 +97,7 @@ fn counts_signers(case: &Value) -> bool {
     let seats = seats(&case["CommitteeMember"]);
     let is_decision = decode(envelope(&case["Message"]).unwrap(), seats.quorum()).is_some();
     is_decision == (is_valid(case) && case["ExpectedHasQuorum"] == true)
-        && seats.id().cluster() == LockHash::new(bytes(&member["CommitteeID"]))
+        && seats.id().cluster() == ClusterId::new(bytes(&member["CommitteeID"]))
 }
 
 fn finds_validator(case: &Value) -> bool {
