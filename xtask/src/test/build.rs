@@ -71,7 +71,7 @@ impl Builder {
     /// Builds the screens as they are shipped. The app includes them.
     pub(crate) fn screens(&mut self) -> Result<()> {
         if !std::mem::replace(&mut self.has_screens, true) {
-            let script = window::with_packages("npm run build -- --logLevel error && npm run budget");
+            let script = window::with_packages("npm run build -- --logLevel error && npm run shipped");
             self.run("the screens", in_ui(&script))?;
         }
         Ok(())
