@@ -17,7 +17,12 @@ const nextTo = (/** @type {string} */ path) => fileURLToPath(new URL(path, impor
 
 const bridge = spawn(process.execPath, [nextTo("bridge.mjs"), process.argv[2] ?? "", String(BRIDGE_PORT)]);
 await once(bridge.stdout, "data");
-const server = await preview({ root: nextTo(".."), build: { outDir: "dist-test" }, preview: { port: PAGE_PORT, host: "127.0.0.1" }, logLevel: "silent" });
+const server = await preview({
+  root: nextTo(".."),
+  build: { outDir: "dist-test" },
+  preview: { port: PAGE_PORT, host: "127.0.0.1" },
+  logLevel: "silent",
+});
 const args = ["--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update"];
 const browser = await chromium.launch({ executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium", args });
 const page = await browser.newPage({ viewport: { width: 1100, height: 760 }, reducedMotion: "reduce" });
@@ -29,7 +34,10 @@ const steps = {
     await page.goto("about:blank");
     await page.goto(`http://127.0.0.1:${String(PAGE_PORT)}/?ws=ws://127.0.0.1:${String(BRIDGE_PORT)}#${path}`);
   },
-  press: async (name) => ((await page.getByRole("dialog").count()) > 0 ? page.getByRole("dialog") : page).getByRole("button", { name }).click(),
+  press: async (name) =>
+    ((await page.getByRole("dialog").count()) > 0 ? page.getByRole("dialog") : page)
+      .getByRole("button", { name })
+      .click(),
   unfold: (title) => page.locator("summary", { hasText: title }).press("Enter"),
   fill: (label, text) => page.getByLabel(label).first().fill(text),
   tick: (label) => page.getByLabel(label).check(),

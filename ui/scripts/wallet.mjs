@@ -48,8 +48,14 @@ export async function install(page, wallet) {
       if (error !== undefined) throw Object.assign(new Error(error.message), error);
       return result;
     };
-    const info = { uuid: "350670db-19fa-4704-a166-e52e178b59d2", name: "Test Wallet", icon: "data:,", rdns: "example.wallet" };
-    const announce = () => window.dispatchEvent(new CustomEvent("eip6963:announceProvider", { detail: { info, provider: { request } } }));
+    const info = {
+      uuid: "350670db-19fa-4704-a166-e52e178b59d2",
+      name: "Test Wallet",
+      icon: "data:,",
+      rdns: "example.wallet",
+    };
+    const announce = () =>
+      window.dispatchEvent(new CustomEvent("eip6963:announceProvider", { detail: { info, provider: { request } } }));
     window.addEventListener("eip6963:requestProvider", announce);
     announce();
   });
@@ -64,7 +70,9 @@ export async function clickThrough(page) {
   const button = page.getByRole("button", { name: "Test Wallet" });
   if (await button.isVisible()) await button.click();
   // The page itself has ten minutes.
-  return page.locator("#status:not([data-state=ready], [data-state=connecting], [data-state=confirm])").innerText({ timeout: 600_000 });
+  return page
+    .locator("#status:not([data-state=ready], [data-state=connecting], [data-state=confirm])")
+    .innerText({ timeout: 600_000 });
 }
 
 async function main() {

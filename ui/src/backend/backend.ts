@@ -6,9 +6,7 @@ export type ReplyTo<C extends CommandName> = Commands[C]["reply"];
 
 /** Message that the node sends without a request. */
 export type BackendEvent =
-  | { kind: "connected" }
-  | { kind: "event"; event: ViewEvent }
-  | { kind: "lost"; error: UiError };
+  { kind: "connected" } | { kind: "event"; event: ViewEvent } | { kind: "lost"; error: UiError };
 
 /** Facts about the desktop app. */
 export type AppInfo = {

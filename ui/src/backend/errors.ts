@@ -9,7 +9,13 @@ export function ownError(code: "connection_lost" | "not_running" | "internal", d
     case "connection_lost":
       return words(code, t("error.lost.what"), t("error.lost.stake"), t("error.lost.remedy"), details);
     case "not_running":
-      return words(code, t("error.notRunning.what"), t("error.notRunning.stake"), t("error.notRunning.remedy"), details);
+      return words(
+        code,
+        t("error.notRunning.what"),
+        t("error.notRunning.stake"),
+        t("error.notRunning.remedy"),
+        details,
+      );
     case "internal":
       return words(code, t("error.window.what"), t("error.window.stake"), t("error.window.remedy"), details);
   }

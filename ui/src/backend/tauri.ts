@@ -3,7 +3,19 @@ import { listen } from "@tauri-apps/api/event";
 
 import type { Transaction, WalletResult } from "$api";
 
-import type { AppInfo, Backend, CommandName, BackendEvent, ReplyTo, Report, RequestOf, PathChoice, Service, StopReason, SystemSettings } from "./backend";
+import type {
+  AppInfo,
+  Backend,
+  CommandName,
+  BackendEvent,
+  ReplyTo,
+  Report,
+  RequestOf,
+  PathChoice,
+  Service,
+  StopReason,
+  SystemSettings,
+} from "./backend";
 import { Failure } from "./backend";
 import { asUiError } from "./errors";
 
@@ -41,7 +53,10 @@ async function rpc<T>(command: string, request: unknown): Promise<T> {
   }
 }
 
-function app<C extends keyof AppCommands>(command: C, request: AppCommands[C]["request"] = {}): Promise<AppCommands[C]["reply"]> {
+function app<C extends keyof AppCommands>(
+  command: C,
+  request: AppCommands[C]["request"] = {},
+): Promise<AppCommands[C]["reply"]> {
   return rpc(command, request);
 }
 

@@ -1,7 +1,12 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
 
-  let { title, aside, flush = false, children }: {
+  let {
+    title,
+    aside,
+    flush = false,
+    children,
+  }: {
     title?: string | undefined;
     aside?: Snippet;
     flush?: boolean;

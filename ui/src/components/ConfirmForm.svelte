@@ -10,7 +10,17 @@
   import SubmitButton from "./SubmitButton.svelte";
 
   /** Form that can be sent only after a statement is ticked. */
-  let { title, statement, missing, next = "", busy, error, act, onact, children }: {
+  let {
+    title,
+    statement,
+    missing,
+    next = "",
+    busy,
+    error,
+    act,
+    onact,
+    children,
+  }: {
     title?: string;
     /** Statement to tick. */
     statement: string;
@@ -36,9 +46,20 @@
   <Form>
     {@render children()}
     <div class="stack gap-2 sticks">
-      <Confirmation text={statement} bind:checked={() => confirmed, (checked) => (ticked = checked ? statement : null)} />
+      <Confirmation
+        text={statement}
+        bind:checked={() => confirmed, (checked) => (ticked = checked ? statement : null)}
+      />
       <ErrorCard {error} />
-      <SubmitButton kind="first" announced {busy} missing={missing ?? (confirmed ? null : t("form.needsConfirmation"))} {next} working={t("form.openingKeyShares")} onclick={onact}>
+      <SubmitButton
+        kind="first"
+        announced
+        {busy}
+        missing={missing ?? (confirmed ? null : t("form.needsConfirmation"))}
+        {next}
+        working={t("form.openingKeyShares")}
+        onclick={onact}
+      >
         {act}
       </SubmitButton>
     </div>

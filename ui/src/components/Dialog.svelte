@@ -6,7 +6,12 @@
   import { t } from "../lib/messages";
 
   /** Native dialog of the browser. It keeps the focus inside and closes with Escape. Afterwards the focus returns. */
-  let { title, side = false, onclose, children }: {
+  let {
+    title,
+    side = false,
+    onclose,
+    children,
+  }: {
     title: string;
     side?: boolean;
     onclose: () => void;

@@ -5,7 +5,10 @@
   import RawDetails from "./RawDetails.svelte";
 
   /** What happened, what to do, what it means for the stake, and details. A refused input does not concern the stake. */
-  let { error, onretry }: {
+  let {
+    error,
+    onretry,
+  }: {
     /** Nothing is drawn without an error. */
     error: { code?: string; message: string; stake: string; remedy: string; details: string | null } | null;
     onretry?: () => void;

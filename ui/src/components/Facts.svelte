@@ -13,8 +13,12 @@
   <!-- A term can repeat, such as the name of two operators. -->
   {#each facts as { term, gloss, value, mono, copy }, position (position)}
     <div>
-      <dt>{#if gloss === undefined}{term}{:else}<Term word={term} {gloss} />{/if}</dt>
-      <dd class:number={mono}>{value}{#if copy !== undefined}<Copy text={copy} what={term} />{/if}</dd>
+      <dt>
+        {#if gloss === undefined}{term}{:else}<Term word={term} {gloss} />{/if}
+      </dt>
+      <dd class:number={mono}>
+        {value}{#if copy !== undefined}<Copy text={copy} what={term} />{/if}
+      </dd>
     </div>
   {/each}
 </dl>

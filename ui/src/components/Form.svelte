@@ -5,4 +5,12 @@
   let { children }: { children: Snippet } = $props();
 </script>
 
-<form class="stack" novalidate onsubmit={(event) => { event.preventDefault(); }}>{@render children()}</form>
+<form
+  class="stack"
+  novalidate
+  onsubmit={(event) => {
+    event.preventDefault();
+  }}
+>
+  {@render children()}
+</form>

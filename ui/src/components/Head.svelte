@@ -2,7 +2,12 @@
   import type { Snippet } from "svelte";
 
   /** Heading of a screen: its name and one plain sentence. */
-  let { title, sentence, more, children }: {
+  let {
+    title,
+    sentence,
+    more,
+    children,
+  }: {
     title: string;
     sentence?: string | undefined;
     more?: string | null;

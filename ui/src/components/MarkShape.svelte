@@ -2,7 +2,12 @@
   import type { Mark } from "$api";
 
   /** Result of a duty as a shape: a dot, a ring around a number of slots, a hollow ring or a cross. Rarer duties have a diamond or a bar. */
-  let { mark, delay = null, form = "round", size = 20 }: {
+  let {
+    mark,
+    delay = null,
+    form = "round",
+    size = 20,
+  }: {
     mark: Mark;
     /** Inclusion delay in slots, shown for late duties. */
     delay?: number | null;

@@ -4,7 +4,11 @@
   import type { Snippet } from "svelte";
 
   /** Colored card for a problem. */
-  let { tone, announced = true, children }: {
+  let {
+    tone,
+    announced = true,
+    children,
+  }: {
     tone: "warning" | "error";
     /** Whether screen readers announce it, and each change of its text. */
     announced?: boolean;

@@ -11,5 +11,14 @@
 </script>
 
 {#if app.backend.app !== null}
-  <div><Button small onclick={() => { openSettings(app, settings); }}>{t(`openSettings.${settings}`)}</Button></div>
+  <div>
+    <Button
+      small
+      onclick={() => {
+        openSettings(app, settings);
+      }}
+    >
+      {t(`openSettings.${settings}`)}
+    </Button>
+  </div>
 {/if}

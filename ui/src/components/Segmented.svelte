@@ -1,6 +1,11 @@
 <script lang="ts" generics="T extends string">
   /** Radio buttons that look like a switch. */
-  let { legend, options, value, onchange }: {
+  let {
+    legend,
+    options,
+    value,
+    onchange,
+  }: {
     legend: string;
     options: readonly { value: T; label: string }[];
     value: T;

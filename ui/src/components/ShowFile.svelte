@@ -13,5 +13,12 @@
 {#if app.backend.app === null}
   <Copy text={path} what={t("outside.path")} />
 {:else}
-  <Button small onclick={() => { showFile(app, path); }}>{folder ? t("outside.showFolder") : t("outside.showFile")}</Button>
+  <Button
+    small
+    onclick={() => {
+      showFile(app, path);
+    }}
+  >
+    {folder ? t("outside.showFolder") : t("outside.showFile")}
+  </Button>
 {/if}

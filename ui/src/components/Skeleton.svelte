@@ -7,7 +7,11 @@
   const DELAY_MS = 300;
   const { clock } = useApp();
   let shown = $state(false);
-  $effect(() => clock.after(DELAY_MS, () => { shown = true; }));
+  $effect(() =>
+    clock.after(DELAY_MS, () => {
+      shown = true;
+    }),
+  );
 </script>
 
 <div role="status" aria-busy="true">

@@ -27,7 +27,13 @@
 </script>
 
 <div>
-  <Button disabled={starting || app.backend.app === null} describedby={id} onclick={() => { void start(); }}>
+  <Button
+    disabled={starting || app.backend.app === null}
+    describedby={id}
+    onclick={() => {
+      void start();
+    }}
+  >
     {t("demo.open")}
   </Button>
   <p {id} class="small muted" role="status">

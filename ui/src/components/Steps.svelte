@@ -2,7 +2,12 @@
   import { t } from "../lib/messages";
 
   /** Numbered steps in a row, with the current one. */
-  let { label, steps, at, upright = false }: {
+  let {
+    label,
+    steps,
+    at,
+    upright = false,
+  }: {
     label: string;
     /** `href`: page of a step. `skipped`: whether it is not done, even if it is an earlier one. */
     steps: readonly { name: string; href?: string | undefined; skipped?: boolean }[];

@@ -4,7 +4,16 @@
   import Button from "./Button.svelte";
 
   /** Button at the end of a form. The line above it shows what is missing, or what the button does. */
-  let { kind = "plain", busy, missing, next = "", working = null, announced = false, onclick, children }: {
+  let {
+    kind = "plain",
+    busy,
+    missing,
+    next = "",
+    working = null,
+    announced = false,
+    onclick,
+    children,
+  }: {
     kind?: "plain" | "first";
     busy: boolean;
     /** Missing input; `null` if the form is complete. */
@@ -23,7 +32,9 @@
 </script>
 
 <p {id} class="small muted" role={announced ? "status" : undefined}>{line}</p>
-<div><Button submits {kind} disabled={busy || missing !== null} describedby={id} {onclick}>{@render children()}</Button></div>
+<div>
+  <Button submits {kind} disabled={busy || missing !== null} describedby={id} {onclick}>{@render children()}</Button>
+</div>
 
 <style>
   p {

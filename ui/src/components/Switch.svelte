@@ -4,7 +4,13 @@
   import { t } from "../lib/messages";
 
   /** Switch with its label and a description. It shows the given state, not the last click. */
-  let { label, on, busy = false, onchange, children }: {
+  let {
+    label,
+    on,
+    busy = false,
+    onchange,
+    children,
+  }: {
     label: string;
     on: boolean;
     busy?: boolean;

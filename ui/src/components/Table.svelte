@@ -2,7 +2,13 @@
   import type { Snippet } from "svelte";
 
   /** Table that scrolls sideways if it is wide, so that the page never does. It can take the focus only when it scrolls. */
-  let { label, caption, columns = [], head, children }: {
+  let {
+    label,
+    caption,
+    columns = [],
+    head,
+    children,
+  }: {
     label: string;
     /** Caption. One that equals the label is for screen readers only. */
     caption?: string;

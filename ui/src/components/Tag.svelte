@@ -1,8 +1,10 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
 
-  let { tone = "plain", children }: { tone?: "plain" | "info" | "warning" | "critical" | "ok" | "ash"; children: Snippet } =
-    $props();
+  let {
+    tone = "plain",
+    children,
+  }: { tone?: "plain" | "info" | "warning" | "critical" | "ok" | "ash"; children: Snippet } = $props();
 </script>
 
 <span class={tone}>{@render children()}</span>

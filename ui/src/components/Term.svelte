@@ -13,8 +13,10 @@
     onfocus={() => (hidden = false)}
     onkeydown={(event) => {
       if (event.key === "Escape") hidden = true;
-    }}>{word}</button
-  ><span {id} role="tooltip" class:hidden>{gloss}</span>
+    }}
+  >
+    {word}
+  </button><span {id} role="tooltip" class:hidden>{gloss}</span>
 </span>
 
 <style>

@@ -7,7 +7,16 @@
   import Button from "./Button.svelte";
 
   /** Text input with a label and a hint. */
-  let { label, hint = null, kind = "text", autocomplete = "off", mono = false, choose, onchange, value = $bindable() }: {
+  let {
+    label,
+    hint = null,
+    kind = "text",
+    autocomplete = "off",
+    mono = false,
+    choose,
+    onchange,
+    value = $bindable(),
+  }: {
     label: string;
     hint?: string | null;
     /** A `password` is sent to the node and not stored here. */

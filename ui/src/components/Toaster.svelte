@@ -10,7 +10,15 @@
       {toast.text}
       {#if toast.undo !== null}
         {@const { label, act } = toast.undo}
-        <button type="button" onclick={() => { act(); ondismiss(toast.id); }}>{label}</button>
+        <button
+          type="button"
+          onclick={() => {
+            act();
+            ondismiss(toast.id);
+          }}
+        >
+          {label}
+        </button>
       {/if}
     </p>
   {/each}

@@ -6,7 +6,13 @@
   import Button from "./Button.svelte";
 
   /** Confirmation for irreversible actions (grade 3): time to read, then a phrase to type. */
-  let { phrase, act, busy, onact, other }: {
+  let {
+    phrase,
+    act,
+    busy,
+    onact,
+    other,
+  }: {
     phrase: string;
     act: string;
     busy: boolean;

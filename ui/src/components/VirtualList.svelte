@@ -5,7 +5,12 @@
   import { visible } from "../model/visible";
 
   /** Long list of lines. Only the visible ones are in the page. */
-  let { label, rows, follow = false, row }: {
+  let {
+    label,
+    rows,
+    follow = false,
+    row,
+  }: {
     label: string;
     rows: readonly T[];
     /** Whether the list starts at its end, and stays there while rows are added. */
@@ -37,7 +42,16 @@
 
 <!-- The keyboard scrolls it. -->
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-<div class="view" role="group" aria-label={label} tabindex="0" {@attach kept} bind:this={view} bind:clientHeight={height} {onscroll}>
+<div
+  class="view"
+  role="group"
+  aria-label={label}
+  tabindex="0"
+  {@attach kept}
+  bind:this={view}
+  bind:clientHeight={height}
+  {onscroll}
+>
   <div class="rows" style:height="{rows.length * ROW}px">
     {#each shown as { at, content } (at)}
       <div class="row" style:height="{ROW}px" style:transform="translateY({at * ROW}px)">{@render row(content)}</div>

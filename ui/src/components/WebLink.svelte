@@ -10,8 +10,17 @@
 </script>
 
 <p>
-  <a href={url} title={url} target="_blank" rel="noreferrer" onclick={(event) => { followLink(app, event, url); }}>
-    {label} <ExternalLink size={15} aria-hidden="true" />
+  <a
+    href={url}
+    title={url}
+    target="_blank"
+    rel="noreferrer"
+    onclick={(event) => {
+      followLink(app, event, url);
+    }}
+  >
+    {label}
+    <ExternalLink size={15} aria-hidden="true" />
   </a>
 </p>
 

@@ -102,5 +102,7 @@ export function names(all: readonly string[]): string {
 /** File size. */
 export function bytes(n: number): string {
   if (n < 10_000) return t("size.bytes", { n: grouped(n) });
-  return n < 10_000_000 ? t("size.kb", { n: grouped(Math.round(n / 1_000)) }) : t("size.mb", { n: grouped(Math.round(n / 1_000_000)) });
+  return n < 10_000_000
+    ? t("size.kb", { n: grouped(Math.round(n / 1_000)) })
+    : t("size.mb", { n: grouped(Math.round(n / 1_000_000)) });
 }

@@ -49,7 +49,9 @@ const CLUSTER_PAGES = [
 type ClusterPage = (typeof CLUSTER_PAGES)[number];
 
 /** Page of a cluster. `operator`: number of the one that it is about. */
-export type ClusterRoute = { [Page in ClusterPage]: { name: Page; cluster: string | null; operator?: number } }[ClusterPage];
+export type ClusterRoute = {
+  [Page in ClusterPage]: { name: Page; cluster: string | null; operator?: number };
+}[ClusterPage];
 
 /** Whether a route is one of the pages that every cluster has. */
 export function isClusterRoute(route: Route): route is ClusterRoute {
@@ -141,11 +143,13 @@ export function parseRoute(hash: string): Route {
       if (second === undefined) return { name: "validators", cluster: null, find: asked.get("find") ?? "" };
       break;
     case "stake":
-      if (second !== undefined && third === undefined && /^(\d{1,19}|0x[\da-f]{96})$/i.test(second)) return { name: "stake", validator: second };
+      if (second !== undefined && third === undefined && /^(\d{1,19}|0x[\da-f]{96})$/i.test(second))
+        return { name: "stake", validator: second };
       break;
     case "existing":
       if (second === undefined) return { name: first, validator: null, way: null };
-      if (/^\d{1,19}$/.test(second) && (third === undefined || third === "consolidate" || third === "split")) return { name: first, validator: second, way: third ?? null };
+      if (/^\d{1,19}$/.test(second) && (third === undefined || third === "consolidate" || third === "split"))
+        return { name: first, validator: second, way: third ?? null };
       break;
     case "alerts":
       return { name: "health", cluster: null };

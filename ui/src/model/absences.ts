@@ -3,7 +3,14 @@ import type { AbsencesView, ClusterView, OperatorAbsence } from "$api";
 import { when } from "../lib/format";
 import { t } from "../lib/messages";
 
-export const NO_ABSENCES: AbsencesView = { current: [], request: null, drills: [], contacts: [], informed: [], signed: null };
+export const NO_ABSENCES: AbsencesView = {
+  current: [],
+  request: null,
+  drills: [],
+  contacts: [],
+  informed: [],
+  signed: null,
+};
 
 /** Absences in a cluster. Nodes of earlier versions do not report them. */
 export function absencesOf({ absences = NO_ABSENCES }: Partial<Pick<ClusterView, "absences">>): AbsencesView {

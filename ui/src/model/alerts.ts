@@ -12,7 +12,10 @@ export function alertId({ kind, cluster, since_ms: sinceMs }: Pick<Alert, "kind"
 }
 
 /** Title of an alert. If the node runs several clusters, it names the affected one. */
-export function alertTitle({ title, cluster }: Pick<Alert, "title" | "cluster">, clusters: readonly Pick<ClusterView, "id" | "name">[]): string {
+export function alertTitle(
+  { title, cluster }: Pick<Alert, "title" | "cluster">,
+  clusters: readonly Pick<ClusterView, "id" | "name">[],
+): string {
   const affected = clusters.length > 1 ? clusters.find(({ id }) => id === cluster) : undefined;
   return affected === undefined ? title : t("alert.titleOf", { cluster: affected.name, title });
 }

@@ -39,7 +39,15 @@ export class App {
     const { view, stale, minuteMs: nowMs } = this.node;
     if (view === null || stale) return [];
     const { keys, asksAwake } = this.custody;
-    return tasksIn({ view, nowMs, keys, validators: this.validators.all, forming: this.newCluster.unfinished, asksAwake, asks: !this.demo });
+    return tasksIn({
+      view,
+      nowMs,
+      keys,
+      validators: this.validators.all,
+      forming: this.newCluster.unfinished,
+      asksAwake,
+      asks: !this.demo,
+    });
   });
 
   constructor(
@@ -66,12 +74,26 @@ export class App {
     void this.#lookForDemo();
     const touched = new AbortController();
     for (const sign of ["pointermove", "pointerdown", "keydown", "wheel", "focus"]) {
-      this.window.addEventListener(sign, () => { this.node.touch(); }, { passive: true, signal: touched.signal });
+      this.window.addEventListener(
+        sign,
+        () => {
+          this.node.touch();
+        },
+        { passive: true, signal: touched.signal },
+      );
     }
     const stops = [
-      () => { touched.abort(); },
+      () => {
+        touched.abort();
+      },
       // First, because following the node signals that this page is ready.
-      ...(app === null ? [] : [app.onGo((to) => { this.go(to); })]),
+      ...(app === null
+        ? []
+        : [
+            app.onGo((to) => {
+              this.go(to);
+            }),
+          ]),
       this.node.follow(),
       this.router.follow(),
     ];

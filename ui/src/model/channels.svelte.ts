@@ -1,4 +1,13 @@
-import type { ChannelsReply, ChannelTarget, ChannelView, HeartbeatView, QuietHours, Severity, NotificationSettings, UiError } from "$api";
+import type {
+  ChannelsReply,
+  ChannelTarget,
+  ChannelView,
+  HeartbeatView,
+  QuietHours,
+  Severity,
+  NotificationSettings,
+  UiError,
+} from "$api";
 
 import type { Backend } from "../backend/backend";
 import { asUiError } from "../backend/errors";
@@ -76,7 +85,8 @@ export class ChannelsModel {
     } catch (thrown) {
       this.error = asUiError(thrown);
       // The list also shows the failed delivery.
-      if (doing === "test") this.channels = (await this.backend.call("channels", {}).catch(() => null))?.channels ?? this.channels;
+      if (doing === "test")
+        this.channels = (await this.backend.call("channels", {}).catch(() => null))?.channels ?? this.channels;
       return false;
     } finally {
       this.doing = null;

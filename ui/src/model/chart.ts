@@ -1,7 +1,11 @@
 import type { NetworkView, Tally } from "$api";
 
 /** Duties known to be done, per thousand; `null` if there were none. Nodes of earlier versions do not report `unknown`. */
-export function permille({ done, missed, unknown = 0 }: Pick<Tally, "done" | "missed"> & Partial<Pick<Tally, "unknown">>): number | null {
+export function permille({
+  done,
+  missed,
+  unknown = 0,
+}: Pick<Tally, "done" | "missed"> & Partial<Pick<Tally, "unknown">>): number | null {
   const all = done + missed + unknown;
   return all === 0 ? null : Math.floor((done * 1_000) / all);
 }

@@ -2,7 +2,11 @@ import type { CharterForm, CharterView, OperatorReport, VoteBudget } from "$api"
 
 /** Budget in whole votes. Used votes are rounded up and the others down, so that a missed target never looks like a met one. */
 export function wholeVotes({ allowed, used }: VoteBudget): { allowed: number; used: number; left: number } {
-  return { allowed: Math.floor(allowed / 1_000), used: Math.ceil(used / 1_000), left: Math.floor((allowed - used) / 1_000) };
+  return {
+    allowed: Math.floor(allowed / 1_000),
+    used: Math.ceil(used / 1_000),
+    left: Math.floor((allowed - used) / 1_000),
+  };
 }
 
 /** Whether an operator signed less than agreed. */
@@ -59,5 +63,8 @@ function hundredths(text: string): number {
 }
 
 function lines(text: string): string[] {
-  return text.split(";").map((line) => line.trim()).filter((line) => line !== "");
+  return text
+    .split(";")
+    .map((line) => line.trim())
+    .filter((line) => line !== "");
 }

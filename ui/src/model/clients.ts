@@ -3,7 +3,12 @@ import type { ClientsStage, ClientsView, NodeView } from "$api";
 import type { Route } from "../lib/router";
 
 /** Steps from the installation to clients that follow the chain. */
-export const CLIENTS_STEPS = ["download", "checkpoint", "catching_up", "ready"] as const satisfies readonly ClientsStage[];
+export const CLIENTS_STEPS = [
+  "download",
+  "checkpoint",
+  "catching_up",
+  "ready",
+] as const satisfies readonly ClientsStage[];
 
 export const CLIENTS_TAB: Route = { name: "settings", tab: "clients" };
 

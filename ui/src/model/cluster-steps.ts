@@ -33,8 +33,12 @@ export function stepOfForming(stage: FormingStage): ClusterStep | null {
 }
 
 /** Current step of a cluster with keys; `null` once its validators had duties. Without a beacon node, only the history shows that. */
-export function stepOfCluster({ stage, deposit, effectiveness, earnings }: ClusterView, backupTested: boolean): ClusterStep | null {
-  if (stage !== "queued" && (stage !== "unknown" || effectiveness.month !== null || earnings.balance !== null)) return null;
+export function stepOfCluster(
+  { stage, deposit, effectiveness, earnings }: ClusterView,
+  backupTested: boolean,
+): ClusterStep | null {
+  if (stage !== "queued" && (stage !== "unknown" || effectiveness.month !== null || earnings.balance !== null))
+    return null;
   if (deposit.step.kind === "complete") return "active";
   return backupTested ? "deposit" : "backup";
 }

@@ -7,7 +7,9 @@ export type SharePoint = { from_ms: number; ours: number; network: number };
 export function sharePoints(steps: readonly VoteStep[]): SharePoint[] {
   return steps.flatMap(({ from_ms, sums }) => {
     if (sums.votes === 0 || sums.network_votes === 0) return [];
-    return [{ from_ms, ours: (100 * sums.on_time) / sums.votes, network: (100 * sums.network_on_time) / sums.network_votes }];
+    return [
+      { from_ms, ours: (100 * sums.on_time) / sums.votes, network: (100 * sums.network_on_time) / sums.network_votes },
+    ];
   });
 }
 

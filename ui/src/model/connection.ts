@@ -28,7 +28,8 @@ export function applyEvent(connection: Connection, received: BackendEvent): Conn
 
 /** Whether only values changed that change all the time: message times, heads and measurements. */
 export function isMinorChange(before: Connection, after: Connection): boolean {
-  if (before.view === null || after.view === null || before.lost !== after.lost || before.gap !== after.gap) return false;
+  if (before.view === null || after.view === null || before.lost !== after.lost || before.gap !== after.gap)
+    return false;
   return withoutMeasurements(before.view) === withoutMeasurements(after.view);
 }
 

@@ -57,22 +57,63 @@ export function dutiesCsv(duties: readonly DutyRecord[]): string {
 
 /** Validators as CSV, with amounts in coins. */
 export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string {
-  const head = ["name", "index", "public_key", "withdrawal_address", "state", "currency", "balance", "earned", "earned_since", "unknown_hours", "done_30_days", "missed_30_days"];
-  const lines = rows.map(({ label, index, pubkey, withdrawal_address: address, stage, figures, sinceMs, unknownHours }) => {
-    const [balance, earned] = [figures?.balance ?? null, figures?.earned ?? null].map((gwei) => (gwei === null ? null : exact(gwei, coin)));
-    const since = earned === null || sinceMs === null ? null : new Date(sinceMs).toISOString();
-    return [label, index, pubkey, address, stage, coin.symbol, balance, earned, since, since === null ? null : unknownHours, figures?.done, figures?.missed];
-  });
+  const head = [
+    "name",
+    "index",
+    "public_key",
+    "withdrawal_address",
+    "state",
+    "currency",
+    "balance",
+    "earned",
+    "earned_since",
+    "unknown_hours",
+    "done_30_days",
+    "missed_30_days",
+  ];
+  const lines = rows.map(
+    ({ label, index, pubkey, withdrawal_address: address, stage, figures, sinceMs, unknownHours }) => {
+      const [balance, earned] = [figures?.balance ?? null, figures?.earned ?? null].map((gwei) =>
+        gwei === null ? null : exact(gwei, coin),
+      );
+      const since = earned === null || sinceMs === null ? null : new Date(sinceMs).toISOString();
+      return [
+        label,
+        index,
+        pubkey,
+        address,
+        stage,
+        coin.symbol,
+        balance,
+        earned,
+        since,
+        since === null ? null : unknownHours,
+        figures?.done,
+        figures?.missed,
+      ];
+    },
+  );
   return csv([head, ...lines]);
 }
 
 /** Earnings of each day of UTC as CSV, with amounts in coins. */
 export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
-  const lines = days.map(({ from_ms: fromMs, since_ms: sinceMs, earned: { gwei, withdrawn, deposited, moved, unknown_hours: unknown } }) => {
-    const amounts = [gwei, withdrawn, deposited, moved].map((one) => exact(one, coin));
-    return [new Date(fromMs).toISOString().slice(0, 10), coin.symbol, ...amounts, unknown, new Date(sinceMs).toISOString()];
-  });
-  return csv([["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from"], ...lines]);
+  const lines = days.map(
+    ({ from_ms: fromMs, since_ms: sinceMs, earned: { gwei, withdrawn, deposited, moved, unknown_hours: unknown } }) => {
+      const amounts = [gwei, withdrawn, deposited, moved].map((one) => exact(one, coin));
+      return [
+        new Date(fromMs).toISOString().slice(0, 10),
+        coin.symbol,
+        ...amounts,
+        unknown,
+        new Date(sinceMs).toISOString(),
+      ];
+    },
+  );
+  return csv([
+    ["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from"],
+    ...lines,
+  ]);
 }
 
 type Field = string | number | null | undefined;

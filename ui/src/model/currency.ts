@@ -8,7 +8,10 @@ type Currency = {
 const ETH: Currency = { name: "ETH", gwei: 1_000_000_000n };
 /** Source: docs.gnosischain.com, "Staking amount 32 mGNO (equivalent to 1 GNO)". */
 const GNO: Currency = { name: "GNO", gwei: 32_000_000_000n };
-const CURRENCIES = new Map([["gnosis", GNO], ["chiado", GNO]]);
+const CURRENCIES = new Map([
+  ["gnosis", GNO],
+  ["chiado", GNO],
+]);
 
 /** Enough decimals for a single Gwei of each currency. */
 const DECIMALS = 14;

@@ -25,7 +25,12 @@ export class Custody {
   async load(clusters: readonly string[]): Promise<void> {
     const load = ++this.#loads;
     const settings = this.backend.call("settings", { cluster: null }).catch(() => null);
-    const replies = clusters.map((cluster) => this.backend.call("keys", { cluster }).then((keys) => [[cluster, keys] as const], () => []));
+    const replies = clusters.map((cluster) =>
+      this.backend.call("keys", { cluster }).then(
+        (keys) => [[cluster, keys] as const],
+        () => [],
+      ),
+    );
     const [keys, reply] = [(await Promise.all(replies)).flat(), await settings];
     const loaded = Object.fromEntries(keys);
     this.keys = load === this.#loads ? { ...this.keys, ...loaded } : { ...loaded, ...this.keys };

@@ -1,4 +1,11 @@
-import { JUDGED_PARTS, TYPED_PARTS, type ClusterView, type Dependency, type DependencySource, type OperatorStatus } from "$api";
+import {
+  JUDGED_PARTS,
+  TYPED_PARTS,
+  type ClusterView,
+  type Dependency,
+  type DependencySource,
+  type OperatorStatus,
+} from "$api";
 
 import { t } from "../lib/messages";
 import { operatorName } from "./words";
@@ -60,7 +67,9 @@ export function partOf({ diversity }: ClusterView, seat: OperatorStatus, on: Dep
 export function operatorsToAsk(cluster: ClusterView): OperatorStatus[] {
   const isKnown = (seat: OperatorStatus, on: Dependency): boolean =>
     seat.dependencies.some((known) => known.on === on && !known.values.includes(null));
-  return cluster.seats.filter((seat) => !seat.me && !(isKnown(seat, "consensus_client") && isKnown(seat, "execution_client")));
+  return cluster.seats.filter(
+    (seat) => !seat.me && !(isKnown(seat, "consensus_client") && isKnown(seat, "execution_client")),
+  );
 }
 
 /** Message that asks an operator about its node. */
@@ -71,7 +80,9 @@ export function questionFor(cluster: ClusterView, seat: OperatorStatus): string 
 /** Names of all clients that operators of the cluster run. */
 export function clientsIn(cluster: ClusterView): string[] {
   const clients = cluster.seats.flatMap(({ dependencies }) =>
-    dependencies.filter(({ on }) => on === "consensus_client" || on === "execution_client").flatMap(({ values }) => values),
+    dependencies
+      .filter(({ on }) => on === "consensus_client" || on === "execution_client")
+      .flatMap(({ values }) => values),
   );
   return [...new Set(clients.filter((name) => name !== null))].sort();
 }

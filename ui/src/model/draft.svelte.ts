@@ -10,7 +10,12 @@ type Fields = Record<string, string | null>;
  *
  * The browser's storage has the draft, so `read` must not return secrets.
  */
-export function keepDraft<F extends Fields>({ window }: App, form: string, read: () => F, write: (kept: F) => void): () => void {
+export function keepDraft<F extends Fields>(
+  { window }: App,
+  form: string,
+  read: () => F,
+  write: (kept: F) => void,
+): () => void {
   const { localStorage: storage } = window;
   const key = `hearth.draft.${form}`;
   const empty = untrack(read);
@@ -33,6 +38,8 @@ export function restored<F extends Fields>(text: string | null, empty: F): F {
   } catch {
     // Invalid JSON: the form is empty.
   }
-  const known = Object.entries(found ?? {}).filter(([name, value]) => Object.hasOwn(empty, name) && typeof value === "string");
+  const known = Object.entries(found ?? {}).filter(
+    ([name, value]) => Object.hasOwn(empty, name) && typeof value === "string",
+  );
   return { ...empty, ...Object.fromEntries(known) };
 }

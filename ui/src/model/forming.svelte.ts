@@ -14,7 +14,19 @@ const TOP_BAR_REFRESH_MS = 10_000;
 /** Command on the cluster that is being formed. Each returns the new state. */
 type FormingCommand = Extract<
   CommandName,
-  "plan_cluster" | "plan_change" | "set_reach" | "take_seat" | "prepare_record" | "set_definition" | "save_invite" | "name_seat" | "reopen_seat" | "agree" | "set_ready" | "begin_ceremony" | "leave_forming"
+  | "plan_cluster"
+  | "plan_change"
+  | "set_reach"
+  | "take_seat"
+  | "prepare_record"
+  | "set_definition"
+  | "save_invite"
+  | "name_seat"
+  | "reopen_seat"
+  | "agree"
+  | "set_ready"
+  | "begin_ceremony"
+  | "leave_forming"
 >;
 
 /** Cluster that is being formed. The top bar and all screens share this state. */

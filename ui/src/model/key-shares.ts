@@ -65,7 +65,10 @@ export function isNewcomer(invite: Partial<InviteReply>, own: readonly Pick<Clus
 }
 
 /** Where the key shares are, and where they open. Nodes of earlier versions do not report `backups`. */
-export function custody({ sealed, backups = [] }: Pick<KeysReply, "sealed"> & Partial<Pick<KeysReply, "backups">>): string {
+export function custody({
+  sealed,
+  backups = [],
+}: Pick<KeysReply, "sealed"> & Partial<Pick<KeysReply, "backups">>): string {
   const places = backups.length === 0 ? t("keys.hereOnly") : count("keys.hereAndBackups", backups.length);
   return sealed ? `${places} ${t("keys.opensHere")}` : places;
 }

@@ -48,7 +48,9 @@ export class NodeModel {
   ) {
     this.#nowMs = this.#sinceMs = this.#touchedMs = clock.now();
     this.opening = $derived(
-      this.#connection.view === null && this.#connection.lost === null && this.#nowMs - this.#sinceMs < FIRST_RESPONSE_TIMEOUT_MS,
+      this.#connection.view === null &&
+        this.#connection.lost === null &&
+        this.#nowMs - this.#sinceMs < FIRST_RESPONSE_TIMEOUT_MS,
     );
   }
 
@@ -75,7 +77,12 @@ export class NodeModel {
       received = connection;
       if (connection.gap && !before.gap) this.backend.resync();
       // Minor changes are drawn with the next tick.
-      if (connection === before || cancelDrawing !== null || (!this.stale && isMinorChange(this.#connection, connection))) return;
+      if (
+        connection === before ||
+        cancelDrawing !== null ||
+        (!this.stale && isMinorChange(this.#connection, connection))
+      )
+        return;
       const wait = drawnMs + PACE_MS - this.clock.now();
       if (wait <= 0) draw();
       else cancelDrawing = this.clock.after(wait, draw);

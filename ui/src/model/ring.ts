@@ -5,7 +5,10 @@ export type Place = { x: number; y: number; upper: boolean };
 
 /** Positions of the seats: the own seat at the bottom, the others clockwise. */
 export function places(seats: readonly OperatorStatus[]): Place[] {
-  const mine = Math.max(0, seats.findIndex((seat) => seat.me));
+  const mine = Math.max(
+    0,
+    seats.findIndex((seat) => seat.me),
+  );
   return seats.map((_, index) => {
     const turn = ((index - mine + seats.length) % seats.length) / seats.length;
     const angle = Math.PI / 2 + turn * 2 * Math.PI;

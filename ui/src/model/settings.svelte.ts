@@ -40,7 +40,10 @@ export class SettingsModel {
   }
 
   change(change: Partial<ChangeSettingsRequest>): Promise<boolean> {
-    return this.#run(() => this.backend.call("change_settings", { ...UNCHANGED, ...change, cluster: this.cluster }), true);
+    return this.#run(
+      () => this.backend.call("change_settings", { ...UNCHANGED, ...change, cluster: this.cluster }),
+      true,
+    );
   }
 
   async #run(work: () => Promise<SettingsReply>, changes: boolean): Promise<boolean> {

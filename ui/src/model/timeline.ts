@@ -89,7 +89,10 @@ function sorted(keys: ReadonlySet<string>, rowsBy: RowsBy): string[] {
 /** Most important duty of a cell: missed before late before waiting before done. */
 export function foremost(duties: readonly DutyRecord[]): DutyRecord | null {
   const rank = (duty: DutyRecord): number => ["missed", "late", "waiting", "done"].indexOf(markOf(duty));
-  return duties.reduce<DutyRecord | null>((best, duty) => (best === null || rank(duty) < rank(best) ? duty : best), null);
+  return duties.reduce<DutyRecord | null>(
+    (best, duty) => (best === null || rank(duty) < rank(best) ? duty : best),
+    null,
+  );
 }
 
 export function findDuty(duties: readonly DutyRecord[], place: DutyPlace): DutyRecord | null {

@@ -18,7 +18,9 @@ export function updateSentence(state: UpdateState, version: string, nowMs: numbe
     case "fetching":
       return t("updates.fetching", { version, percent: state.percent });
     case "waiting":
-      return state.until_ms === null ? t("updates.waiting") : t("updates.waitingUntil", { at: when(state.until_ms, nowMs) });
+      return state.until_ms === null
+        ? t("updates.waiting")
+        : t("updates.waitingUntil", { at: when(state.until_ms, nowMs) });
     case "restarting":
       return t("updates.restarting");
     case "trial":
@@ -32,7 +34,9 @@ export function updateSentence(state: UpdateState, version: string, nowMs: numbe
 
 /** Whether the programs of this release are installed already, so that only a restart is left. */
 export function isInstalled(state: UpdateState, release: string): boolean {
-  return state.kind === "waiting" || state.kind === "restarting" || (state.kind === "installed" && state.version === release);
+  return (
+    state.kind === "waiting" || state.kind === "restarting" || (state.kind === "installed" && state.version === release)
+  );
 }
 
 export function fitWord(fit: Fit): string {

@@ -5,7 +5,11 @@ import { DAY_MS } from "./trends.svelte";
 import type { KnownValidator } from "./validator-names";
 
 /** Validator with its figures, which are `null` until the chain knows it. `sinceMs`: start of its earnings. `unknownHours`: time that they lack. */
-export type ValidatorRow = KnownValidator & { figures: ValidatorFigures | null; sinceMs: number | null; unknownHours: number };
+export type ValidatorRow = KnownValidator & {
+  figures: ValidatorFigures | null;
+  sinceMs: number | null;
+  unknownHours: number;
+};
 
 /** Value by which each column is sorted. */
 const VALUES = {
@@ -21,11 +25,17 @@ export type Order = { by: Column; descending: boolean };
 
 export function validatorRows(validators: readonly KnownValidator[], trends: readonly TrendsReply[]): ValidatorRow[] {
   const entries = trends.flatMap(({ days, validators: all, validators_since_ms: sinceMs }) => {
-    const unknownHours = days.reduce((sum, day) => sum + (day.from_ms + DAY_MS > (sinceMs ?? 0) ? day.earned.unknown_hours : 0), 0);
+    const unknownHours = days.reduce(
+      (sum, day) => sum + (day.from_ms + DAY_MS > (sinceMs ?? 0) ? day.earned.unknown_hours : 0),
+      0,
+    );
     return all.map((figures) => [figures.index, { figures, sinceMs, unknownHours }] as const);
   });
   const known = new Map(entries);
-  return validators.map((one) => ({ ...one, ...(known.get(one.index ?? "") ?? { figures: null, sinceMs: null, unknownHours: 0 }) }));
+  return validators.map((one) => ({
+    ...one,
+    ...(known.get(one.index ?? "") ?? { figures: null, sinceMs: null, unknownHours: 0 }),
+  }));
 }
 
 const texts = new Intl.Collator("en", { numeric: true });

@@ -67,7 +67,9 @@ export class Validators {
 
 /** Keeps the validators up to date: each minute, on each screen, and when a cluster comes or changes its stage. */
 export function followValidators({ node, validators, router }: App): void {
-  const clusters = $derived((node.view?.clusters ?? []).map(({ id, stage, validators: n }) => `${id} ${stage} ${n}`).join());
+  const clusters = $derived(
+    (node.view?.clusters ?? []).map(({ id, stage, validators: n }) => `${id} ${stage} ${n}`).join(),
+  );
   $effect(() => {
     void [clusters, node.minuteMs, router.route];
     if (node.stale) return;
@@ -79,7 +81,10 @@ export function followValidators({ node, validators, router }: App): void {
 
 /** Validators whose name, index or key contains every typed word. */
 export function matchingValidators<T extends KnownValidator>(all: readonly T[], typed: string): T[] {
-  const words = typed.toLowerCase().split(/\s+/).filter((word) => word !== "");
+  const words = typed
+    .toLowerCase()
+    .split(/\s+/)
+    .filter((word) => word !== "");
   return all.filter(({ label, index, pubkey }) => {
     const text = `${label ?? ""} ${index ?? ""} ${pubkey}`.toLowerCase();
     return words.every((word) => text.includes(word));

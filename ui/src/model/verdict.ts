@@ -10,7 +10,14 @@ export type Rank = (typeof RANKS)[number];
 export type Action = { label: string } & ({ route: Route } | { copy: string } | { dialog: "awake" | "disclosure" });
 
 /** Something that the owner should know or do. `cluster`: the one that it is about; `null` for the computer. */
-export type Task = { rank: Rank; cluster: string | null; text: string; more?: string; about?: "backup"; actions: readonly Action[] };
+export type Task = {
+  rank: Rank;
+  cluster: string | null;
+  text: string;
+  more?: string;
+  about?: "backup";
+  actions: readonly Action[];
+};
 
 export type Verdict = {
   /** `unlit`: there is no cluster. */
@@ -30,7 +37,10 @@ export function verdictOn(view: NodeView | null, all: readonly Task[], id: strin
   if (view === null) return { flame: "ash", sentence: t("state.notConnected"), first: null, second: null, tasks: [] };
   const { health } = view.clusters.find((cluster) => cluster.id === id) ?? view;
   const named = (task: Task): Task => {
-    const of = id === null && view.clusters.length > 1 ? view.clusters.find((cluster) => cluster.id === task.cluster) : undefined;
+    const of =
+      id === null && view.clusters.length > 1
+        ? view.clusters.find((cluster) => cluster.id === task.cluster)
+        : undefined;
     return of === undefined ? task : { ...task, text: t("alert.titleOf", { cluster: of.name, title: task.text }) };
   };
   const tasks = all.filter(({ cluster }) => id === null || cluster === null || cluster === id).map(named);
@@ -45,6 +55,7 @@ export function verdictOn(view: NodeView | null, all: readonly Task[], id: strin
   const second = rest.find(({ rank }) => rank !== "critical") ?? rest[0] ?? null;
   const isAmiss = first !== null && first.rank !== "note";
   const flame = isAmiss && (isEmpty || health.flame === "lit") ? "needs_you" : isEmpty ? "unlit" : health.flame;
-  const isWell = !isEmpty && view.clusters.some((cluster) => cluster.stage !== "exited" && (id === null || cluster.id === id));
+  const isWell =
+    !isEmpty && view.clusters.some((cluster) => cluster.stage !== "exited" && (id === null || cluster.id === id));
   return { flame, sentence: first?.text ?? (isWell ? t("verdict.good") : health.sentence), first, second, tasks };
 }

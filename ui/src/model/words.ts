@@ -85,7 +85,8 @@ export function modeWord(mode: Mode): string {
 }
 
 /** Place with more about an alert. */
-export type Fix = "misses" | "charter" | "cluster" | "request" | "manage" | "validators" | "beacons" | "clients" | "channels" | "here";
+export type Fix =
+  "misses" | "charter" | "cluster" | "request" | "manage" | "validators" | "beacons" | "clients" | "channels" | "here";
 
 export function fixOf(kind: AlertKind): Fix {
   switch (kind.code) {

@@ -56,5 +56,8 @@
     {/if}
   </Card>
   <p class="muted">{t("about.privacyText")}</p>
-  <p><a href={href({ name: "report" })}>{t("report.open")}</a> · <a href={href({ name: "glossary" })}>{t("glossary.all")}</a></p>
+  <p>
+    <a href={href({ name: "report" })}>{t("report.open")}</a> ·
+    <a href={href({ name: "glossary" })}>{t("glossary.all")}</a>
+  </p>
 </div>

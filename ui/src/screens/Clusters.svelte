@@ -24,9 +24,27 @@
 {:else}
   <Head title={t("clusters.title")}>
     <div class="buttons gap-2">
-      <Button onclick={() => { app.router.go({ name: "join", link: null }); }}>{t("clusters.join")}</Button>
-      <Button onclick={() => { app.router.go({ name: "plan" }); }}>{t("clusters.start")}</Button>
-      <Button onclick={() => { app.router.go({ name: "ssv", page: null }); }}>{t("ssv.title")}</Button>
+      <Button
+        onclick={() => {
+          app.router.go({ name: "join", link: null });
+        }}
+      >
+        {t("clusters.join")}
+      </Button>
+      <Button
+        onclick={() => {
+          app.router.go({ name: "plan" });
+        }}
+      >
+        {t("clusters.start")}
+      </Button>
+      <Button
+        onclick={() => {
+          app.router.go({ name: "ssv", page: null });
+        }}
+      >
+        {t("ssv.title")}
+      </Button>
     </div>
   </Head>
   <Banner cluster={null}>
@@ -39,10 +57,16 @@
           <div>
             <h2><a href={href({ name: "cluster", cluster: cluster.id })}>{cluster.name}</a></h2>
             {#if !node.stale}
-              <p class="sentence">{tasks.find((task) => task.cluster === cluster.id)?.text ?? t("clusters.online", { here: health.here, operators: seats.length })}</p>
+              <p class="sentence">
+                {tasks.find((task) => task.cluster === cluster.id)?.text ??
+                  t("clusters.online", { here: health.here, operators: seats.length })}
+              </p>
             {/if}
             <p>{earnings.headline}</p>
-            {#if effectiveness.day !== null}<p>{percent(effectiveness.day)} {t("effect.doneIn", { period: t("effect.day") })}</p>{/if}
+            {#if effectiveness.day !== null}<p>
+                {percent(effectiveness.day)}
+                {t("effect.doneIn", { period: t("effect.day") })}
+              </p>{/if}
             <p class="muted small">{count("validators", cluster.validators)} · {clusterStage(cluster.stage)}</p>
           </div>
         </li>

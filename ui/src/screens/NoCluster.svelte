@@ -10,14 +10,40 @@
   const { node, router } = useApp();
   const failed = $derived(node.leftOut(asked));
   const starts = $derived(node.view?.node.state.kind === "starting");
-  const sentence = $derived(node.view === null ? undefined : starts ? t("cluster.starting") : asked === null ? t("cluster.none") : t("cluster.notRunning"));
+  const sentence = $derived(
+    node.view === null
+      ? undefined
+      : starts
+        ? t("cluster.starting")
+        : asked === null
+          ? t("cluster.none")
+          : t("cluster.notRunning"),
+  );
 </script>
 
-<Head title={t("cluster.title")} sentence={failed === null ? sentence : t("clusters.failed")} more={failed === null ? null : t("paused.reason", { reason: failed.reason })} />
+<Head
+  title={t("cluster.title")}
+  sentence={failed === null ? sentence : t("clusters.failed")}
+  more={failed === null ? null : t("paused.reason", { reason: failed.reason })}
+/>
 {#if failed !== null}
-  <Button kind="first" onclick={() => { router.go({ name: "keys", cluster: asked }); }}>{t("steps.backup")}</Button>
+  <Button
+    kind="first"
+    onclick={() => {
+      router.go({ name: "keys", cluster: asked });
+    }}
+  >
+    {t("steps.backup")}
+  </Button>
 {:else if node.opening || starts}
   <Skeleton rows={4} />
 {:else if node.view !== null}
-  <Button kind="first" onclick={() => { router.go({ name: "clusters" }); }}>{node.hasClusters ? t("header.allClusters") : t("notFound.home")}</Button>
+  <Button
+    kind="first"
+    onclick={() => {
+      router.go({ name: "clusters" });
+    }}
+  >
+    {node.hasClusters ? t("header.allClusters") : t("notFound.home")}
+  </Button>
 {/if}

@@ -30,7 +30,11 @@
   const opens = $derived(node.isAwaited(null));
 </script>
 
-<Head title={t(`settings.tab.${tab}`)} sentence={tab === "general" ? t("settings.sentence") : undefined} more={tab === "node" ? node.restart : null}>
+<Head
+  title={t(`settings.tab.${tab}`)}
+  sentence={tab === "general" ? t("settings.sentence") : undefined}
+  more={tab === "node" ? node.restart : null}
+>
   {#if tab === "node"}
     <div class="buttons gap-2">
       <Button small onclick={() => (app.dialog = "restart")}>{t("restart.open")}</Button>
@@ -42,8 +46,15 @@
   <div class="stack gap-4"><BeaconChoice /><NameChoice /><ExecutionClient /><Ports /><KeepRunning /></div>
 {:else if tab === "checks"}
   <div class="stack gap-4">
-    {#if node.view !== null && !opens}<Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />{/if}
-    <Checks checks={(node.view?.checks ?? []).filter(({ measured }) => !opens || measured.check !== "beacon_node")} stale={node.stale} />
+    {#if node.view !== null && !opens}<Beacons
+        beacons={node.view.beacons}
+        stale={node.stale}
+        technical={preferences.technical}
+      />{/if}
+    <Checks
+      checks={(node.view?.checks ?? []).filter(({ measured }) => !opens || measured.check !== "beacon_node")}
+      stale={node.stale}
+    />
   </div>
 {:else if tab === "alerts"}
   <div class="stack gap-4"><Channels /><Contacts /></div>

@@ -30,7 +30,11 @@
   {:else}
     <div class="row">
       <Segmented legend={t("away.length")} {options} value={hours} onchange={(chosen) => (hours = chosen)} />
-      <Button small disabled={away.busy} onclick={() => void away.ask({ until_ms: node.nowMs + Number(hours) * 3_600_000 })}>
+      <Button
+        small
+        disabled={away.busy}
+        onclick={() => void away.ask({ until_ms: node.nowMs + Number(hours) * 3_600_000 })}
+      >
         {t("away.announce")}
       </Button>
     </div>

@@ -5,7 +5,9 @@
   import { elsewhere } from "./places";
 
   /** Menu that opens another cluster, or the form for a new one. */
-  let { shown }: {
+  let {
+    shown,
+  }: {
     /** Cluster that the page shows; `null` for all. */
     shown: string | null;
   } = $props();

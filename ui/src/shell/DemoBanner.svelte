@@ -37,11 +37,25 @@
   <div class="buttons gap-2">
     {#each others as seat (seat.number)}
       {@const dark = seat.state === "dark"}
-      <Button small disabled={waits(seat.number, seat.state)} onclick={() => { void toggle(seat.number, seat.state); }}>
+      <Button
+        small
+        disabled={waits(seat.number, seat.state)}
+        onclick={() => {
+          void toggle(seat.number, seat.state);
+        }}
+      >
         {dark ? t("demo.start", { name: operatorName(seat) }) : t("demo.stop", { name: operatorName(seat) })}
       </Button>
     {/each}
-    <Button small kind="first" onclick={() => { void app.leaveDemo(); }}>{t("demo.leave")}</Button>
+    <Button
+      small
+      kind="first"
+      onclick={() => {
+        void app.leaveDemo();
+      }}
+    >
+      {t("demo.leave")}
+    </Button>
   </div>
 </section>
 

@@ -20,14 +20,19 @@
   const { node, newCluster, router } = app;
   const clusters = $derived(node.view?.clusters ?? []);
   const chosen = $derived(clusterOf(router.route, clusters[0]?.id));
-  const shown = $derived(chosen ?? (clusters.length === 1 && router.route.name !== "clusters" ? (clusters[0]?.id ?? null) : null));
+  const shown = $derived(
+    chosen ?? (clusters.length === 1 && router.route.name !== "clusters" ? (clusters[0]?.id ?? null) : null),
+  );
   const { flame } = $derived(app.verdict(null));
   const network = $derived(node.view?.network ?? null);
   const sentence = $derived.by(() => {
     if (node.opening) return t("state.opening");
-    return flame === "unlit" && newCluster.unfinished !== null ? stageSentence(newCluster.unfinished) : node.health.sentence;
+    return flame === "unlit" && newCluster.unfinished !== null
+      ? stageSentence(newCluster.unfinished)
+      : node.health.sentence;
   });
-  const counts = (alert: Alert): boolean => alert.recovering_since_ms === null && (alert.rests === null || alert.severity === "critical");
+  const counts = (alert: Alert): boolean =>
+    alert.recovering_since_ms === null && (alert.rests === null || alert.severity === "critical");
   const open = $derived((node.view?.alerts ?? []).filter(counts).length);
 </script>
 
@@ -38,11 +43,17 @@
     <span class="aside">{flame === "unlit" ? "" : `${healthWord(flame)}.`} {sentence}</span>
   </a>
   {#if clusters.length > 0}<ClusterMenu {shown} />{/if}
-  {#if network !== null}<Tag tone={network.test ? "info" : "plain"}>{network.test ? t("header.test", { network: network.name }) : network.name}</Tag>{/if}
+  {#if network !== null}<Tag tone={network.test ? "info" : "plain"}>
+      {network.test ? t("header.test", { network: network.name }) : network.name}
+    </Tag>{/if}
   <div class="right">
-    {#if node.view !== null && node.stale}<span class="muted">{t("header.asOf")} <span class="number">{atExactClock(node.view.at_ms)}</span></span>{/if}
+    {#if node.view !== null && node.stale}<span class="muted">
+        {t("header.asOf")} <span class="number">{atExactClock(node.view.at_ms)}</span>
+      </span>{/if}
     {#if !node.hasClusters}
-      <a class="icon" href={href({ name: "settings", tab: "node" })} aria-label={t("nav.settings")}><Settings size={20} aria-hidden="true" /></a>
+      <a class="icon" href={href({ name: "settings", tab: "node" })} aria-label={t("nav.settings")}>
+        <Settings size={20} aria-hidden="true" />
+      </a>
     {/if}
     <a
       class="icon"

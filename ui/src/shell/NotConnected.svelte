@@ -45,10 +45,26 @@
         kind="first"
         disabled={app.backend.app === null || doing === "starting"}
         describedby={app.backend.app === null ? "not-connected-why" : "not-connected-done"}
-        onclick={start}>{doing === "starting" ? t("notConnected.starting") : t("notConnected.start")}</Button
+        onclick={start}
       >
-      <Button disabled={app.backend.app === null} onclick={() => { app.router.go({ name: "logs", slot: null }); }}>{t("notConnected.log")}</Button>
-      <Button disabled={app.backend.app === null} onclick={() => { app.router.go({ name: "report" }); }}>{t("report.open")}</Button>
+        {doing === "starting" ? t("notConnected.starting") : t("notConnected.start")}
+      </Button>
+      <Button
+        disabled={app.backend.app === null}
+        onclick={() => {
+          app.router.go({ name: "logs", slot: null });
+        }}
+      >
+        {t("notConnected.log")}
+      </Button>
+      <Button
+        disabled={app.backend.app === null}
+        onclick={() => {
+          app.router.go({ name: "report" });
+        }}
+      >
+        {t("report.open")}
+      </Button>
     </div>
     <div id="not-connected-done" role="status">
       {#if typeof doing === "object"}<p>{doing.failed}</p>{/if}

@@ -13,5 +13,8 @@
 </script>
 
 {#if pages.length > 1}
-  <Tabs label={t("nav.pages")} tabs={pages.map((page) => ({ label: page.label, href: href(page.route), current: isAt(here, page) }))} />
+  <Tabs
+    label={t("nav.pages")}
+    tabs={pages.map((page) => ({ label: page.label, href: href(page.route), current: isAt(here, page) }))}
+  />
 {/if}

@@ -53,7 +53,14 @@
     {#each found as command, index (command.id)}
       <!-- The text field above has the focus and handles the keys. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
-      <li id="palette-{index}" role="option" aria-selected={index === place} onclick={() => { run(command); }}>
+      <li
+        id="palette-{index}"
+        role="option"
+        aria-selected={index === place}
+        onclick={() => {
+          run(command);
+        }}
+      >
         {command.label}
       </li>
     {/each}

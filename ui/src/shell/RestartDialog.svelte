@@ -35,11 +35,34 @@
       <p>{t("restart.inTurn")}</p>
       <div class="buttons">
         {#if reply.waiting}
-          <Button disabled={restart.busy} onclick={() => { choose("cancel"); }}>{t("restart.cancel")}</Button>
+          <Button
+            disabled={restart.busy}
+            onclick={() => {
+              choose("cancel");
+            }}
+          >
+            {t("restart.cancel")}
+          </Button>
         {:else}
-          <Button kind="first" disabled={restart.busy} onclick={() => { choose("when_safe"); }}>{t("restart.whenSafe")}</Button>
+          <Button
+            kind="first"
+            disabled={restart.busy}
+            onclick={() => {
+              choose("when_safe");
+            }}
+          >
+            {t("restart.whenSafe")}
+          </Button>
         {/if}
-        <Button disabled={restart.busy} describedby="restart-effect" onclick={() => { choose("now"); }}>{t("restart.now")}</Button>
+        <Button
+          disabled={restart.busy}
+          describedby="restart-effect"
+          onclick={() => {
+            choose("now");
+          }}
+        >
+          {t("restart.now")}
+        </Button>
       </div>
       <p id="restart-effect" class="small muted">{t("restart.effect")} {reply.consequence}</p>
     {/if}

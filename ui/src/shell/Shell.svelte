@@ -100,17 +100,29 @@
     }
     changes.disconnect();
     clicked = button;
-    if (button !== null) changes.observe(button, { attributes: true, characterData: true, childList: true, subtree: true });
+    if (button !== null)
+      changes.observe(button, { attributes: true, characterData: true, childList: true, subtree: true });
   }
 </script>
 
 <svelte:window {onkeydown} {onclickcapture} />
 
-<a class="skip" href="#main" onclick={(event) => { event.preventDefault(); main?.focus(); }}>{t("skip")}</a>
+<a
+  class="skip"
+  href="#main"
+  onclick={(event) => {
+    event.preventDefault();
+    main?.focus();
+  }}
+>
+  {t("skip")}
+</a>
 <div class="shell">
   {#if node.hasClusters}<Sidebar />{/if}
   <div class="page">
-    <div><Header />{#if app.demo}<DemoBanner />{/if}</div>
+    <div>
+      <Header />{#if app.demo}<DemoBanner />{/if}
+    </div>
     <main bind:this={main} id="main" tabindex="-1">
       {#if unreachable}<NotConnected />{/if}
       <PageTabs />
@@ -119,8 +131,15 @@
   </div>
 </div>
 <div class="aside" aria-live="polite">{node.opening ? "" : node.health.sentence}</div>
-<div class="aside" aria-live="assertive">{node.stale ? "" : critical.map((alert) => alertTitle(alert, node.view?.clusters ?? [])).join(". ")}</div>
-<Toaster toasts={toasts.list} ondismiss={(id) => { toasts.dismiss(id); }} />
+<div class="aside" aria-live="assertive">
+  {node.stale ? "" : critical.map((alert) => alertTitle(alert, node.view?.clusters ?? [])).join(". ")}
+</div>
+<Toaster
+  toasts={toasts.list}
+  ondismiss={(id) => {
+    toasts.dismiss(id);
+  }}
+/>
 {#if app.dialog === "palette"}
   <Palette />
 {:else if app.dialog === "restart"}

@@ -55,8 +55,10 @@
           kind="danger"
           disabled={!ready || stop.busy}
           describedby="stop-why"
-          onclick={() => void stop.ask({ confirmed: true })}>{t("stop.confirm")}</Button
+          onclick={() => void stop.ask({ confirmed: true })}
         >
+          {t("stop.confirm")}
+        </Button>
       </div>
     {/if}
   </div>

@@ -19,7 +19,9 @@ export function commands(app: App): PaletteCommand[] {
   });
   const place = (name: string): string => t("palette.goTo", { place: name });
   const list = sections(cluster).flatMap(({ label: section, pages }) =>
-    pages.map(({ label, route }) => opens(href(route), place(label === section ? label : `${section}, ${label}`), route)),
+    pages.map(({ label, route }) =>
+      opens(href(route), place(label === section ? label : `${section}, ${label}`), route),
+    ),
   );
   for (const { id, name } of node.view?.clusters ?? []) {
     list.push(opens(id, place(name), { name: "cluster", cluster: id }));
@@ -98,7 +100,12 @@ const MAX_FOUND = 50;
 
 /** Commands whose label or other text contains every typed word. Validators are listed only in a search. */
 export function matching(list: readonly PaletteCommand[], typed: string): PaletteCommand[] {
-  const words = typed.toLowerCase().split(/\s+/).filter((word) => word !== "");
+  const words = typed
+    .toLowerCase()
+    .split(/\s+/)
+    .filter((word) => word !== "");
   if (words.length === 0) return list.filter(({ also }) => also === undefined);
-  return list.filter(({ label, also = "" }) => words.every((word) => `${label} ${also}`.toLowerCase().includes(word))).slice(0, MAX_FOUND);
+  return list
+    .filter(({ label, also = "" }) => words.every((word) => `${label} ${also}`.toLowerCase().includes(word)))
+    .slice(0, MAX_FOUND);
 }

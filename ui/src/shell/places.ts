@@ -17,9 +17,27 @@ export type Section = { label: string; icon: Component<{ size?: number }>; pages
 
 /** The menu with all tabs, for the selected cluster. A new feature gets a tab, and no entry. */
 export function sections(cluster: string | null): Section[] {
-  const of = (name: ClusterRoute["name"], label: string, ...also: Route["name"][]): Page => ({ label, route: { name, cluster }, also });
+  const of = (name: ClusterRoute["name"], label: string, ...also: Route["name"][]): Page => ({
+    label,
+    route: { name, cluster },
+    also,
+  });
   const setting = (tab: SettingsTab): Page => ({ label: t(`settings.tab.${tab}`), route: { name: "settings", tab } });
-  const start = ["clusters", "cluster", "setup", "plan", "existing", "join", "request", "definition", "bring-back", "move-in", "forming", "ssv", "ssv-operator"] as const;
+  const start = [
+    "clusters",
+    "cluster",
+    "setup",
+    "plan",
+    "existing",
+    "join",
+    "request",
+    "definition",
+    "bring-back",
+    "move-in",
+    "forming",
+    "ssv",
+    "ssv-operator",
+  ] as const;
   return [
     { label: t("nav.home"), icon: House, pages: [{ label: t("nav.home"), route: { name: "home" }, also: start }] },
     {
@@ -36,7 +54,12 @@ export function sections(cluster: string | null): Section[] {
     {
       label: t("operators.title"),
       icon: Users,
-      pages: [of("operators", t("operators.title"), "change-keys"), of("diversity", t("nav.diversity")), of("drills", t("nav.drills")), of("charter", t("charter.title"))],
+      pages: [
+        of("operators", t("operators.title"), "change-keys"),
+        of("diversity", t("nav.diversity")),
+        of("drills", t("nav.drills")),
+        of("charter", t("charter.title")),
+      ],
     },
     {
       label: t("nav.activity"),
@@ -48,7 +71,11 @@ export function sections(cluster: string | null): Section[] {
         { label: t("logs.title"), route: { name: "logs", slot: null }, also: ["report"] },
       ],
     },
-    { label: t("nav.keys"), icon: KeyRound, pages: [of("keys", t("nav.keys")), of("shares", t("keys.title"), "key-shares")] },
+    {
+      label: t("nav.keys"),
+      icon: KeyRound,
+      pages: [of("keys", t("nav.keys")), of("shares", t("keys.title"), "key-shares")],
+    },
     {
       label: t("nav.settings"),
       icon: Settings,
@@ -84,7 +111,9 @@ export function elsewhere(route: Route, cluster: string | null): Route {
   if (route.name === "health" || route.name === "validators") return { ...route, cluster };
   if (cluster === null) return { name: "clusters" };
   if (route.name === "duties") return { ...route, cluster, duty: null };
-  return isClusterRoute(route) && route.name !== "request" ? { name: route.name, cluster } : { name: "cluster", cluster };
+  return isClusterRoute(route) && route.name !== "request"
+    ? { name: route.name, cluster }
+    : { name: "cluster", cluster };
 }
 
 /** Cluster of a route; `null` if it has none. Screens that need a cluster use `first`. */

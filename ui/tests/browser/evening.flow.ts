@@ -49,7 +49,10 @@ function expectShortWay({ screens, minutes, texts }: Person): void {
   console.info(found);
   expect(screens.size, found).toBeLessThanOrEqual(MAX_SCREENS);
   expect(minutes, found).toBeLessThanOrEqual(MAX_MINUTES);
-  expect([...texts].filter((text) => /\bterminal\b|\bhearth [a-z]/.test(text)), "no step needs a terminal").toEqual([]);
+  expect(
+    [...texts].filter((text) => /\bterminal\b|\bhearth [a-z]/.test(text)),
+    "no step needs a terminal",
+  ).toEqual([]);
 }
 
 describe(`a newcomer takes a seat within ${MAX_SCREENS} screens and ${MAX_MINUTES} minutes`, () => {

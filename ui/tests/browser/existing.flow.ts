@@ -74,7 +74,10 @@ describe("friends with less than 32 ETH each", () => {
       await page.locator("label", { hasText: "Lido" }).click();
       await createInvitations(window);
       await page.getByText("Lido deposits 32 ETH").waitFor();
-      const [shown, hoodi] = [(await page.innerText("main")).replace(/\s/g, ""), LIDO.find(({ network }) => network === "hoodi")];
+      const [shown, hoodi] = [
+        (await page.innerText("main")).replace(/\s/g, ""),
+        LIDO.find(({ network }) => network === "hoodi"),
+      ];
       expect([shown.includes(hoodi?.vault ?? "-"), shown.includes(hoodi?.feeRecipient ?? "-")]).toEqual([true, true]);
     }));
 
@@ -88,6 +91,11 @@ describe("friends with less than 32 ETH each", () => {
   test("get Lido's file and no way to deposit", () =>
     within({ at: "/deposit", scenario: "lido" }, async ({ page }) => {
       await page.getByText("Pay the bond on Lido's page").waitFor();
-      expect(await page.locator("main").getByRole("button", { name: /deposit|launchpad/i }).count()).toBe(0);
+      expect(
+        await page
+          .locator("main")
+          .getByRole("button", { name: /deposit|launchpad/i })
+          .count(),
+      ).toBe(0);
     }));
 });

@@ -130,7 +130,10 @@ describe("a user of the window", () => {
     within({ at: "/duties" }, async ({ page }) => {
       await page.click("[role=gridcell][aria-label*=late] >> nth=-1");
       // The button that opens the command palette is at the same place.
-      await page.locator("dialog").getByRole("button", { name: "Close", exact: true }).dblclick({ position: { x: 8, y: 16 } });
+      await page
+        .locator("dialog")
+        .getByRole("button", { name: "Close", exact: true })
+        .dblclick({ position: { x: 8, y: 16 } });
       await page.waitForSelector("dialog", { state: "detached" });
     }));
 
@@ -213,11 +216,14 @@ describe("a user of the window", () => {
       await page.getByRole("button", { name: "Next", exact: true }).click();
       const error = page.getByRole("alert").getByText("Your input was not accepted.");
       await error.waitFor();
-      const isInView = (): Promise<boolean> => error.evaluate((text) => {
-        const { top, bottom } = text.getBoundingClientRect();
-        return top >= 0 && bottom <= innerHeight;
+      const isInView = (): Promise<boolean> =>
+        error.evaluate((text) => {
+          const { top, bottom } = text.getBoundingClientRect();
+          return top >= 0 && bottom <= innerHeight;
+        });
+      await eventually(async () => {
+        expect(await isInView()).toBe(true);
       });
-      await eventually(async () => { expect(await isInView()).toBe(true); });
     }));
 
   test("sees their beacon nodes as soon as the node is back, and adds one to them", () =>
@@ -241,7 +247,10 @@ describe("a user of the window", () => {
       const { page } = window;
       await page.click("text=Set up the clients yourself");
       await page.waitForSelector("text=a fast SSD with 2 TB");
-      expect(await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(), "no search starts by itself").toBe(0);
+      expect(
+        await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(),
+        "no search starts by itself",
+      ).toBe(0);
       await page.click("text=Search the home network");
       await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).click();
       await page.waitForSelector("text=used first");
@@ -299,7 +308,10 @@ describe("a user of the window", () => {
     within({ at: "/keys", scenario: "unsaved" }, async (window) => {
       const { page } = window;
       await page.waitForSelector("text=Not backed up yet");
-      const [newFile, file] = [page.getByLabel("Save as", { exact: true }), page.getByLabel("Backup file", { exact: true })];
+      const [newFile, file] = [
+        page.getByLabel("Save as", { exact: true }),
+        page.getByLabel("Backup file", { exact: true }),
+      ];
       await newFile.fill("/media/stick/sam.hearthbackup");
       await page.getByLabel("Passphrase", { exact: true }).first().fill("amber bridge");
       await page.getByLabel("Repeat the passphrase").fill("amber bridges");
@@ -380,7 +392,9 @@ describe("a user of the window", () => {
         location.hash = location.hash.replace("shares", "slashing");
       });
       await window.page.waitForSelector("h1:has-text('Slashing protection')");
-      await eventually(async () => { expect(await first.innerText()).toBe(ofGuild); });
+      await eventually(async () => {
+        expect(await first.innerText()).toBe(ofGuild);
+      });
       await window.page.click("nav >> text=Activity");
       expect(await switcher.locator("option:checked").innerText()).toBe("Lighthouse Guild");
       await window.page.click("nav >> text=Alerts");
@@ -390,7 +404,11 @@ describe("a user of the window", () => {
 
   test("learns what to do about a cluster that does not run", () =>
     within({ at: "/clusters", scenario: "several" }, async ({ page }) => {
-      await page.getByRole("listitem").filter({ hasText: "office-old" }).getByRole("link", { name: "See what to do" }).click();
+      await page
+        .getByRole("listitem")
+        .filter({ hasText: "office-old" })
+        .getByRole("link", { name: "See what to do" })
+        .click();
       await page.getByText("If the cluster does not run after 10 minutes, restart the node.").waitFor();
     }));
 
@@ -409,7 +427,9 @@ describe("a user of the window", () => {
       await take.click();
       await window.page.waitForSelector("text=The file could not be read.");
       await window.page.getByLabel("Choose… (Charon's folder)").click();
-      await eventually(async () => { expect(await folder.inputValue()).toBe("/home/sam/chosen"); });
+      await eventually(async () => {
+        expect(await folder.inputValue()).toBe("/home/sam/chosen");
+      });
       await take.click();
       await window.page.waitForSelector("text=Your node starts this cluster now");
       await window.page.click("text=Open the cluster");
@@ -444,7 +464,7 @@ describe("a user of the window", () => {
   test("uses the relays of Obol after one click", () =>
     within({ at: "/settings/node" }, async ({ page }) => {
       const relays = page.getByLabel("Relays", { exact: true });
-      const use = page.locator("button:has-text(\"Use Obol's relays\")");
+      const use = page.locator('button:has-text("Use Obol\'s relays")');
       await use.waitFor();
       expect(await relays.inputValue()).toBe("");
       expect(await page.innerText("main")).toContain("cannot read their messages");
@@ -489,14 +509,18 @@ describe("a user of the window", () => {
       await page.waitForSelector("text=Saved.");
       expect(await least.inputValue()).toBe("critical");
       await page.click("main >> text=Privacy");
-      const never = page.getByRole("region", { name: "Explain missed duties together" }).getByLabel("Never", { exact: true });
+      const never = page
+        .getByRole("region", { name: "Explain missed duties together" })
+        .getByLabel("Never", { exact: true });
       await never.waitFor();
       await window.act("lose");
       await never.click();
       expect(await never.isChecked()).toBe(false);
       await window.act("return");
       await never.click();
-      await eventually(async () => { expect(await never.isChecked()).toBe(true); });
+      await eventually(async () => {
+        expect(await never.isChecked()).toBe(true);
+      });
     }));
 
   test("snoozes an alert, mutes its kind and undoes that", () =>
@@ -513,7 +537,9 @@ describe("a user of the window", () => {
       };
       await press("Snooze 1 h");
       await card.getByText("Snoozed until").waitFor();
-      await eventually(async () => { expect(Number.parseInt((await bell()) ?? "0", 10)).toBe(before - 1); });
+      await eventually(async () => {
+        expect(Number.parseInt((await bell()) ?? "0", 10)).toBe(before - 1);
+      });
       await press("End the snooze");
       await press("Mute this kind");
       await card.getByText("Muted", { exact: true }).waitFor();
@@ -625,7 +651,12 @@ describe("a user of the window", () => {
       const { page } = window;
       const plot = page.getByRole("slider", { name: "Duties done" });
       await plot.focus();
-      for (let step = 0; step < 24 && (await plot.getAttribute("aria-valuetext"))?.includes("missed") !== true; step += 1) await plot.press("ArrowLeft");
+      for (
+        let step = 0;
+        step < 24 && (await plot.getAttribute("aria-valuetext"))?.includes("missed") !== true;
+        step += 1
+      )
+        await plot.press("ArrowLeft");
       await plot.getByText(/\d missed\./).waitFor();
       await plot.press("Enter");
       await page.waitForSelector(".head:has-text('Duties before slot')");
@@ -686,7 +717,9 @@ describe("a user of the window", () => {
       await obstacle.first().waitFor();
       await window.act("maya-back");
       await window.advance(120_000);
-      await eventually(async () => { expect(await obstacle.count()).toBe(0); });
+      await eventually(async () => {
+        expect(await obstacle.count()).toBe(0);
+      });
     }));
 
   test("sees current facts about the node while the page stays open", () =>
@@ -816,7 +849,11 @@ describe("a user of the window", () => {
   test("can join or plan the next cluster once the first has its keys", () =>
     within({ scenario: "formed", at: "/forming" }, async ({ page }) => {
       await page.waitForSelector("h2:has-text('The keys are made')");
-      for (const [at, part] of [["join", "Or an invitation file"], ["plan", "Where the money goes"], ["definition", "Create my node record"]] as const) {
+      for (const [at, part] of [
+        ["join", "Or an invitation file"],
+        ["plan", "Where the money goes"],
+        ["definition", "Create my node record"],
+      ] as const) {
         await page.evaluate((to) => {
           location.hash = `#/${to}`;
         }, at);
@@ -859,7 +896,7 @@ describe("a user of the window", () => {
       await page.waitForSelector("text=Friends cannot reach you yet");
       expect(await page.locator("button:has-text('Invite')").count()).toBe(0);
       expect(await page.innerText("main")).toContain("cannot read their messages");
-      await page.click("button:has-text(\"Use Obol's relays\")");
+      await page.click('button:has-text("Use Obol\'s relays")');
       await page.waitForSelector("text=Friends can reach you through a relay");
       expect(await page.locator("button:has-text('Invite')").count()).toBe(2);
     }));
@@ -923,8 +960,14 @@ describe("a user of the window", () => {
   test("sees an invitation that they open during a short restart of the node", () =>
     within({ scenario: "empty", at: "/join" }, async (window) => {
       const { page } = window;
-      const [link, take] = [page.getByLabel("Link", { exact: true }), page.locator("button:has-text('Take this seat')")];
-      for (const [field, text] of [[link, "hearth://join/1/abcd"], [page.getByLabel("Or an invitation file", { exact: true }), "/home/maya/seat-2.hearthinvite"]] as const) {
+      const [link, take] = [
+        page.getByLabel("Link", { exact: true }),
+        page.locator("button:has-text('Take this seat')"),
+      ];
+      for (const [field, text] of [
+        [link, "hearth://join/1/abcd"],
+        [page.getByLabel("Or an invitation file", { exact: true }), "/home/maya/seat-2.hearthinvite"],
+      ] as const) {
         await window.act("lose");
         await field.fill(text);
         await window.act("return");
@@ -961,7 +1004,9 @@ describe("a user of the window", () => {
       expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(12);
       // Each withdrawal address, with the number of its validators.
       expect(shown).toContain("There are 2 different withdrawal addresses.");
-      expect(await page.locator("li:has-text('0x52908400098527886E0F7030069857D2E4169EE7')").innerText()).toContain("1 validator");
+      expect(await page.locator("li:has-text('0x52908400098527886E0F7030069857D2E4169EE7')").innerText()).toContain(
+        "1 validator",
+      );
       await page.click("button:has-text('They match')");
       await page.click("summary:has-text('Addresses of the others')");
       await page.getByLabel("Address of operator 3", { exact: false }).fill("example.org:3610");
@@ -1015,7 +1060,9 @@ describe("a user of the window", () => {
       await page.getByLabel("Passphrase", { exact: true }).last().fill("amber bridge");
       await page.click("button:has-text('Test backup')");
       await page.waitForSelector("text=This backup can be restored");
-      await page.evaluate(() => { history.back(); });
+      await page.evaluate(() => {
+        history.back();
+      });
       await page.waitForSelector("h1:has-text('Make the deposit')");
       const field = page.getByLabel("Type the last 6 characters");
       await field.fill("1BeAed");

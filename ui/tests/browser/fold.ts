@@ -9,7 +9,11 @@ const MAX_WORDS = 50;
  */
 export async function foldFaults({ page }: Window, answer: string | undefined): Promise<string[]> {
   const main = page.locator("main");
-  const first = [main.locator(".head"), main.locator("button.first:visible"), main.locator("button[type=submit]:visible")];
+  const first = [
+    main.locator(".head"),
+    main.locator("button.first:visible"),
+    main.locator("button[type=submit]:visible"),
+  ];
   const found = (await Promise.all(first.map(async (part) => ((await part.count()) > 0 ? [part.first()] : [])))).flat();
   // A button that sends a form is the main one only if there is no other, and no answer.
   const parts = answer === undefined ? found.slice(0, 2) : [...found.slice(0, 1), main.locator(answer).first()];
@@ -36,7 +40,9 @@ function measure(main: HTMLElement): { isHome: boolean; overflow: number; words:
     if (nodes.currentNode.parentElement?.closest(".aside, .name, .initial") !== null) continue;
     words.push(...(nodes.currentNode.nodeValue ?? "").split(/\s+/).filter((word) => /\p{L}/u.test(word)));
   }
-  const tables = [...main.querySelectorAll("[role=group]:has(table)")].filter((table) => table.scrollWidth > table.clientWidth + 1);
+  const tables = [...main.querySelectorAll("[role=group]:has(table)")].filter(
+    (table) => table.scrollWidth > table.clientWidth + 1,
+  );
   return {
     isHome: main.querySelector("[data-seat]") !== null,
     overflow: main.scrollHeight - main.clientHeight,

@@ -76,7 +76,8 @@ describe("a user with special settings or only a keyboard", () => {
     within({ motion }, async ({ page }) => {
       await page.waitForSelector(".fire.breathing");
       const running = await page.evaluate(
-        () => document.getAnimations().filter((one) => one.playState === "running" && one instanceof CSSAnimation).length,
+        () =>
+          document.getAnimations().filter((one) => one.playState === "running" && one instanceof CSSAnimation).length,
       );
       expect(running > 0).toBe(moves);
     }),

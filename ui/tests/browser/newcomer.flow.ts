@@ -10,7 +10,13 @@ describe("a user without experience", () => {
     within({ scenario: "new" }, async ({ page }) => {
       await page.waitForSelector("h1:has-text('Welcome to Hearth')");
       const ways = page.locator("main li h2");
-      expect(await ways.allInnerTexts()).toEqual(["I have an invitation", "Start with friends", "I have a validator", "With operators of SSV Network", "Look around"]);
+      expect(await ways.allInnerTexts()).toEqual([
+        "I have an invitation",
+        "Start with friends",
+        "I have a validator",
+        "With operators of SSV Network",
+        "Look around",
+      ]);
       expect(await page.getByRole("navigation").count(), "there is no menu without a cluster").toBe(0);
       await page.getByRole("button", { name: "Set up this node" }).click();
       await page.waitForSelector("h1:has-text('How it works')");
@@ -23,7 +29,9 @@ describe("a user without experience", () => {
       for (const at of ["/manage", "/charter", "/duties", "/compared", "/change-keys", "/keys"]) {
         await page.goto(page.url().replace(/#.*/, `#${at}`));
         await page.getByText("Your clusters appear here as soon as it has opened them.").waitFor();
-        expect(await page.innerText("main"), at).not.toMatch(/you are in a cluster|when you join|has no beacon node|No beacon node is set/);
+        expect(await page.innerText("main"), at).not.toMatch(
+          /you are in a cluster|when you join|has no beacon node|No beacon node is set/,
+        );
       }
     }));
 
@@ -64,11 +72,14 @@ describe("a user without experience", () => {
       expect(await shown.count()).toBe(0);
       await page.getByRole("radio", { name: "mainnet" }).check();
       await shown.waitFor();
-    }));
+    }),
+  );
 
   test("learns that the beacon node follows another network, before the plan and before a seat", () =>
     within({ scenario: "on-mainnet", at: "/plan" }, async (window) => {
-      const warning = window.page.getByRole("alert").getByText("Your beacon node follows mainnet. This cluster needs hoodi.");
+      const warning = window.page
+        .getByRole("alert")
+        .getByText("Your beacon node follows mainnet. This cluster needs hoodi.");
       expect(await warning.count()).toBe(0);
       await window.page.getByRole("radio", { name: "hoodi" }).check();
       await warning.waitFor();
@@ -83,7 +94,10 @@ describe("a user without experience", () => {
       await page.getByLabel("Type the last 6 characters").fill("1beaed");
       await page.getByLabel("Fee recipient").fill("Maya");
       await page.keyboard.press("Enter");
-      await page.getByRole("region", { name: "Where the money goes" }).getByText("Copy the fee recipient again").waitFor();
+      await page
+        .getByRole("region", { name: "Where the money goes" })
+        .getByText("Copy the fee recipient again")
+        .waitFor();
     }));
 
   test("saves a name with Next, and keeps it on the way back", () =>
@@ -162,7 +176,9 @@ describe("a user without experience", () => {
     within({ scenario: "several", at: "/alerts" }, async (window) => {
       await window.act("maya-dark");
       await window.act("tomas-dark");
-      await window.page.getByRole("heading", { name: "Sunday Supper: Not enough operators to sign", exact: true }).waitFor();
+      await window.page
+        .getByRole("heading", { name: "Sunday Supper: Not enough operators to sign", exact: true })
+        .waitFor();
     }));
 
   test("copies the message for an offline operator from the alert", () =>
@@ -246,7 +262,8 @@ describe("a user without experience", () => {
   test("fixes their computer in the waiting room", () =>
     within({ scenario: "unfit-seat", at: "/forming" }, async ({ page }) => {
       await page.getByText("Problem at Maya (you): 12 MiB free").waitFor();
-      for (const fix of ["Open storage settings", "Open clock settings", "Show folder"]) await page.getByRole("button", { name: fix }).click();
+      for (const fix of ["Open storage settings", "Open clock settings", "Show folder"])
+        await page.getByRole("button", { name: fix }).click();
       await page.getByRole("button", { name: "Use Obol's relays" }).click();
       await page.getByRole("button", { name: "Use Obol's relays" }).waitFor({ state: "detached" });
       await page.getByRole("link", { name: "Update Hearth" }).click();
@@ -255,9 +272,14 @@ describe("a user without experience", () => {
 
   test("reaches the menu at 200 % zoom from the end of a long page", () =>
     within({ view: { width: SMALLEST.width / 2, height: SMALLEST.height / 2 } }, async ({ page }) => {
-      await page.evaluate(() => { scrollTo(0, document.body.scrollHeight); });
+      await page.evaluate(() => {
+        scrollTo(0, document.body.scrollHeight);
+      });
       const menu = page.locator("nav").first();
-      expect(await menu.evaluate((nav) => [scrollY > 0, Math.abs(nav.getBoundingClientRect().top) < 1])).toEqual([true, true]);
+      expect(await menu.evaluate((nav) => [scrollY > 0, Math.abs(nav.getBoundingClientRect().top) < 1])).toEqual([
+        true,
+        true,
+      ]);
       await menu.getByRole("link", { name: "Settings" }).click();
       await page.waitForSelector("h1:has-text('Node')");
     }));

@@ -83,7 +83,12 @@ export class Person {
     this.screens.add(title);
     const unread = [...new Set(texts)].filter((text) => !this.texts.has(text));
     for (const text of unread) this.texts.add(text);
-    await this.#spend(unread.join(" ").split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length * WORD_MS);
+    await this.#spend(
+      unread
+        .join(" ")
+        .split(/\s+/)
+        .filter((word) => /[\p{L}\p{N}]/u.test(word)).length * WORD_MS,
+    );
   }
 
   async #spend(ms: number): Promise<void> {

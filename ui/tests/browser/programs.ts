@@ -21,7 +21,11 @@ export class Programs {
   }
 
   async bridge(folder: string, port: number): Promise<void> {
-    await this.#start(process.execPath, [fileURLToPath(new URL("../../scripts/bridge.mjs", import.meta.url)), folder, String(port)], "connects to");
+    await this.#start(
+      process.execPath,
+      [fileURLToPath(new URL("../../scripts/bridge.mjs", import.meta.url)), folder, String(port)],
+      "connects to",
+    );
   }
 
   async end(): Promise<void> {
@@ -31,7 +35,10 @@ export class Programs {
   }
 
   #start(path: string, words: readonly string[], prints: string): Promise<ChildProcess> {
-    const child = spawn(path, words, { stdio: "pipe", env: { ...process.env, XDG_STATE_HOME: `${this.folder}/state` } });
+    const child = spawn(path, words, {
+      stdio: "pipe",
+      env: { ...process.env, XDG_STATE_HOME: `${this.folder}/state` },
+    });
     this.#running.push(child);
     return new Promise((resolve, reject) => {
       let output = "";

@@ -16,7 +16,10 @@ test.runIf(program !== undefined)(
     const programs = new Programs();
     const { folder } = programs;
     try {
-      await programs.hearth(["demo", "--slots", "40", "--kill", "3@6", "--keep", join(folder, "d")], "included in the next block");
+      await programs.hearth(
+        ["demo", "--slots", "40", "--kill", "3@6", "--keep", join(folder, "d")],
+        "included in the next block",
+      );
       await programs.bridge(join(folder, "d/node0"), BRIDGE_PORT);
       const page = await (await launch()).newPage();
       page.setDefaultTimeout(60_000);

@@ -7,7 +7,9 @@ import { SCREENS } from "./routes";
 import { SMALLEST, within, type Window } from "./window";
 
 type Found = { id: string; nodes: { target: unknown }[] };
-type Axe = { run(root: Document, options: { resultTypes: string[]; runOnly?: string[] }): Promise<{ violations: Found[] }> };
+type Axe = {
+  run(root: Document, options: { resultTypes: string[]; runOnly?: string[] }): Promise<{ violations: Found[] }>;
+};
 
 /** Rules about colors, the only difference between the themes. */
 const COLOR_RULES = ["color-contrast", "link-in-text-block"];
@@ -15,28 +17,36 @@ const COLOR_RULES = ["color-contrast", "link-in-text-block"];
 /** Violations that axe finds, by all of its rules or by these. */
 async function findings({ page }: Window, runOnly?: string[]): Promise<string[]> {
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
-  const violations = await page.evaluate(async (rules) => {
-    const { axe } = globalThis as unknown as { axe: Axe };
-    // Describing every element that follows the rules takes long.
-    return (await axe.run(document, { resultTypes: ["violations"], ...rules })).violations;
-  }, runOnly === undefined ? {} : { runOnly });
+  const violations = await page.evaluate(
+    async (rules) => {
+      const { axe } = globalThis as unknown as { axe: Axe };
+      // Describing every element that follows the rules takes long.
+      return (await axe.run(document, { resultTypes: ["violations"], ...rules })).violations;
+    },
+    runOnly === undefined ? {} : { runOnly },
+  );
   return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => String(target)).join(", ")}`);
 }
 
 describe("every screen", () => {
   // Opening a screen takes long, so each opens once.
-  test.each(SCREENS)("$name shows its answer first, and works in both themes, in small windows and without a mouse", ({ at, scenario, click, answer }) =>
-    within({ scenario: scenario ?? "calm", at }, async (window) => {
-      const { page } = window;
-      await window.advance(20_000);
-      expect(await foldFaults(window, answer), "first screen").toEqual([]);
-      for (const what of [click ?? []].flat()) await page.click(what);
-      expect(await findings(window), "axe, light").toEqual([]);
-      await page.emulateMedia({ colorScheme: "dark" });
-      expect(await findings(window, COLOR_RULES), "axe, dark").toEqual([]);
-      expect(await faultsAt(window, SMALLEST), "smallest window").toEqual([]);
-      // Half the size equals 200 % zoom.
-      expect(await faultsAt(window, { width: SMALLEST.width / 2, height: SMALLEST.height / 2 }), "200 % zoom").toEqual([]);
-    }),
+  test.each(SCREENS)(
+    "$name shows its answer first, and works in both themes, in small windows and without a mouse",
+    ({ at, scenario, click, answer }) =>
+      within({ scenario: scenario ?? "calm", at }, async (window) => {
+        const { page } = window;
+        await window.advance(20_000);
+        expect(await foldFaults(window, answer), "first screen").toEqual([]);
+        for (const what of [click ?? []].flat()) await page.click(what);
+        expect(await findings(window), "axe, light").toEqual([]);
+        await page.emulateMedia({ colorScheme: "dark" });
+        expect(await findings(window, COLOR_RULES), "axe, dark").toEqual([]);
+        expect(await faultsAt(window, SMALLEST), "smallest window").toEqual([]);
+        // Half the size equals 200 % zoom.
+        expect(
+          await faultsAt(window, { width: SMALLEST.width / 2, height: SMALLEST.height / 2 }),
+          "200 % zoom",
+        ).toEqual([]);
+      }),
   );
 });

@@ -42,7 +42,8 @@ describe("a staker without friends", () => {
       await page.getByText("Here the full stake goes at once").waitFor();
       await field(page, "Withdrawal address").fill(OWNER);
       await field(page, "Type the last 6 characters again").fill("1BeAed");
-      for (const number of [12, 220, 221, 223]) await field(page, `Address of operator ${number}`).fill(`dkg${number}.example.org`);
+      for (const number of [12, 220, 221, 223])
+        await field(page, `Address of operator ${number}`).fill(`dkg${number}.example.org`);
       await field(page, "Folder for the files").fill("/home/sam/ssv");
       await press("Create the validators");
       await finishTask(window);

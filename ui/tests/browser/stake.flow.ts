@@ -53,7 +53,9 @@ describe("the owner of the stake", () => {
       const withdraw = page.getByRole("button", { name: "Withdraw…" });
       await withdraw.click({ force: true });
       expect(await page.getByRole("dialog").count()).toBe(0);
-      expect(await page.innerText(`[id="${(await withdraw.getAttribute("aria-describedby")) ?? ""}"]`)).toContain("do not compound");
+      expect(await page.innerText(`[id="${(await withdraw.getAttribute("aria-describedby")) ?? ""}"]`)).toContain(
+        "do not compound",
+      );
     }));
 
   test("gets no duplicate of a transaction that has left the window", () =>
@@ -97,7 +99,10 @@ describe("the owner of the stake", () => {
       await page.getByRole("dialog").getByRole("button", { name: "I have sent it" }).click();
       await closeDialog(window);
       for (let stage = 0; stage < 2; stage += 1) await window.act("stake-step");
-      await page.getByRole("alert").getByText(/Keep the old validator running until \w+/).waitFor();
+      await page
+        .getByRole("alert")
+        .getByText(/Keep the old validator running until \w+/)
+        .waitFor();
       for (let stage = 0; stage < 2; stage += 1) await window.act("stake-step");
       await page.getByRole("link", { name: "Withdraw from the target validator" }).waitFor();
     }));
@@ -106,7 +111,10 @@ describe("the owner of the stake", () => {
     within({ scenario: "deposit-ready", at: "/deposit" }, async (window) => {
       const { page } = window;
       await page.getByLabel("Type the last 6 characters").fill("1BeAed");
-      for (const [button, validator] of [["Deposit with your wallet", "1284310"], ["Deposit for the next validator", "1284311"]] as const) {
+      for (const [button, validator] of [
+        ["Deposit with your wallet", "1284310"],
+        ["Deposit for the next validator", "1284311"],
+      ] as const) {
         await page.getByRole("button", { name: button }).click();
         await page.getByRole("heading", { name: `Deposit 1 ETH for validator ${validator}` }).waitFor();
         await page.getByRole("button", { name: "Get the transaction" }).click();
@@ -121,9 +129,13 @@ describe("the owner of the stake", () => {
       expect(await window.asked("announce_deposit"), "the node announces them").toBe(0);
     }));
 
-  test.each([["not-signing", 0], ["abandoned", 1]])("is offered the forced exit only after a day: %s", (scenario, offers) =>
+  test.each([
+    ["not-signing", 0],
+    ["abandoned", 1],
+  ])("is offered the forced exit only after a day: %s", (scenario, offers) =>
     within({ scenario, at: "/alerts" }, async ({ page }) => {
       await page.getByRole("heading", { name: "Not enough operators to sign" }).waitFor();
       expect(await page.getByRole("link", { name: "To force an exit" }).count()).toBe(offers);
-    }));
+    }),
+  );
 });

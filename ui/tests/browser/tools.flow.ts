@@ -28,9 +28,13 @@ describe("a user who looks for a problem", () => {
       await older.waitFor();
       const start = await length();
       await older.click();
-      await eventually(async () => { expect(await length()).toBe(2 * start); });
+      await eventually(async () => {
+        expect(await length()).toBe(2 * start);
+      });
       await window.clickAgain();
-      await eventually(async () => { expect(await length()).toBe(3 * start); });
+      await eventually(async () => {
+        expect(await length()).toBe(3 * start);
+      });
     }));
 
   test("learns what a line of the log means", () =>
@@ -59,7 +63,9 @@ describe("a user who looks for a problem", () => {
       await page.keyboard.type("Family");
       await page.keyboard.press("Enter");
       await page.waitForSelector("th:has-text('Family')");
-      await eventually(async () => { expect(await window.focused()).toMatch(/^Rename validator/); });
+      await eventually(async () => {
+        expect(await window.focused()).toMatch(/^Rename validator/);
+      });
       await page.keyboard.press("Control+k");
       await page.keyboard.type("family");
       await page.keyboard.press("Enter");
@@ -147,7 +153,9 @@ describe("a user who looks for a problem", () => {
       await page.getByRole("status").getByText("Saved on this computer.").waitFor();
       await window.advance(1_000);
       await page.keyboard.press("Escape");
-      await page.getByRole("button", { name: "Lighthouse (shared risk, entered by you), Consensus client of Tomás" }).waitFor();
+      await page
+        .getByRole("button", { name: "Lighthouse (shared risk, entered by you), Consensus client of Tomás" })
+        .waitFor();
       await page.getByText("If Lighthouse follows a wrong chain, 3 of you attest to it").first().waitFor();
     }));
 
@@ -159,6 +167,9 @@ describe("a user who looks for a problem", () => {
       expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("Hi Tomás, which consensus client");
       await page.getByRole("link", { name: "Drills" }).click();
       await page.click("label:has-text('Priya')");
-      await page.getByRole("status").getByText(/ duties /).waitFor();
+      await page
+        .getByRole("status")
+        .getByText(/ duties /)
+        .waitFor();
     }));
 });

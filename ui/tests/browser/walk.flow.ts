@@ -18,12 +18,21 @@ const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 /** An operator with a real node and a window. */
 type Home = { name: string; page: Page; node: ChildProcess; number: number; folder: string };
 
-async function moveIn(programs: Programs, browser: Browser, name: string, number: number, beacon: string | null): Promise<Home> {
+async function moveIn(
+  programs: Programs,
+  browser: Browser,
+  name: string,
+  number: number,
+  beacon: string | null,
+): Promise<Home> {
   const folder = join(programs.folder, `h${number}`);
   mkdirSync(folder, { mode: 0o700 });
   // They describe the network of the demo.
   copyFileSync(join(programs.folder, "d/node0/settings.toml"), join(folder, "settings.toml"));
-  const node = await programs.hearth(["run", "--wait-for-cluster", "--time-servers", "off", "--no-updates", "--data-dir", folder], "waiting");
+  const node = await programs.hearth(
+    ["run", "--wait-for-cluster", "--time-servers", "off", "--no-updates", "--data-dir", folder],
+    "waiting",
+  );
   await programs.bridge(folder, BRIDGES + number);
   const page = await browser.newPage({ viewport: DEFAULT, reducedMotion: "reduce" });
   // Nodes report a backup within two minutes.
@@ -35,9 +44,12 @@ async function moveIn(programs: Programs, browser: Browser, name: string, number
 }
 
 const go = ({ page }: Home, at: string): Promise<unknown> => page.goto(page.url().replace(/#.*|$/, `#${at}`));
-const press = ({ page }: Home, name: string): Promise<void> => page.getByRole("main").getByRole("button", { name, exact: true }).click();
-const sees = ({ page }: Home, text: string | RegExp): Promise<void> => page.getByRole("main").getByText(text).first().waitFor();
-const each = (homes: readonly Home[], work: (home: Home) => Promise<unknown>): Promise<unknown> => Promise.all(homes.map(work));
+const press = ({ page }: Home, name: string): Promise<void> =>
+  page.getByRole("main").getByRole("button", { name, exact: true }).click();
+const sees = ({ page }: Home, text: string | RegExp): Promise<void> =>
+  page.getByRole("main").getByText(text).first().waitFor();
+const each = (homes: readonly Home[], work: (home: Home) => Promise<unknown>): Promise<unknown> =>
+  Promise.all(homes.map(work));
 
 async function addBeacon(home: Home, url: string): Promise<void> {
   await go(home, "/settings/node");
@@ -50,7 +62,8 @@ async function addBeacon(home: Home, url: string): Promise<void> {
 async function fillSeat({ page, name, number }: Home, port: number): Promise<void> {
   await page.getByLabel("Your name").fill(name);
   await page.getByText("How the others reach this computer").click();
-  for (const field of ["Public address", "Listen on"]) await page.getByLabel(field, { exact: true }).fill(`127.0.0.1:${port + number}`);
+  for (const field of ["Public address", "Listen on"])
+    await page.getByLabel(field, { exact: true }).fill(`127.0.0.1:${port + number}`);
 }
 
 /** Passes the link of a seat from the organizer to a friend, who reads it. */
@@ -96,83 +109,102 @@ function onHoodi(beacon: string): Server {
   return createServer((request, response) => {
     if (request.url?.includes("/events") === true) return void response.writeHead(404).end();
     fetch(new URL(request.url ?? "", beacon), { headers: { accept: "application/json" } })
-      .then(async (reply) => response.writeHead(reply.status, { "content-type": "application/json" }).end((await reply.text()).replaceAll("0x00de3001", "0x10000910")))
+      .then(async (reply) =>
+        response
+          .writeHead(reply.status, { "content-type": "application/json" })
+          .end((await reply.text()).replaceAll("0x00de3001", "0x10000910")),
+      )
       .catch(() => response.destroy());
   }).listen(OTHER_PORT, "127.0.0.1");
 }
 
-test.runIf(program !== undefined)("friends form a cluster, back it up, deposit, lose an operator and replace her", async () => {
-  const [programs, browser] = [new Programs(), await launch()];
-  let other: Server | undefined;
-  try {
-    await programs.hearth(["demo", "--operators", "3", "--slots", "2000", "--keep", join(programs.folder, "d")], "included in the next block");
-    const status = execFileSync(program ?? "", ["status", "--json", "--data-dir", join(programs.folder, "d/node0")], { encoding: "utf8" });
-    const beacon = (JSON.parse(status) as { beacons: { url: string }[] }).beacons[0]?.url ?? "";
-    other = onHoodi(beacon);
-    const home = (name: string, number: number, url: string | null): Promise<Home> => moveIn(programs, browser, name, number, url);
-    const four = await Promise.all([home("Sam", 1, beacon), home("Maya", 2, beacon), home("Priya", 3, null), home("Tomás", 4, OTHER)]);
-    const [sam, maya, priya, tomas] = four;
+test.runIf(program !== undefined)(
+  "friends form a cluster, back it up, deposit, lose an operator and replace her",
+  async () => {
+    const [programs, browser] = [new Programs(), await launch()];
+    let other: Server | undefined;
+    try {
+      await programs.hearth(
+        ["demo", "--operators", "3", "--slots", "2000", "--keep", join(programs.folder, "d")],
+        "included in the next block",
+      );
+      const status = execFileSync(program ?? "", ["status", "--json", "--data-dir", join(programs.folder, "d/node0")], {
+        encoding: "utf8",
+      });
+      const beacon = (JSON.parse(status) as { beacons: { url: string }[] }).beacons[0]?.url ?? "";
+      other = onHoodi(beacon);
+      const home = (name: string, number: number, url: string | null): Promise<Home> =>
+        moveIn(programs, browser, name, number, url);
+      const four = await Promise.all([
+        home("Sam", 1, beacon),
+        home("Maya", 2, beacon),
+        home("Priya", 3, null),
+        home("Tomás", 4, OTHER),
+      ]);
+      const [sam, maya, priya, tomas] = four;
 
-    await sam.page.getByText("hearth-test · TEST").waitFor();
-    await press(sam, "Start a cluster");
-    await sam.page.getByLabel("Name of the cluster").fill("Family");
-    await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
-    await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
-    await fillSeat(sam, PEERS);
-    await press(sam, "Create invitations");
-    for (const friend of [maya, priya, tomas]) await invite(sam, friend.number, friend);
-    await sees(priya, "You have no beacon node.");
-    await sees(tomas, "Your beacon node follows hoodi. This cluster needs hearth-test.");
-    await each([maya, priya, tomas], (friend) => accept(friend, PEERS, "Take this seat"));
-    await makeKeys(sam, four);
+      await sam.page.getByText("hearth-test · TEST").waitFor();
+      await press(sam, "Start a cluster");
+      await sam.page.getByLabel("Name of the cluster").fill("Family");
+      await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
+      await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
+      await fillSeat(sam, PEERS);
+      await press(sam, "Create invitations");
+      for (const friend of [maya, priya, tomas]) await invite(sam, friend.number, friend);
+      await sees(priya, "You have no beacon node.");
+      await sees(tomas, "Your beacon node follows hoodi. This cluster needs hearth-test.");
+      await each([maya, priya, tomas], (friend) => accept(friend, PEERS, "Take this seat"));
+      await makeKeys(sam, four);
 
-    // The cluster is shown and backed up, also where it cannot run.
-    await sees(priya, "Your node has no beacon node, so it performs no duties.");
-    await sees(tomas, "Your beacon node follows the network hoodi, but this cluster needs hearth-test.");
-    await each([sam, priya, tomas], backUp);
-    await go(tomas, "/settings/node");
-    await press(tomas, `Remove ${OTHER}`);
-    await sees(tomas, "No beacon node is set.");
-    await each([priya, tomas], (friend) => addBeacon(friend, beacon));
-    await each(four, (one) => go(one, "/").then(() => sees(one, "4 of 4 online")));
+      // The cluster is shown and backed up, also where it cannot run.
+      await sees(priya, "Your node has no beacon node, so it performs no duties.");
+      await sees(tomas, "Your beacon node follows the network hoodi, but this cluster needs hearth-test.");
+      await each([sam, priya, tomas], backUp);
+      await go(tomas, "/settings/node");
+      await press(tomas, `Remove ${OTHER}`);
+      await sees(tomas, "No beacon node is set.");
+      await each([priya, tomas], (friend) => addBeacon(friend, beacon));
+      await each(four, (one) => go(one, "/").then(() => sees(one, "4 of 4 online")));
 
-    await press(sam, "Make the deposit");
-    await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
-    await sees(sam, "Maya has no tested backup.");
-    await sees(sam, "You can deposit when the checklist is done.");
-    await backUp(maya);
-    await press(sam, "Use the launchpad");
-    await sees(sam, "deposit-data-1eth.json");
-    await sees(priya, "Sam is making this deposit");
+      await press(sam, "Make the deposit");
+      await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
+      await sees(sam, "Maya has no tested backup.");
+      await sees(sam, "You can deposit when the checklist is done.");
+      await backUp(maya);
+      await press(sam, "Use the launchpad");
+      await sees(sam, "deposit-data-1eth.json");
+      await sees(priya, "Sam is making this deposit");
 
-    maya.node.kill("SIGKILL");
-    await once(maya.node, "exit");
-    await go(sam, "/");
-    await sees(sam, /Maya (has been|is) offline/);
-    await press(sam, "Replace…");
-    await fillSeat(sam, PEERS + 20);
-    await press(sam, "Ask the operators");
-    await sees(sam, "Maya leaves.");
-    await each([priya, tomas], async (friend) => {
-      await press(friend, "Read the request");
-      await sees(friend, "Maya leaves.");
-      await accept(friend, PEERS + 20, "Take part");
-    });
-    const noor = await home("Noor", 5, beacon);
-    await invite(sam, 2, noor);
-    await accept(noor, PEERS + 20, "Take this seat");
-    await makeKeys(sam, [sam, priya, tomas, noor]);
-    await each([sam, noor], (one) => go(one, "/operators").then(() => sees(one, "4 of 4 are online.")));
-    expect(await sam.page.locator("tbody th a").allInnerTexts()).toEqual(["Sam (you)", "Noor", "Priya", "Tomás"]);
-    await sees(noor, "Noor (you)");
-    await go(sam, "/");
-    await sees(sam, "Back up your key share.");
-    expect(await sam.page.innerText("main")).not.toContain("Maya");
-  } catch (problem) {
-    for (const page of browser.contexts().flatMap((context) => context.pages())) console.info(await page.innerText("body"));
-    throw problem;
-  } finally {
-    other?.close().closeAllConnections();
-    await programs.end();
-  }
-});
+      maya.node.kill("SIGKILL");
+      await once(maya.node, "exit");
+      await go(sam, "/");
+      await sees(sam, /Maya (has been|is) offline/);
+      await press(sam, "Replace…");
+      await fillSeat(sam, PEERS + 20);
+      await press(sam, "Ask the operators");
+      await sees(sam, "Maya leaves.");
+      await each([priya, tomas], async (friend) => {
+        await press(friend, "Read the request");
+        await sees(friend, "Maya leaves.");
+        await accept(friend, PEERS + 20, "Take part");
+      });
+      const noor = await home("Noor", 5, beacon);
+      await invite(sam, 2, noor);
+      await accept(noor, PEERS + 20, "Take this seat");
+      await makeKeys(sam, [sam, priya, tomas, noor]);
+      await each([sam, noor], (one) => go(one, "/operators").then(() => sees(one, "4 of 4 are online.")));
+      expect(await sam.page.locator("tbody th a").allInnerTexts()).toEqual(["Sam (you)", "Noor", "Priya", "Tomás"]);
+      await sees(noor, "Noor (you)");
+      await go(sam, "/");
+      await sees(sam, "Back up your key share.");
+      expect(await sam.page.innerText("main")).not.toContain("Maya");
+    } catch (problem) {
+      for (const page of browser.contexts().flatMap((context) => context.pages()))
+        console.info(await page.innerText("body"));
+      throw problem;
+    } finally {
+      other?.close().closeAllConnections();
+      await programs.end();
+    }
+  },
+);

@@ -92,7 +92,12 @@ walletTest("the wallet page sends twice the fee once, and is accessible", () =>
     expect(await page.innerText("#value")).toBe("0.000000006 ETH");
     expect(visit.asked).toEqual([
       { method: "eth_call", params: [{ to: CONTRACT, data: "0x" }, "latest"] },
-      { method: "eth_sendTransaction", params: [{ chainId: "0x88bb0", from: ACCOUNT, to: CONTRACT, value: "0x165a0bc00", data: `0x${KEY}${"0".repeat(16)}` }] },
+      {
+        method: "eth_sendTransaction",
+        params: [
+          { chainId: "0x88bb0", from: ACCOUNT, to: CONTRACT, value: "0x165a0bc00", data: `0x${KEY}${"0".repeat(16)}` },
+        ],
+      },
     ]);
     expect(await visit.ended).toEqual([0, expect.stringContaining(HASH)]);
 
@@ -100,7 +105,10 @@ walletTest("the wallet page sends twice the fee once, and is accessible", () =>
     await second.evaluate(axe.source);
     for (const colorScheme of ["light", "dark"] as const) {
       await second.emulateMedia({ colorScheme });
-      expect(await second.evaluate("axe.run({ preload: false }).then((found) => found.violations)"), colorScheme).toEqual([]);
+      expect(
+        await second.evaluate("axe.run({ preload: false }).then((found) => found.violations)"),
+        colorScheme,
+      ).toEqual([]);
     }
     expect(await clickThrough(second)).toContain("already used");
     expect(methods(visit)).toEqual(["eth_call", "eth_sendTransaction", "eth_call"]);

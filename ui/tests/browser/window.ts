@@ -24,7 +24,10 @@ const browsers: Browser[] = [];
 
 /** Starts a browser that ends after the last test. */
 export async function launch(): Promise<Browser> {
-  const browser = await chromium.launch({ executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium", args: FLAGS });
+  const browser = await chromium.launch({
+    executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium",
+    args: FLAGS,
+  });
   browsers.push(browser);
   return browser;
 }

@@ -33,7 +33,9 @@ test.each<[string[], boolean, string]>([
   [[], true, "The drill begins when all have agreed"],
 ])("a drill is proposed only when nothing is missing: %o", async (obstacles, told, line) => {
   const onpropose = vi.fn();
-  const { unmount } = render(LiveDrill, { props: { cluster, failure: "leave", beacons: 1, obstacles, busy: false, onpropose } });
+  const { unmount } = render(LiveDrill, {
+    props: { cluster, failure: "leave", beacons: 1, obstacles, busy: false, onpropose },
+  });
   if (told) await fireEvent.click(screen.getByRole("checkbox"));
   expect(screen.getByText(line, { exact: false })).toBeTruthy();
   await fireEvent.click(screen.getByRole("button", { name: "Propose this drill" }));
@@ -45,7 +47,9 @@ test.each([
   [1, "without its only beacon node, so it signs nothing"],
   [2, "continues to sign with the next one"],
 ])("a drill without the first of %d beacon nodes says whether the node signs", (beacons, line) => {
-  const { unmount } = render(LiveDrill, { props: { cluster, failure: "unplug", beacons, obstacles: [], busy: false, onpropose: vi.fn() } });
+  const { unmount } = render(LiveDrill, {
+    props: { cluster, failure: "unplug", beacons, obstacles: [], busy: false, onpropose: vi.fn() },
+  });
   expect(screen.getByText(line, { exact: false })).toBeTruthy();
   unmount();
 });

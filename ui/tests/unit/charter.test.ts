@@ -33,7 +33,8 @@ test("a charter survives its way through the fields of the form", () => {
   const typed = { ...draftOf(draft), signed_duties: " 97.5 % ", tasks: "; Updates: Maya ;;" };
   expect(formIn(typed)).toEqual({ ...draft, signed_duties: 9_750, tasks: ["Updates: Maya"] });
   expect(formIn({ ...draftOf(draft), late_votes: "12,5" })?.late_votes).toBe(1_250);
-  for (const wrong of ["", "-1", "1e3", "97,", "1,000", "9,7.5", "97.555"]) expect(formIn({ ...draftOf(draft), signed_duties: wrong })).toBeNull();
+  for (const wrong of ["", "-1", "1e3", "97,", "1,000", "9,7.5", "97.555"])
+    expect(formIn({ ...draftOf(draft), signed_duties: wrong })).toBeNull();
   for (const wrong of ["", "1.5", "many"]) expect(formIn({ ...draftOf(draft), drills: wrong })).toBeNull();
 });
 

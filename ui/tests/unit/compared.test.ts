@@ -4,7 +4,17 @@ import type { VoteStep } from "$api";
 
 import { indexesIn, sharePoints } from "../../src/model/compared";
 
-const nothing = { votes: 0, on_time: 0, network_votes: 0, network_on_time: 0, rewarded: 0, earned: 0, ideal: 0, saved: 0, stake: 0 };
+const nothing = {
+  votes: 0,
+  on_time: 0,
+  network_votes: 0,
+  network_on_time: 0,
+  rewarded: 0,
+  earned: 0,
+  ideal: 0,
+  saved: 0,
+  stake: 0,
+};
 const step = (from_ms: number, votes: number, on_time: number): VoteStep => ({
   from_ms,
   sums: { ...nothing, votes, on_time, network_votes: votes * 1_000, network_on_time: votes * 989 },

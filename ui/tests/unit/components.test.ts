@@ -22,7 +22,9 @@ test("an error card shows the raw error only in its details", () => {
 test("rows with the same name are all shown", () => {
   // An hour comes twice when summer time ends.
   const points = [0, 1].map((at) => ({ at, values: [1] }));
-  render(Plot, { props: { label: "By hour", series: ["Done"], points, from: 0, until: 2, stepMs: 1, unit: "%", time: () => "02:00" } });
+  render(Plot, {
+    props: { label: "By hour", series: ["Done"], points, from: 0, until: 2, stepMs: 1, unit: "%", time: () => "02:00" },
+  });
   expect(screen.getAllByRole("rowheader", { name: "02:00" })).toHaveLength(2);
   render(Facts, { props: { facts: ["hearth 0.1.0", "charon v1.6.2"].map((value) => ({ term: "Alex", value })) } });
   expect(screen.getAllByText("Alex")).toHaveLength(2);
@@ -32,9 +34,18 @@ test("a timeline with 10,000 cells creates only visible ones", () => {
   const [one] = new World().duties(START_MS);
   if (one === undefined) throw new Error("the fake has duties");
   const validators = Array.from({ length: 20 }, (_, index) => String(index));
-  const duties: DutyRecord[] = Array.from({ length: 500 }, (_, index) => ({ ...one, slot: String(9_000 - index), validators }));
+  const duties: DutyRecord[] = Array.from({ length: 500 }, (_, index) => ({
+    ...one,
+    slot: String(9_000 - index),
+    validators,
+  }));
   render(Timeline, {
-    props: { timeline: timeline(duties, HOODI, "validator"), rowsBy: "validator", opened: null, onopen: () => undefined },
+    props: {
+      timeline: timeline(duties, HOODI, "validator"),
+      rowsBy: "validator",
+      opened: null,
+      onopen: () => undefined,
+    },
   });
   const grid = screen.getByRole("grid");
   expect(["aria-rowcount", "aria-colcount"].map((count) => Number(grid.getAttribute(count)))).toEqual([20, 500]);

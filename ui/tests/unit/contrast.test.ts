@@ -28,8 +28,12 @@ const GROUNDS = ["bg", "surface", "surface-2"];
 const WRITTEN = ["text", "text-muted", "ember", "ok", "warn", "bad", "info", "ash"];
 const PAIRS: [string, string, number][] = [
   ...WRITTEN.flatMap((word): [string, string, number][] => GROUNDS.map((ground) => [word, ground, 4.5])),
-  ...["border-strong", "focus"].flatMap((part): [string, string, number][] => GROUNDS.map((ground) => [part, ground, 3])),
-  ...[1, 2, 3, 4, 5, 6, 7].flatMap((n): [string, string, number][] => GROUNDS.map((ground) => [`operator-${n}`, ground, 3])),
+  ...["border-strong", "focus"].flatMap((part): [string, string, number][] =>
+    GROUNDS.map((ground) => [part, ground, 3]),
+  ),
+  ...[1, 2, 3, 4, 5, 6, 7].flatMap((n): [string, string, number][] =>
+    GROUNDS.map((ground) => [`operator-${n}`, ground, 3]),
+  ),
   ...["ember", "ok", "warn", "bad", "info"].flatMap((tone): [string, string, number][] => [
     [tone, `${tone}-soft`, 4.5],
     ["text", `${tone}-soft`, 4.5],

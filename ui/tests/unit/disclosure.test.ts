@@ -18,7 +18,10 @@ test("the question proposes only what the node knows and does not tell yet", asy
   const model = new DisclosureModel(new FakeBackend(world, new HeldClock()), cluster.id);
   await model.load();
   expect(proposed(model.lines)).toHaveLength(11);
-  await model.change([{ fact: "country", told: true, value: "DE" }, { fact: "disk", told: true, value: null }]);
+  await model.change([
+    { fact: "country", told: true, value: "DE" },
+    { fact: "disk", told: true, value: null },
+  ]);
   expect(model.lines.find(({ fact }) => fact === "country")).toMatchObject({ told: true, text: "DE" });
   expect(proposed(model.lines).map(({ fact }) => fact)).not.toContain("disk");
   expect(world.view(START_MS).clusters[0]?.asks_disclosure).toBe(false);
@@ -57,7 +60,11 @@ test("a decision replaces an update that began before it, but a failed one does 
     let arrive: (reply: DisclosureReply) => void = () => undefined;
     const backend = {
       call: (command: CommandName, request: RequestOf<"disclose">) =>
-        command === "disclosure" ? new Promise<DisclosureReply>((reply) => { arrive = reply; }) : fake.call("disclose", request),
+        command === "disclosure"
+          ? new Promise<DisclosureReply>((reply) => {
+              arrive = reply;
+            })
+          : fake.call("disclose", request),
     } as unknown as Backend;
     const model = new DisclosureModel(backend, cluster);
     const update = model.load();
@@ -70,7 +77,9 @@ test("a decision replaces an update that began before it, but a failed one does 
 });
 
 test("the condition of a node is shown as text, or named as not reported", () => {
-  const { unmount } = render(SeatCondition, { props: { condition: condition({ alerts: "<b>disk</b>" }), nowMs: START_MS } });
+  const { unmount } = render(SeatCondition, {
+    props: { condition: condition({ alerts: "<b>disk</b>" }), nowMs: START_MS },
+  });
   expect(screen.getByText("<b>disk</b>").tagName).toBe("DD");
   unmount();
   render(SeatCondition, { props: { condition: null, nowMs: START_MS } });

@@ -4,7 +4,16 @@ import { describe, expect, test } from "vitest";
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
 import { World } from "../../src/backend/fake/world";
-import { canDescribe, clientsIn, operatorsToAsk, partOf, PARTS, partWord, questionFor, verdictOf } from "../../src/model/diversity";
+import {
+  canDescribe,
+  clientsIn,
+  operatorsToAsk,
+  partOf,
+  PARTS,
+  partWord,
+  questionFor,
+  verdictOf,
+} from "../../src/model/diversity";
 
 const [cluster] = new World().view(START_MS).clusters;
 if (cluster === undefined) throw new Error("the fake has a cluster");
@@ -19,12 +28,22 @@ describe("the table of parts", () => {
   test("lets the owner type in only what no node measures or reports", () => {
     const fixed = (seat: typeof maya): string[] => PARTS.filter((on) => !canDescribe(seat, on));
     expect(fixed(tomas)).toEqual(["connection", "node_program"]);
-    expect(fixed(maya)).toEqual(["consensus_client", "execution_client", "provider", "connection", "node_program", "country"]);
+    expect(fixed(maya)).toEqual([
+      "consensus_client",
+      "execution_client",
+      "provider",
+      "connection",
+      "node_program",
+      "country",
+    ]);
     const known: KnownDependency[] = [
       { on: "provider", values: ["network 1"], source: "measured" },
       { on: "consensus_client", values: ["Nimbus", null], source: "reported" },
     ];
-    expect(fixed({ ...maya, dependencies: known }), "neighbors in a network, and a gap").toEqual(["connection", "node_program"]);
+    expect(fixed({ ...maya, dependencies: known }), "neighbors in a network, and a gap").toEqual([
+      "connection",
+      "node_program",
+    ]);
   });
 
   test("marks operators who share a risk", () => {

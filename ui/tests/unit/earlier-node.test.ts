@@ -30,7 +30,9 @@ test("the share of duties done is known", () => {
 });
 
 test("the heartbeat is off", async () => {
-  const channels = new ChannelsModel({ call: (command: CommandName) => Promise.resolve(replyTo(command)) } as unknown as Backend);
+  const channels = new ChannelsModel({
+    call: (command: CommandName) => Promise.resolve(replyTo(command)),
+  } as unknown as Backend);
   expect([await channels.load(), channels.heartbeat]).toEqual([true, null]);
 });
 

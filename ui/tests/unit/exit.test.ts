@@ -9,7 +9,11 @@ const cluster = friends();
 const [known] = facts(cluster).validators;
 if (known === undefined) throw new Error("the fake has validators");
 
-const by = (operators: number[], stage: ExitDetail["stage"] = "agreeing"): ExitDetail => ({ operators, stage, refusal: null });
+const by = (operators: number[], stage: ExitDetail["stage"] = "agreeing"): ExitDetail => ({
+  operators,
+  stage,
+  refusal: null,
+});
 const validator = (stage: ValidatorStage, exit: ExitDetail | null): ValidatorDetail => ({ ...known, stage, exit });
 
 describe("the state of an exit", () => {
@@ -30,13 +34,21 @@ describe("the state of an exit", () => {
 });
 
 test("signers of an exit are shown by name", () => {
-  expect(exitState(validator("active", by([1, 2])), cluster)).toBe("Exit signed by 2 of the 3 operators needed: Maya, you.");
+  expect(exitState(validator("active", by([1, 2])), cluster)).toBe(
+    "Exit signed by 2 of the 3 operators needed: Maya, you.",
+  );
   expect(exitState(validator("inactive", by([1, 2, 4], "on_chain")), cluster)).toBe("Exited.");
 });
 
 test("the summary starts with exits that wait for this operator", () => {
-  const [mine, others, gone] = [validator("active", by([2])), validator("active", by([4])), validator("active", by([1, 2, 4], "on_chain"))];
-  expect([[mine, others, gone], [mine, gone], [mine], [validator("active", null)]].map((all) => summary(all, cluster.seats))).toEqual([
+  const [mine, others, gone] = [
+    validator("active", by([2])),
+    validator("active", by([4])),
+    validator("active", by([1, 2, 4], "on_chain")),
+  ];
+  expect(
+    [[mine, others, gone], [mine, gone], [mine], [validator("active", null)]].map((all) => summary(all, cluster.seats)),
+  ).toEqual([
     expect.stringContaining("You decide"),
     expect.stringContaining("One validator is exiting"),
     expect.stringContaining("waits for the others"),

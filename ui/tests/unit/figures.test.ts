@@ -8,34 +8,59 @@ import { linePath, ticks } from "../../src/components/plot/scale";
 import { earningsCsv, validatorsCsv } from "../../src/model/csv";
 import { sorted, validatorRows } from "../../src/model/validator-table";
 
-const known = facts(guild()).validators.slice(0, 3).map((one, at) => ({ ...one, cluster: "0x1", label: ["=1+1", null, "Home, 2"][at] ?? null }));
-const rows = validatorRows([...known, ...known.slice(0, 1).map((one) => ({ ...one, index: null, label: null }))], [trends(guild(), true, START_MS)]);
+const known = facts(guild())
+  .validators.slice(0, 3)
+  .map((one, at) => ({ ...one, cluster: "0x1", label: ["=1+1", null, "Home, 2"][at] ?? null }));
+const rows = validatorRows(
+  [...known, ...known.slice(0, 1).map((one) => ({ ...one, index: null, label: null }))],
+  [trends(guild(), true, START_MS)],
+);
 
 test("an axis has round values that cover the range", () => {
-  expect([ticks(0, 0.0087, 2), ticks(91.2, 100, 4), ticks(-0.3, 0.7, 4), ticks(0, 0, 2)]).toEqual([[0, 0.005, 0.01], [90, 95, 100], [-0.5, 0, 0.5, 1], [0, 0.5]]);
+  expect([ticks(0, 0.0087, 2), ticks(91.2, 100, 4), ticks(-0.3, 0.7, 4), ticks(0, 0, 2)]).toEqual([
+    [0, 0.005, 0.01],
+    [90, 95, 100],
+    [-0.5, 0, 0.5, 1],
+    [0, 0.5],
+  ]);
 });
 
 test("a line has a gap where a value or a step is missing", () => {
-  const points = [[0, 1], [1, 2], [2, null], [3, 4], [5, 6]].map(([at, value]) => ({ at: at ?? 0, values: [value ?? null] }));
+  const points = [
+    [0, 1],
+    [1, 2],
+    [2, null],
+    [3, 4],
+    [5, 6],
+  ].map(([at, value]) => ({ at: at ?? 0, values: [value ?? null] }));
   expect(linePath(points, 0, 1, (at, value) => `${at} ${value}`)).toBe("M0 1L1 2M3 4M5 6");
 });
 
 test("validators without a value are last in both directions", () => {
-  const order = (descending: boolean): (string | null)[] => sorted(rows, { by: "earned", descending }).map(({ index }) => index);
+  const order = (descending: boolean): (string | null)[] =>
+    sorted(rows, { by: "earned", descending }).map(({ index }) => index);
   expect(order(false)).toEqual(["1290002", "1290001", "1290000", null]);
   expect(order(true)).toEqual(["1290000", "1290001", "1290002", null]);
 });
 
 test("a name stays text in a spreadsheet, and amounts are exact", () => {
   const lines = validatorsCsv(rows, ETHER).split("\r\n");
-  expect(lines[1]).toMatch(/^'=1\+1,1290000,0x\w+,0x\w+,active,ETH,32\.0107,0\.18423,2026-08-23T00:00:00.000Z,0,6750,0$/);
+  expect(lines[1]).toMatch(
+    /^'=1\+1,1290000,0x\w+,0x\w+,active,ETH,32\.0107,0\.18423,2026-08-23T00:00:00.000Z,0,6750,0$/,
+  );
   expect(lines[3]).toMatch(/^"Home, 2",/);
   expect(lines[4]).toMatch(/,ETH,,,,,,$/);
 });
 
 test("a loss is a negative number in a spreadsheet", () => {
-  const day = { from_ms: 86_400_000, since_ms: 3_600_000, earned: { gwei: -15_839, withdrawn: "16300001", deposited: "0", moved: "0", unknown_hours: 2 } };
-  expect(earningsCsv([day], ETHER).split("\r\n")[1]).toBe("1970-01-02,ETH,-0.000015839,0.016300001,0,0,2,1970-01-01T01:00:00.000Z");
+  const day = {
+    from_ms: 86_400_000,
+    since_ms: 3_600_000,
+    earned: { gwei: -15_839, withdrawn: "16300001", deposited: "0", moved: "0", unknown_hours: 2 },
+  };
+  expect(earningsCsv([day], ETHER).split("\r\n")[1]).toBe(
+    "1970-01-02,ETH,-0.000015839,0.016300001,0,0,2,1970-01-01T01:00:00.000Z",
+  );
 });
 
 test("the export of validators shows the hours that their earnings lack", () => {

@@ -45,15 +45,27 @@ test("an exit needs the threshold, also with older nodes", () => {
 
 test("a failed key ceremony is not shown after a seat changes", async () => {
   const seat = { seat: 4, record: "enr:-abc", nickname: "Ana", address: "" };
-  for (const [command, request] of [["reopen_seat", { seat: 4 }], ["name_seat", seat]] as const) {
+  for (const [command, request] of [
+    ["reopen_seat", { seat: 4 }],
+    ["name_seat", seat],
+  ] as const) {
     const [world, clock] = [new World(), new HeldClock()];
-    world.forming = { organizer: true, stage: "gathering", held: true, problem: "operator 4 did not respond", silent: [4] };
+    world.forming = {
+      organizer: true,
+      stage: "gathering",
+      held: true,
+      problem: "operator 4 did not respond",
+      silent: [4],
+    };
     const model = new FormingModel(new FakeBackend(world, clock), clock);
     await model.refresh();
     expect(model.forming?.silent).toEqual([4]);
     await model.act(command, request);
     expect(model.forming, command).toMatchObject({ trouble: null, silent: [] });
-    expect(model.forming?.seats.some(({ agreed, ready }) => agreed || ready), "all compare the words again").toBe(false);
+    expect(
+      model.forming?.seats.some(({ agreed, ready }) => agreed || ready),
+      "all compare the words again",
+    ).toBe(false);
   }
 });
 
@@ -68,7 +80,10 @@ test("the author of a plan from elsewhere has no invitations, and cannot free th
   expect(screen.getAllByRole("listitem")).toHaveLength(4);
   expect(screen.queryAllByRole("button")).toEqual([]);
   const unreached: typeof forming = { ...forming, reach: { ...forming.reach, way: "checking", needs_relay: false } };
-  for (const [record, lines] of [[forming.record, 0], [null, 1]] as const) {
+  for (const [record, lines] of [
+    [forming.record, 0],
+    [null, 1],
+  ] as const) {
     const { unmount } = render(Reach, { props: { forming: { ...unreached, record }, model } });
     expect(screen.queryAllByText("The invitations appear below", { exact: false })).toHaveLength(lines);
     unmount();

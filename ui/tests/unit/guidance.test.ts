@@ -13,7 +13,12 @@ import { UnsavedForms } from "../../src/model/unsaved";
 import { silentOperators } from "../../src/screens/forming/words";
 import { fixFor } from "../../src/screens/health/fix";
 
-const SLOW = alert({ code: "beacon_node_down", url: "http://nas.local:5052", outdated: false, state: "silent" }, "warning", null, START_MS);
+const SLOW = alert(
+  { code: "beacon_node_down", url: "http://nas.local:5052", outdated: false, state: "silent" },
+  "warning",
+  null,
+  START_MS,
+);
 
 /** Cluster of four operators, with the alerts of its node. */
 function clusterWith(...acts: (keyof typeof ACTS)[]): { cluster: ClusterView; alerts: Alert[] } {
@@ -28,11 +33,18 @@ function clusterWith(...acts: (keyof typeof ACTS)[]): { cluster: ClusterView; al
 
 test("alerts that began together have different keys", () => {
   const tooFew = { code: "not_signing" as const, here: 1, needed: 3, missing: ["Maya"], reason: null };
-  const spare = alert({ code: "beacon_node_down", url: "http://nas.local:5053", outdated: false, state: "silent" }, "warning", null, START_MS);
+  const spare = alert(
+    { code: "beacon_node_down", url: "http://nas.local:5053", outdated: false, state: "silent" },
+    "warning",
+    null,
+    START_MS,
+  );
   const together = [SLOW, spare, ...["0x1", "0x2"].map((cluster) => alert(tooFew, "critical", cluster, START_MS))];
   expect(new Set(together.map(({ title }) => title)).size).toBe(2);
   expect(new Set(together.map(alertId)).size).toBe(4);
-  expect(alertId({ ...SLOW, kind: tooFew }), "more operators are back").toBe(alertId({ ...SLOW, kind: { ...tooFew, here: 2 } }));
+  expect(alertId({ ...SLOW, kind: tooFew }), "more operators are back").toBe(
+    alertId({ ...SLOW, kind: { ...tooFew, here: 2 } }),
+  );
 });
 
 test("the title of an alert names its cluster if there are several", () => {
@@ -41,7 +53,12 @@ test("the title of an alert names its cluster if there are several", () => {
   const [one, other] = [world.clusters[0]?.id ?? "", guild().id];
   expect(title(one)).toBe(SLOW.title);
   world.clusters.push(guild());
-  expect([one, other, null, "0x1"].map(title)).toEqual([`Sunday Supper: ${SLOW.title}`, `Lighthouse Guild: ${SLOW.title}`, SLOW.title, SLOW.title]);
+  expect([one, other, null, "0x1"].map(title)).toEqual([
+    `Sunday Supper: ${SLOW.title}`,
+    `Lighthouse Guild: ${SLOW.title}`,
+    SLOW.title,
+    SLOW.title,
+  ]);
 });
 
 describe("an alert has a message", () => {
@@ -51,7 +68,11 @@ describe("an alert has a message", () => {
   };
 
   test("for the offline operator", () => {
-    expect(noteIn("maya-dark")).toMatchObject({ names: "Maya", operators: 1, text: expect.stringContaining("10 minutes") });
+    expect(noteIn("maya-dark")).toMatchObject({
+      names: "Maya",
+      operators: 1,
+      text: expect.stringContaining("10 minutes"),
+    });
   });
 
   test("for all missing operators", () => {
@@ -107,16 +128,17 @@ test("a deposit comes after the tested backup", () => {
   const at = (stage: ClusterView["stage"], kind: "unknown" | "complete", tested: boolean) =>
     stepOfCluster({ ...cluster, stage, deposit: { ...cluster.deposit, step: { kind } } }, tested);
   expect(at("unknown", "unknown", true), "the history has its duties").toBeNull();
-  expect([at("queued", "unknown", false), at("queued", "unknown", true), at("queued", "complete", true), at("active", "complete", true)]).toEqual([
-    "backup",
-    "deposit",
-    "active",
-    null,
-  ]);
+  expect([
+    at("queued", "unknown", false),
+    at("queued", "unknown", true),
+    at("queued", "complete", true),
+    at("active", "complete", true),
+  ]).toEqual(["backup", "deposit", "active", null]);
 });
 
 test("operators that did not respond are those that the node reports", () => {
   const seats = [1, 2, 3, 4].map((number) => ({ number })) as Forming["seats"];
-  const numbers = (silent: Partial<Pick<Forming, "silent">>): number[] => silentOperators({ seats, ...silent }).map(({ number }) => number);
+  const numbers = (silent: Partial<Pick<Forming, "silent">>): number[] =>
+    silentOperators({ seats, ...silent }).map(({ number }) => number);
   expect([numbers({ silent: [2, 4] }), numbers({ silent: [] }), numbers({})]).toEqual([[2, 4], [], []]);
 });

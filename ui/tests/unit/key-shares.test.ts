@@ -1,6 +1,18 @@
 import { expect, test } from "vitest";
 
-import { changedCluster, charonCommand, custody, earlierIn, hasLeaver, hasNewcomer, isNewcomer, KEY_CHANGES, leftToDestroy, switchIn, unstoppedIn } from "../../src/model/key-shares";
+import {
+  changedCluster,
+  charonCommand,
+  custody,
+  earlierIn,
+  hasLeaver,
+  hasNewcomer,
+  isNewcomer,
+  KEY_CHANGES,
+  leftToDestroy,
+  switchIn,
+  unstoppedIn,
+} from "../../src/model/key-shares";
 
 test("old key shares are worthless once fewer than needed can exist", () => {
   // Operator 4 of four was replaced and cannot be reached. The others destroy theirs one after the other.
@@ -12,7 +24,12 @@ test("replacing an operator is the first of four changes", () => {
 });
 
 test("an operator leaves, joins or both, or all stay", () => {
-  expect(KEY_CHANGES.map((change) => [hasLeaver(change), hasNewcomer(change)])).toEqual([[true, true], [true, false], [false, true], [false, false]]);
+  expect(KEY_CHANGES.map((change) => [hasLeaver(change), hasNewcomer(change)])).toEqual([
+    [true, true],
+    [true, false],
+    [false, true],
+    [false, false],
+  ]);
 });
 
 test("custody names the places of the key shares, and where they open", () => {
@@ -23,7 +40,9 @@ test("custody names the places of the key shares, and where they open", () => {
 });
 
 test("operators with Charon get the command for the same change", () => {
-  expect(charonCommand("replace", "enr:-a")).toBe("charon alpha edit replace-operator --old-operator-enr=enr:-a --new-operator-enr=enr:…");
+  expect(charonCommand("replace", "enr:-a")).toBe(
+    "charon alpha edit replace-operator --old-operator-enr=enr:-a --new-operator-enr=enr:…",
+  );
   expect(charonCommand("renew", "enr:-a")).toBe("charon alpha edit recreate-private-keys");
 });
 

@@ -15,7 +15,15 @@ import { reachText, extendedCount } from "../../src/model/signing-history";
 import { findDuty, foremost, timeline } from "../../src/model/timeline";
 import { steps } from "../../src/model/trace";
 import { visible } from "../../src/model/visible";
-import { fileFor, hasOthers, isSame, lockWord, neededDeposits, needsConfirmation, totalOf } from "../../src/screens/deposit/deposit";
+import {
+  fileFor,
+  hasOthers,
+  isSame,
+  lockWord,
+  neededDeposits,
+  needsConfirmation,
+  totalOf,
+} from "../../src/screens/deposit/deposit";
 
 const duties = new World().duties(START_MS);
 const missed = duties.find(({ outcome }) => outcome.kind === "missed");
@@ -134,7 +142,9 @@ describe("the timeline", () => {
 
 describe("the result of a duty", () => {
   const base = { ...sent, validators: ["7", "9"], on_chain: null };
-  const chain = (delays: (number | null)[], best: number, settled: boolean) => ({ on_chain: { delays, best, settled, network: null } });
+  const chain = (delays: (number | null)[], best: number, settled: boolean) => ({
+    on_chain: { delays, best, settled, network: null },
+  });
   const waiting = { outcome: { kind: "waiting" } } as const;
   const failed = { outcome: missed.outcome };
 
@@ -204,7 +214,12 @@ test("a held clock runs due timers in order", () => {
 });
 
 test("a chart rounds so that only a perfect result is 100 %", () => {
-  const tallies = [{ done: 3, missed: 1 }, { done: 0, missed: 0 }, { done: 9_999, missed: 1 }, { done: 1, missed: 0, unknown: 1 }];
+  const tallies = [
+    { done: 3, missed: 1 },
+    { done: 0, missed: 0 },
+    { done: 9_999, missed: 1 },
+    { done: 1, missed: 0, unknown: 1 },
+  ];
   expect(tallies.map(permille)).toEqual([750, null, 999, 500]);
   expect([null, 1_000, 1_001, 2_000, 1_250].map(slots)).toEqual(["–", "1", "1.01", "2", "1.25"]);
   expect([null, 1_000, 999, 750].map(percent)).toEqual(["–", "100 %", "99.9 %", "75 %"]);
@@ -228,7 +243,9 @@ describe("before a deposit", () => {
     chain: "following",
     misfit: null,
     condition: null,
-    contradicted_ms: null, backup: "tested", asks_change: false,
+    contradicted_ms: null,
+    backup: "tested",
+    asks_change: false,
     dependencies: [],
     managed_clients: [],
   });
@@ -243,9 +260,18 @@ describe("before a deposit", () => {
     ["no_key_share", false, false],
   ] as const)("an operator with lock state %s has its own text", (lock, same, word) => {
     expect([isSame(seat(3, lock)), needsConfirmation(seat(3, lock))]).toEqual([same, word]);
-    const words = (["unknown", "proven", "confirmed", "not_reported", "older_version", "in_validator_client", "other_lock", "no_key_share"] as const).map(
-      (other) => lockWord(seat(3, other)),
-    );
+    const words = (
+      [
+        "unknown",
+        "proven",
+        "confirmed",
+        "not_reported",
+        "older_version",
+        "in_validator_client",
+        "other_lock",
+        "no_key_share",
+      ] as const
+    ).map((other) => lockWord(seat(3, other)));
     expect(words.filter((one) => one === lockWord(seat(3, lock)))).toHaveLength(1);
   });
 
@@ -258,7 +284,12 @@ describe("before a deposit", () => {
     const chosen = (step: DepositStep, ...amounts: number[]) => fileFor(step, amounts.map(file))?.path ?? null;
     const first: DepositStep = { kind: "first", validators: 1, amount: "1000000000", whole: false, blind: false };
     const rest: DepositStep = { kind: "rest", validators: 1, amount: "32000000000", missing: "31000000000" };
-    expect([chosen(first, 1, 32), chosen(rest, 1, 32), chosen(rest, 1), chosen({ kind: "complete" }, 1, 32)]).toEqual(["1", "32", null, null]);
+    expect([chosen(first, 1, 32), chosen(rest, 1, 32), chosen(rest, 1), chosen({ kind: "complete" }, 1, 32)]).toEqual([
+      "1",
+      "32",
+      null,
+      null,
+    ]);
     for (const kind of ["unknown", "complete"] as const) expect(chosen({ kind }, 1, 32)).toBeNull();
     expect(chosen({ kind: "settling", validators: 1 }, 1, 32)).toBeNull();
     expect(chosen({ kind: "elsewhere", validators: 1, found: "", planned: "" }, 1, 32)).toBeNull();
@@ -269,14 +300,31 @@ describe("before a deposit", () => {
     const named = (known: { validators?: string[] }) => neededDeposits(known, { deposits }).map(({ pubkey }) => pubkey);
     expect(named({ validators: ["0xb"] })).toEqual(["0xb"]);
     expect(named({}), "an earlier version of the node").toEqual(["0xa", "0xb"]);
-    const rest = (validators: number): DepositStep => ({ kind: "rest", validators, amount: "32000000000", missing: "31000000000" });
+    const rest = (validators: number): DepositStep => ({
+      kind: "rest",
+      validators,
+      amount: "32000000000",
+      missing: "31000000000",
+    });
     expect([hasOthers(rest(1), { deposits }), hasOthers(rest(2), { deposits })]).toEqual([true, false]);
   });
 
   test("amounts are exact in the currency of the network", () => {
     const amounts = ["32000000000", "1000000000", "2048000000000", "32000000001", "500000000"];
-    expect(amounts.map((gwei) => amountIn("hoodi", gwei))).toEqual(["32 ETH", "1 ETH", "2048 ETH", "32.000000001 ETH", "0.5 ETH"]);
-    expect(amounts.map((gwei) => amountIn("gnosis", gwei))).toEqual(["1 GNO", "0.03125 GNO", "64 GNO", "1.00000000003125 GNO", "0.015625 GNO"]);
+    expect(amounts.map((gwei) => amountIn("hoodi", gwei))).toEqual([
+      "32 ETH",
+      "1 ETH",
+      "2048 ETH",
+      "32.000000001 ETH",
+      "0.5 ETH",
+    ]);
+    expect(amounts.map((gwei) => amountIn("gnosis", gwei))).toEqual([
+      "1 GNO",
+      "0.03125 GNO",
+      "64 GNO",
+      "1.00000000003125 GNO",
+      "0.015625 GNO",
+    ]);
     expect(stakesIn("chiado")).toEqual({ least: "1 GNO", most: "64 GNO" });
   });
 

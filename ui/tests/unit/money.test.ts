@@ -26,7 +26,11 @@ test("the stake of a Gnosis validator is one GNO", () => {
 });
 
 test("a change has a sign", () => {
-  expect([16_000_000, 0, -15_839].map((gwei) => change(gwei, ETHER))).toEqual(["+0.016 ETH", "+0 ETH", "−0.000016 ETH"]);
+  expect([16_000_000, 0, -15_839].map((gwei) => change(gwei, ETHER))).toEqual([
+    "+0.016 ETH",
+    "+0 ETH",
+    "−0.000016 ETH",
+  ]);
 });
 
 test.each([

@@ -30,7 +30,14 @@ function model(): { node: NodeModel; clock: HeldClock; send: (event: BackendEven
   };
   const node = new NodeModel(backend, clock);
   node.follow();
-  return { node, clock, send: (event) => { onEvent(event); }, resyncs: () => asked };
+  return {
+    node,
+    clock,
+    send: (event) => {
+      onEvent(event);
+    },
+    resyncs: () => asked,
+  };
 }
 
 describe("the model of the node", () => {
@@ -135,7 +142,11 @@ describe("the model of the node", () => {
     const { node, clock, send } = model();
     const states: boolean[] = [];
     const error = ownError("connection_lost", null);
-    for (const event of [{ kind: "event", event: { snapshot: next(clock) } }, { kind: "lost", error }, { kind: "connected" }] as const) {
+    for (const event of [
+      { kind: "event", event: { snapshot: next(clock) } },
+      { kind: "lost", error },
+      { kind: "connected" },
+    ] as const) {
       send(event);
       clock.advance(1_000);
       states.push(node.connected);

@@ -14,7 +14,11 @@ if (cluster === undefined) throw new Error("the fake has a cluster");
 
 test("the good time for a restart is shown until it has passed", () => {
   const restart = { good: true, at_ms: 9, sentence: "Now." };
-  expect([restartSentence({ restart }, 8), restartSentence({ restart }, 9), restartSentence({ restart: null }, 8)]).toEqual(["Now.", null, null]);
+  expect([
+    restartSentence({ restart }, 8),
+    restartSentence({ restart }, 9),
+    restartSentence({ restart: null }, 8),
+  ]).toEqual(["Now.", null, null]);
   expect(restartSentence({}, 8)).toBeNull();
 });
 
@@ -23,6 +27,8 @@ test("an outage costs an attestation of each validator in each epoch", () => {
   const view = { earnings: { ...cluster.earnings, miss }, validators: 2 };
   const lost = (ms: number): bigint | null => lostSince(NOW_MS, NOW_MS + ms, view, HOODI);
   expect([EPOCH_MS - 1, EPOCH_MS, 3.5 * EPOCH_MS].map(lost)).toEqual([null, 200n, 600n]);
-  expect(lostSince(NOW_MS, NOW_MS + EPOCH_MS, { ...view, earnings: { ...view.earnings, miss: null } }, HOODI)).toBeNull();
+  expect(
+    lostSince(NOW_MS, NOW_MS + EPOCH_MS, { ...view, earnings: { ...view.earnings, miss: null } }, HOODI),
+  ).toBeNull();
   expect(lostSince(NOW_MS, NOW_MS + EPOCH_MS, view, null)).toBeNull();
 });

@@ -34,7 +34,15 @@ function appThat(opens: boolean | null): { app: App; opened: string[]; copied: s
 /** Follows the link. Returns whether the window still follows it as well. */
 async function follow(app: App): Promise<boolean> {
   let followed = true;
-  followLink(app, { preventDefault: () => { followed = false; } } as Event, PAGE);
+  followLink(
+    app,
+    {
+      preventDefault: () => {
+        followed = false;
+      },
+    } as Event,
+    PAGE,
+  );
   await settle();
   return followed;
 }
@@ -62,7 +70,10 @@ describe("a link to a web page", () => {
 });
 
 test("the path of a file is copied if no file manager opens", async () => {
-  for (const [opens, paths] of [[true, []], [false, ["/a.json"]]] as const) {
+  for (const [opens, paths] of [
+    [true, []],
+    [false, ["/a.json"]],
+  ] as const) {
     const { app, copied } = appThat(opens);
     showFile(app, "/a.json");
     await settle();

@@ -26,7 +26,11 @@ test("a node of an earlier version follows no transactions", () => {
 test("the source of a consolidation runs until its duties end, and also if the queues are unknown", () => {
   const pending = [100, 200].map((ms) => ({ text: "", until_ms: ms }));
   const move = (ms: number) => ({ kind: "move" as const, until_ms: ms });
-  expect([dutiesEndMs(move(100), pending), dutiesEndMs(move(200), pending), dutiesEndMs(move(200), [])]).toEqual([100, null, 200]);
+  expect([dutiesEndMs(move(100), pending), dutiesEndMs(move(200), pending), dutiesEndMs(move(200), [])]).toEqual([
+    100,
+    null,
+    200,
+  ]);
   expect(dutiesEndMs({ kind: "withdraw", until_ms: 100 }, pending)).toBeNull();
 });
 
@@ -34,7 +38,11 @@ test("a deposit blocks its validator until it is queued, and only in its cluster
   const validators = ["1", "2"].map(pubkeyOf);
   const state = (validator: string, stage: "accepted" | "queued", announcedMs: number) => {
     const request = followed(1, { kind: "deposit", validator, amount: null, target: null }, stage, 0);
-    const { blocking, next, areAnnounced } = walletDeposits({ validators }, { deposits: [] }, [request], { seat: 1, made: false, at_ms: announcedMs });
+    const { blocking, next, areAnnounced } = walletDeposits({ validators }, { deposits: [] }, [request], {
+      seat: 1,
+      made: false,
+      at_ms: announcedMs,
+    });
     return [blocking.length, next, areAnnounced];
   };
   expect(state("1", "accepted", 5)).toEqual([1, pubkeyOf("2"), true]);
@@ -43,19 +51,70 @@ test("a deposit blocks its validator until it is queued, and only in its cluster
 });
 
 test.each<[string, (order: StakeOrder, prepared: Promise<void>) => Promise<void>, string[]]>([
-  ["closed while the node prepares it", async (order, prepared) => { order.close(); await prepared; }, ["not_sent"]],
-  ["closed after it has left", async (order, prepared) => { await prepared; order.leave(true); order.close(); }, []],
-  ["closed before its file fails", async (order, prepared) => { await prepared; order.leave(true); order.close(); order.leave(false); }, ["not_sent"]],
-  ["closed before the wallet sends it", async (order, prepared) => { await prepared; order.leave(true); order.close(); await order.report({ kind: "sent", hash: null }); }, ["sent"]],
-  ["rejected and then closed", async (order, prepared) => { await prepared; await order.report({ kind: "not_sent" }); order.close(); }, ["not_sent"]],
+  [
+    "closed while the node prepares it",
+    async (order, prepared) => {
+      order.close();
+      await prepared;
+    },
+    ["not_sent"],
+  ],
+  [
+    "closed after it has left",
+    async (order, prepared) => {
+      await prepared;
+      order.leave(true);
+      order.close();
+    },
+    [],
+  ],
+  [
+    "closed before its file fails",
+    async (order, prepared) => {
+      await prepared;
+      order.leave(true);
+      order.close();
+      order.leave(false);
+    },
+    ["not_sent"],
+  ],
+  [
+    "closed before the wallet sends it",
+    async (order, prepared) => {
+      await prepared;
+      order.leave(true);
+      order.close();
+      await order.report({ kind: "sent", hash: null });
+    },
+    ["sent"],
+  ],
+  [
+    "rejected and then closed",
+    async (order, prepared) => {
+      await prepared;
+      await order.report({ kind: "not_sent" });
+      order.close();
+    },
+    ["not_sent"],
+  ],
 ])("the node learns the truth about a transaction that is %s", async (_name, act, expected) => {
   const reports: string[] = [];
-  const reply: PrepareStakeReply = { title: "", effects: [], warnings: [], hash: "", request: 7, transaction: {} as Transaction };
+  const reply: PrepareStakeReply = {
+    title: "",
+    effects: [],
+    warnings: [],
+    hash: "",
+    request: 7,
+    transaction: {} as Transaction,
+  };
   const call = (command: string, request: ReportStakeRequest) => {
     if (command === "report_stake") reports.push(request.result.kind);
     return Promise.resolve(reply);
   };
   const order = new StakeOrder({ call } as unknown as Backend, ({ message }) => reports.push(message));
-  await act(order, order.confirm({ request: { kind: "compound", validator: "1", amount: null, target: null, anyway: false }, reply }));
+  await act(
+    order,
+    order.confirm({ request: { kind: "compound", validator: "1", amount: null, target: null, anyway: false }, reply }),
+  );
   expect(reports).toEqual(expected);
 });

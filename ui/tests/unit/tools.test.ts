@@ -32,10 +32,17 @@ test("a list with 100,000 lines creates only visible ones", () => {
 test.each([
   ["not signing", "info", "It waits."],
   ["not signing yet until_epoch=7", "warn", "It is not sure."],
-  ["not signing, validators were slashed", "error", "This line has no explanation. It may come from a library that Hearth uses. If something does not work, save a report and ask for help."],
+  [
+    "not signing, validators were slashed",
+    "error",
+    "This line has no explanation. It may come from a library that Hearth uses. If something does not work, save a report and ask for help.",
+  ],
   ["decided", "debug", "This is a detail for developers. Nothing to do."],
 ] as const)("the line %j is explained", (message, level, expected) => {
-  const explanations = [{ event: "not signing", text: "It waits." }, { event: "not signing yet", text: "It is not sure." }];
+  const explanations = [
+    { event: "not signing", text: "It waits." },
+    { event: "not signing yet", text: "It is not sure." },
+  ];
   expect(explanation({ message, level }, explanations)).toBe(expected);
 });
 
@@ -51,8 +58,16 @@ describe("the log", () => {
     const backend = { app: null, call } as unknown as Backend;
     return { log: new LogModel(backend, clock), clock, asked: () => asked };
   }
-  const line = (number: number): LogLine => ({ number, at_ms: 0, level: "info", component: "node", message: `event ${number}`, fields: "" });
-  const lines = (first: number, last: number): LogLine[] => Array.from({ length: last - first + 1 }, (_, step) => line(first + step));
+  const line = (number: number): LogLine => ({
+    number,
+    at_ms: 0,
+    level: "info",
+    component: "node",
+    message: `event ${number}`,
+    fields: "",
+  });
+  const lines = (first: number, last: number): LogLine[] =>
+    Array.from({ length: last - first + 1 }, (_, step) => line(first + step));
 
   test("of a busy node is drawn at most ten times a second and stays bounded", async () => {
     let last = 0;
@@ -86,7 +101,13 @@ describe("the log", () => {
 
   test("continues after a restart of the node, and stands while it is paused", async () => {
     let last = 40;
-    const { log, clock } = model(({ after }) => ({ lines: lines((after ?? 0) + 1, last), more: false, last, components: [], explanations: [] }));
+    const { log, clock } = model(({ after }) => ({
+      lines: lines((after ?? 0) + 1, last),
+      more: false,
+      last,
+      components: [],
+      explanations: [],
+    }));
     await log.show(ALL);
     log.follow();
     last = 3;
@@ -110,10 +131,16 @@ describe("a validator", () => {
     const [first, second] = validators.all;
     if (first === undefined || second === undefined) throw new Error("the fake has two validators");
     await validators.change({ labels: [{ pubkey: first.pubkey, label: " Family " }] });
-    expect([first.index, first.pubkey].map((id) => validators.nameOf(id ?? ""))).toEqual(["Family (1284310)", "Family (1284310)"]);
+    expect([first.index, first.pubkey].map((id) => validators.nameOf(id ?? ""))).toEqual([
+      "Family (1284310)",
+      "Family (1284310)",
+    ]);
     expect(validators.nameOf("1284311")).toBe("1284311");
     for (const typed of ["fam", "1284310", pubkeyOf("1284310").slice(0, 12), "family 128"]) {
-      expect(matchingValidators(validators.all, typed).map(({ index }) => index), typed).toEqual(["1284310"]);
+      expect(
+        matchingValidators(validators.all, typed).map(({ index }) => index),
+        typed,
+      ).toEqual(["1284310"]);
     }
     await validators.change({ labels: [{ pubkey: first.pubkey, label: "" }] });
     expect(validators.labelOf(first.pubkey)).toBeNull();
@@ -131,8 +158,16 @@ describe("a validator", () => {
 
   test("is in the search of the window, but not in the list before", () => {
     const act = (): void => undefined;
-    const list: PaletteCommand[] = [{ id: "home", label: "Go to Home", act }, { id: "0xab", label: "Go to validator Family", also: "7 0xabcd", act }];
+    const list: PaletteCommand[] = [
+      { id: "home", label: "Go to Home", act },
+      { id: "0xab", label: "Go to validator Family", also: "7 0xabcd", act },
+    ];
     const found = (typed: string): string[] => matching(list, typed).map(({ id }) => id);
-    expect([found(""), found("go"), found("0xabc"), found("family 7")]).toEqual([["home"], ["home", "0xab"], ["0xab"], ["0xab"]]);
+    expect([found(""), found("go"), found("0xabc"), found("family 7")]).toEqual([
+      ["home"],
+      ["home", "0xab"],
+      ["0xab"],
+      ["0xab"],
+    ]);
   });
 });

@@ -12,11 +12,35 @@ import { verdictOn, type Verdict } from "../../src/model/verdict";
 import { tasksIn, type Known } from "../../src/model/verdict/tasks";
 
 const GOOD = "All is well.";
-const STEPS: DepositStep[] = [{ kind: "unknown" }, { kind: "complete" }, { kind: "settling", validators: 1 }, { kind: "rest", validators: 1, amount: "1", missing: "1" }];
+const STEPS: DepositStep[] = [
+  { kind: "unknown" },
+  { kind: "complete" },
+  { kind: "settling", validators: 1 },
+  { kind: "rest", validators: 1, amount: "1", missing: "1" },
+];
 
 function known(world: World, view: NodeView = world.view(START_MS)): Known {
-  const keys = world.clusters.map((cluster) => [cluster.id, new FakeKeys(() => cluster, () => START_MS, world.oldShares, world.backedUp).show()] as const);
-  return { view, nowMs: START_MS, keys: Object.fromEntries(keys), validators: [], forming: null, asksAwake: true, asks: true };
+  const keys = world.clusters.map(
+    (cluster) =>
+      [
+        cluster.id,
+        new FakeKeys(
+          () => cluster,
+          () => START_MS,
+          world.oldShares,
+          world.backedUp,
+        ).show(),
+      ] as const,
+  );
+  return {
+    view,
+    nowMs: START_MS,
+    keys: Object.fromEntries(keys),
+    validators: [],
+    forming: null,
+    asksAwake: true,
+    asks: true,
+  };
 }
 
 /** Node in any state. Its alerts need not fit its operators, because alerts begin and end with a delay. */
@@ -29,11 +53,13 @@ function anyWorld(seed: number): World {
   const rarely = (): boolean => pick(true, false, false, false, false, false, false, false, false);
   const world = new World();
   if (rarely()) world.clusters.push(guild());
-  if (rarely()) pick(SCENARIOS.blind, SCENARIOS["other-network"], SCENARIOS.starting, SCENARIOS.several, SCENARIOS.awake)(world);
+  if (rarely())
+    pick(SCENARIOS.blind, SCENARIOS["other-network"], SCENARIOS.starting, SCENARIOS.several, SCENARIOS.awake)(world);
   [world.backedUp, world.oldShares] = [!rarely(), rarely() ? "replaced" : null];
   for (const cluster of world.clusters) {
     cluster.hasDuties = false;
-    if (rarely()) [cluster.stage, cluster.depositStep] = [pick("queued", "exited", "unknown"), pick({ kind: "unknown" }, ...STEPS)];
+    if (rarely())
+      [cluster.stage, cluster.depositStep] = [pick("queued", "exited", "unknown"), pick({ kind: "unknown" }, ...STEPS)];
     if (rarely()) cluster.refuses = "the signing history is damaged";
     for (const { number, me } of cluster.seats) if (!me && rarely()) cluster.awaySinceMs.set(number, START_MS);
     cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me && rarely() && rarely() }));
@@ -44,7 +70,11 @@ function anyWorld(seed: number): World {
     ];
     for (const kind of kinds.filter(rarely)) {
       const raised = alert(kind, pick("critical", "warning", "info"), pick(cluster.id, cluster.id, null), START_MS);
-      world.alerts.push({ ...raised, rests: rarely() ? { kind: "muted" } : null, recovering_since_ms: rarely() ? START_MS : null });
+      world.alerts.push({
+        ...raised,
+        rests: rarely() ? { kind: "muted" } : null,
+        recovering_since_ms: rarely() ? START_MS : null,
+      });
     }
   }
   return world;
@@ -59,19 +89,28 @@ test("no verdict contradicts the alerts, the operators or the backup", () => {
     for (const id of [null, ...view.clusters.map((cluster) => cluster.id)]) {
       const { flame, sentence, first, tasks } = verdictOn(view, tasksIn(facts), id);
       const clusters = view.clusters.filter((cluster) => id === null || cluster.id === id);
-      const alerts = view.alerts.filter((one) => isOpen(one) && (id === null || one.cluster === null || one.cluster === id));
+      const alerts = view.alerts.filter(
+        (one) => isOpen(one) && (id === null || one.cluster === null || one.cluster === id),
+      );
       const living = clusters.filter(({ stage }) => stage !== "exited");
       const about = `seed ${seed}, cluster ${id ?? "all"}: ${sentence}`;
       const isAmiss =
         alerts.length > 0 ||
         view.node.state.kind !== "running" ||
         clusters.some(({ health }) => health.flame !== "lit") ||
-        living.some(({ seats }) => !world.backedUp || world.oldShares !== null || seats.some(({ state }) => state === "dark"));
+        living.some(
+          ({ seats }) => !world.backedUp || world.oldShares !== null || seats.some(({ state }) => state === "dark"),
+        );
       if (isAmiss) expect([sentence === GOOD, flame === "lit", first === null], about).toEqual([false, false, false]);
       if (alerts.some(({ severity }) => severity === "critical")) expect(first?.rank, about).toBe("critical");
       if (clusters.some(({ stage }) => stage === "queued")) expect(sentence, about).not.toBe(GOOD);
-      const stopped = clusters.filter(({ health }) => health.flame === "dark" || health.flame === "working").map((cluster) => cluster.id);
-      expect(tasks.filter(({ cluster, more }) => stopped.includes(cluster ?? "") && more?.includes("Still signing")), about).toEqual([]);
+      const stopped = clusters
+        .filter(({ health }) => health.flame === "dark" || health.flame === "working")
+        .map((cluster) => cluster.id);
+      expect(
+        tasks.filter(({ cluster, more }) => stopped.includes(cluster ?? "") && more?.includes("Still signing")),
+        about,
+      ).toEqual([]);
       seen.add(sentence === GOOD ? "good" : (first?.rank ?? "none"));
     }
   }
@@ -92,7 +131,11 @@ test.each([
   ["dark", "Maya has been offline for 12 minutes.", undefined],
   ["asked", "Tomás has been offline for 3 days.", "Maya asks to change the cluster."],
   ["blind", "Your node has no beacon node, so it performs no duties.", "Back up your key share."],
-  ["other-network", "Your beacon node follows the network mainnet, but this cluster needs hoodi.", "Back up your key share."],
+  [
+    "other-network",
+    "Your beacon node follows the network mainnet, but this cluster needs hoodi.",
+    "Back up your key share.",
+  ],
   ["queued", "Back up your key share.", "Your validators need their deposit."],
 ] as const)("the banner and the next task when the node is %s", (scenario, banner, next) => {
   const { sentence, second } = verdictIn(scenario);
@@ -113,7 +156,10 @@ test("clients are no task once they are ready, or while another beacon node work
   const world = new World();
   runClients(world, "download");
   const facts = known(world);
-  expect([verdictIn("clients-ready").sentence, verdictOn(facts.view, tasksIn(facts), null).sentence]).toEqual([GOOD, GOOD]);
+  expect([verdictIn("clients-ready").sentence, verdictOn(facts.view, tasksIn(facts), null).sentence]).toEqual([
+    GOOD,
+    GOOD,
+  ]);
 });
 
 test("a node that does not respond has no good verdict", () => {
@@ -123,7 +169,8 @@ test("a node that does not respond has no good verdict", () => {
 test("open requests do not push a missing backup off the screen", () => {
   const world = new World();
   for (const scenario of [SCENARIOS.unsaved, SCENARIOS.fees]) scenario(world);
-  for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me }));
+  for (const cluster of world.clusters)
+    cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me }));
   const facts = known(world);
   expect(verdictOn(facts.view, tasksIn(facts), null).second?.text).toBe("Back up your key share.");
 });

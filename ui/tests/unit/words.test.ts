@@ -9,7 +9,9 @@ import { TERMS } from "../../src/model/glossary";
 function sources(folder: string): string {
   return readdirSync(folder)
     .map((name) => join(folder, name))
-    .map((path) => (statSync(path).isDirectory() ? sources(path) : /\.(ts|svelte)$/.test(path) ? readFileSync(path, "utf8") : ""))
+    .map((path) =>
+      statSync(path).isDirectory() ? sources(path) : /\.(ts|svelte)$/.test(path) ? readFileSync(path, "utf8") : "",
+    )
     .join("\n");
 }
 
@@ -18,8 +20,11 @@ const text = sources("src");
 test("every text of the window is used", () => {
   const stems = [...new Set(Object.keys(texts).map((key) => key.replace(/\.(one|other)$/, "")))];
   // The last part of a key can be a value, such as in `severity.${severity}`.
-  const isUsed = (key: string): boolean => text.includes(`"${key}"`) || text.includes(`\`${key.replace(/[^.]+$/, "")}\${`);
-  expect(stems.filter((stem) => !isUsed(stem) && !isUsed(`${stem}.one`) && !(`${stem}.one` in texts && isUsed(stem)))).toEqual([]);
+  const isUsed = (key: string): boolean =>
+    text.includes(`"${key}"`) || text.includes(`\`${key.replace(/[^.]+$/, "")}\${`);
+  expect(
+    stems.filter((stem) => !isUsed(stem) && !isUsed(`${stem}.one`) && !(`${stem}.one` in texts && isUsed(stem))),
+  ).toEqual([]);
 });
 
 test("every singular text has a plural", () => {

@@ -26,14 +26,17 @@ export function announceAbsence(cluster: FakeCluster, untilMs: number | null, no
 
 /** Decides about a contact. */
 export function allowContact(cluster: FakeCluster, goesTo: string, allowed: boolean): void {
-  const contacts = cluster.absences.contacts.map((contact) => (contact.goes_to === goesTo ? { ...contact, allowed } : contact));
+  const contacts = cluster.absences.contacts.map((contact) =>
+    contact.goes_to === goesTo ? { ...contact, allowed } : contact,
+  );
   cluster.absences = { ...cluster.absences, contacts };
 }
 
 /** State of a restart after a decision. The fake never restarts. */
 export function restart(choice: RestartChoice, waiting: boolean, consequence: string): RestartReply {
   const waits = choice === "when_safe" || (waiting && choice !== "cancel");
-  const sentence = choice === "now" ? "The node restarts." : waits ? "1 of 3 operators agree so far." : "A restart disturbs no duty.";
+  const sentence =
+    choice === "now" ? "The node restarts." : waits ? "1 of 3 operators agree so far." : "A restart disturbs no duty.";
   return { waiting: waits, sentence, consequence };
 }
 
@@ -42,7 +45,9 @@ export function drill(cluster: FakeCluster, choice: DrillChoice, nowMs: number):
   const me = own(cluster);
   let { drills } = cluster.absences;
   if (choice.kind === "propose") {
-    const open = cluster.seats.filter(({ number, client }) => number !== me && client === "hearth").map(({ number }) => number);
+    const open = cluster.seats
+      .filter(({ number, client }) => number !== me && client === "hearth")
+      .map(({ number }) => number);
     const proposal: DrillView = {
       operator: me,
       kind: choice.failure,
@@ -55,13 +60,22 @@ export function drill(cluster: FakeCluster, choice: DrillChoice, nowMs: number):
     };
     drills = [...drills.filter(({ operator }) => operator !== me), proposal];
   } else if (choice.kind === "agree") {
-    drills = drills.map((one) => (one.operator === choice.operator ? { ...one, open: one.open.filter((seat) => seat !== me), agreed: [...one.agreed, me] } : one));
+    drills = drills.map((one) =>
+      one.operator === choice.operator
+        ? { ...one, open: one.open.filter((seat) => seat !== me), agreed: [...one.agreed, me] }
+        : one,
+    );
   } else if (choice.kind === "end") {
     drills = drills.filter(({ operator }) => operator !== me);
   }
   cluster.absences = { ...cluster.absences, drills };
   const hasSpare = cluster.seats.length - cluster.awaySinceMs.size > cluster.needed;
-  return { current: drills, obstacles: hasSpare ? [] : [`${cluster.needed + 1} operators must be online.`], results: [RESULT], unasked: [] };
+  return {
+    current: drills,
+    obstacles: hasSpare ? [] : [`${cluster.needed + 1} operators must be online.`],
+    results: [RESULT],
+    unasked: [],
+  };
 }
 
 /** Drill of Maya that waits for the owner of this node. */
@@ -93,5 +107,6 @@ const RESULT: DrillReply["results"][number] = {
   kind: "leave",
   at_ms: START_MS - 9 * 24 * HOUR_MS,
   reports: [],
-  sentence: "8 of 8 duties were done without Maya. The signatures were complete 0.3 s later than in the 24 hours before.",
+  sentence:
+    "8 of 8 duties were done without Maya. The signatures were complete 0.3 s later than in the 24 hours before.",
 };

@@ -23,11 +23,18 @@ export function alert(kind: AlertKind, severity: Severity, cluster: string | nul
 
 /** Steps against some alerts; see runbook.rs of hearth-status. */
 function steps(kind: AlertKind): RunbookStep[] {
-  const online: RunbookStep = { say: "Check that this computer is online. If not, look at its network and the router.", done: true, then: null };
+  const online: RunbookStep = {
+    say: "Check that this computer is online. If not, look at its network and the router.",
+    done: true,
+    then: null,
+  };
   const write = (names: string): RunbookStep => ({
     say: `Write to ${names}.`,
     done: null,
-    then: { kind: "copy", text: `Hi ${names}, our validator needs your signatures. Could you check that the computer is on and online?` },
+    then: {
+      kind: "copy",
+      text: `Hi ${names}, our validator needs your signatures. Could you check that the computer is on and online?`,
+    },
   });
   switch (kind.code) {
     case "not_signing":
@@ -39,12 +46,20 @@ function steps(kind: AlertKind): RunbookStep[] {
           { say: "This node signs.", done: false, then: null },
         ];
       }
-      return [online, write(kind.missing.join(" and ")), { say: `Wait until ${kind.needed} operators are online.`, done: false, then: null }];
+      return [
+        online,
+        write(kind.missing.join(" and ")),
+        { say: `Wait until ${kind.needed} operators are online.`, done: false, then: null },
+      ];
     case "operator_dark":
       return [online, write(kind.name), { say: `Wait until ${kind.name} is online.`, done: false, then: null }];
     case "beacon_node_down":
       return [
-        { say: "The program of the beacon node runs. If the command finds none, start it.", done: null, then: { kind: "run", command: "docker ps" } },
+        {
+          say: "The program of the beacon node runs. If the command finds none, start it.",
+          done: null,
+          then: { kind: "run", command: "docker ps" },
+        },
         { say: "The disk of this computer has space.", done: true, then: { kind: "measure" } },
         { say: "A beacon node answers at its address.", done: false, then: { kind: "open", place: "beacons" } },
       ];
@@ -96,7 +111,11 @@ function words(kind: AlertKind): [string, string, string | null] {
         "Fix the problem. If the cluster does not run after 10 minutes, restart the node.",
       ];
     case "clients_disk":
-      return ["The disk of the Ethereum clients fills", kind.reason, "Free up space, sync the execution client again, or use a larger disk."];
+      return [
+        "The disk of the Ethereum clients fills",
+        kind.reason,
+        "Free up space, sync the execution client again, or use a larger disk.",
+      ];
     case "relay_only":
       return [
         `${kind.name} is connected only through a relay`,

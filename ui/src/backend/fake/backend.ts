@@ -89,12 +89,27 @@ export class FakeBackend implements Backend {
   ) {
     this.#channels = new FakeChannels(world.telling, () => this.clock.now());
     this.#exits = new FakeExits(clock);
-    this.#stake = new FakeStake(world, clock, () => { this.#publish(); });
+    this.#stake = new FakeStake(world, clock, () => {
+      this.#publish();
+    });
     this.#wallet = new FakeWallet(clock);
-    this.#ssv = new FakeSsv(() => this.clock.now(), () => this.world.settings.execution_client !== null, world.ssv);
-    this.#forming = new FakeForming(() => this.clock.now(), () => this.#form(), world.forming);
+    this.#ssv = new FakeSsv(
+      () => this.clock.now(),
+      () => this.world.settings.execution_client !== null,
+      world.ssv,
+    );
+    this.#forming = new FakeForming(
+      () => this.clock.now(),
+      () => this.#form(),
+      world.forming,
+    );
     this.app = {
-      info: () => Promise.resolve({ version: this.world.appVersion, log: "/home/sam/.local/state/hearth/hearth.log", demo: this.#demo }),
+      info: () =>
+        Promise.resolve({
+          version: this.world.appVersion,
+          log: "/home/sam/.local/state/hearth/hearth.log",
+          demo: this.#demo,
+        }),
       startNode: () => {
         this.act("return");
         return Promise.resolve();
@@ -232,11 +247,16 @@ export class FakeBackend implements Backend {
     },
     plan_deposits: ({ cluster, amounts }) => ({
       sentences: this.#cluster({ cluster }).validators.flatMap(({ withdrawal_address }) =>
-        amounts.map((gwei) => `One deposit of ${String(Number(gwei) / 1e9)} ETH, whose stake and rewards go to ${withdrawal_address}.`),
+        amounts.map(
+          (gwei) =>
+            `One deposit of ${String(Number(gwei) / 1e9)} ETH, whose stake and rewards go to ${withdrawal_address}.`,
+        ),
       ),
       hash: amounts.join(),
     }),
-    sign_deposits: ({ cluster, amounts }) => ({ deposits: amounts.length * this.#cluster({ cluster }).validators.length }),
+    sign_deposits: ({ cluster, amounts }) => ({
+      deposits: amounts.length * this.#cluster({ cluster }).validators.length,
+    }),
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
     stake_address: controller,
     find_keystores: () => PLACES,
@@ -248,7 +268,8 @@ export class FakeBackend implements Backend {
       return this.#forming.planChange(request, { id: cluster, name, seats: operators.length });
     },
     set_reach: (request) => this.#forming.reach(request),
-    read_invite: ({ link, file }) => this.#forming.read(file === null ? link : `hearth://join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`),
+    read_invite: ({ link, file }) =>
+      this.#forming.read(file === null ? link : `hearth://join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`),
     read_change: ({ cluster }) => ({ ...this.#forming.read("hearth://join/1/change"), change: cluster, leaving: [4] }),
     prepare_record: ({ seat }) => this.#forming.prepare(seat.nickname),
     set_definition: (request) => this.#forming.define(request),
@@ -285,7 +306,9 @@ export class FakeBackend implements Backend {
     away: ({ until_ms: untilMs }) => {
       for (const cluster of this.world.clusters) announceAbsence(cluster, untilMs, this.clock.now());
       this.#publish();
-      return { sentence: untilMs === null ? "You are back. The other operators see it." : "The other operators are asked." };
+      return {
+        sentence: untilMs === null ? "You are back. The other operators see it." : "The other operators are asked.",
+      };
     },
     allow_contact: ({ goes_to: goesTo, allowed }) => {
       for (const cluster of this.world.clusters) allowContact(cluster, goesTo, allowed);
@@ -413,8 +436,25 @@ export class FakeBackend implements Backend {
   }
 
   #change(request: ChangeSettingsRequest): SettingsReply {
-    const { beacon_nodes, nickname, time_servers, listen, peers, relays, metrics, keep_awake, battery_limit, obol_api, execution_client, check_updates, preview_releases, explain_duties } = request;
-    const wrong = [...(beacon_nodes ?? []), execution_client ?? ""].find((url) => url !== "" && !/^https?:\/\/[^/]/.test(url));
+    const {
+      beacon_nodes,
+      nickname,
+      time_servers,
+      listen,
+      peers,
+      relays,
+      metrics,
+      keep_awake,
+      battery_limit,
+      obol_api,
+      execution_client,
+      check_updates,
+      preview_releases,
+      explain_duties,
+    } = request;
+    const wrong = [...(beacon_nodes ?? []), execution_client ?? ""].find(
+      (url) => url !== "" && !/^https?:\/\/[^/]/.test(url),
+    );
     const noPort = [...(listen ?? []), metrics ?? ""].find((one) => one !== "" && !/^[\d.]+:\d+$/.test(one));
     if (wrong !== undefined || noPort !== undefined) throw new Failure(refused);
     const { world } = this;
@@ -430,20 +470,33 @@ export class FakeBackend implements Backend {
       metrics: metrics === null ? before.metrics : metrics === "" ? null : metrics,
       keep_awake: keep_awake ?? before.keep_awake,
       battery_limit: battery_limit ?? before.battery_limit,
-      ssv_ceremonies: request.ssv_ceremonies === undefined ? before.ssv_ceremonies : request.ssv_ceremonies === "" ? null : request.ssv_ceremonies,
+      ssv_ceremonies:
+        request.ssv_ceremonies === undefined
+          ? before.ssv_ceremonies
+          : request.ssv_ceremonies === ""
+            ? null
+            : request.ssv_ceremonies,
       obol_api: obol_api === undefined ? before.obol_api : obol_api === "" ? null : obol_api,
-      execution_client: execution_client === undefined ? before.execution_client : execution_client === "" ? null : execution_client,
+      execution_client:
+        execution_client === undefined ? before.execution_client : execution_client === "" ? null : execution_client,
       check_updates: check_updates ?? before.check_updates,
       preview_releases: preview_releases ?? before.preview_releases,
       explain_duties: explain_duties ?? before.explain_duties,
       builders: request.builders ?? before.builders,
       builder_urls: request.builder_urls ?? before.builder_urls,
-      gas_limit: request.gas_limit === undefined ? before.gas_limit : request.gas_limit === "" ? null : Number(request.gas_limit),
+      gas_limit:
+        request.gas_limit === undefined
+          ? before.gas_limit
+          : request.gas_limit === ""
+            ? null
+            : Number(request.gas_limit),
     };
-    if (keep_awake !== undefined && world.awake.kind !== "not_needed") world.awake = { kind: keep_awake ? "held" : "turned_off" };
+    if (keep_awake !== undefined && world.awake.kind !== "not_needed")
+      world.awake = { kind: keep_awake ? "held" : "turned_off" };
     // Without a cluster, no duty is disturbed by a change.
     world.restartNeeded = world.clusters.length > 0;
-    if (!world.restartNeeded) world.beacons = world.settings.beacon_nodes.map((url) => beacon(url, "Lighthouse/v8.0.1", 14));
+    if (!world.restartNeeded)
+      world.beacons = world.settings.beacon_nodes.map((url) => beacon(url, "Lighthouse/v8.0.1", 14));
     this.#publish();
     return this.#settings();
   }
@@ -477,13 +530,27 @@ export class FakeBackend implements Backend {
   }
 
   #addCluster(path: string): NewClusterReply {
-    if (path.includes("absent")) throw new Failure({ ...refused, code: "unreadable", message: "The file could not be read." });
-    const added = { ...friends(), ...(this.world.beacons.length === 0 ? { stage: "unknown" as const, depositStep: { kind: "unknown" as const } } : {}) };
+    if (path.includes("absent"))
+      throw new Failure({ ...refused, code: "unreadable", message: "The file could not be read." });
+    const added = {
+      ...friends(),
+      ...(this.world.beacons.length === 0
+        ? { stage: "unknown" as const, depositStep: { kind: "unknown" as const } }
+        : {}),
+    };
     this.world.clusters = [...this.world.clusters.filter(({ id }) => id !== added.id), added];
     this.#publish();
     const folder = "/home/sam/.local/share/hearth/clusters/5f3a9c1e";
     const validators = added.validators.length;
-    return { folder, name: added.name, cluster: added.id, operator: 2, validators, warnings: [], restart_needed: false };
+    return {
+      folder,
+      name: added.name,
+      cluster: added.id,
+      operator: 2,
+      validators,
+      warnings: [],
+      restart_needed: false,
+    };
   }
 
   /** Adds the cluster that was formed. */
@@ -494,7 +561,17 @@ export class FakeBackend implements Backend {
   }
 
   #keysOf(id: string | null): FakeKeys {
-    return stored(this.#keys, id, () => new FakeKeys(() => this.#find(id), () => this.clock.now(), this.world.oldShares, this.world.backedUp));
+    return stored(
+      this.#keys,
+      id,
+      () =>
+        new FakeKeys(
+          () => this.#find(id),
+          () => this.clock.now(),
+          this.world.oldShares,
+          this.world.backedUp,
+        ),
+    );
   }
 
   #history({ cluster, period }: HistoryRequest): HistoryReply {
@@ -538,14 +615,18 @@ export class FakeBackend implements Backend {
 
   #explain({ cluster, slot, kind }: ExplainDutyRequest): ExplainDutyReply {
     const found = this.#find(cluster);
-    const duty = this.world.duties(this.clock.now()).find((one) => one.slot === slot && one.kind === kind && one.cluster === cluster);
+    const duty = this.world
+      .duties(this.clock.now())
+      .find((one) => one.slot === slot && one.kind === kind && one.cluster === cluster);
     if (found === undefined || duty === undefined) throw new Failure({ ...failure, code: "not_ready" });
     return explain(duty, found, this.world.settings.explain_duties);
   }
 
   #setCause({ kind, since_ms: sinceMs, cause }: SetCauseRequest): AlertsReply {
     const { world } = this;
-    world.past = world.past.map((one) => (one.kind.code === kind.code && one.since_ms === sinceMs ? { ...one, cause } : one));
+    world.past = world.past.map((one) =>
+      one.kind.code === kind.code && one.since_ms === sinceMs ? { ...one, cause } : one,
+    );
     return this.#alerts({ past: 50 });
   }
 

@@ -14,7 +14,11 @@ export class FakeChannels {
   ) {}
 
   show(): ChannelsReply {
-    return { channels: this.#channels.map((channel) => ({ ...channel })), telling: { ...this.telling }, heartbeat: this.#heartbeat };
+    return {
+      channels: this.#channels.map((channel) => ({ ...channel })),
+      telling: { ...this.telling },
+      heartbeat: this.#heartbeat,
+    };
   }
 
   set(id: number | null, target: ChannelTarget | null, least: Severity): ChannelsReply {

@@ -38,7 +38,10 @@ function words(number: number): string[] {
 function lines(form: CharterForm): CharterLine[] {
   const listed = (all: readonly string[]): string => (all.length === 0 ? "Nothing agreed" : all.join("; "));
   return [
-    { name: "Votes on time", value: `Up to ${form.late_votes / 100} % of the votes may be late or missing, in addition to the network's share` },
+    {
+      name: "Votes on time",
+      value: `Up to ${form.late_votes / 100} % of the votes may be late or missing, in addition to the network's share`,
+    },
     { name: "Each operator", value: `Signs ${form.signed_duties / 100} % of the duties` },
     {
       name: "Offline operators",
@@ -103,7 +106,11 @@ export class FakeCharters {
     const others = (one: CharterView) => one.signatures.filter(({ operator }) => operator !== me);
     const sign = (one: CharterView): CharterView => {
       const signatures = [...others(one), { operator: me, signed_ms, left_ms: null }];
-      return { ...one, signatures, state: one.state === "proposed" && signatures.length >= (this.cluster?.needed ?? 0) ? "starts" : one.state };
+      return {
+        ...one,
+        signatures,
+        state: one.state === "proposed" && signatures.length >= (this.cluster?.needed ?? 0) ? "starts" : one.state,
+      };
     };
     switch (change.kind) {
       case "propose":
@@ -115,7 +122,9 @@ export class FakeCharters {
       case "leave":
         this.#charters = this.#charters.map((one) => ({
           ...one,
-          signatures: one.signatures.map((signer) => (signer.operator === me ? { ...signer, left_ms: signed_ms } : signer)),
+          signatures: one.signatures.map((signer) =>
+            signer.operator === me ? { ...signer, left_ms: signed_ms } : signer,
+          ),
         }));
     }
     return this.show();

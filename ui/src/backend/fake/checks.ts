@@ -6,7 +6,12 @@ export type FakeComputer = { clockMs: number; memoryMib: number; sleepMinutes: n
 export const FINE: FakeComputer = { clockMs: 12, memoryMib: 4_210, sleepMinutes: 0, batteryMinutes: null };
 
 /** Checks with the node's texts; see checks/ of hearth-status. */
-export function checks(beacons: readonly BeaconView[], computer: FakeComputer, dialedIn: string[], awake: KeepAwake): Check[] {
+export function checks(
+  beacons: readonly BeaconView[],
+  computer: FakeComputer,
+  dialedIn: string[],
+  awake: KeepAwake,
+): Check[] {
   const { clockMs, memoryMib, sleepMinutes, batteryMinutes } = computer;
   const off = Math.abs(clockMs);
   return [
@@ -18,9 +23,23 @@ export function checks(beacons: readonly BeaconView[], computer: FakeComputer, d
       "All operators perform a duty at the same time. With a wrong clock, this node may be too late, and the other operators may reject its messages.",
       "Turn on automatic time in the system settings.",
     ),
-    ...(beacons.length === 0 ? [none()] : beacons.map((one) => beaconRow(one, beacons.some(({ state }) => state === "ready")))),
+    ...(beacons.length === 0
+      ? [none()]
+      : beacons.map((one) =>
+          beaconRow(
+            one,
+            beacons.some(({ state }) => state === "ready"),
+          ),
+        )),
     row(
-      { check: "reachability", dialled_in: dialedIn, direct: dialedIn.length, relayed: 0, others: dialedIn.length, router: { state: "unknown" } },
+      {
+        check: "reachability",
+        dialled_in: dialedIn,
+        direct: dialedIn.length,
+        relayed: 0,
+        others: dialedIn.length,
+        router: { state: "unknown" },
+      },
       dialedIn.length > 0 ? "good" : "unknown",
       "Reachability",
       dialedIn.length > 0
@@ -46,10 +65,17 @@ export function checks(beacons: readonly BeaconView[], computer: FakeComputer, d
       "Close other programs, or give the computer more memory.",
     ),
     row(
-      { check: "sleep", setting: sleepMinutes === 0 ? { kind: "never" } : { kind: "when_idle", minutes: sleepMinutes }, slept: 0, awake },
+      {
+        check: "sleep",
+        setting: sleepMinutes === 0 ? { kind: "never" } : { kind: "when_idle", minutes: sleepMinutes },
+        slept: 0,
+        awake,
+      },
       sleepMinutes === 0 ? "good" : "amber",
       "Sleep",
-      sleepMinutes === 0 ? "It does not go to sleep by itself." : `It goes to sleep after ${sleepMinutes} minutes without use.`,
+      sleepMinutes === 0
+        ? "It does not go to sleep by itself."
+        : `It goes to sleep after ${sleepMinutes} minutes without use.`,
       "A sleeping computer performs no duties.",
       "Turn off sleep in the power settings of the system.",
     ),
@@ -57,7 +83,9 @@ export function checks(beacons: readonly BeaconView[], computer: FakeComputer, d
       { check: "power", source: batteryMinutes === null ? "mains_only" : "battery", minutes_left: batteryMinutes },
       batteryMinutes === null ? "good" : batteryMinutes < 10 ? "red" : "amber",
       "Power",
-      batteryMinutes === null ? "On mains power, without a battery." : `On battery, about ${batteryMinutes} minutes left.`,
+      batteryMinutes === null
+        ? "On mains power, without a battery."
+        : `On battery, about ${batteryMinutes} minutes left.`,
       "If the power fails, this node is offline. The other operators continue if enough of them are online.",
       "Plug the computer in.",
     ),
@@ -67,7 +95,14 @@ export function checks(beacons: readonly BeaconView[], computer: FakeComputer, d
 const BEACON = "This node uses it to follow the chain and to submit signatures.";
 
 function none(): Check {
-  const measured: Measured = { check: "beacon_node", url: null, state: "unknown", latency_ms: null, head_delay_ms: null, replaced: false };
+  const measured: Measured = {
+    check: "beacon_node",
+    url: null,
+    state: "unknown",
+    latency_ms: null,
+    head_delay_ms: null,
+    replaced: false,
+  };
   return row(measured, "red", "Beacon node", "No beacon node is set.", BEACON, "Choose a beacon node in the settings.");
 }
 
@@ -101,7 +136,14 @@ export function find(urls: readonly string[], present: boolean): FindBeaconsRepl
       .map((url) =>
         answers(url)
           ? { url, state: "ready", version: "Lighthouse/v8.0.1", network: "hoodi", latency_ms: 14, error: null }
-          : { url, state: "silent", version: null, network: null, latency_ms: null, error: `${url}: connection refused` },
+          : {
+              url,
+              state: "silent",
+              version: null,
+              network: null,
+              latency_ms: null,
+              error: `${url}: connection refused`,
+            },
       ),
   };
 }
@@ -111,7 +153,14 @@ const PART = 32;
 
 /** One part of a search in the home network. A network storage has a beacon node there. */
 export function searchHome(checked: number, present: boolean): SearchHomeReply {
-  const nas = { url: "http://192.168.1.20:5052", state: "ready", version: "Nimbus/v25.9.2", network: "hoodi", latency_ms: 31, error: null } as const;
+  const nas = {
+    url: "http://192.168.1.20:5052",
+    state: "ready",
+    version: "Nimbus/v25.9.2",
+    network: "hoodi",
+    latency_ms: 31,
+    error: null,
+  } as const;
   return {
     found: present && checked === 0 ? [nas] : [],
     checked: Math.min(checked + PART, HOME_ADDRESSES),

@@ -1,4 +1,13 @@
-import type { ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOrder, ClientsStage, ClientsView, ClientsOptions } from "$api";
+import type {
+  ChangeClientsReply,
+  ChangeClientsRequest,
+  ClientLayer,
+  ClientsOffer,
+  ClientsOrder,
+  ClientsStage,
+  ClientsView,
+  ClientsOptions,
+} from "$api";
 
 import { names } from "../../lib/format";
 import { CLIENTS_STEPS } from "../../model/clients";
@@ -9,17 +18,34 @@ const FOLDER = "/home/sam/.local/share/hearth-clients";
 const BEACON_NODE = "http://127.0.0.1:5152";
 const LAYERS = ["execution", "consensus"] as const;
 /** Clients by job, the suggested one first. */
-const KNOWN: Record<ClientLayer, [string, ...string[]]> = { execution: ["Geth", "Besu", "Nethermind", "Reth"], consensus: ["Prysm", "Lighthouse", "Nimbus", "Teku"] };
+const KNOWN: Record<ClientLayer, [string, ...string[]]> = {
+  execution: ["Geth", "Besu", "Nethermind", "Reth"],
+  consensus: ["Prysm", "Lighthouse", "Nimbus", "Teku"],
+};
 const RUNTIMES: Record<string, string> = { Besu: "Java", Teku: "Java" };
 const VERSIONS: Record<string, string> = { Geth: "1.17.5", Prysm: "7.1.8" };
 
 function refused(remedy: string): Failure {
-  return new Failure({ code: "value_refused", message: "Nothing was changed.", stake: "The node continues as before.", remedy, details: null });
+  return new Failure({
+    code: "value_refused",
+    message: "Nothing was changed.",
+    stake: "The node continues as before.",
+    remedy,
+    details: null,
+  });
 }
 
-function described(layer: ClientLayer, wanted: readonly string[]): { name: string; layer: ClientLayer; version: string; alternatives: string[] } {
+function described(
+  layer: ClientLayer,
+  wanted: readonly string[],
+): { name: string; layer: ClientLayer; version: string; alternatives: string[] } {
   const name = KNOWN[layer].find((one) => wanted.includes(one)) ?? KNOWN[layer][0];
-  return { name, layer, version: VERSIONS[name] ?? "26.7.0", alternatives: KNOWN[layer].filter((other) => other !== name) };
+  return {
+    name,
+    layer,
+    version: VERSIONS[name] ?? "26.7.0",
+    alternatives: KNOWN[layer].filter((other) => other !== name),
+  };
 }
 
 /** Offer with the node's texts; see offer.rs of hearth-clients. A folder with "usb" in its path is too small. */
@@ -42,7 +68,10 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
     network,
     networks: ["hoodi", "mainnet"],
     clients,
-    reason: options.clients.length === 2 ? "You have chosen them." : "They fit this computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
+    reason:
+      options.clients.length === 2
+        ? "You have chosen them."
+        : "They fit this computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
     folder: options.folder ?? FOLDER,
     needed_gib: needed,
     free_gib: free,
@@ -55,16 +84,30 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
     doubts: clientsOffer === "doubt" ? ["The clients need 17 GiB of memory, and this computer has 16 GiB."] : [],
     obstacles: [
       ...(missing.length > 0 ? ["This build of Hearth has no current catalogue of downloads."] : []),
-      ...missing.map(({ name }) => `Download ${name} from https://downloads.example/${name.toLowerCase()}/releases, check it as its makers describe, and unpack it.`),
-      ...(free < needed ? [`The clients need ${needed} GiB, and ${free} GiB are free. Choose a folder on a larger SSD.`] : []),
+      ...missing.map(
+        ({ name }) =>
+          `Download ${name} from https://downloads.example/${name.toLowerCase()}/releases, check it as its makers describe, and unpack it.`,
+      ),
+      ...(free < needed
+        ? [`The clients need ${needed} GiB, and ${free} GiB are free. Choose a folder on a larger SSD.`]
+        : []),
     ],
   };
 }
 
 /** Puts the clients into a stage, and installs them if there are none. The node uses them once their checkpoint is confirmed. */
-export function runClients(world: World, stage: ClientsStage, wanted = world.clients?.clients.map(({ name }) => name) ?? []): ClientsView {
+export function runClients(
+  world: World,
+  stage: ClientsStage,
+  wanted = world.clients?.clients.map(({ name }) => name) ?? [],
+): ClientsView {
   const running = stage === "checkpoint" || stage === "catching_up" || stage === "ready";
-  const clients = LAYERS.map((layer, index) => ({ ...described(layer, wanted), failed_version: null, running, peers: running ? 34 + 37 * index : null }));
+  const clients = LAYERS.map((layer, index) => ({
+    ...described(layer, wanted),
+    failed_version: null,
+    running,
+    peers: running ? 34 + 37 * index : null,
+  }));
   const pair = names(clients.map(({ name }) => name));
   const sentences = {
     download: `Downloading ${pair}.`,
@@ -74,7 +117,8 @@ export function runClients(world: World, stage: ClientsStage, wanted = world.cli
     stopped: `${pair} are stopped.`,
     removing: `Removing ${pair}.`,
   };
-  const state = stage === "ready" ? "ready" : stage === "catching_up" ? "syncing" : stage === "stopped" ? "silent" : null;
+  const state =
+    stage === "ready" ? "ready" : stage === "catching_up" ? "syncing" : stage === "stopped" ? "silent" : null;
   world.beacons = world.beacons.filter(({ url }) => url !== BEACON_NODE);
   if (state !== null) world.beacons.push({ ...beacon(BEACON_NODE, "Prysm/v7.1.8", 3), state });
   world.settings = { ...world.settings, beacon_nodes: world.beacons.map(({ url }) => url) };
@@ -117,12 +161,18 @@ export function changeClients(world: World, { order, confirmed }: ChangeClientsR
   if (world.clients === null) throw refused("Hearth runs no Ethereum clients for this node.");
   const [effect, apply] = planned(world, world.clients, order);
   if (confirmed) apply();
-  const onClusters = world.clusters.map(({ name }) => `${name} continues without this node: 3 other operators are online, 3 are needed.`);
+  const onClusters = world.clusters.map(
+    ({ name }) => `${name} continues without this node: 3 other operators are online, 3 are needed.`,
+  );
   return { effects: effect === null ? [] : [effect, ...onClusters], clients: world.clients };
 }
 
 /** Effect of an order, and the function that applies it. */
-function planned(world: World, now: ClientsView, order: Exclude<ClientsOrder, { kind: "install" }>): [string | null, () => unknown] {
+function planned(
+  world: World,
+  now: ClientsView,
+  order: Exclude<ClientsOrder, { kind: "install" }>,
+): [string | null, () => unknown] {
   const to = (stage: ClientsStage, wanted?: string[]) => () => runClients(world, stage, wanted);
   switch (order.kind) {
     case "start":
@@ -131,25 +181,41 @@ function planned(world: World, now: ClientsView, order: Exclude<ClientsOrder, { 
       return ["The clients stay stopped until you start them, also after a restart of the computer.", to("stopped")];
     case "update":
       if (!order.now || now.updates.length === 0) return [null, () => null];
-      return ["The clients restart with the new version, whatever the other operators do.", () => (world.clients = { ...now, updates: [] })];
+      return [
+        "The clients restart with the new version, whatever the other operators do.",
+        () => (world.clients = { ...now, updates: [] }),
+      ];
     case "switch": {
       const name = order.client ?? "";
       const old = now.clients.find(({ alternatives }) => alternatives.includes(name));
       if (old === undefined) throw refused(`This version of ${name} runs already.`);
       const pair = now.clients.map((one) => (one === old ? name : one.name));
-      return [`This deletes the data of ${old.name}. ${name} then syncs from the start, which takes hours or days.`, to("download", pair)];
+      return [
+        `This deletes the data of ${old.name}. ${name} then syncs from the start, which takes hours or days.`,
+        to("download", pair),
+      ];
     }
     case "resync": {
       const name = now.clients.find(({ layer }) => layer === order.layer)?.name ?? "";
-      return [`This deletes the data of ${name}. It then syncs from the start, which takes hours or days.`, to("catching_up")];
+      return [
+        `This deletes the data of ${name}. It then syncs from the start, which takes hours or days.`,
+        to("catching_up"),
+      ];
     }
     case "remove":
-      return [`This deletes the programs and the data in ${now.folder}. A new sync takes hours or days.`, to("removing")];
+      return [
+        `This deletes the programs and the data in ${now.folder}. A new sync takes hours or days.`,
+        to("removing"),
+      ];
   }
 }
 
 /** Lines of a client. One looks like markup. */
 export function clientLog(layer: ClientLayer): string[] {
-  const line = (index: number): string => `INFO [09-12|14:02:${String(index).padStart(2, "0")}] Imported new chain segment layer=${layer} number=${1_204_300 + index}`;
-  return [...Array.from({ length: 40 }, (_, index) => line(index)), "WARN [09-12|14:02:41] Dropping peer name=<b>unknown</b>"];
+  const line = (index: number): string =>
+    `INFO [09-12|14:02:${String(index).padStart(2, "0")}] Imported new chain segment layer=${layer} number=${1_204_300 + index}`;
+  return [
+    ...Array.from({ length: 40 }, (_, index) => line(index)),
+    "WARN [09-12|14:02:41] Dropping peer name=<b>unknown</b>",
+  ];
 }

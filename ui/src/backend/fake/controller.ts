@@ -5,7 +5,8 @@ const LIDO_VAULT = "0x4473dcddbf77679a643bdb654dbd86d67f8d32f2";
 /** Controller of an address: Lido's vault on Hoodi, or else an ordinary account. */
 export function controller({ address }: StakeAddressRequest): StakeAddressReply {
   if (address.toLowerCase() === LIDO_VAULT) {
-    const summary = "This is Lido's withdrawal vault. The stake belongs to Lido, and you cannot get your own deposit back from it.";
+    const summary =
+      "This is Lido's withdrawal vault. The stake belongs to Lido, and you cannot get your own deposit back from it.";
     return { kind: "lido_vault", summary, details: ["Use it only for validators that Lido funds."], warning: true };
   }
   return {

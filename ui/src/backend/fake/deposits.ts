@@ -41,10 +41,22 @@ export function depositFiles({ validators }: ClusterReply, hasLido: boolean): De
   ].map(({ name, eth, hash }) => ({
     path: `${FOLDER}/${name}`,
     hash: hash + "0d3b5a497f1e6c2d4b8a90e7f3c5d1b2a6e4987c0d5f3b1a2e6c4d808c",
-    deposits: validators.map(({ pubkey, withdrawal_address }) => ({ pubkey, withdrawal_address, amount: String(eth * ETH) })),
+    deposits: validators.map(({ pubkey, withdrawal_address }) => ({
+      pubkey,
+      withdrawal_address,
+      amount: String(eth * ETH),
+    })),
   }));
   const launchpad = "https://hoodi.launchpad.ethereum.org";
-  if (hasLido) return { network: "hoodi", real_money: false, launchpad: null, top_up: null, lido: "https://csm.testnet.fi", files: files.slice(1) };
+  if (hasLido)
+    return {
+      network: "hoodi",
+      real_money: false,
+      launchpad: null,
+      top_up: null,
+      lido: "https://csm.testnet.fi",
+      files: files.slice(1),
+    };
   return { network: "hoodi", real_money: false, launchpad, top_up: `${launchpad}/en/top-up`, lido: null, files };
 }
 
@@ -58,5 +70,7 @@ export function announce(cluster: FakeCluster, { progress }: AnnounceDepositRequ
 /** Stores that the owner compared the lock hash with an operator, or asked for their backup. */
 export function confirm(cluster: FakeCluster, { seat: number, confirmed, backup }: ConfirmOperatorRequest): void {
   const state = confirmed ? "confirmed" : "not_reported";
-  cluster.seats = cluster.seats.map((seat) => (seat.number === number ? { ...seat, [backup === true ? "backup" : "lock"]: state } : seat));
+  cluster.seats = cluster.seats.map((seat) =>
+    seat.number === number ? { ...seat, [backup === true ? "backup" : "lock"]: state } : seat,
+  );
 }

@@ -7,7 +7,12 @@ export function difference(old: NodeView, now: NodeView): Update {
   if (differs(old.node, now.node)) changes.push({ part: "node", now: now.node });
   if (differs(old.network, now.network)) changes.push({ part: "network", now: now.network });
   if (differs(old.beacons, now.beacons)) changes.push({ part: "beacons", now: now.beacons });
-  if (differs(old.clusters.map(({ id }) => id), now.clusters.map(({ id }) => id))) {
+  if (
+    differs(
+      old.clusters.map(({ id }) => id),
+      now.clusters.map(({ id }) => id),
+    )
+  ) {
     changes.push({ part: "clusters", now: now.clusters });
   } else {
     now.clusters.forEach((cluster, index) => {

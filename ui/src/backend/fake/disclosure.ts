@@ -30,7 +30,12 @@ const FACTS: readonly Text[] = [
 
 /** Report of an operator whose node is well, except for these facts. */
 export function condition(texts: Partial<Record<NodeFact, string>> = {}): NodeCondition {
-  return { at_ms: START_MS - 60_000, facts: CONDITION.map((one) => ({ ...one, text: texts[one.fact] ?? one.text })), unseen: [], backup_tested: true };
+  return {
+    at_ms: START_MS - 60_000,
+    facts: CONDITION.map((one) => ({ ...one, text: texts[one.fact] ?? one.text })),
+    unseen: [],
+    backup_tested: true,
+  };
 }
 
 /** Facts that the other operators of a cluster see. */
@@ -42,7 +47,9 @@ export class FakeDisclosure {
 
   show(): DisclosureReply {
     const away = [...(this.cluster()?.awaySinceMs.keys() ?? [])].join(", ");
-    const lines = this.#lines.map((line) => (line.fact === "unseen" && away !== "" ? { ...line, text: `operator ${away}` } : line));
+    const lines = this.#lines.map((line) =>
+      line.fact === "unseen" && away !== "" ? { ...line, text: `operator ${away}` } : line,
+    );
     return { lines, abstains: this.#abstains };
   }
 

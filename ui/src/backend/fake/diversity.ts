@@ -53,7 +53,9 @@ export function diversityOf({ seats, needed }: Pick<FakeCluster, "seats" | "need
   const largest = (on: Dependency): number => {
     const names = seats.map((seat) => nameOf(seat, on));
     const known = names.filter((name) => name !== null);
-    return names.length - known.length + Math.max(0, ...known.map((name) => names.filter((one) => one === name).length));
+    return (
+      names.length - known.length + Math.max(0, ...known.map((name) => names.filter((one) => one === name).length))
+    );
   };
   const safe = JUDGED.filter((on) => effectOf(on, largest(on)) === "continues");
   const [worst] = risks;
@@ -66,13 +68,16 @@ export function diversityOf({ seats, needed }: Pick<FakeCluster, "seats" | "need
     uncertain,
     sentence: uncertain ? `${verdict} That is as far as we know.` : verdict,
     summary: `Safe in ${safe.length} of ${JUDGED.length} parts (execution client, consensus client, provider, connection)`,
-    change: worst === undefined ? null : {
-      operators: seats.filter(({ me }) => me).map(({ number }) => number),
-      on: worst.on,
-      from: worst.value,
-      hours: 1,
-      sentence: `The easiest improvement is another consensus client than ${worst.value} for you. That takes about one hour. Then any single failure leaves enough of you.`,
-    },
+    change:
+      worst === undefined
+        ? null
+        : {
+            operators: seats.filter(({ me }) => me).map(({ number }) => number),
+            on: worst.on,
+            from: worst.value,
+            hours: 1,
+            sentence: `The easiest improvement is another consensus client than ${worst.value} for you. That takes about one hour. Then any single failure leaves enough of you.`,
+          },
   };
 }
 
@@ -99,18 +104,31 @@ export function judged(cluster: FakeCluster, part: OtherPart | null, duties: rea
 }
 
 /** Replay of past duties; see replay.rs of hearth-status. */
-export function whatIf(cluster: FakeCluster, { operators, client }: WhatIfRequest, duties: readonly DutyRecord[]): WhatIfReply {
+export function whatIf(
+  cluster: FakeCluster,
+  { operators, client }: WhatIfRequest,
+  duties: readonly DutyRecord[],
+): WhatIfReply {
   const uses = (seat: OperatorStatus): boolean =>
     client !== null && [nameOf(seat, "consensus_client"), nameOf(seat, "execution_client")].includes(client);
   const gone = cluster.seats.filter((seat) => operators.includes(seat.number) || uses(seat));
-  return replay(cluster, gone.map(({ number }) => number), duties);
+  return replay(
+    cluster,
+    gone.map(({ number }) => number),
+    duties,
+  );
 }
 
 function replay(cluster: FakeCluster, gone: readonly number[], duties: readonly DutyRecord[]): WhatIfReply {
   const done = duties.filter((duty) => duty.cluster === cluster.id && ["done", "late"].includes(markOf(duty)));
-  const number = (list: readonly DutyRecord[]): number => list.reduce((sum, { validators }) => sum + validators.length, 0);
-  const lost = number(done.filter(({ signers }) => signers.filter((signer) => !gone.includes(signer)).length < cluster.needed));
-  const names = cluster.seats.filter((seat) => gone.includes(seat.number)).map((seat) => (seat.me ? "you" : operatorName(seat)));
+  const number = (list: readonly DutyRecord[]): number =>
+    list.reduce((sum, { validators }) => sum + validators.length, 0);
+  const lost = number(
+    done.filter(({ signers }) => signers.filter((signer) => !gone.includes(signer)).length < cluster.needed),
+  );
+  const names = cluster.seats
+    .filter((seat) => gone.includes(seat.number))
+    .map((seat) => (seat.me ? "you" : operatorName(seat)));
   const all = number(done);
   return {
     operators: [...gone],
@@ -118,6 +136,9 @@ function replay(cluster: FakeCluster, gone: readonly number[], duties: readonly 
     lost,
     unknown: 0,
     cost: String(lost * 15_839),
-    sentence: lost === 0 ? `All ${all} duties of the last 30 days would have been done without ${names.join(" and ")}.` : `${lost} duties lost.`,
+    sentence:
+      lost === 0
+        ? `All ${all} duties of the last 30 days would have been done without ${names.join(" and ")}.`
+        : `${lost} duties lost.`,
   };
 }

@@ -76,9 +76,7 @@ export class FakeDutyLog {
   #attesters(slot: number): string[] {
     const { slots_per_epoch } = this.network;
     const epoch = Math.floor(slot / slots_per_epoch);
-    return this.source.validators.filter(
-      (_, index) => dice(index, epoch) % slots_per_epoch === slot % slots_per_epoch,
-    );
+    return this.source.validators.filter((_, index) => dice(index, epoch) % slots_per_epoch === slot % slots_per_epoch);
   }
 
   #dueMs(slot: number): number {
@@ -115,7 +113,13 @@ export class FakeDutyLog {
     if (here.length < needed) {
       const trace = { ...full, complete_ms: null, sent_ms: null };
       const on_chain = kind === "attester" ? this.#onChain(slot, mine, false, nowMs) : null;
-      return { ...base, on_chain, trace, signers: here, outcome: this.#miss(here, "insufficient_peer_signatures", "collect") };
+      return {
+        ...base,
+        on_chain,
+        trace,
+        signers: here,
+        outcome: this.#miss(here, "insufficient_peer_signatures", "collect"),
+      };
     }
     if (dice(slot, 13) % this.oneMissIn === 0 && kind === "attester") {
       const [code, stage] = REASONS[dice(slot, 17) % REASONS.length] ?? REASONS[0];
@@ -152,7 +156,11 @@ export class FakeDutyLog {
     return { delays, best, settled: over || delays.every((delay) => delay !== null), network };
   }
 
-  #miss(signers: readonly number[], code: string, stage: "fetch" | "agree" | "sign" | "collect" | "submit"): DutyOutcome {
+  #miss(
+    signers: readonly number[],
+    code: string,
+    stage: "fetch" | "agree" | "sign" | "collect" | "submit",
+  ): DutyOutcome {
     const { needed, seats } = this.source;
     const missing = seats.filter((seat) => !signers.includes(seat.number)).map((seat) => seat.nickname ?? seat.number);
     const words: Record<string, [string, string | null]> = {
@@ -162,10 +170,7 @@ export class FakeDutyLog {
         `Only ${signers.length} of the ${needed} needed signatures arrived.`,
         `Missing: ${missing.join(", ")}.`,
       ],
-      broadcast_bn_error: [
-        "The beacon node did not accept the signature.",
-        "The details show its response.",
-      ],
+      broadcast_bn_error: ["The beacon node did not accept the signature.", "The details show its response."],
     };
     const [sentence, suggestion] = words[code] ?? ["", null];
     const detail = code === "broadcast_bn_error" ? "400: attestation is from the past" : "deadline of the duty passed";

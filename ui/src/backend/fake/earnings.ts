@@ -37,8 +37,12 @@ export function earningsOf(cluster: FakeCluster, network: NetworkView | null, no
     since_ms: known ? START_MS - 90 * DAY_MS : 0,
     missed_blocks: 0,
     miss: known ? { attestation: "15839", block: "47390625", sync_message: "46278" } : null,
-    headline: known ? `${amount(balance, coin)}, ${change(week.gwei, coin).replace(` ${coin.symbol}`, "")} this week` : "",
-    sentence: known ? `This week the ${operators} of you earned ${amount(String(week.gwei), coin)}. No block was missed.` : "",
+    headline: known
+      ? `${amount(balance, coin)}, ${change(week.gwei, coin).replace(` ${coin.symbol}`, "")} this week`
+      : "",
+    sentence: known
+      ? `This week the ${operators} of you earned ${amount(String(week.gwei), coin)}. No block was missed.`
+      : "",
   };
 }
 

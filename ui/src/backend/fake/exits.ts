@@ -17,7 +17,8 @@ export class FakeExits {
 
   exit(cluster: FakeCluster | undefined, { validators, nonce }: ExitRequest): ExitReply {
     const known = cluster?.validators.filter((index) => validators.includes(pubkeyOf(index))) ?? [];
-    if (cluster === undefined || known.length === 0 || known.length < validators.length) throw refusal("Choose validators of this cluster.");
+    if (cluster === undefined || known.length === 0 || known.length < validators.length)
+      throw refusal("Choose validators of this cluster.");
     const about = validators.join();
     if (nonce === null) {
       this.#asked = { about, nonce: `nonce ${++this.#nonces}`, untilMs: this.clock.now() + THINKING_MS };

@@ -24,6 +24,7 @@ export function withdrawProposal(cluster: FakeCluster | undefined): SetFeeRecipi
   const me = cluster?.seats.find((seat) => seat.me)?.number;
   const open = cluster?.feeProposal ?? null;
   const operators = open?.operators.filter((operator) => operator !== me) ?? [];
-  if (cluster !== undefined) cluster.feeProposal = open === null || operators.length === 0 ? null : { ...open, operators };
+  if (cluster !== undefined)
+    cluster.feeProposal = open === null || operators.length === 0 ? null : { ...open, operators };
   return { agreed: false, operators };
 }

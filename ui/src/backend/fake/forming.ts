@@ -44,7 +44,11 @@ export type FormingStart = {
 };
 
 const FRIENDS = ["Sam", "Maya", "Priya", "Tomás"];
-const FOUND_HISTORY = { program: "Lighthouse", path: "/home/sam/.lighthouse/hoodi/validators/slashing_protection.sqlite", export: null };
+const FOUND_HISTORY = {
+  program: "Lighthouse",
+  path: "/home/sam/.lighthouse/hoodi/validators/slashing_protection.sqlite",
+  export: null,
+};
 const WORDS = ["anvil", "harbour", "lantern", "meadow", "quilt", "saffron"];
 /** Further words, for a plan to which not every node contributed. */
 const MORE_WORDS = ["bramble", "cobalt", "dolphin", "ferry", "gravel", "hammock"];
@@ -71,10 +75,23 @@ export const PLAN: ClusterPlan = {
   split: [],
 };
 
-export const RELAY_LEARNS = "A relay sees the internet addresses of your computers, which cluster they belong to, and when they connect. It cannot read their messages.";
-export const OPERATORS_SEE = "The other operators see the condition of your node: its version, alerts, checks and backups, without addresses and amounts. After a missed duty, they can also see the time of each step.";
-const DIRECT: Reachability = { way: "direct", found: "Friends can reach you directly.", remedy: null, relay_learns: null, needs_relay: false };
-const RELAYED: Reachability = { ...DIRECT, way: "relay", found: "Friends can reach you through a relay.", relay_learns: RELAY_LEARNS };
+export const RELAY_LEARNS =
+  "A relay sees the internet addresses of your computers, which cluster they belong to, and when they connect. It cannot read their messages.";
+export const OPERATORS_SEE =
+  "The other operators see the condition of your node: its version, alerts, checks and backups, without addresses and amounts. After a missed duty, they can also see the time of each step.";
+const DIRECT: Reachability = {
+  way: "direct",
+  found: "Friends can reach you directly.",
+  remedy: null,
+  relay_learns: null,
+  needs_relay: false,
+};
+const RELAYED: Reachability = {
+  ...DIRECT,
+  way: "relay",
+  found: "Friends can reach you through a relay.",
+  relay_learns: RELAY_LEARNS,
+};
 const ONE_HOME: Reachability = { ...DIRECT, way: "one_home", found: "Friends in your home network can reach you." };
 const UNREACHABLE: Reachability = {
   way: "none",
@@ -86,11 +103,13 @@ const UNREACHABLE: Reachability = {
 const OFFLINE: Reachability = {
   ...UNREACHABLE,
   found: "Friends cannot reach you yet: the relay does not answer.",
-  remedy: "Check the internet connection of this computer. If it works, a firewall may block the relay. Allow Hearth there, or use another relay.",
+  remedy:
+    "Check the internet connection of this computer. If it works, a firewall may block the relay. Allow Hearth there, or use another relay.",
   needs_relay: false,
 };
 
-const WEAK = "A threshold of 2 among 4 operators lets two separate groups of 2 sign different messages. This can get the validators slashed. A threshold of 3 or more is safe.";
+const WEAK =
+  "A threshold of 2 among 4 operators lets two separate groups of 2 sign different messages. This can get the validators slashed. A threshold of 3 or more is safe.";
 
 type Seat = { nickname: string; taken: boolean; agreed: boolean; ready: boolean; named: boolean; link: number };
 
@@ -133,7 +152,9 @@ export class FakeForming {
 
   plan(request: PlanClusterRequest): { forming: Forming | null } {
     if (!/^0x[0-9a-fA-F]{40}$/.test(request.withdrawal_address)) {
-      throw refusal("Copy the withdrawal address again: 0x and 40 digits, its capital letters as your wallet shows them.");
+      throw refusal(
+        "Copy the withdrawal address again: 0x and 40 digits, its capital letters as your wallet shows them.",
+      );
     }
     if (!request.fee_recipient.startsWith("0x")) throw refusal("Copy the fee recipient again: 0x and 40 digits.");
     const operators = request.operators;
@@ -142,18 +163,42 @@ export class FakeForming {
     this.#record = null;
     this.#change = null;
     const withdrawals = [{ address: withdrawal_address, validators }];
-    this.#plan = { ...PLAN, name, network, operators, threshold, validators, withdrawal_address, withdrawals, fee_recipient, compounding, split: request.split ?? [] };
+    this.#plan = {
+      ...PLAN,
+      name,
+      network,
+      operators,
+      threshold,
+      validators,
+      withdrawal_address,
+      withdrawals,
+      fee_recipient,
+      compounding,
+      split: request.split ?? [],
+    };
     this.#takeSeat(1, request.seat.nickname);
     return this.show(null);
   }
 
   /** Plans the change of an existing cluster. */
-  planChange({ leaving, joins, seat }: PlanChangeRequest, cluster: { id: string; name: string; seats: number }): { forming: Forming | null } {
+  planChange(
+    { leaving, joins, seat }: PlanChangeRequest,
+    cluster: { id: string; name: string; seats: number },
+  ): { forming: Forming | null } {
     const operators = cluster.seats - leaving.length + (joins ? 1 : 0);
     if (operators < 3) throw refusal("At least 3 of the present operators must stay.");
     this.#record = null;
-    this.#change = { cluster: cluster.id, leaving, effect: [], needs_contact: false, is_newcomer: false, shares_to_destroy: 2 };
-    const others = Array.from({ length: cluster.seats }, (_, index) => index + 1).filter((number) => number !== 2 && !leaving.includes(number));
+    this.#change = {
+      cluster: cluster.id,
+      leaving,
+      effect: [],
+      needs_contact: false,
+      is_newcomer: false,
+      shares_to_destroy: 2,
+    };
+    const others = Array.from({ length: cluster.seats }, (_, index) => index + 1).filter(
+      (number) => number !== 2 && !leaving.includes(number),
+    );
     this.#numbers = [2, ...others, ...(joins ? [leaving[0] ?? operators] : [])];
     this.#plan = { ...PLAN, name: cluster.name, operators };
     this.#takeSeat(1, seat.nickname);
@@ -181,12 +226,24 @@ export class FakeForming {
     }
     this.#forgetProblem();
     const other = "0x52908400098527886E0F7030069857D2E4169EE7";
-    const withdrawals = [{ address: PLAN.withdrawal_address, validators: 3 }, { address: other, validators: 1 }];
-    this.#plan = { ...PLAN, name: "Launchpad cluster", validators: 4, withdrawal_address: `${PLAN.withdrawal_address}, ${other}`, withdrawals };
+    const withdrawals = [
+      { address: PLAN.withdrawal_address, validators: 3 },
+      { address: other, validators: 1 },
+    ];
+    this.#plan = {
+      ...PLAN,
+      name: "Launchpad cluster",
+      validators: 4,
+      withdrawal_address: `${PLAN.withdrawal_address}, ${other}`,
+      withdrawals,
+    };
     const own = this.#seats[1]?.nickname ?? "Sam";
     const account = (index: number): string => `0x${String(index + 1).repeat(8)}`;
     this.#seats = Array.from({ length: 4 }, (_, index) => ({
-      ...empty(), nickname: index === 1 ? own : account(index), taken: true, named: index !== 1,
+      ...empty(),
+      nickname: index === 1 ? own : account(index),
+      taken: true,
+      named: index !== 1,
     }));
     return this.show(null);
   }
@@ -199,7 +256,17 @@ export class FakeForming {
     }
     const obstacle = link.includes("expired") ? "the invitation has expired; ask the organizer for a new one" : null;
     const plan = link.includes("weak") ? { ...PLAN, threshold: 2, threshold_warning: WEAK } : PLAN;
-    return { link, organiser: "Sam", plan, seat: 2, change: null, leaving: [], expires_ms: this.now() + 6 * 86_400_000, obstacle, relay_learns: RELAY_LEARNS };
+    return {
+      link,
+      organiser: "Sam",
+      plan,
+      seat: 2,
+      change: null,
+      leaving: [],
+      expires_ms: this.now() + 6 * 86_400_000,
+      obstacle,
+      relay_learns: RELAY_LEARNS,
+    };
   }
 
   take({ link, seat }: TakeSeatRequest): { forming: Forming | null } {
@@ -267,12 +334,18 @@ export class FakeForming {
     this.#failed = failed ?? [];
     this.#refused = stage === "refused";
     const all = (change: Partial<Seat>): void => {
-      this.#seats = this.#seats.map((seat, index) => ({ ...seat, nickname: FRIENDS[index] ?? "", taken: true, ...change }));
+      this.#seats = this.#seats.map((seat, index) => ({
+        ...seat,
+        nickname: FRIENDS[index] ?? "",
+        taken: true,
+        ...change,
+      }));
     };
     switch (stage) {
       case "inviting": {
         const [first, second, ...rest] = this.#seats;
-        if (first !== undefined && second !== undefined) this.#seats = [first, { ...second, nickname: "Maya", taken: true }, ...rest];
+        if (first !== undefined && second !== undefined)
+          this.#seats = [first, { ...second, nickname: "Maya", taken: true }, ...rest];
         break;
       }
       case "agreeing":
@@ -321,7 +394,9 @@ export class FakeForming {
   #assign(number: number, place: Partial<Seat>): void {
     // An earlier ceremony failed with other operators.
     this.#forgetProblem();
-    this.#seats = this.#seats.map((seat, index) => (index === number - 1 ? { ...empty(), ...place } : { ...seat, agreed: false, ready: false }));
+    this.#seats = this.#seats.map((seat, index) =>
+      index === number - 1 ? { ...empty(), ...place } : { ...seat, agreed: false, ready: false },
+    );
   }
 
   #forgetProblem(): void {
@@ -333,14 +408,18 @@ export class FakeForming {
   #advance(): void {
     for (; this.#next <= this.now(); this.#next += BEAT_MS) {
       const free = this.#seats.findIndex((seat) => !seat.taken);
-      const behind = this.#seats.findIndex((seat, index) => index !== this.#me - 1 && !seat.named && !(seat.agreed && seat.ready));
-      const [one, change] = free >= 0
-        ? [free, { taken: true, nickname: FRIENDS[free] ?? `Friend ${free + 1}` }]
-        : [behind, this.#seats[behind]?.agreed === true ? { ready: true } : { agreed: true }];
+      const behind = this.#seats.findIndex(
+        (seat, index) => index !== this.#me - 1 && !seat.named && !(seat.agreed && seat.ready),
+      );
+      const [one, change] =
+        free >= 0
+          ? [free, { taken: true, nickname: FRIENDS[free] ?? `Friend ${free + 1}` }]
+          : [behind, this.#seats[behind]?.agreed === true ? { ready: true } : { agreed: true }];
       this.#seats = this.#seats.map((seat, index) => (index === one ? { ...seat, ...change } : seat));
     }
     const all = this.#seats.every((seat) => seat.named || seat.ready);
-    if (this.#me !== 1 && this.#record === null && all && this.#begun === null && this.#formed === null) this.#begun = this.now();
+    if (this.#me !== 1 && this.#record === null && all && this.#begun === null && this.#formed === null)
+      this.#begun = this.now();
     if (this.#begun !== null && this.#step() > 7 && this.#formed === null) this.#formed = this.addCluster();
   }
 
@@ -380,14 +459,20 @@ export class FakeForming {
       plan,
       change: this.#change,
       definition_hash: agreed ? HASH : null,
-      words: !agreed ? [] : this.#record !== null || this.#seats.some((seat) => seat.named) ? [...WORDS, ...MORE_WORDS] : WORDS,
+      words: !agreed
+        ? []
+        : this.#record !== null || this.#seats.some((seat) => seat.named)
+          ? [...WORDS, ...MORE_WORDS]
+          : WORDS,
       seats: this.#seats.map((seat, index) => this.#seat(seat, index + 1, step, codeOf)),
       connected: !this.#refused && this.#reach !== OFFLINE,
       addresses: ["192.168.1.20:3611"],
       reach: this.#reach,
       trouble: this.#problem,
       needs_keystores: false,
-      ...((this.#plan?.split.length ?? 0) > 0 && { old_history: { found: FOUND_HISTORY, sent: this.#history, outdated: [] } }),
+      ...((this.#plan?.split.length ?? 0) > 0 && {
+        old_history: { found: FOUND_HISTORY, sent: this.#history, outdated: [] },
+      }),
       silent: this.#silent,
       step,
       saving: step === 6 ? [0, plan.validators] : null,
@@ -399,7 +484,8 @@ export class FakeForming {
   #seat(seat: Seat, number: number, step: number | null, codeOf: number | null): FormingSeat {
     const { nickname, taken, agreed, ready, named } = seat;
     const invited = this.#me === 1 && number > 1 && !taken && this.#reach.way !== "none";
-    const failed = number === this.#me ? this.#failed.filter((kind) => kind !== "reach" || this.#reach.way === "none") : [];
+    const failed =
+      number === this.#me ? this.#failed.filter((kind) => kind !== "reach" || this.#reach.way === "none") : [];
     const checks = taken && !named ? checksOf(number, failed) : [];
     return {
       number,

@@ -31,7 +31,12 @@ function mean(numbers: readonly number[]): number | null {
   return numbers.length === 0 ? null : Math.floor(numbers.reduce((sum, one) => sum + one, 0) / numbers.length);
 }
 
-export function history(duties: readonly DutyRecord[], period: Period, seats: readonly number[], nowMs: number): HistoryReply {
+export function history(
+  duties: readonly DutyRecord[],
+  period: Period,
+  seats: readonly number[],
+  nowMs: number,
+): HistoryReply {
   const { all, step } = LENGTH[period];
   const from_ms = Math.floor((nowMs - all) / HOUR_MS) * HOUR_MS;
   const within = duties.filter(({ due_ms, outcome }) => due_ms >= from_ms && outcome.kind !== "waiting");

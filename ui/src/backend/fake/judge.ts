@@ -7,10 +7,18 @@ const SEVERITIES = ["critical", "warning", "info"];
 /** Health as the node reports it; see health.rs of hearth-status. */
 export function judge(state: NodeState, cluster: ClusterView, alerts: readonly Alert[]): Health {
   const maySign = (me: boolean): boolean => !me || cluster.refuses === null;
-  const count = (...wanted: string[]): number => cluster.seats.filter(({ me, state }) => maySign(me) && wanted.includes(state)).length;
+  const count = (...wanted: string[]): number =>
+    cluster.seats.filter(({ me, state }) => maySign(me) && wanted.includes(state)).length;
   const [here, unknown, { needed }] = [count("here", "slow"), count("unknown"), cluster];
-  const open = alerts.filter((alert) => alert.severity !== "info" && alert.recovering_since_ms === null && (alert.rests === null || alert.severity === "critical"));
-  const bySeverity = [...open].sort((one, other) => SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity));
+  const open = alerts.filter(
+    (alert) =>
+      alert.severity !== "info" &&
+      alert.recovering_since_ms === null &&
+      (alert.rests === null || alert.severity === "critical"),
+  );
+  const bySeverity = [...open].sort(
+    (one, other) => SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity),
+  );
   const first = bySeverity[0];
   const action = bySeverity.find((alert) => alert.action !== null);
   const present = `${here} of ${cluster.seats.length} operators online`;
@@ -25,7 +33,10 @@ export function judge(state: NodeState, cluster: ClusterView, alerts: readonly A
   if (cluster.refuses !== null) {
     return here < needed
       ? verdict("dark", `Not signing: ${cluster.refuses}.`)
-      : verdict("needs_you", `${here} of ${cluster.seats.length} operators keep the validator running. This node does not sign: ${cluster.refuses}.`);
+      : verdict(
+          "needs_you",
+          `${here} of ${cluster.seats.length} operators keep the validator running. This node does not sign: ${cluster.refuses}.`,
+        );
   }
   if (here + unknown < needed) return verdict("dark", `Not signing: ${present}, ${needed} needed.`);
   if (here < needed) {
@@ -41,7 +52,11 @@ export function judge(state: NodeState, cluster: ClusterView, alerts: readonly A
 }
 
 /** Good time for a restart, until the epoch ends. The node also considers its next duties; see restart.rs of hearth-status. */
-export function restartTime(clusters: readonly { stage: ClusterStage }[], network: NetworkView | null, nowMs: number): RestartTime | null {
+export function restartTime(
+  clusters: readonly { stage: ClusterStage }[],
+  network: NetworkView | null,
+  nowMs: number,
+): RestartTime | null {
   if (network === null || clusters.every(({ stage }) => stage !== "active")) return null;
   const epochMs = network.slot_ms * network.slots_per_epoch;
   const at = network.genesis_ms + Math.ceil((nowMs + 1 - network.genesis_ms) / epochMs) * epochMs;

@@ -25,7 +25,11 @@ export class FakeKeys {
     readonly oldShares: OldSharesStart,
     backedUp: boolean,
   ) {
-    if (backedUp) [this.#made, this.#testedMs] = [{ path: "/media/stick/hearth.hearthbackup", passphrase: "", ms: now() - 86_400_000 }, now() - 86_400_000];
+    if (backedUp)
+      [this.#made, this.#testedMs] = [
+        { path: "/media/stick/hearth.hearthbackup", passphrase: "", ms: now() - 86_400_000 },
+        now() - 86_400_000,
+      ];
   }
 
   show(): KeysReply {
@@ -39,7 +43,10 @@ export class FakeKeys {
       in_keychain: false,
       backups: this.#made === null ? [] : [this.#made.path],
       earlier: this.oldShares === "replaced" || this.oldShares === "missing" ? [this.#earlier()] : [],
-      switch: this.oldShares === "waiting" ? { cluster: "0x9a", agreed: false, awaited: [3], client_has_old: !this.#clientCleared } : null,
+      switch:
+        this.oldShares === "waiting"
+          ? { cluster: "0x9a", agreed: false, awaited: [3], client_has_old: !this.#clientCleared }
+          : null,
     };
   }
 
@@ -83,7 +90,11 @@ export class FakeKeys {
   testBackup({ path, passphrase }: BackUpRequest): BackupReply {
     if (this.#made?.path !== path) throw refusal("unreadable", "The file could not be read.", "Check where it is.");
     if (this.#made.passphrase !== passphrase) {
-      throw refusal("value_refused", "Wrong passphrase.", "Type the passphrase of this backup. Without it, no one can open the file.");
+      throw refusal(
+        "value_refused",
+        "Wrong passphrase.",
+        "Type the passphrase of this backup. Without it, no one can open the file.",
+      );
     }
     this.#testedMs = this.now();
     return this.#reply(this.#made);

@@ -21,12 +21,23 @@ export const PLACES: FindKeystoresReply = {
 export function openKeystores({ folder, password, validator }: OpenKeystoresRequest): OpenKeystoresReply {
   if (password !== "secret") {
     const remedy = `No password opens ${folder}/validators/keystore-m_0.json. Type the password of the keystores.`;
-    throw new Failure({ code: "value_refused", message: "The node cannot use this value.", stake: "Your stake is unchanged.", remedy, details: null });
+    throw new Failure({
+      code: "value_refused",
+      message: "The node cannot use this value.",
+      stake: "Your stake is unchanged.",
+      remedy,
+      details: null,
+    });
   }
   return {
-    validators: [{ pubkey: validator ?? "", index: SOLO }, { pubkey: `0x${"b7".repeat(48)}`, index: "1234568" }],
+    validators: [
+      { pubkey: validator ?? "", index: SOLO },
+      { pubkey: `0x${"b7".repeat(48)}`, index: "1234568" },
+    ],
     withdrawal_address: PLAN.withdrawal_address,
     compounding: false,
-    left_out: ["Validator 1234569 is left out. It has the withdrawal address 0x52908400098527886E0F7030069857D2E4169EE7, so it needs a cluster of its own."],
+    left_out: [
+      "Validator 1234569 is left out. It has the withdrawal address 0x52908400098527886E0F7030069857D2E4169EE7, so it needs a cluster of its own.",
+    ],
   };
 }

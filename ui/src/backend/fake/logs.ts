@@ -16,17 +16,31 @@ const EVENTS: readonly Event[] = [
   ["error", "beacon", "beacon node request failed", 'about="attestation data" failure="no response within 2 s"'],
 ];
 const EXPLANATIONS: readonly LogExplanation[] = [
-  { event: "connection lost", text: "This operator is not connected at the moment. Your node tries again by itself. If it stays away, ask that operator." },
-  { event: "submitted to beacon node", text: "The duty is done, and your beacon node accepted the signature. Nothing to do." },
+  {
+    event: "connection lost",
+    text: "This operator is not connected at the moment. Your node tries again by itself. If it stays away, ask that operator.",
+  },
+  {
+    event: "submitted to beacon node",
+    text: "The duty is done, and your beacon node accepted the signature. Nothing to do.",
+  },
 ];
 /** Lines before the window opened. */
 const EARLIER = 3_400;
 const FIRST_SLOT = 3_199_650;
 
 function lineAt(number: number): LogLine {
-  const [level, component, message, fields] = EVENTS[number % EVENTS.length] ?? (["info", "node", "", ""] satisfies Event);
+  const [level, component, message, fields] =
+    EVENTS[number % EVENTS.length] ?? (["info", "node", "", ""] satisfies Event);
   const slot = String(FIRST_SLOT + Math.floor(number / 4));
-  return { number, at_ms: START_MS + (number - EARLIER) * 1_000, level, component, message, fields: fields.replace("{slot}", slot) };
+  return {
+    number,
+    at_ms: START_MS + (number - EARLIER) * 1_000,
+    level,
+    component,
+    message,
+    fields: fields.replace("{slot}", slot),
+  };
 }
 
 /** Log with one line a second. */
@@ -41,14 +55,26 @@ export function logs({ level, component, slot, text, before, after, limit }: Log
   const [first, end] = [(after ?? 0) + 1, Math.min(last, (before ?? Infinity) - 1)];
   const found = Array.from({ length: Math.max(0, end - first + 1) }, (_, step) => lineAt(first + step)).filter(wanted);
   const most = Math.min(limit ?? 200, 1_000);
-  return { lines: found.slice(-most), more: found.length > most, last, components: ["beacon", "node", "p2p"], explanations: [...EXPLANATIONS] };
+  return {
+    lines: found.slice(-most),
+    more: found.length > most,
+    last,
+    components: ["beacon", "node", "p2p"],
+    explanations: [...EXPLANATIONS],
+  };
 }
 
 /** Report as `hearth diagnostics` writes it. */
 export const REPORT: Report = {
   files: [
-    { name: "about.txt", text: "Report of a Hearth node\n\nprogram     0.1.0\nnode        0.1.0\nsystem      Debian GNU/Linux 13\ndata folder ~/.local/share/hearth\n" },
-    { name: "settings.json", text: '{\n  "beacon-nodes": ["http://127.0.0.1:5052"],\n  "peers": { "1": ["ip-1:3610"] }\n}' },
+    {
+      name: "about.txt",
+      text: "Report of a Hearth node\n\nprogram     0.1.0\nnode        0.1.0\nsystem      Debian GNU/Linux 13\ndata folder ~/.local/share/hearth\n",
+    },
+    {
+      name: "settings.json",
+      text: '{\n  "beacon-nodes": ["http://127.0.0.1:5052"],\n  "peers": { "1": ["ip-1:3610"] }\n}',
+    },
     { name: "log.txt", text: "2026-11-21T14:02:07.000Z INFO  p2p connected peer=3 address=/ip4/ip-1/tcp/3610" },
   ],
 };

@@ -27,7 +27,9 @@ export function performance(cluster: FakeCluster | undefined, nowMs: number): Pe
   }
   const today = Math.floor(nowMs / DAY_MS) * DAY_MS;
   const since_ms = today - (AFTER - 1) * DAY_MS;
-  const steps = Array.from({ length: BEFORE + AFTER }, (_, day) => step(today - (BEFORE + AFTER - 1 - day) * DAY_MS, day));
+  const steps = Array.from({ length: BEFORE + AFTER }, (_, day) =>
+    step(today - (BEFORE + AFTER - 1 - day) * DAY_MS, day),
+  );
   const sum = (some: readonly VoteStep[]): VoteSums =>
     some.reduce(
       (all, { sums }) => ({
@@ -75,7 +77,13 @@ function step(from_ms: number, day: number): VoteStep {
   const network = 98_600 + (dice(day, 7) % 700) - (day === 17 ? 2_500 : 0);
   return {
     from_ms,
-    sums: { ...NOTHING, votes: DAILY, on_time: DAILY - late, network_votes: DAILY * 30_000, network_on_time: DAILY * 0.3 * network },
+    sums: {
+      ...NOTHING,
+      votes: DAILY,
+      on_time: DAILY - late,
+      network_votes: DAILY * 30_000,
+      network_on_time: DAILY * 0.3 * network,
+    },
   };
 }
 
@@ -94,13 +102,15 @@ export class FakeWatchList {
   change({ add, remove }: WatchRequest, nowMs: number): WatchReply {
     const kept = this.#watched.filter(({ index }) => !remove.includes(index));
     const known = new Set(kept.map(({ index }) => index));
-    const added = add.filter((index) => !known.has(index)).map((index) => ({
-      index,
-      since_ms: nowMs,
-      slashed: false,
-      sums: NOTHING,
-      result: "No vote is compared yet",
-    }));
+    const added = add
+      .filter((index) => !known.has(index))
+      .map((index) => ({
+        index,
+        since_ms: nowMs,
+        slashed: false,
+        sums: NOTHING,
+        result: "No vote is compared yet",
+      }));
     this.#watched = [...kept, ...added].sort((a, b) => Number(a.index) - Number(b.index));
     return { validators: this.#watched };
   }

@@ -97,9 +97,16 @@ export const SCENARIOS = {
       last_error: "connection refused",
     });
     world.alerts.push(
-      alert({ code: "beacon_node_down", url: "http://nas.local:5052", outdated: false, state: "silent" }, "warning", null, START_MS - 51 * MINUTE),
+      alert(
+        { code: "beacon_node_down", url: "http://nas.local:5052", outdated: false, state: "silent" },
+        "warning",
+        null,
+        START_MS - 51 * MINUTE,
+      ),
     );
-    world.alerts.push(alert({ code: "relay_only", seat: 3, name: "Priya" }, "info", first(world), START_MS - 95 * MINUTE));
+    world.alerts.push(
+      alert({ code: "relay_only", seat: 3, name: "Priya" }, "info", first(world), START_MS - 95 * MINUTE),
+    );
   },
   guild: (world: World) => {
     world.clusters = [guild()];
@@ -128,7 +135,14 @@ export const SCENARIOS = {
   refusing: (world: World) => {
     const reason = "the signing history is damaged";
     for (const cluster of world.clusters) cluster.refuses = reason;
-    world.alerts.push(alert({ code: "not_signing", here: 4, needed: 3, missing: [], reason }, "critical", first(world), START_MS - 7 * MINUTE));
+    world.alerts.push(
+      alert(
+        { code: "not_signing", here: 4, needed: 3, missing: [], reason },
+        "critical",
+        first(world),
+        START_MS - 7 * MINUTE,
+      ),
+    );
   },
   release: (world: World) => {
     world.updates = RELEASE;
@@ -153,8 +167,20 @@ export const SCENARIOS = {
   },
   "keys-changing": (world: World) => {
     past(world);
-    const effect = ["Operator 4 leaves.", "One new operator joins.", "Needed to sign: 3 of 4 operators before, 3 of 4 after.", "Any 3 operators together can then take the full key."];
-    const change = { cluster: first(world) ?? "", leaving: [4], effect, needs_contact: false, is_newcomer: false, shares_to_destroy: 2 };
+    const effect = [
+      "Operator 4 leaves.",
+      "One new operator joins.",
+      "Needed to sign: 3 of 4 operators before, 3 of 4 after.",
+      "Any 3 operators together can then take the full key.",
+    ];
+    const change = {
+      cluster: first(world) ?? "",
+      leaving: [4],
+      effect,
+      needs_contact: false,
+      is_newcomer: false,
+      shares_to_destroy: 2,
+    };
     world.forming = { organizer: true, stage: "agreeing", held: true, change };
   },
   defining: (world: World) => {
@@ -173,7 +199,13 @@ export const SCENARIOS = {
     forms(world, { organizer: true, stage: "gathering", held: true });
   },
   "unfit-seat": (world: World) => {
-    forms(world, { organizer: false, stage: "gathering", held: true, unreachable: true, failed: ["disk", "clock", "folder", "version", "reach"] });
+    forms(world, {
+      organizer: false,
+      stage: "gathering",
+      held: true,
+      unreachable: true,
+      failed: ["disk", "clock", "folder", "version", "reach"],
+    });
   },
   offline: (world: World) => {
     const problem =
@@ -220,11 +252,14 @@ export const SCENARIOS = {
     world.backedUp = false;
   },
   asked: (world: World) => {
-    for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: seat.number === 1 }));
+    for (const cluster of world.clusters)
+      cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: seat.number === 1 }));
     ACTS["tomas-dark"](world, START_MS - 3 * 24 * 60 * MINUTE);
   },
   thousands: (world: World) => {
-    world.clusters = [{ ...guild(), validators: Array.from({ length: 3_000 }, (_, index) => String(1_290_000 + index)) }];
+    world.clusters = [
+      { ...guild(), validators: Array.from({ length: 3_000 }, (_, index) => String(1_290_000 + index)) },
+    ];
     for (const cluster of world.clusters) cluster.hasDuties = false;
   },
   blind: (world: World) => {
@@ -236,7 +271,11 @@ export const SCENARIOS = {
     world.beacons = world.beacons.map((one) => ({ ...one, state: "other_network" }));
   },
   "second-network": (world: World) => {
-    world.leftOut.push({ folder: "9a51c2e0", reason: "your beacon node follows the network hoodi, but this cluster needs mainnet", cluster: "0x9a" });
+    world.leftOut.push({
+      folder: "9a51c2e0",
+      reason: "your beacon node follows the network hoodi, but this cluster needs mainnet",
+      cluster: "0x9a",
+    });
   },
   "on-mainnet": (world: World) => {
     [world.clusters, world.network] = [[], MAINNET];
@@ -271,9 +310,14 @@ export const SCENARIOS = {
     queued(world, { kind: "rest", validators: 2, amount: "32000000000", missing: "31000000000" });
   },
   "deposit-elsewhere": (world: World) => {
-    const [found, planned] = ["0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"];
+    const [found, planned] = [
+      "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359",
+      "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
+    ];
     queued(world, { kind: "elsewhere", validators: 2, found, planned });
-    world.alerts.push(alert({ code: "other_withdrawal_address", validators: 2, found, planned }, "critical", first(world), START_MS));
+    world.alerts.push(
+      alert({ code: "other_withdrawal_address", validators: 2, found, planned }, "critical", first(world), START_MS),
+    );
   },
   pending: (world: World) => {
     for (const cluster of world.clusters) [cluster.stage, cluster.deposited] = ["queued", true];
@@ -288,10 +332,19 @@ export const SCENARIOS = {
     }
   },
   withdrawing: (world: World) => {
-    world.stake.requests = [followed(1, { kind: "withdraw", validator: "1284310", amount: "500000000", target: null }, "queued", START_MS - 95 * MINUTE)];
+    world.stake.requests = [
+      followed(
+        1,
+        { kind: "withdraw", validator: "1284310", amount: "500000000", target: null },
+        "queued",
+        START_MS - 95 * MINUTE,
+      ),
+    ];
   },
   moving: (world: World) => {
-    world.stake.requests = [followed(1, { kind: "move", validator: SOLO, amount: null, target: "1284310" }, "queued", START_MS - 95 * MINUTE)];
+    world.stake.requests = [
+      followed(1, { kind: "move", validator: SOLO, amount: null, target: "1284310" }, "queued", START_MS - 95 * MINUTE),
+    ];
   },
   safe: (world: World) => {
     world.hasSafe = true;
@@ -307,11 +360,13 @@ export const SCENARIOS = {
   },
   "deposit-ready": (world: World) => {
     queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
-    for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
+    for (const cluster of world.clusters)
+      cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
   },
   lido: (world: World) => {
     queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
-    for (const cluster of world.clusters) cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
+    for (const cluster of world.clusters)
+      cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
     world.hasLido = true;
   },
   fees: (world: World) => {
@@ -333,11 +388,20 @@ export const SCENARIOS = {
     [world.awake, world.computer] = [{ kind: "held" }, { ...FINE, sleepMinutes: 20 }];
   },
   ssv: (world: World) => {
-    const terms = { operators: ["12", "220", "221", "223"], owner: "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed", nonce: null };
+    const terms = {
+      operators: ["12", "220", "221", "223"],
+      owner: "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
+      nonce: null,
+    };
     const made = created(terms, 2);
     const chain = registrationOf(made.shares, { days: 180, stake_eth: null });
     const checked = { file: made.file, shares: made.shares, remaining: 0, chain };
-    usesSsv(world, { operators: operatorsOf([12, 13, 220, 221]), made, checked, watched: watchedFor(terms.owner, START_MS - 4 * MINUTE) });
+    usesSsv(world, {
+      operators: operatorsOf([12, 13, 220, 221]),
+      made,
+      checked,
+      watched: watchedFor(terms.owner, START_MS - 4 * MINUTE),
+    });
   },
   "ssv-unregistered": (world: World) => {
     usesSsv(world, {});
@@ -392,7 +456,13 @@ export const SCENARIOS = {
   "clients-problem": (world: World) => {
     const clients = hasClients(world, "ready");
     const reason = `41 GiB are free in ${clients.folder}. That lasts for about 6 days.`;
-    world.clients = { ...clients, free_gib: 41, full_in_days: 6, confined: false, problems: [{ topic: "disk", severity: "critical", reason }] };
+    world.clients = {
+      ...clients,
+      free_gib: 41,
+      full_in_days: 6,
+      confined: false,
+      problems: [{ topic: "disk", severity: "critical", reason }],
+    };
     world.alerts.push(alert({ code: "clients_disk", reason }, "critical", null, START_MS - 30 * MINUTE));
   },
   slow: (world: World) => {

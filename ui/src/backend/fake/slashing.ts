@@ -39,7 +39,8 @@ export class FakeSigningHistory {
   }
 
   add({ path, confirmed }: SlashingImportRequest): SlashingImportReply {
-    if (path.includes("absent")) throw refusal("unreadable", `cannot read ${path}: No such file or directory (os error 2)`);
+    if (path.includes("absent"))
+      throw refusal("unreadable", `cannot read ${path}: No such file or directory (os error 2)`);
     if (path.includes("strange")) throw refusal("file_refused", `${path} has no validator of this cluster`);
     const [first] = this.#reach;
     if (first === undefined) throw refusal("file_refused", `${path} has no validator of this cluster`);
@@ -55,7 +56,11 @@ export class FakeSigningHistory {
 function refusal(code: "unwritable" | "unreadable" | "file_refused", details: string): Failure {
   const error: UiError = {
     code,
-    message: { unwritable: "The file could not be written.", unreadable: "The file could not be read.", file_refused: "The file was rejected. None of it was used." }[code],
+    message: {
+      unwritable: "The file could not be written.",
+      unreadable: "The file could not be read.",
+      file_refused: "The file was rejected. None of it was used.",
+    }[code],
     stake: "Nothing changed. The node continues as before.",
     remedy: {
       unwritable: "Choose another path. Existing files are never overwritten.",

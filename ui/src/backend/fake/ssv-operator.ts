@@ -6,9 +6,17 @@ const OWNER = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
 /** Operator with this number and these validators. `null`: it is not registered. */
 export function ssvOperator(number: number | null, validators = 0): SsvOperatorView {
-  const registered = { owner: OWNER, peers: 24, inbound_peers: 9, terms: { yearly_fee: "0.01", earnings: "0.0042", is_private: true } };
+  const registered = {
+    owner: OWNER,
+    peers: 24,
+    inbound_peers: 9,
+    terms: { yearly_fee: "0.01", earnings: "0.0042", is_private: true },
+  };
   return {
-    sentence: number === null ? "Your operator is not registered in SSV Network." : `You are operator ${number} of SSV Network, with ${validators} validators.`,
+    sentence:
+      number === null
+        ? "Your operator is not registered in SSV Network."
+        : `You are operator ${number} of SSV Network, with ${validators} validators.`,
     public_key: "LS0tLS1CRUdJTiBSU0EgUFVCTElDIEtFWS0tLS0t",
     number,
     validators,
@@ -24,8 +32,24 @@ export function askOperator(world: World, request: SsvOperatorRequest): SsvOpera
   const { public_key } = (world.ssvOperator ??= ssvOperator(null));
   if (request.action !== "prepare") return { public_key, transaction: null, settings: [] };
   const { change } = request;
-  const title = change.kind === "register" ? `Register a ${change.is_public ? "public" : "private"} operator for ${Number(change.yearly_fee) / 1e9} ETH a year` : "Change your operator";
+  const title =
+    change.kind === "register"
+      ? `Register a ${change.is_public ? "public" : "private"} operator for ${Number(change.yearly_fee) / 1e9} ETH a year`
+      : "Change your operator";
   const parts = [{ digits: "c9bbc9fa", meaning: "Function of SSV Network's contract" }];
   const to = "0x58410Bef803ECd7E63B23664C586A6DB72DAf59c";
-  return { public_key, transaction: { title, chain_id: 560_048, from: OWNER, from_safe: false, to, value_wei: "0", fee_unread: false, parts }, settings: [] };
+  return {
+    public_key,
+    transaction: {
+      title,
+      chain_id: 560_048,
+      from: OWNER,
+      from_safe: false,
+      to,
+      value_wei: "0",
+      fee_unread: false,
+      parts,
+    },
+    settings: [],
+  };
 }

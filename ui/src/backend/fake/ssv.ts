@@ -25,8 +25,20 @@ const EPOCH_MS = 384_000;
 const OWNER = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 const FOLDER = "/home/sam/ssv/ceremony-2026-11-21--14-02-07";
 
-const KINDS: Record<SsvTask["kind"], SsvTaskKind> = { operators: "operators", create: "make", split: "make", check: "check", watch: "watch" };
-const STEPS: Record<SsvTask["kind"], SsvStep> = { operators: "chain", create: "ceremony", split: "keystores", check: "chain", watch: "chain" };
+const KINDS: Record<SsvTask["kind"], SsvTaskKind> = {
+  operators: "operators",
+  create: "make",
+  split: "make",
+  check: "check",
+  watch: "watch",
+};
+const STEPS: Record<SsvTask["kind"], SsvStep> = {
+  operators: "chain",
+  create: "ceremony",
+  split: "keystores",
+  check: "chain",
+  watch: "chain",
+};
 
 /** Operators with the most validators. The first two have one account. */
 const LARGEST: SsvOperator[] = [12, 13, 220, 221, 223, 224, 230].map((number, place) => ({
@@ -65,7 +77,8 @@ export class FakeSsv {
   }
 
   start({ task }: SsvStartRequest): SsvReply {
-    if (this.show().running !== null) throw new Failure(problem("Your node is working on another task for SSV Network.", "Wait until it is finished."));
+    if (this.show().running !== null)
+      throw new Failure(problem("Your node is working on another task for SSV Network.", "Wait until it is finished."));
     const { operators, made, checked, watched } = this.#reply;
     const kind = KINDS[task.kind];
     this.#reply = {
@@ -86,10 +99,15 @@ export class FakeSsv {
   }
 
   #result(task: SsvTask): Partial<SsvReply> {
-    const failed = (error: UiError, retryMs: number | null = null): Partial<SsvReply> => ({ failed: { task: KINDS[task.kind], error, retry_ms: retryMs } });
+    const failed = (error: UiError, retryMs: number | null = null): Partial<SsvReply> => ({
+      failed: { task: KINDS[task.kind], error, retry_ms: retryMs },
+    });
     switch (task.kind) {
       case "operators":
-        if (!this.hasClient()) return failed(problem("No execution client is set, so your node cannot read SSV Network.", "Set its address."));
+        if (!this.hasClient())
+          return failed(
+            problem("No execution client is set, so your node cannot read SSV Network.", "Set its address."),
+          );
         return { operators: operatorsOf(task.numbers) };
       case "create":
         return { made: created(task.registration, task.ceremony.validators) };
@@ -114,12 +132,19 @@ export function operatorsOf(numbers: number[]): SsvOperators {
   const found = numbers.length === 0 ? LARGEST : LARGEST.filter(({ number }) => numbers.includes(number));
   const fits = [4, 7, 10, 13].includes(numbers.length);
   const unusable =
-    numbers.length === 0 ? null
-    : unknown !== undefined ? `Operator ${unknown} is not part of the network. Check the number.`
-    : fits ? null
-    : `A validator has 4, 7, 10 or 13 operators, not ${numbers.length}.`;
+    numbers.length === 0
+      ? null
+      : unknown !== undefined
+        ? `Operator ${unknown} is not part of the network. Check the number.`
+        : fits
+          ? null
+          : `A validator has 4, 7, 10 or 13 operators, not ${numbers.length}.`;
   const same = numbers.includes(12) && numbers.includes(13);
-  const warnings = same ? ["Operators 12 and 13 belong to one account. If they fail together, the validator stops. Choose operators of other accounts."] : [];
+  const warnings = same
+    ? [
+        "Operators 12 and 13 belong to one account. If they fail together, the validator stops. Choose operators of other accounts.",
+      ]
+    : [];
   return { requested: numbers, found, unusable, needed: fits ? Math.ceil((numbers.length * 2) / 3) : null, warnings };
 }
 
@@ -137,7 +162,16 @@ export function registrationOf({ owner, validators }: SsvShares, { days, stake_e
     { digits: "5e".repeat(1_824), meaning: "Validator keys, operators, encrypted key shares and the current balance" },
   ];
   const title = "Register validators in SSV Network";
-  const transaction = { title, chain_id: 560_048, from: owner, from_safe: false, to: contract, value_wei: "84200000000000000", fee_unread: false, parts };
+  const transaction = {
+    title,
+    chain_id: 560_048,
+    from: owner,
+    from_safe: false,
+    to: contract,
+    value_wei: "84200000000000000",
+    fee_unread: false,
+    parts,
+  };
   return { contract, value: "0.0842", days, lacks_ether: false, stake, warnings: [], transaction };
 }
 
@@ -148,7 +182,12 @@ function operatorsIn({ operators }: SsvTerms): number[] {
 /** Result of a key ceremony. */
 export function created(terms: SsvTerms, validators: number): SsvMade {
   const ceremony = { folder: FOLDER, deposit: `${FOLDER}/deposit_data.json` };
-  return { file: `${FOLDER}/keyshares.json`, ceremony, shares: sharesOf(operatorsIn(terms), terms.owner, validators), warnings: [] };
+  return {
+    file: `${FOLDER}/keyshares.json`,
+    ceremony,
+    shares: sharesOf(operatorsIn(terms), terms.owner, validators),
+    warnings: [],
+  };
 }
 
 function split(terms: SsvTerms, file: string): SsvMade {
@@ -159,10 +198,22 @@ function split(terms: SsvTerms, file: string): SsvMade {
 function hindrance({ history, ran_in_ssv_network = false }: SsvKeys, nowMs: number): [UiError, number | null] | null {
   if (ran_in_ssv_network) return null;
   if (history === null) {
-    return [problem("A validator has signed before, but its slashing protection file is missing.", "Stop the program that ran it, and export the file there."), null];
+    return [
+      problem(
+        "A validator has signed before, but its slashing protection file is missing.",
+        "Stop the program that ran it, and export the file there.",
+      ),
+      null,
+    ];
   }
   if (!history.includes("recent")) return null;
-  return [problem("The validator 0x8d30…9a87 has signed a short time ago.", "Stop every program that signs for it, permanently."), nowMs + 2 * EPOCH_MS];
+  return [
+    problem(
+      "The validator 0x8d30…9a87 has signed a short time ago.",
+      "Stop every program that signs for it, permanently.",
+    ),
+    nowMs + 2 * EPOCH_MS,
+  ];
 }
 
 /** State of two validators: one attests, and one waits. */
@@ -173,7 +224,17 @@ export function watchedFor(subject: string, nowMs: number): SsvWatched {
     at_ms: nowMs,
     clusters: [
       { ...cluster, balance: "0.0213 ETH", state: "low", runway_days: 19, deposit: ["0.0629", 180] },
-      { ...cluster, operators: [12, 13, 220, 230], left: [230], validators: 1, stake_eth: 32, balance: "0.0842 ETH", state: "funded", runway_days: 164, deposit: ["0.0071", 180] },
+      {
+        ...cluster,
+        operators: [12, 13, 220, 230],
+        left: [230],
+        validators: 1,
+        stake_eth: 32,
+        balance: "0.0842 ETH",
+        state: "funded",
+        runway_days: 164,
+        deposit: ["0.0071", 180],
+      },
     ],
     more_clusters: 0,
     ignored: [],
@@ -188,5 +249,11 @@ export function watchedFor(subject: string, nowMs: number): SsvWatched {
 }
 
 function problem(message: string, remedy: string): UiError {
-  return { code: "not_ready", message, stake: "Nothing was registered, and nothing was sent to the chain.", remedy, details: null };
+  return {
+    code: "not_ready",
+    message,
+    stake: "Nothing was registered, and nothing was sent to the chain.",
+    remedy,
+    details: null,
+  };
 }

@@ -66,7 +66,10 @@ export class FakeStake {
     return {
       pubkey: pubkeyOf(index),
       index,
-      summary: index === COMPOUNDING ? "34.25 ETH. Its rewards compound." : "32.0041 ETH. Everything above 32 ETH is paid out to the withdrawal address.",
+      summary:
+        index === COMPOUNDING
+          ? "34.25 ETH. Its rewards compound."
+          : "32.0041 ETH. Everything above 32 ETH is paid out to the withdrawal address.",
       withdrawal_address: ADDRESS,
       pending: this.#requestsOf(index).flatMap(pendingOf),
       actions,
@@ -79,10 +82,19 @@ export class FakeStake {
     const order = { ...request, validator: this.#indexOf(request.validator) };
     const cluster = order.kind === "deposit" ? this.world.clusters[0] : undefined;
     const others = (cluster?.said ?? []).filter((word) => cluster?.seats.find(({ me }) => me)?.number !== word.seat);
-    const warnings = others.map(() => "Maya has announced this deposit. Call them first, because a second deposit cannot be taken back.");
+    const warnings = others.map(
+      () => "Maya has announced this deposit. Call them first, because a second deposit cannot be taken back.",
+    );
     const refusal = this.#refusal(order.kind, order.validator) ?? (anyway ? undefined : warnings[0]);
     if (refusal !== undefined) throw refused(refusal);
-    const reply = { title: titleOf(order), effects: effectsOf(order), warnings, hash: JSON.stringify(order), request: null, transaction: null };
+    const reply = {
+      title: titleOf(order),
+      effects: effectsOf(order),
+      warnings,
+      hash: JSON.stringify(order),
+      request: null,
+      transaction: null,
+    };
     if (seen === null) return reply;
     if (seen !== reply.hash) throw refused("The transaction has changed since you read its explanation. Start again.");
     this.#lastId += 1;
@@ -92,13 +104,18 @@ export class FakeStake {
   }
 
   report({ request: id, result }: ReportStakeRequest): StakeView {
-    const { stake, clusters: [cluster] } = this.world;
+    const {
+      stake,
+      clusters: [cluster],
+    } = this.world;
     const found = stake.requests.find((one) => one.id === id);
     if (found === undefined) throw refused("The node follows no transaction with this number.");
-    if (result.kind === "sent") this.#store(stake.requests.map((one) => (one === found ? { ...at(one, "sent"), hash: result.hash } : one)));
+    if (result.kind === "sent")
+      this.#store(stake.requests.map((one) => (one === found ? { ...at(one, "sent"), hash: result.hash } : one)));
     if (result.kind === "not_sent") {
       const left = stake.requests.filter((one) => one !== found);
-      if (cluster !== undefined && found.kind === "deposit" && !left.some(blocksAnother)) announce(cluster, { cluster: cluster.id, progress: "not_made" }, 0);
+      if (cluster !== undefined && found.kind === "deposit" && !left.some(blocksAnother))
+        announce(cluster, { cluster: cluster.id, progress: "not_made" }, 0);
       this.#store(left);
     }
     return this.world.stake;
@@ -124,15 +141,21 @@ export class FakeStake {
     const requests = this.#requestsOf(index);
     const earlier = requests.find((one) => one.kind === kind && blocksAnother(one));
     if (earlier !== undefined) return `An earlier transaction is on its way: ${earlier.title}. ${earlier.text}`;
-    if (requests.some((one) => one.kind === "move" && !blocksAnother(one))) return "This validator exits or has exited.";
+    if (requests.some((one) => one.kind === "move" && !blocksAnother(one)))
+      return "This validator exits or has exited.";
     const withdraws = requests.some((one) => one.kind === "withdraw" && one.stage === "queued");
-    if (withdraws && kind === "force_exit") return "A partial withdrawal of this validator is waiting. Try again when it is paid.";
+    if (withdraws && kind === "force_exit")
+      return "A partial withdrawal of this validator is waiting. Try again when it is paid.";
     const reasons: Partial<Record<StakeKind, string>> =
       index === COMPOUNDING
-        ? { compound: "The rewards of this validator already compound.", move: "The rewards of the target validator do not compound. Switch it to compounding first." }
+        ? {
+            compound: "The rewards of this validator already compound.",
+            move: "The rewards of the target validator do not compound. Switch it to compounding first.",
+          }
         : {
             add: "This validator has its full stake, so the chain would pay it out again. Switch to compounding first.",
-            withdraw: "The rewards of this validator do not compound. The chain pays out everything above 32 ETH by itself.",
+            withdraw:
+              "The rewards of this validator do not compound. The chain pays out everything above 32 ETH by itself.",
           };
     return reasons[kind] ?? null;
   }
@@ -146,7 +169,9 @@ export class FakeWallet {
 
   sign(): Promise<WalletResult> {
     return new Promise((end) => {
-      const stop = this.clock.after(5_000, () => { end({ kind: "sent", hash: `0x${"7c1e40b9".repeat(8)}` }); });
+      const stop = this.clock.after(5_000, () => {
+        end({ kind: "sent", hash: `0x${"7c1e40b9".repeat(8)}` });
+      });
       this.#cancel = () => {
         stop();
         end({ kind: "not_sent" });
@@ -160,12 +185,28 @@ export class FakeWallet {
 }
 
 export function followed(id: number, order: Order, stage: RequestStage, atMs: number): FollowedRequest {
-  return at({ id, kind: order.kind, validator: pubkeyOf(order.validator), title: titleOf(order), at_ms: atMs, stage, text: "", until_ms: null, hash: null }, stage);
+  return at(
+    {
+      id,
+      kind: order.kind,
+      validator: pubkeyOf(order.validator),
+      title: titleOf(order),
+      at_ms: atMs,
+      stage,
+      text: "",
+      until_ms: null,
+      hash: null,
+    },
+    stage,
+  );
 }
 
 /** Moves every request to its next stage. */
 export function advanceRequests(world: World): void {
-  world.stake = { ...world.stake, requests: world.stake.requests.map((one) => at(one, STAGES[STAGES.indexOf(one.stage) + 1] ?? one.stage)) };
+  world.stake = {
+    ...world.stake,
+    requests: world.stake.requests.map((one) => at(one, STAGES[STAGES.indexOf(one.stage) + 1] ?? one.stage)),
+  };
 }
 
 function at(request: FollowedRequest, stage: RequestStage): FollowedRequest {
@@ -180,7 +221,10 @@ function at(request: FollowedRequest, stage: RequestStage): FollowedRequest {
 function pendingOf({ kind, until_ms: untilMs }: FollowedRequest): PendingChange[] {
   if (untilMs === null) return [];
   if (kind === "withdraw") return [{ text: "A withdrawal of 0.5 ETH waits in the queue.", until_ms: untilMs }];
-  const moves = [{ text: "Its duties end.", until_ms: untilMs }, { text: `Its stake moves to validator ${COMPOUNDING}.`, until_ms: untilMs + 27 * HOUR_MS }];
+  const moves = [
+    { text: "Its duties end.", until_ms: untilMs },
+    { text: `Its stake moves to validator ${COMPOUNDING}.`, until_ms: untilMs + 27 * HOUR_MS },
+  ];
   return kind === "move" ? moves : [];
 }
 
@@ -199,13 +243,29 @@ function titleOf({ kind, validator, amount, target }: Order): string {
 function effectsOf({ kind, validator, amount, target }: Order): string[] {
   const money = amountIn("hoodi", amount ?? ETH);
   const [sender, permanent] = [`The account ${ADDRESS} must send this transaction.`, "This is permanent."];
-  const pays = [`${money} go from your wallet to validator ${validator}. You cannot take a deposit back.`, "Any account can send this transaction."];
+  const pays = [
+    `${money} go from your wallet to validator ${validator}. You cannot take a deposit back.`,
+    "Any account can send this transaction.",
+  ];
   return {
     deposit: pays,
     add: pays,
-    compound: ["Rewards stay in the validator and earn too. Nothing is paid out below 2048 ETH, unless you withdraw it.", permanent, sender],
-    withdraw: [`${money} go from validator ${validator} to its withdrawal address ${ADDRESS}.`, "Until then, the validator cannot exit.", sender],
-    force_exit: [`Validator ${validator} ends. Its 32.0041 ETH go to its withdrawal address ${ADDRESS}.`, "Until its duties end, each missed one still costs a little.", permanent, sender],
+    compound: [
+      "Rewards stay in the validator and earn too. Nothing is paid out below 2048 ETH, unless you withdraw it.",
+      permanent,
+      sender,
+    ],
+    withdraw: [
+      `${money} go from validator ${validator} to its withdrawal address ${ADDRESS}.`,
+      "Until then, the validator cannot exit.",
+      sender,
+    ],
+    force_exit: [
+      `Validator ${validator} ends. Its 32.0041 ETH go to its withdrawal address ${ADDRESS}.`,
+      "Until its duties end, each missed one still costs a little.",
+      permanent,
+      sender,
+    ],
     move: [`Validator ${validator} ends, and 32 ETH move to validator ${target ?? ""}.`, permanent, sender],
   }[kind];
 }
@@ -216,7 +276,12 @@ function transactionOf(order: Order, hasSafe: boolean): Transaction {
   const key = { digits: pubkeyOf(validator).slice(2), meaning: "Public key of the validator" };
   const last = consolidates
     ? { digits: pubkeyOf(target ?? validator).slice(2), meaning: "Public key of the validator that gets the stake" }
-    : { digits: BigInt(amount ?? 0).toString(16).padStart(16, "0"), meaning: `Amount: ${amount ?? 0} Gwei` };
+    : {
+        digits: BigInt(amount ?? 0)
+          .toString(16)
+          .padStart(16, "0"),
+        meaning: `Amount: ${amount ?? 0} Gwei`,
+      };
   return {
     title: titleOf(order),
     chain_id: 560_048,
@@ -230,5 +295,11 @@ function transactionOf(order: Order, hasSafe: boolean): Transaction {
 }
 
 function refused(remedy: string): Failure {
-  return new Failure({ code: "value_refused", message: "Hearth does not prepare this transaction.", stake: "Nothing was sent. Your stake is unchanged.", remedy, details: null });
+  return new Failure({
+    code: "value_refused",
+    message: "Hearth does not prepare this transaction.",
+    stake: "Nothing was sent. Your stake is unchanged.",
+    remedy,
+    details: null,
+  });
 }

@@ -11,13 +11,25 @@ export function trends({ validators, seats, stage }: FakeCluster, each: boolean,
   if (stage !== "active") return { days: [], operators: [], validators: [], validators_since_ms: null };
   const today = nowMs - (nowMs % DAY_MS);
   const last = (days: number): number[] => Array.from({ length: days }, (_, index) => days - 1 - index);
-  const gwei = (ago: number): number => Math.round(validators.length * DAILY * (ago === 0 ? 0.4 : 1 + Math.sin(ago * 1.7) / 12)) + (ago === 11 ? 4_700_000 : 0);
+  const gwei = (ago: number): number =>
+    Math.round(validators.length * DAILY * (ago === 0 ? 0.4 : 1 + Math.sin(ago * 1.7) / 12)) +
+    (ago === 11 ? 4_700_000 : 0);
   const figures = validators.map((index, at) => {
     const missed = (at * 7) % 23;
-    return { index, balance: String(32_010_700_000 + (at % 9) * 130_000), earned: 90 * DAILY - missed * 15_839, done: 6_750 - missed, missed };
+    return {
+      index,
+      balance: String(32_010_700_000 + (at % 9) * 130_000),
+      earned: 90 * DAILY - missed * 15_839,
+      done: 6_750 - missed,
+      missed,
+    };
   });
   return {
-    days: last(90).map((ago) => ({ from_ms: today - ago * DAY_MS, since_ms: today - ago * DAY_MS, earned: { gwei: gwei(ago), withdrawn: "0", moved: "0", deposited: "0", unknown_hours: 0 } })),
+    days: last(90).map((ago) => ({
+      from_ms: today - ago * DAY_MS,
+      since_ms: today - ago * DAY_MS,
+      earned: { gwei: gwei(ago), withdrawn: "0", moved: "0", deposited: "0", unknown_hours: 0 },
+    })),
     operators: last(30).flatMap((ago) =>
       seats.map(({ number, rtt_ms: rtt }) => ({
         from_ms: today - ago * DAY_MS,

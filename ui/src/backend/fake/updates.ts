@@ -32,7 +32,9 @@ export const RELEASE: UpdatesView = {
     has_next_fork: false,
     installation: { kind: "by_itself" },
   },
-  operators: UP_TO_DATE.operators.map((one) => (one.number === 4 ? { ...one, program: "charon v1.2.0", fits: "too_old" } : one)),
+  operators: UP_TO_DATE.operators.map((one) =>
+    one.number === 4 ? { ...one, program: "charon v1.2.0", fits: "too_old" } : one,
+  ),
 };
 
 /** The same after a package manager has installed it. */

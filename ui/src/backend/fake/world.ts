@@ -177,7 +177,20 @@ export class World {
       seq: this.seq,
       at_ms: nowMs,
       slot: this.network === null ? null : slotAt(this.network, nowMs),
-      node: { version: "0.1.0", mode: "always_on", state: this.node, started_ms: START_MS - 3 * 86_400_000, quiet: false, incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null }, awake: this.awake, restart: restartTime(this.clusters, this.network, nowMs), updates: this.updates, clients: this.clients, stake: this.stake, ...(this.ssvOperator === null ? {} : { ssv_operator: this.ssvOperator }) },
+      node: {
+        version: "0.1.0",
+        mode: "always_on",
+        state: this.node,
+        started_ms: START_MS - 3 * 86_400_000,
+        quiet: false,
+        incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null },
+        awake: this.awake,
+        restart: restartTime(this.clusters, this.network, nowMs),
+        updates: this.updates,
+        clients: this.clients,
+        stake: this.stake,
+        ...(this.ssvOperator === null ? {} : { ssv_operator: this.ssvOperator }),
+      },
       network: this.network,
       beacons: this.beacons.map((one) => ({
         ...one,
@@ -201,7 +214,10 @@ export class World {
 
   #alerts(): Alert[] {
     const muted = (code: string): boolean => this.telling.muted.includes(code);
-    return this.alerts.map((one) => ({ ...one, rests: one.rests ?? (muted(one.kind.code) ? { kind: "muted" } : null) }));
+    return this.alerts.map((one) => ({
+      ...one,
+      rests: one.rests ?? (muted(one.kind.code) ? { kind: "muted" } : null),
+    }));
   }
 
   duties(nowMs: number): DutyRecord[] {
@@ -250,13 +266,21 @@ export class World {
       diversity: diversityOf(cluster),
       health: { flame: "ash", sentence: "", here: 0, spare: 0 },
     };
-    return { ...view, health: judge(this.node, view, this.#alerts().filter((a) => a.cluster === null || a.cluster === view.id)) };
+    return {
+      ...view,
+      health: judge(
+        this.node,
+        view,
+        this.#alerts().filter((a) => a.cluster === null || a.cluster === view.id),
+      ),
+    };
   }
 
   #seat(cluster: FakeCluster, seat: OperatorStatus, nowMs: number): OperatorStatus {
     const away = cluster.awaySinceMs.get(seat.number);
     if (seat.number === cluster.silent) return { ...seat, state: "not_signing", last_seen_ms: nowMs - 800 };
-    if (away !== undefined) return { ...seat, state: "dark", path: "none", rtt_ms: null, last_seen_ms: away, chain: "offline" };
+    if (away !== undefined)
+      return { ...seat, state: "dark", path: "none", rtt_ms: null, last_seen_ms: away, chain: "offline" };
     if (seat.me) return seat;
     const wobble = Math.round(Math.sin(nowMs / 9_000 + seat.number) * 6);
     return { ...seat, rtt_ms: seat.rtt_ms === null ? null : seat.rtt_ms + wobble, last_seen_ms: nowMs - 800 };
@@ -281,7 +305,16 @@ function mark(duty: DutyRecord): DutyMark {
 }
 
 export function beacon(url: string, version: string, latency_ms: number): BeaconView {
-  return { url, version, execution_client: "Geth", state: "ready", head_slot: null, latency_ms, head_delay_ms: 640, last_error: null };
+  return {
+    url,
+    version,
+    execution_client: "Geth",
+    state: "ready",
+    head_slot: null,
+    latency_ms,
+    head_delay_ms: 640,
+    last_error: null,
+  };
 }
 
 export function seat(number: number, nickname: string | null, more: Partial<OperatorStatus> = {}): OperatorStatus {
@@ -303,7 +336,10 @@ export function seat(number: number, nickname: string | null, more: Partial<Oper
     backup: more.client === undefined || more.client === "hearth" ? "tested" : "not_reported",
     asks_change: false,
     misfit: null,
-    condition: more.client === undefined || more.client === "hearth" ? condition(number === 1 ? { disk: "full in 3 days", alerts: "disk low" } : {}) : null,
+    condition:
+      more.client === undefined || more.client === "hearth"
+        ? condition(number === 1 ? { disk: "full in 3 days", alerts: "disk low" } : {})
+        : null,
     contradicted_ms: null,
     dependencies: [],
     managed_clients: [],
@@ -320,22 +356,42 @@ export function friends(): FakeCluster {
       seat(1, "Maya", {
         rtt_ms: 38,
         clock_offset_ms: 12,
-        dependencies: partsOf("reported", { consensus_client: "Lighthouse", execution_client: "Nethermind", provider: "Telekom", country: "DE" }),
+        dependencies: partsOf("reported", {
+          consensus_client: "Lighthouse",
+          execution_client: "Nethermind",
+          provider: "Telekom",
+          country: "DE",
+        }),
       }),
       seat(2, "Sam", {
         me: true,
         rtt_ms: null,
         clock_offset_ms: null,
         last_seen_ms: null,
-        dependencies: partsOf("measured", { consensus_client: "Lighthouse", execution_client: "Geth", node_program: "hearth 0.1.0", signer: "Hearth", system: "Linux" }),
+        dependencies: partsOf("measured", {
+          consensus_client: "Lighthouse",
+          execution_client: "Geth",
+          node_program: "hearth 0.1.0",
+          signer: "Hearth",
+          system: "Linux",
+        }),
       }),
       seat(3, "Priya", {
         rtt_ms: 64,
         path: "relay",
         clock_offset_ms: -31,
-        dependencies: partsOf("reported", { consensus_client: "Nimbus", execution_client: "Besu", provider: "Vodafone" }),
+        dependencies: partsOf("reported", {
+          consensus_client: "Nimbus",
+          execution_client: "Besu",
+          provider: "Vodafone",
+        }),
       }),
-      seat(4, "Tomás", { rtt_ms: 22, client: "charon", version: "v1.6.2", dependencies: partsOf("measured", { node_program: "charon v1.6.2" }) }),
+      seat(4, "Tomás", {
+        rtt_ms: 22,
+        client: "charon",
+        version: "v1.6.2",
+        dependencies: partsOf("measured", { node_program: "charon v1.6.2" }),
+      }),
     ],
     validators: ["1284310", "1284311"],
     stage: "active",
@@ -388,7 +444,12 @@ export function facts(cluster: FakeCluster): ClusterReply {
       exit_ms: null,
       paid_out: false,
       index,
-      stage: cluster.stage === "unknown" || (cluster.stage === "queued" && cluster.deposited !== true) ? "not_deposited" : cluster.stage === "queued" ? "pending" : "active",
+      stage:
+        cluster.stage === "unknown" || (cluster.stage === "queued" && cluster.deposited !== true)
+          ? "not_deposited"
+          : cluster.stage === "queued"
+            ? "pending"
+            : "active",
       activation_ms: cluster.stage === "queued" && cluster.deposited === true ? START_MS + 31 * 3_600_000 : null,
       fee_recipient: cluster.feeRecipient ?? "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
       withdrawal_address: "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",

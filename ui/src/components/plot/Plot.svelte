@@ -4,7 +4,21 @@
   import { linePath, ticks, type Point } from "./scale";
 
   /** Values over time, as bars or as a line for each series. The pointer and the arrow keys show a value, and screen readers get a table. */
-  let { label, series, points, from, until, stepMs, unit, time, lines = false, height = 150, covers = [0], since, onopen }: {
+  let {
+    label,
+    series,
+    points,
+    from,
+    until,
+    stepMs,
+    unit,
+    time,
+    lines = false,
+    height = 150,
+    covers = [0],
+    since,
+    onopen,
+  }: {
     label: string;
     series: readonly string[];
     points: readonly Point[];
@@ -45,16 +59,21 @@
     const starts = Array.from({ length: Math.ceil((until - from) / every) }, (_, index) => from + index * every);
     return starts.filter((ms) => middle(ms) < width - room / 2 + 15);
   });
-  const tint = (index: number): string => (series.length === 1 ? "var(--accent)" : `var(--operator-${(index % 7) + 1})`);
+  const tint = (index: number): string =>
+    series.length === 1 ? "var(--accent)" : `var(--operator-${(index % 7) + 1})`;
   const facts = ({ values, note }: Point): string[] => [
-    ...values.map((value, index) => (series.length === 1 ? written(value) : `${series[index] ?? ""}: ${written(value)}`)),
+    ...values.map((value, index) =>
+      series.length === 1 ? written(value) : `${series[index] ?? ""}: ${written(value)}`,
+    ),
     ...(note === undefined ? [] : [note]),
   ];
   const at = $derived(Math.min(chosen ?? Infinity, points.length - 1));
   const point = $derived(points[at]);
 
   function onpointermove({ clientX, currentTarget }: PointerEvent & { currentTarget: HTMLElement }): void {
-    const distances = points.map((one) => Math.abs(middle(one.at) + currentTarget.getBoundingClientRect().left - clientX));
+    const distances = points.map((one) =>
+      Math.abs(middle(one.at) + currentTarget.getBoundingClientRect().left - clientX),
+    );
     chosen = distances.indexOf(Math.min(...distances));
   }
   function open(): void {
@@ -93,10 +112,18 @@
       onblur={() => (chosen = null)}
     >
       <svg aria-hidden="true">
-        {#if chosen !== null}<rect class="chosen" x={x(point.at)} y={TOP} width={Math.max(1, stepWidth)} height={y(low) - TOP} />{/if}
+        {#if chosen !== null}<rect
+            class="chosen"
+            x={x(point.at)}
+            y={TOP}
+            width={Math.max(1, stepWidth)}
+            height={y(low) - TOP}
+          />{/if}
         {#each levels as level (level)}
           <line x1={left} x2={width} y1={y(level)} y2={y(level)} />
-          <text x={left - 6} y={y(level) + 4} text-anchor="end">{level === high ? written(level) : digits.format(level)}</text>
+          <text x={left - 6} y={y(level) + 4} text-anchor="end">
+            {level === high ? written(level) : digits.format(level)}
+          </text>
         {/each}
         {#each dates as ms (ms)}<text x={middle(ms)} y={height - 4} text-anchor="middle">{time(ms)}</text>{/each}
         {#if since !== undefined}
@@ -104,13 +131,23 @@
           <text x={x(since.at) + 4} y={y(low) - 4}>{since.label}</text>
         {/if}
         {#each series, index}
-          {#if lines}<path d={linePath(points, index, stepMs, (ms, value) => `${middle(ms)} ${y(value)}`)} stroke={tint(index)} stroke-dasharray={DASHES[index % 4]} />{/if}
+          {#if lines}<path
+              d={linePath(points, index, stepMs, (ms, value) => `${middle(ms)} ${y(value)}`)}
+              stroke={tint(index)}
+              stroke-dasharray={DASHES[index % 4]}
+            />{/if}
           {#each points as { at: ms, values, dip } (ms)}
             {@const value = values[index] ?? null}
             {#if value !== null && lines}
               <circle cx={middle(ms)} cy={y(value)} r="2" fill={tint(index)} />
             {:else if value !== null}
-              <rect x={x(ms) + stepWidth / 8} width={(stepWidth * 3) / 4} y={Math.min(y(value), y(0) - 1)} height={Math.max(1, Math.abs(y(value) - y(0)))} fill={dip === true ? "var(--warn)" : tint(index)} />
+              <rect
+                x={x(ms) + stepWidth / 8}
+                width={(stepWidth * 3) / 4}
+                y={Math.min(y(value), y(0) - 1)}
+                height={Math.max(1, Math.abs(y(value) - y(0)))}
+                fill={dip === true ? "var(--warn)" : tint(index)}
+              />
             {/if}
           {/each}
         {/each}
@@ -125,17 +162,33 @@
     {#if series.length > 1}
       <ul class="row small" aria-hidden="true">
         {#each series as name, index (index)}
-          <li><svg width="26" height="8"><path d="M0 4H26" stroke={tint(index)} stroke-dasharray={DASHES[index % 4]} /></svg> {name}</li>
+          <li>
+            <svg width="26" height="8">
+              <path d="M0 4H26" stroke={tint(index)} stroke-dasharray={DASHES[index % 4]} />
+            </svg>
+            {name}
+          </li>
         {/each}
       </ul>
     {/if}
     <div class="aside">
       <table>
         <caption>{label}</caption>
-        <thead><tr><th scope="col">{t("effect.period")}</th>{#each series as name, index (index)}<th scope="col">{name}</th>{/each}</tr></thead>
+        <thead>
+          <tr>
+            <th scope="col">{t("effect.period")}</th>{#each series as name, index (index)}<th scope="col">
+                {name}
+              </th>{/each}
+          </tr>
+        </thead>
         <tbody>
           {#each points as { at: ms, values, note } (ms)}
-            <tr><th scope="row">{time(ms)}</th>{#each values as value, index (index)}<td>{written(value)} {note ?? ""}</td>{/each}</tr>
+            <tr>
+              <th scope="row">{time(ms)}</th>{#each values as value, index (index)}<td>
+                  {written(value)}
+                  {note ?? ""}
+                </td>{/each}
+            </tr>
           {/each}
         </tbody>
       </table>

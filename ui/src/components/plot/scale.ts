@@ -12,7 +12,12 @@ export function ticks(low: number, high: number, steps: number): number[] {
 }
 
 /** Path of a series. It has a gap where a step has no value. */
-export function linePath(points: readonly Point[], series: number, stepMs: number, place: (at: number, value: number) => string): string {
+export function linePath(
+  points: readonly Point[],
+  series: number,
+  stepMs: number,
+  place: (at: number, value: number) => string,
+): string {
   let before = -Infinity;
   const parts = points.map(({ at, values }) => {
     const value = values[series] ?? null;

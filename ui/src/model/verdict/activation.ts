@@ -19,14 +19,20 @@ export function nextStep(cluster: ClusterView, { validators, nowMs }: Known): Ta
   });
   if (step.kind === "elsewhere") return [{ ...says(t("activation.elsewhere")), rank: "critical" }];
   if (step.kind === "unknown") return [says(t("activation.unknown"))];
-  if (step.kind === "settling") return [{ ...says(t("activation.settling")), ...(queue === null ? {} : { more: queueProgress(queue, nowMs) }) }];
+  if (step.kind === "settling")
+    return [{ ...says(t("activation.settling")), ...(queue === null ? {} : { more: queueProgress(queue, nowMs) }) }];
   if (step.kind === "complete") {
-    const first = Math.min(...validators.map((one) => (one.cluster === cluster.id ? (one.activation_ms ?? Infinity) : Infinity)));
-    if (first !== Infinity) return [says(t("activation.first", { when: when(first, nowMs), left: howLong(first - nowMs) }))];
+    const first = Math.min(
+      ...validators.map((one) => (one.cluster === cluster.id ? (one.activation_ms ?? Infinity) : Infinity)),
+    );
+    if (first !== Infinity)
+      return [says(t("activation.first", { when: when(first, nowMs), left: howLong(first - nowMs) }))];
     return [says(queue === null ? t("activation.waits") : queueProgress(queue, nowMs))];
   }
   const { mine, others } = announcements(cluster);
-  const taken = others.map(({ name, word }) => t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: when(word.at_ms, nowMs) }));
+  const taken = others.map(({ name, word }) =>
+    t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: when(word.at_ms, nowMs) }),
+  );
   if (mine?.made === true) taken.push(t("deposit.sent", { at: when(mine.at_ms, nowMs) }));
   if (taken.length > 0) return [says(taken.join(" "))];
   const due = says(step.kind === "rest" ? t("activation.rest") : t("activation.missing"), t("deposit.title"));

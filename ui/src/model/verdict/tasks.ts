@@ -33,7 +33,12 @@ export function tasksIn(known: Known): Task[] {
   const tasks = view.clusters.flatMap((cluster) => signing(cluster, known));
   if (forming !== null) {
     const text = forming.plan.name === "" ? t("plan.busyUnnamed") : t("verdict.forming", { name: forming.plan.name });
-    tasks.push(own(view.clusters.length > 0 ? "warning" : "note", text, { label: t("forming.goThere"), route: { name: "forming" } }));
+    tasks.push(
+      own(view.clusters.length > 0 ? "warning" : "note", text, {
+        label: t("forming.goThere"),
+        route: { name: "forming" },
+      }),
+    );
   }
   const choose = { label: t("checks.fixBeacon"), route: { name: "setup", step: "beacon" } } as const;
   const { state } = view.node;
@@ -41,8 +46,16 @@ export function tasksIn(known: Known): Task[] {
   const lacksBeacon = view.clusters.length > 0 && view.beacons.length === 0;
   if (state.kind === "starting" && view.beacons.some((one) => one.state === "other_network")) {
     tasks.push(own("critical", `${state.waiting_for.charAt(0).toUpperCase()}${state.waiting_for.slice(1)}.`, choose));
-  } else if (clients !== null && (lacksBeacon || (isOnTheWay(clients) && view.beacons.every((one) => one.state !== "ready")))) {
-    tasks.push(own(view.clusters.length > 0 ? "warning" : "note", clients.sentence, { label: t("ownClients.open"), route: CLIENTS_TAB }));
+  } else if (
+    clients !== null &&
+    (lacksBeacon || (isOnTheWay(clients) && view.beacons.every((one) => one.state !== "ready")))
+  ) {
+    tasks.push(
+      own(view.clusters.length > 0 ? "warning" : "note", clients.sentence, {
+        label: t("ownClients.open"),
+        route: CLIENTS_TAB,
+      }),
+    );
   } else if (lacksBeacon) {
     tasks.push(own("warning", t("beacons.none"), choose));
   }
@@ -51,10 +64,21 @@ export function tasksIn(known: Known): Task[] {
   tasks.push(...view.clusters.flatMap((cluster) => offline(cluster, known)), ...asked.slice(0, 1));
   for (const alert of view.alerts.filter((one) => isOpen(one) && !hasTask(one, known))) {
     const { severity, cluster, title } = alert;
-    tasks.push({ rank: severity === "critical" ? "critical" : "warning", cluster, text: `${title}.`, actions: [toAlerts(cluster)] });
+    tasks.push({
+      rank: severity === "critical" ? "critical" : "warning",
+      cluster,
+      text: `${title}.`,
+      actions: [toAlerts(cluster)],
+    });
   }
-  tasks.push(...view.clusters.filter((cluster) => !cluster.is_committee).flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]), ...asked.slice(1));
-  if (asks && asksAwake && view.node.awake.kind === "held") tasks.push(own("question", t("awake.question"), { label: t("verdict.decide"), dialog: "awake" }));
+  tasks.push(
+    ...view.clusters
+      .filter((cluster) => !cluster.is_committee)
+      .flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]),
+    ...asked.slice(1),
+  );
+  if (asks && asksAwake && view.node.awake.kind === "held")
+    tasks.push(own("question", t("awake.question"), { label: t("verdict.decide"), dialog: "awake" }));
   if (asks && view.clusters.some((cluster) => cluster.asks_disclosure && !cluster.is_committee)) {
     tasks.push(own("question", t("disclosure.askClients"), { label: t("verdict.decide"), dialog: "disclosure" }));
   }
@@ -65,7 +89,8 @@ export function tasksIn(known: Known): Task[] {
 function hasTask({ kind, cluster: id }: Alert, { view }: Known): boolean {
   const cluster = view.clusters.find((one) => one.id === id);
   if (cluster === undefined) return false;
-  if (kind.code === "operator_dark" || kind.code === "operator_not_signing") return missingOperators(cluster).some(({ number }) => number === kind.seat);
+  if (kind.code === "operator_dark" || kind.code === "operator_not_signing")
+    return missingOperators(cluster).some(({ number }) => number === kind.seat);
   return kind.code === "not_signing" ? isSilent(cluster) : kind.code === "change_requested";
 }
 
@@ -93,14 +118,20 @@ function signing(cluster: ClusterView, { view, nowMs }: Known): Task[] {
     const effect = health.flame !== "dark" ? "paused.running" : others >= needed ? "paused.online" : "paused.stopped";
     return [{ ...task, text: count(effect, others, { needed }), more: t("paused.reason", { reason }) }];
   }
-  const [missing, alert] = [missingOperators(cluster), view.alerts.find((one) => one.kind.code === "not_signing" && one.cluster === id)];
+  const [missing, alert] = [
+    missingOperators(cluster),
+    view.alerts.find((one) => one.kind.code === "not_signing" && one.cluster === id),
+  ];
   const lost = alert === undefined ? null : lostSince(alert.since_ms, nowMs, cluster, view.network);
   const since = alert === undefined ? t("stopped.title") : t("stopped.since", { ago: ago(alert.since_ms, nowMs) });
-  const text = missing.length === 0 ? since : `${since} ${t("stopped.waiting", { names: names(missing.map(operatorName)) })}`;
-  const cost = lost === null || view.network === null ? "" : t("stopped.lost", { amount: estimate(lost, view.network.coin) });
+  const text =
+    missing.length === 0 ? since : `${since} ${t("stopped.waiting", { names: names(missing.map(operatorName)) })}`;
+  const cost =
+    lost === null || view.network === null ? "" : t("stopped.lost", { amount: estimate(lost, view.network.coin) });
   // An alert with an action has its cause on this computer.
   const own = alert?.action ?? null;
-  const write = own === null && missing.length > 0 ? [{ label: t("note.copy"), copy: missingNote(missing, cluster, nowMs) }] : [];
+  const write =
+    own === null && missing.length > 0 ? [{ label: t("note.copy"), copy: missingNote(missing, cluster, nowMs) }] : [];
   return [{ ...task, text, more: own ?? `${cost} ${t("stopped.cost")}`.trim(), actions: [...write, ...task.actions] }];
 }
 
@@ -110,31 +141,56 @@ function offline(cluster: ClusterView, { view, nowMs }: Known): Task[] {
   if (isSilent(cluster) && cluster.refuses === null) return [];
   const spare = health.spare === 0 ? t("verdict.noSpare") : count("cluster.spare", health.spare);
   return missingOperators(cluster).flatMap((seat): Task[] => {
-    const alerts = view.alerts.filter((one) => one.cluster === id && "seat" in one.kind && one.kind.seat === seat.number && isOpen(one));
+    const alerts = view.alerts.filter(
+      (one) => one.cluster === id && "seat" in one.kind && one.kind.seat === seat.number && isOpen(one),
+    );
     if (stage === "exited" && alerts.length === 0) return [];
     const [name, { last_seen_ms: seenMs }] = [operatorTitle(seat), seat];
-    const away = seenMs === null ? t("verdict.offline", { name }) : t("verdict.offlineFor", { name, long: howLong(Math.max(60_000, nowMs - seenMs)) });
-    return [{
-      rank: alerts.some(({ severity }) => severity === "critical") ? "critical" : "warning",
-      cluster: id,
-      text: seat.state === "dark" ? away : t("verdict.silent", { name }),
-      ...(stage === "active" && ["lit", "low", "needs_you"].includes(health.flame) ? { more: spare } : {}),
-      actions: [{ label: t("note.copy"), copy: missingNote([seat], cluster, nowMs) }, opens(t("operators.replace"), "change-keys", cluster, seat.number)],
-    }];
+    const away =
+      seenMs === null
+        ? t("verdict.offline", { name })
+        : t("verdict.offlineFor", { name, long: howLong(Math.max(60_000, nowMs - seenMs)) });
+    return [
+      {
+        rank: alerts.some(({ severity }) => severity === "critical") ? "critical" : "warning",
+        cluster: id,
+        text: seat.state === "dark" ? away : t("verdict.silent", { name }),
+        ...(stage === "active" && ["lit", "low", "needs_you"].includes(health.flame) ? { more: spare } : {}),
+        actions: [
+          { label: t("note.copy"), copy: missingNote([seat], cluster, nowMs) },
+          opens(t("operators.replace"), "change-keys", cluster, seat.number),
+        ],
+      },
+    ];
   });
 }
 
 /** Decisions for which other operators wait. */
 function requests(cluster: ClusterView, { view, validators, forming }: Known): Task[] {
-  const task = (text: string, action: Action): Task => ({ rank: "warning", cluster: cluster.id, text, actions: [action] });
-  const resting = view.alerts.flatMap(({ kind, cluster: id, rests }) => (kind.code === "change_requested" && id === cluster.id && rests !== null ? [kind.seat] : []));
-  const asking = forming === null ? cluster.seats.filter((seat) => seat.asks_change && !resting.includes(seat.number)) : [];
-  const tasks = asking.map((seat) => task(t("verdict.change", { name: operatorTitle(seat) }), opens(t("verdict.read"), "request", cluster, seat.number)));
+  const task = (text: string, action: Action): Task => ({
+    rank: "warning",
+    cluster: cluster.id,
+    text,
+    actions: [action],
+  });
+  const resting = view.alerts.flatMap(({ kind, cluster: id, rests }) =>
+    kind.code === "change_requested" && id === cluster.id && rests !== null ? [kind.seat] : [],
+  );
+  const asking =
+    forming === null ? cluster.seats.filter((seat) => seat.asks_change && !resting.includes(seat.number)) : [];
+  const tasks = asking.map((seat) =>
+    task(t("verdict.change", { name: operatorTitle(seat) }), opens(t("verdict.read"), "request", cluster, seat.number)),
+  );
   const exits = validators.filter((one) => one.cluster === cluster.id && isAwaited(one, cluster.seats)).length;
   if (exits > 0) tasks.push(task(count("exit.awaited", exits), opens(t("exit.see"), "exit", cluster)));
   const proposers = cluster.seats.filter(({ number }) => cluster.fee_wish?.operators.includes(number) ?? false);
   if (proposers.length > 0 && !proposers.some(({ me }) => me)) {
-    tasks.push(task(count("feeRecipient.others", proposers.length, { names: names(proposers.map(operatorTitle)) }), opens(t("feeRecipient.see"), "manage", cluster)));
+    tasks.push(
+      task(
+        count("feeRecipient.others", proposers.length, { names: names(proposers.map(operatorTitle)) }),
+        opens(t("feeRecipient.see"), "manage", cluster),
+      ),
+    );
   }
   return tasks;
 }
@@ -142,7 +198,13 @@ function requests(cluster: ClusterView, { view, validators, forming }: Known): T
 /** Key shares that could be lost, or misused. */
 function custody(cluster: ClusterView, keys: KeysReply | undefined): Task[] {
   if (keys === undefined || keys.shares.length === 0 || cluster.stage === "exited") return [];
-  const task = (text: string, action: Action): Task => ({ rank: "warning", cluster: cluster.id, text, about: "backup", actions: [action] });
+  const task = (text: string, action: Action): Task => ({
+    rank: "warning",
+    cluster: cluster.id,
+    text,
+    about: "backup",
+    actions: [action],
+  });
   const [tasks, see] = [[] as Task[], opens(t("paused.see"), "shares", cluster)];
   if (switchIn(keys)?.client_has_old === true) tasks.push(task(t("keySwitch.client"), see));
   if (keys.backed_up_ms === null) tasks.push(task(t("verdict.backUp"), opens(t("steps.backup"), "keys", cluster)));

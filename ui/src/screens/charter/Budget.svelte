@@ -12,7 +12,9 @@
 </script>
 
 <div>
-  <div class={["bar", share >= 1 && "over", share >= 0.75 && share < 1 && "nearly"]} aria-hidden="true"><div style:width="{share * 100}%"></div></div>
+  <div class={["bar", share >= 1 && "over", share >= 0.75 && share < 1 && "nearly"]} aria-hidden="true">
+    <div style:width="{share * 100}%"></div>
+  </div>
   <p>
     {t("budget.used", { used: grouped(used), allowed: grouped(allowed) })}
     {left < 0 ? t("budget.over") : count("budget.left", left)}

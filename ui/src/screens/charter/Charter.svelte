@@ -59,7 +59,13 @@
     <ErrorCard error={changes.error} />
     <Card title={t("charter.change")}>
       <div class="stack gap-4">
-        <Propose cluster={cluster.id} draft={reply.draft} needed={reply.needed} busy={changes.busy} onpropose={(form) => change({ kind: "propose", form })} />
+        <Propose
+          cluster={cluster.id}
+          draft={reply.draft}
+          needed={reply.needed}
+          busy={changes.busy}
+          onpropose={(form) => change({ kind: "propose", form })}
+        />
         {#if bound}<Leave busy={changes.busy} onleave={() => change({ kind: "leave" })} />{/if}
       </div>
     </Card>
@@ -70,6 +76,12 @@
 {#snippet cards(signed: boolean)}
   {@const me = reply?.me ?? 0}
   {#each current.filter((one) => hasSigned(one, me) === signed) as charter (charter.hash)}
-    <CharterCard {charter} seats={cluster.seats} {me} busy={changes.busy} onsign={() => change({ kind: "sign", hash: charter.hash })} />
+    <CharterCard
+      {charter}
+      seats={cluster.seats}
+      {me}
+      busy={changes.busy}
+      onsign={() => change({ kind: "sign", hash: charter.hash })}
+    />
   {/each}
 {/snippet}

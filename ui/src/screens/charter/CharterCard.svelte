@@ -13,7 +13,13 @@
   import Words from "../forming/Words.svelte";
 
   /** Charter with its signatures. The operator signs it after comparing the six words. */
-  let { charter, seats, me, busy, onsign }: {
+  let {
+    charter,
+    seats,
+    me,
+    busy,
+    onsign,
+  }: {
     charter: CharterView;
     seats: readonly OperatorStatus[];
     /** Number of this operator. */
@@ -35,7 +41,11 @@
   });
   const signers = $derived(seats.filter(({ number }) => hasSigned(charter, number)).map(operatorName));
   const left = $derived(
-    seats.filter(({ number }) => charter.signatures.some((signer) => signer.operator === number && signer.left_ms !== null)).map(operatorName),
+    seats
+      .filter(({ number }) =>
+        charter.signatures.some((signer) => signer.operator === number && signer.left_ms !== null),
+      )
+      .map(operatorName),
   );
 
   async function sign(): Promise<void> {
@@ -53,7 +63,12 @@
     {#if !hasSigned(charter, me)}
       <Form>
         <Confirmation text={t("charter.statement")} bind:checked={same} />
-        <SubmitButton {busy} missing={same ? null : t("form.needsConfirmation")} next={t("charter.signNext")} onclick={() => void sign()}>
+        <SubmitButton
+          {busy}
+          missing={same ? null : t("form.needsConfirmation")}
+          next={t("charter.signNext")}
+          onclick={() => void sign()}
+        >
           {t("charter.sign")}
         </SubmitButton>
       </Form>

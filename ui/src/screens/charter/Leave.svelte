@@ -14,6 +14,8 @@
   <Form>
     <p>{t("charter.leaveText")}</p>
     <Confirmation text={t("charter.leaveStatement")} bind:checked={sure} />
-    <SubmitButton {busy} missing={sure ? null : t("form.needsConfirmation")} onclick={() => void onleave()}>{t("charter.leaveNow")}</SubmitButton>
+    <SubmitButton {busy} missing={sure ? null : t("form.needsConfirmation")} onclick={() => void onleave()}>
+      {t("charter.leaveNow")}
+    </SubmitButton>
   </Form>
 </Disclosure>

@@ -60,7 +60,10 @@
           {t("monthlyReport.words", { words: reply.report.words.join(" ") })}
           {#if !reply.is_final}{t("monthlyReport.open")}{/if}
         </p>
-        <p class="small muted">{t("monthlyReport.file")} <code>{command}</code> <Copy text={command} what={t("monthlyReport.command")} /></p>
+        <p class="small muted">
+          {t("monthlyReport.file")} <code>{command}</code>
+          <Copy text={command} what={t("monthlyReport.command")} />
+        </p>
       {/if}
       <OwnKnowledge {cluster} month={reply.report.month} />
     </div>

@@ -15,7 +15,8 @@
     const seat = seats.find((one) => one.number === number);
     return seat === undefined ? t("seats.operator", { number }) : operatorTitle(seat);
   };
-  const signed = ({ duties, signed: done }: OperatorReport): string => percent(permille({ done, missed: duties - done, unknown: 0 }));
+  const signed = ({ duties, signed: done }: OperatorReport): string =>
+    percent(permille({ done, missed: duties - done, unknown: 0 }));
 </script>
 
 <Table
@@ -34,7 +35,9 @@
     <tr>
       <th scope="row">
         {nameOf(operator.operator)}
-        {#if operator.left_ms !== null}<p class="small muted">{t("monthlyReport.left", { at: when(operator.left_ms, 0) })}</p>{/if}
+        {#if operator.left_ms !== null}<p class="small muted">
+            {t("monthlyReport.left", { at: when(operator.left_ms, 0) })}
+          </p>{/if}
       </th>
       <td>
         <span class="number">{signed(operator)}</span>
@@ -43,7 +46,9 @@
           <p class="small muted">{t("monthlyReport.seenBy", { names: names(operator.few_observers.map(nameOf)) })}</p>
         {/if}
       </td>
-      <td class="number">{operator.target === null ? t("monthlyReport.noTarget") : percent(Math.floor(operator.target / 10))}</td>
+      <td class="number">
+        {operator.target === null ? t("monthlyReport.noTarget") : percent(Math.floor(operator.target / 10))}
+      </td>
       <td class="number">{t("monthlyReport.hours", { n: operator.longest_outage_hours })}</td>
       <td class="number">{t("monthlyReport.of", { part: operator.answered, all: operator.outages })}</td>
       <td class="number">{t("monthlyReport.hours", { n: operator.absence_hours })}</td>

@@ -23,7 +23,9 @@
 
   const alerts = $derived(
     (answers.latest?.past ?? []).filter(
-      (alert) => (alert.cluster === null || alert.cluster === cluster.id) && new Date(alert.since_ms).toISOString().startsWith(month),
+      (alert) =>
+        (alert.cluster === null || alert.cluster === cluster.id) &&
+        new Date(alert.since_ms).toISOString().startsWith(month),
     ),
   );
   const programs = $derived(

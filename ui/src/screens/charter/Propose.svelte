@@ -12,7 +12,13 @@
   import { keepDraft } from "../../model/draft.svelte";
 
   /** Form for a new charter. It begins with the current one. */
-  let { cluster, draft, needed, busy, onpropose }: {
+  let {
+    cluster,
+    draft,
+    needed,
+    busy,
+    onpropose,
+  }: {
     cluster: string;
     draft: CharterForm;
     /** Operators that must sign it. */
@@ -39,7 +45,14 @@
 
   let typed = $state<Typed>({ ...UNCHANGED });
   // Each cluster has its own instance of this component.
-  const forget = keepDraft(useApp(), `charter.${untrack(() => cluster)}`, () => ({ ...typed }), (kept) => { typed = kept; });
+  const forget = keepDraft(
+    useApp(),
+    `charter.${untrack(() => cluster)}`,
+    () => ({ ...typed }),
+    (kept) => {
+      typed = kept;
+    },
+  );
   const shown = $derived.by(() => {
     const current = draftOf(draft);
     return Object.fromEntries(FIELDS.map(({ field }) => [field, typed[field] ?? current[field]])) as CharterDraft;
@@ -57,8 +70,14 @@
   <Form>
     <p>{t("charter.newText", { needed })}</p>
     {#each FIELDS as { field, label, hint } (field)}
-      <TextField label={t(label)} hint={hint === null ? null : t(hint)} bind:value={() => shown[field], (text) => (typed[field] = text)} />
+      <TextField
+        label={t(label)}
+        hint={hint === null ? null : t(hint)}
+        bind:value={() => shown[field], (text) => (typed[field] = text)}
+      />
     {/each}
-    <SubmitButton {busy} missing={form === null ? t("charter.needsNumbers") : null} onclick={() => void propose()}>{t("charter.propose")}</SubmitButton>
+    <SubmitButton {busy} missing={form === null ? t("charter.needsNumbers") : null} onclick={() => void propose()}>
+      {t("charter.propose")}
+    </SubmitButton>
   </Form>
 </Disclosure>

@@ -11,7 +11,12 @@
   import { Query } from "../../model/query.svelte";
 
   /** Shows the effects of an order, and applies it on request. The title is also the label of that button. */
-  let { title, order, onclose, children }: {
+  let {
+    title,
+    order,
+    onclose,
+    children,
+  }: {
     title: string;
     order: ClientsOrder;
     onclose: () => void;

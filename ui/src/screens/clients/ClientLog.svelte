@@ -36,7 +36,9 @@
     <ErrorCard error={log.error} />
     <div class="buttons">
       <Button small disabled={log.busy} onclick={load}>{t("ownClients.refresh")}</Button>
-      {#if text !== null && text !== ""}<Button small onclick={() => void app.copy(text, t("logs.copied"))}>{t("logs.copy")}</Button>{/if}
+      {#if text !== null && text !== ""}<Button small onclick={() => void app.copy(text, t("logs.copied"))}>
+          {t("logs.copy")}
+        </Button>{/if}
     </div>
   </div>
 </Dialog>

@@ -15,7 +15,13 @@
 
 <Head title={t("settings.tab.clients")}>
   {#if isInSetup}
-    <Button small kind={clients === null ? "plain" : "first"} onclick={() => { router.go({ name: "setup", step: clients === null ? "beacon" : "checks" }); }}>
+    <Button
+      small
+      kind={clients === null ? "plain" : "first"}
+      onclick={() => {
+        router.go({ name: "setup", step: clients === null ? "beacon" : "checks" });
+      }}
+    >
       {clients === null ? t("ownClients.backToSetup") : t("ownClients.continueSetup")}
     </Button>
   {/if}

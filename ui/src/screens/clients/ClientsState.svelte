@@ -21,7 +21,9 @@
   const { backend, node, toasts } = useApp();
   const change = new Query(backend, "change_clients");
   /** Open dialog. */
-  let open = $state.raw<{ order: ClientsOrder; title: string } | { log: ClientView } | { replaced: ClientView } | null>(null);
+  let open = $state.raw<{ order: ClientsOrder; title: string } | { log: ClientView } | { replaced: ClientView } | null>(
+    null,
+  );
 
   const { stage, percent, left_ms: leftMs, free_gib: free, full_in_days: days } = $derived(clients);
   const disabled = $derived(stage === "removing" || change.busy);
@@ -58,17 +60,26 @@
       <Notice tone={severity === "critical" ? "error" : "warning"} announced={false}>
         <div class="stack gap-2">
           <p>{reason}</p>
-          {#if topic === "program" && stage === "download"}<div><Button small {disabled} onclick={start}>{t("error.retry")}</Button></div>{/if}
+          {#if topic === "program" && stage === "download"}<div>
+              <Button small {disabled} onclick={start}>{t("error.retry")}</Button>
+            </div>{/if}
         </div>
       </Notice>
     {/each}
     {#if isOnTheWay(clients)}
       <div>
-        <Steps label={t("ownClients.steps")} steps={CLIENTS_STEPS.map((step) => ({ name: t(`ownClients.step.${step}`) }))} at={CLIENTS_STEPS.findIndex((step) => step === stage)} />
+        <Steps
+          label={t("ownClients.steps")}
+          steps={CLIENTS_STEPS.map((step) => ({ name: t(`ownClients.step.${step}`) }))}
+          at={CLIENTS_STEPS.findIndex((step) => step === stage)}
+        />
         {#if percent !== null}
           <div class="row">
             <progress aria-label={t("ownClients.progress")} max="100" value={percent}></progress>
-            <p>{t("ownClients.percent", { percent })} {leftMs === null ? "" : t("ownClients.left", { long: howLong(leftMs) })}</p>
+            <p>
+              {t("ownClients.percent", { percent })}
+              {leftMs === null ? "" : t("ownClients.left", { long: howLong(leftMs) })}
+            </p>
           </div>
         {/if}
       </div>
@@ -80,13 +91,37 @@
       {#if stage === "stopped"}
         <Button small kind="first" {disabled} onclick={start}>{t("ownClients.start")}</Button>
       {:else}
-        <Button small {disabled} onclick={() => { confirm({ kind: "stop" }, t("ownClients.stopTitle")); }}>{t("ownClients.stop")}</Button>
+        <Button
+          small
+          {disabled}
+          onclick={() => {
+            confirm({ kind: "stop" }, t("ownClients.stopTitle"));
+          }}
+        >
+          {t("ownClients.stop")}
+        </Button>
       {/if}
       <Button small {disabled} onclick={() => void lookForUpdates()}>{t("ownClients.lookForUpdates")}</Button>
       {#if clients.updates.length > 0}
-        <Button small {disabled} onclick={() => { confirm({ kind: "update", now: true }, t("ownClients.updateTitle")); }}>{t("ownClients.update")}</Button>
+        <Button
+          small
+          {disabled}
+          onclick={() => {
+            confirm({ kind: "update", now: true }, t("ownClients.updateTitle"));
+          }}
+        >
+          {t("ownClients.update")}
+        </Button>
       {/if}
-      <Button small {disabled} onclick={() => { confirm({ kind: "remove" }, t("ownClients.removeTitle")); }}>{t("ownClients.remove")}</Button>
+      <Button
+        small
+        {disabled}
+        onclick={() => {
+          confirm({ kind: "remove" }, t("ownClients.removeTitle"));
+        }}
+      >
+        {t("ownClients.remove")}
+      </Button>
     </div>
   </div>
 </Card>
@@ -99,7 +134,15 @@
         <div class="buttons gap-2">
           <Button small onclick={() => (open = { log: client })}>{t("logs.title")}</Button>
           <Button small {disabled} onclick={() => (open = { replaced: client })}>{t("ownClients.switch")}</Button>
-          <Button small {disabled} onclick={() => { confirm({ kind: "resync", layer }, t("ownClients.resyncTitle", { name })); }}>{t("ownClients.resync")}</Button>
+          <Button
+            small
+            {disabled}
+            onclick={() => {
+              confirm({ kind: "resync", layer }, t("ownClients.resyncTitle", { name }));
+            }}
+          >
+            {t("ownClients.resync")}
+          </Button>
         </div>
       </div>
     </Card>

@@ -12,7 +12,10 @@
   const settings = followSettings(app);
   let offers = $state(false);
   $effect(() => {
-    const hasNone = settings.reply?.settings.beacon_nodes.length === 0 && !settings.isGiven("beacon_nodes") && app.node.view?.beacons.length === 0;
+    const hasNone =
+      settings.reply?.settings.beacon_nodes.length === 0 &&
+      !settings.isGiven("beacon_nodes") &&
+      app.node.view?.beacons.length === 0;
     if (hasNone) offers = true;
   });
 </script>

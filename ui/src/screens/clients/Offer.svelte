@@ -45,7 +45,13 @@
   /** The latest request. */
   let asked: ClientsOptions;
   function ask(): void {
-    asked = { network, folder: givenPaths([folder])[0] ?? null, clients: Object.values(chosen), programs: givenPaths(Object.values(paths)), seat: null };
+    asked = {
+      network,
+      folder: givenPaths([folder])[0] ?? null,
+      clients: Object.values(chosen),
+      programs: givenPaths(Object.values(paths)),
+      seat: null,
+    };
     void suggestion.ask(asked);
   }
   ask();
@@ -78,7 +84,9 @@
   <Card>
     <div class="stack">
       <div role="status">
-        <p class="lead">{t("ownClients.pair", { names: names(offer.clients.map(({ name }) => name)), network: offer.network })}</p>
+        <p class="lead">
+          {t("ownClients.pair", { names: names(offer.clients.map(({ name }) => name)), network: offer.network })}
+        </p>
         <p>{offer.reason}</p>
       </div>
       {#if offer.obstacles.length > 0}
@@ -92,17 +100,34 @@
       {#if downloads.length > 0}
         <div class="columns">
           {#each downloads as { layer, name } (layer)}
-            <TextField label={t("ownClients.program", { name })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths[layer]} />
+            <TextField
+              label={t("ownClients.program", { name })}
+              mono
+              choose={{ what: "file" }}
+              onchange={usePaths}
+              bind:value={paths[layer]}
+            />
           {/each}
           {#if runtime}
-            <TextField label={t("ownClients.program", { name: runtime })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={paths.runtime} />
+            <TextField
+              label={t("ownClients.program", { name: runtime })}
+              mono
+              choose={{ what: "file" }}
+              onchange={usePaths}
+              bind:value={paths.runtime}
+            />
           {/if}
         </div>
       {/if}
       <Facts
         facts={[
-          { term: t("ownClients.space"), value: t("ownClients.spaceOf", { needed: grouped(offer.needed_gib), free: grouped(offer.free_gib) }) },
-          ...(offer.download_mib > 0 ? [{ term: t("ownClients.step.download"), value: `${grouped(offer.download_mib)} MiB` }] : []),
+          {
+            term: t("ownClients.space"),
+            value: t("ownClients.spaceOf", { needed: grouped(offer.needed_gib), free: grouped(offer.free_gib) }),
+          },
+          ...(offer.download_mib > 0
+            ? [{ term: t("ownClients.step.download"), value: `${grouped(offer.download_mib)} MiB` }]
+            : []),
           { term: t("ownClients.time"), value: t("ownClients.about", { long: howLong(offer.hours * HOUR_MS) }) },
           { term: t("keys.folder"), value: offer.folder },
           ...offer.clients.map(({ layer, name, version, license }) => ({
@@ -116,24 +141,51 @@
       </ul>
       <Disclosure title={t("ownClients.change")}>
         <div class="row choices">
-          <Choice label={t("plan.network")} names={offer.networks} value={network ?? offer.network} onchange={(name) => { network = name; ask(); }} />
+          <Choice
+            label={t("plan.network")}
+            names={offer.networks}
+            value={network ?? offer.network}
+            onchange={(name) => {
+              network = name;
+              ask();
+            }}
+          />
           {#each offer.clients as { layer, name, alternatives } (layer)}
-            <Choice label={t(`ownClients.layer.${layer}`)} names={[name, ...alternatives].sort()} value={chosen[layer] ?? name} onchange={(other) => { choose(layer, other); }} />
+            <Choice
+              label={t(`ownClients.layer.${layer}`)}
+              names={[name, ...alternatives].sort()}
+              value={chosen[layer] ?? name}
+              onchange={(other) => {
+                choose(layer, other);
+              }}
+            />
           {/each}
         </div>
-        <TextField label={t("keys.folder")} hint={t("ownClients.folderHint")} mono choose={{ what: "folder" }} onchange={ask} bind:value={folder} />
+        <TextField
+          label={t("keys.folder")}
+          hint={t("ownClients.folderHint")}
+          mono
+          choose={{ what: "folder" }}
+          onchange={ask}
+          bind:value={folder}
+        />
       </Disclosure>
       <div class="stack gap-2 sticks">
         {#if doubts !== ""}
           <Notice tone="warning">
             {#each offer.doubts as doubt, index (index)}<p>{doubt}</p>{/each}
           </Notice>
-          <Confirmation text={t("ownClients.anyway")} bind:checked={() => ticked === doubts, (checked) => (ticked = checked ? doubts : "")} />
+          <Confirmation
+            text={t("ownClients.anyway")}
+            bind:checked={() => ticked === doubts, (checked) => (ticked = checked ? doubts : "")}
+          />
         {/if}
         <ErrorCard error={suggestion.error} onretry={ask} />
         <ErrorCard error={installation.error} />
         <div class="row">
-          <Button kind="first" disabled={busy || missing !== null} describedby={id} onclick={() => void install()}>{t("ownClients.install")}</Button>
+          <Button kind="first" disabled={busy || missing !== null} describedby={id} onclick={() => void install()}>
+            {t("ownClients.install")}
+          </Button>
           <div {id} class="small">
             {#if missing !== null}<p class="muted">{missing}</p>{/if}
             {#each offer.clients as { name, terms } (name)}

@@ -21,7 +21,10 @@
   /** An offer with the client names the runtime that it needs. */
   const suggestion = new Query(useApp().backend, "suggest_clients");
   const runtime = $derived(suggestion.latest?.clients.find((offered) => offered.name === name)?.runtime);
-  $effect(() => void suggestion.ask({ network: untrack(() => network), folder: null, clients: [name], programs: [], seat: null }));
+  $effect(
+    () =>
+      void suggestion.ask({ network: untrack(() => network), folder: null, clients: [name], programs: [], seat: null }),
+  );
 
   function usePaths(): void {
     programs = givenPaths([program, runtimePath]);
@@ -31,12 +34,28 @@
   }
 </script>
 
-<ChangeDialog title={t("ownClients.switchTitle", { name })} order={{ kind: "switch", client: name, programs }} {onclose}>
+<ChangeDialog
+  title={t("ownClients.switchTitle", { name })}
+  order={{ kind: "switch", client: name, programs }}
+  {onclose}
+>
   <Choice label={t(`ownClients.layer.${client.layer}`)} {names} value={name} onchange={choose} />
   <Disclosure title={t("ownClients.useOwn")} open={client.version === null}>
-    <TextField label={t("ownClients.program", { name })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={program} />
+    <TextField
+      label={t("ownClients.program", { name })}
+      mono
+      choose={{ what: "file" }}
+      onchange={usePaths}
+      bind:value={program}
+    />
     {#if runtime}
-      <TextField label={t("ownClients.program", { name: runtime })} mono choose={{ what: "file" }} onchange={usePaths} bind:value={runtimePath} />
+      <TextField
+        label={t("ownClients.program", { name: runtime })}
+        mono
+        choose={{ what: "file" }}
+        onchange={usePaths}
+        bind:value={runtimePath}
+      />
     {/if}
   </Disclosure>
 </ChangeDialog>

@@ -8,7 +8,8 @@
   import TaskButtons from "./TaskButtons.svelte";
 
   /** The verdict around a screen: the most urgent task above it, and the next one below. `praise`: follows "All is well". */
-  let { cluster, praise, children }: { cluster: string | null; praise?: string | undefined; children: Snippet } = $props();
+  let { cluster, praise, children }: { cluster: string | null; praise?: string | undefined; children: Snippet } =
+    $props();
   const app = useApp();
   const { flame, sentence, first, second } = $derived(app.verdict(cluster));
 </script>
@@ -18,7 +19,10 @@
     {@const more = first === null ? praise : first.more}
     <section class={["row", first?.rank]} aria-label={t("health.verdict")}>
       <div class="says">
-        {#if first === null}<CircleCheck size={24} aria-hidden="true" />{:else}<SeverityIcon size={24} severity={first.rank === "critical" || first.rank === "warning" ? first.rank : "info"} />{/if}
+        {#if first === null}<CircleCheck size={24} aria-hidden="true" />{:else}<SeverityIcon
+            size={24}
+            severity={first.rank === "critical" || first.rank === "warning" ? first.rank : "info"}
+          />{/if}
         <div>
           <p class="lead">{sentence}</p>
           {#if more !== undefined}<p>{more}</p>{/if}

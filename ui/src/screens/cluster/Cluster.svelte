@@ -36,11 +36,20 @@
   <div class="columns">
     <Card>
       <Ring {cluster} flame={node.healthOf(cluster).flame} stale={node.stale} />
-      <p class="lead online">{node.stale || seats.every(({ me, state }) => me || state === "unknown") ? t("operators.unknown") : t("clusters.online", { here: cluster.health.here, operators: seats.length })}</p>
+      <p class="lead online">
+        {node.stale || seats.every(({ me, state }) => me || state === "unknown")
+          ? t("operators.unknown")
+          : t("clusters.online", { here: cluster.health.here, operators: seats.length })}
+      </p>
     </Card>
     {#if step !== null}
       <Card title={t("steps.label")}>
-        <StepRow current={step} upright skipped={isTested ? undefined : "backup"} links={{ backup: href({ name: "keys", cluster: id }), deposit: href({ name: "deposit", cluster: id }) }} />
+        <StepRow
+          current={step}
+          upright
+          skipped={isTested ? undefined : "backup"}
+          links={{ backup: href({ name: "keys", cluster: id }), deposit: href({ name: "deposit", cluster: id }) }}
+        />
       </Card>
     {:else}
       <div class="stack gap-4">
@@ -54,10 +63,15 @@
           </Card>
         {/if}
         <Card>
-          <p class="row figure"><strong>{percent(cluster.effectiveness.day)}</strong> {t("effect.doneIn", { period: t("effect.day") })}</p>
+          <p class="row figure">
+            <strong>{percent(cluster.effectiveness.day)}</strong>
+            {t("effect.doneIn", { period: t("effect.day") })}
+          </p>
           <Strip {cluster} />
           {#if !node.stale && cluster.next_duty !== null}
-            <p class="muted">{t("header.next")} <span class="number">{countdown(cluster.next_duty.due_ms - node.nowMs)}</span></p>
+            <p class="muted">
+              {t("header.next")} <span class="number">{countdown(cluster.next_duty.due_ms - node.nowMs)}</span>
+            </p>
           {/if}
         </Card>
       </div>

@@ -28,7 +28,8 @@
   function line(spot: { x: number; y: number }): string {
     const [dx, dy] = [CENTER.x - spot.x, CENTER.y - spot.y];
     const length = Math.hypot(dx, dy);
-    const at = (distance: number): string => `${spot.x + (dx / length) * distance} ${spot.y + (dy / length) * distance}`;
+    const at = (distance: number): string =>
+      `${spot.x + (dx / length) * distance} ${spot.y + (dy / length) * distance}`;
     return `M${at(38)}L${at(length - 92)}`;
   }
 </script>

@@ -7,7 +7,11 @@
   import { operatorTitle, operatorStateWord } from "../../model/words";
   import { seatShape } from "./seat-shape";
 
-  let { seat, cluster, upper }: {
+  let {
+    seat,
+    cluster,
+    upper,
+  }: {
     seat: OperatorStatus;
     cluster: string;
     /** Whether the text is above the circle. */
@@ -30,7 +34,9 @@
   </span>
   <span class="words">
     <span class="name">{seat.me ? t("seat.me") : name}</span>
-    <span class={seat.state === "here" || seat.state === "unknown" ? "aside" : "path"}>{operatorStateWord(seat.state)}</span>
+    <span class={seat.state === "here" || seat.state === "unknown" ? "aside" : "path"}>
+      {operatorStateWord(seat.state)}
+    </span>
   </span>
 </a>
 

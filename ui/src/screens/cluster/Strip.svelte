@@ -17,7 +17,12 @@
   {#each cluster.strip.slice(-SHOWN) as { slot, kind, mark, delay } (`${slot} ${kind}`)}
     {@const label = `${dutyKind(kind)}, ${t("slot.numbered", { slot: grouped(slot) })}: ${markWord(mark, delay)}`}
     <li>
-      <a href={href(dutiesOf(cluster.id, { duty: { slot, kind } }))} aria-label={label} title={label} tabindex={mark === "missed" ? 0 : -1}>
+      <a
+        href={href(dutiesOf(cluster.id, { duty: { slot, kind } }))}
+        aria-label={label}
+        title={label}
+        tabindex={mark === "missed" ? 0 : -1}
+      >
         <MarkShape {mark} {delay} form={formOf(kind)} />
       </a>
     </li>

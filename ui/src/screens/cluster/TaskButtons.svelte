@@ -16,5 +16,13 @@
 </script>
 
 {#each actions as action, index (action.label)}
-  <Button small={!leads} kind={leads && index === 0 ? "first" : "plain"} onclick={() => { act(action); }}>{action.label}</Button>
+  <Button
+    small={!leads}
+    kind={leads && index === 0 ? "first" : "plain"}
+    onclick={() => {
+      act(action);
+    }}
+  >
+    {action.label}
+  </Button>
 {/each}

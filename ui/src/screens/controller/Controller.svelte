@@ -6,7 +6,11 @@
   import { Query } from "../../model/query.svelte";
 
   /** Accounts that can take the stake of a withdrawal address. Without a reply it shows nothing, so no page waits for it. */
-  let { address, network = null, wantsSafe = false }: {
+  let {
+    address,
+    network = null,
+    wantsSafe = false,
+  }: {
     address: string;
     /** Default: that of the node. */
     network?: string | null;

@@ -76,7 +76,16 @@
   const able = $derived(!cluster.seats.some(preventsDeposit));
 </script>
 
-<Head title={lido === null ? t("deposit.title") : t("lido.heading")} sentence={step.kind === "complete" ? t("deposit.made") : step.kind === "elsewhere" ? t("activation.elsewhere") : lido === null ? t("deposit.sentence") : t("lido.sentence")} />
+<Head
+  title={lido === null ? t("deposit.title") : t("lido.heading")}
+  sentence={step.kind === "complete"
+    ? t("deposit.made")
+    : step.kind === "elsewhere"
+      ? t("activation.elsewhere")
+      : lido === null
+        ? t("deposit.sentence")
+        : t("lido.sentence")}
+/>
 <div class="stack gap-4">
   <ErrorCard error={deposit.error} onretry={ask} />
   {#if upgrade !== null && step.kind !== "complete"}
@@ -123,7 +132,9 @@
             {@render mark(backups)}
             <div>
               <strong>{t("deposit.backup")}</strong>
-              {#if !backup}<p>{t("deposit.backupText")} <a href={href({ name: "keys", cluster: id })}>{t("formed.backupGo")}</a></p>{/if}
+              {#if !backup}<p>
+                  {t("deposit.backupText")} <a href={href({ name: "keys", cluster: id })}>{t("formed.backupGo")}</a>
+                </p>{/if}
               <Operators {cluster} about="backup" />
             </div>
           </li>
@@ -133,7 +144,12 @@
               <strong>{t("deposit.same")}</strong>
               <Operators {cluster} about="lock" />
               {#if cluster.seats.some(needsConfirmation)}
-                <p class="small muted">{t("lock.hash")} <span class="number">{short(cluster.id)}</span><Copy text={cluster.id} what={t("lock.hash")} /></p>
+                <p class="small muted">
+                  {t("lock.hash")} <span class="number">{short(cluster.id)}</span><Copy
+                    text={cluster.id}
+                    what={t("lock.hash")}
+                  />
+                </p>
               {/if}
               <!-- Only Hearth shows these words. -->
               {#if cluster.seats.some((seat) => needsConfirmation(seat) && seat.lock !== "not_reported")}
@@ -146,7 +162,10 @@
             {@render mark(able)}
             <div>
               <strong>{chainSummary(cluster)}</strong>
-              {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p><strong>{operatorTitle(seat)}</strong> {chainWord(seat)}</p>{/each}
+              {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p>
+                  <strong>{operatorTitle(seat)}</strong>
+                  {chainWord(seat)}
+                </p>{/each}
             </div>
           </li>
           {#if lido === null}
@@ -169,29 +188,51 @@
         <LidoDeposit page={lido} {file} ready={backups && same && able} />
       {:else}
         <div class="stack gap-4">
-          <Card title={step.kind === "first" ? t("deposit.first", { amount: money(step.amount) }) : t("deposit.rest", { amount: money(step.missing) })}>
+          <Card
+            title={step.kind === "first"
+              ? t("deposit.first", { amount: money(step.amount) })
+              : t("deposit.rest", { amount: money(step.missing) })}
+          >
             <div class="stack">
               <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
-              <p>{t("deposit.withdrawals")} <span class="number">{addresses.join(", ")}</span>. {t("deposit.notThere")}</p>
+              <p>
+                {t("deposit.withdrawals")} <span class="number">{addresses.join(", ")}</span>. {t("deposit.notThere")}
+              </p>
               {#if step.kind === "rest"}
                 <p>{t("deposit.restText")}</p>
               {:else if step.whole}
                 <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
               {/if}
               {#if step.kind === "first" && step.blind}<p>{t("deposit.blind")}</p>{/if}
-              {#if step.validators < cluster.validators}<p><strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong></p>{/if}
+              {#if step.validators < cluster.validators}<p>
+                  <strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong>
+                </p>{/if}
               <details open={step.validators < cluster.validators || addresses.length > 1}>
                 <summary>{count("validators", step.validators)}</summary>
                 {#each needed as { pubkey, withdrawal_address: address } (pubkey)}
-                  <p><ValidatorName {pubkey} />{#if addresses.length > 1} <span class="number">{address}</span>{/if}</p>
+                  <p>
+                    <ValidatorName {pubkey} />{#if addresses.length > 1}
+                      <span class="number">{address}</span>{/if}
+                  </p>
                 {/each}
-                {#if step.validators > needed.length}<p class="muted">{count("deposit.more", step.validators - needed.length)}</p>{/if}
+                {#if step.validators > needed.length}<p class="muted">
+                    {count("deposit.more", step.validators - needed.length)}
+                  </p>{/if}
               </details>
-              <p class="small muted">{t("deposit.checked", { network: reply.network })} {reply.real_money ? t("plan.real") : t("plan.test")}</p>
+              <p class="small muted">
+                {t("deposit.checked", { network: reply.network })}
+                {reply.real_money ? t("plan.real") : t("plan.test")}
+              </p>
               <RealMoney test={!reply.real_money} />
             </div>
           </Card>
-          <MakeDeposit {cluster} {reply} {file} ready={backups && same && able && compared} onwallet={(validator, anyway) => (order = { validator, anyway })} />
+          <MakeDeposit
+            {cluster}
+            {reply}
+            {file}
+            ready={backups && same && able && compared}
+            onwallet={(validator, anyway) => (order = { validator, anyway })}
+          />
         </div>
       {/if}
     </div>
@@ -203,7 +244,10 @@
 {#if order !== null}<StakeDialog kind="deposit" {...order} onclose={() => (order = null)} />{/if}
 
 {#snippet mark(done: boolean)}
-  {#if done}<Check size={22} color="var(--ok)" aria-label={t("ceremony.done")} />{:else}<Circle size={22} aria-label={t("deposit.open")} />{/if}
+  {#if done}<Check size={22} color="var(--ok)" aria-label={t("ceremony.done")} />{:else}<Circle
+      size={22}
+      aria-label={t("deposit.open")}
+    />{/if}
 {/snippet}
 
 <style>

@@ -17,7 +17,13 @@
   import { announcements, hasOthers, walletDeposits } from "./deposit";
 
   /** The two ways to deposit, which exclude each other: with the wallet, or with the file on the launchpad. */
-  let { cluster, reply, file, ready, onwallet }: {
+  let {
+    cluster,
+    reply,
+    file,
+    ready,
+    onwallet,
+  }: {
     cluster: ClusterView;
     reply: DepositReply;
     file: DepositFile;
@@ -53,7 +59,9 @@
     {#if words.others.length > 0}
       <div role="alert">
         {#each words.others as { name, word } (word.seat)}
-          <p><strong>{t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: at(word.at_ms) })}</strong></p>
+          <p>
+            <strong>{t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: at(word.at_ms) })}</strong>
+          </p>
         {/each}
         <p>{t("deposit.call")}</p>
       </div>
@@ -61,7 +69,15 @@
     {#if isBlocked}<Requests requests={wallet.blocking} />{/if}
     {#if words.mine?.made === true}
       <p role="status">{t("deposit.sent", { at: at(words.mine.at_ms) })}</p>
-      <div><Button onclick={() => { send("not_made"); }}>{t("deposit.notSent")}</Button></div>
+      <div>
+        <Button
+          onclick={() => {
+            send("not_made");
+          }}
+        >
+          {t("deposit.notSent")}
+        </Button>
+      </div>
     {:else if !ready}
       <p role="status">{t("deposit.locked")}</p>
       <!-- The deposit may be sent already, and the others wait for the answer. -->
@@ -74,7 +90,10 @@
       {:else}
         <p>{t("deposit.makeText")}</p>
         {#if step.kind === "first" && reply.launchpad === null}<p>{t("deposit.noLaunchpad")}</p>{/if}
-        {#if step.kind === "first" && reply.launchpad !== null}<WebLink url={reply.launchpad} label={opens(reply.launchpad)} />{/if}
+        {#if step.kind === "first" && reply.launchpad !== null}<WebLink
+            url={reply.launchpad}
+            label={opens(reply.launchpad)}
+          />{/if}
       {/if}
       {#if hasOthers(step, file)}<p>{t("deposit.fileOthers")}</p>{/if}
       <p><span class="number">{file.path}</span> <ShowFile path={file.path} /></p>
@@ -85,10 +104,26 @@
       {#if words.others.length > 0}<Confirmation text={t("deposit.called")} bind:checked={confirmed} />{/if}
       <div class="buttons">
         {#if next !== undefined}
-          <Button kind="first" disabled={mustCall} onclick={() => { onwallet(next, words.others.length > 0); }}>{isBlocked ? t("deposit.next") : t("stake.action.deposit")}</Button>
+          <Button
+            kind="first"
+            disabled={mustCall}
+            onclick={() => {
+              onwallet(next, words.others.length > 0);
+            }}
+          >
+            {isBlocked ? t("deposit.next") : t("stake.action.deposit")}
+          </Button>
         {/if}
         {#if !isBlocked}
-          <Button kind={next === undefined ? "first" : "plain"} disabled={mustCall} onclick={() => { send("making"); }}>{t("deposit.mine")}</Button>
+          <Button
+            kind={next === undefined ? "first" : "plain"}
+            disabled={mustCall}
+            onclick={() => {
+              send("making");
+            }}
+          >
+            {t("deposit.mine")}
+          </Button>
         {/if}
       </div>
       {#if isBlocked}<p class="small muted">{t("deposit.noFiles")}</p>{/if}
@@ -99,8 +134,21 @@
 
 {#snippet answer()}
   <div class="buttons">
-    <Button kind="first" onclick={() => { send("made"); }}>{t("deposit.isSent")}</Button>
-    <Button onclick={() => { send("not_made"); }}>{t("deposit.notMine")}</Button>
+    <Button
+      kind="first"
+      onclick={() => {
+        send("made");
+      }}
+    >
+      {t("deposit.isSent")}
+    </Button>
+    <Button
+      onclick={() => {
+        send("not_made");
+      }}
+    >
+      {t("deposit.notMine")}
+    </Button>
   </div>
 {/snippet}
 

@@ -33,7 +33,8 @@
   const busy = $derived(signed.busy || fetched.busy);
 
   async function sign(): Promise<void> {
-    if (amount !== null && shown !== null) await signed.ask({ cluster: id, validators: [], amounts: [amount], seen: shown.hash });
+    if (amount !== null && shown !== null)
+      await signed.ask({ cluster: id, validators: [], amounts: [amount], seen: shown.hash });
   }
   async function collect(): Promise<void> {
     await fetched.ask({ cluster: cluster.id });
@@ -51,8 +52,10 @@
           {busy}
           missing={shown === null ? t("moreDeposits.needsAmount") : null}
           next={shown?.sentences.join(" ") ?? ""}
-          onclick={() => void sign()}>{t("moreDeposits.sign")}</SubmitButton
+          onclick={() => void sign()}
         >
+          {t("moreDeposits.sign")}
+        </SubmitButton>
       </Form>
       <div><Button disabled={busy} onclick={() => void collect()}>{t("moreDeposits.fetch")}</Button></div>
       <div role="status">

@@ -24,11 +24,32 @@
   {@const [name, backup] = [operatorTitle(seat), backupOf(seat)] as const}
   {@const statement = t(about === "lock" ? "lock.confirm" : "deposit.hasBackup", { name })}
   <div class="row">
-    <p><strong>{name}</strong> {about === "lock" || backup === "tested" ? lockWord(seat) : t(`backup.state.${backup}`, { name: operatorName(seat) })}</p>
+    <p>
+      <strong>{name}</strong>
+      {about === "lock" || backup === "tested"
+        ? lockWord(seat)
+        : t(`backup.state.${backup}`, { name: operatorName(seat) })}
+    </p>
     {#if about === "lock" ? needsConfirmation(seat) : backup === "not_reported"}
-      <Button small onclick={() => { send(seat, true); }}>{statement}</Button>
+      <Button
+        small
+        onclick={() => {
+          send(seat, true);
+        }}
+      >
+        {statement}
+      </Button>
     {:else if stateOf(seat) === "confirmed"}
-      <Button small kind="quiet" label="{t('undo')}: {statement}" onclick={() => { send(seat, false); }}>{t("undo")}</Button>
+      <Button
+        small
+        kind="quiet"
+        label="{t('undo')}: {statement}"
+        onclick={() => {
+          send(seat, false);
+        }}
+      >
+        {t("undo")}
+      </Button>
     {/if}
   </div>
 {/each}

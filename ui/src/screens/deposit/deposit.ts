@@ -1,4 +1,14 @@
-import type { BackupCheck, ClusterView, DepositDetail, DepositFile, DepositStep, DepositView, DepositWord, FollowedRequest, OperatorStatus } from "$api";
+import type {
+  BackupCheck,
+  ClusterView,
+  DepositDetail,
+  DepositFile,
+  DepositStep,
+  DepositView,
+  DepositWord,
+  FollowedRequest,
+  OperatorStatus,
+} from "$api";
 
 import { t } from "../../lib/messages";
 import { blocksAnother } from "../../model/stake";
@@ -56,12 +66,16 @@ export function walletDeposits(
   mine: DepositWord | null,
 ): WalletDeposits {
   const keys = new Set([...validators, ...file.deposits.map(({ pubkey }) => pubkey)]);
-  const payments = requests.filter(({ kind, validator }) => (kind === "deposit" || kind === "add") && keys.has(validator));
+  const payments = requests.filter(
+    ({ kind, validator }) => (kind === "deposit" || kind === "add") && keys.has(validator),
+  );
   const blocking = payments.filter(blocksAnother);
   return {
     blocking,
     next: validators.find((key) => !blocking.some(({ validator }) => validator === key)),
-    areAnnounced: mine !== null && payments.some(({ kind, at_ms: atMs }) => kind === "deposit" && atMs > mine.at_ms - ANNOUNCED_WITHIN_MS),
+    areAnnounced:
+      mine !== null &&
+      payments.some(({ kind, at_ms: atMs }) => kind === "deposit" && atMs > mine.at_ms - ANNOUNCED_WITHIN_MS),
   };
 }
 
@@ -91,7 +105,10 @@ export function needsConfirmation(seat: OperatorStatus): boolean {
 }
 
 /** Announcements of the next deposit, by this operator and by others. */
-export function announcements(cluster: ClusterView): { mine: DepositWord | null; others: { name: string; word: DepositWord }[] } {
+export function announcements(cluster: ClusterView): {
+  mine: DepositWord | null;
+  others: { name: string; word: DepositWord }[];
+} {
   const me = cluster.seats.find((seat) => seat.me)?.number;
   const name = (number: number): string => {
     const seat = cluster.seats.find((one) => one.number === number);

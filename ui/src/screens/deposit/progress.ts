@@ -14,7 +14,10 @@ export function queueProgress({ place, active_ms }: DepositQueue, nowMs: number)
   if (active_ms === null) return place === null ? t("depositQueue.processed") : t("depositQueue.seen", words);
   const left = Math.max(0, active_ms - nowMs);
   if (left < 2 * DAY_MS) {
-    return t(place === null ? "depositQueue.processedIn" : "depositQueue.seenIn", { ...words, left: howLong(Math.max(60_000, left)) });
+    return t(place === null ? "depositQueue.processedIn" : "depositQueue.seenIn", {
+      ...words,
+      left: howLong(Math.max(60_000, left)),
+    });
   }
   const date = (left < 300 * DAY_MS ? day : dayOfYear).format(active_ms);
   return t(place === null ? "depositQueue.processedAround" : "depositQueue.seenAround", { ...words, date });
@@ -37,5 +40,7 @@ export function preventsDeposit(seat: OperatorStatus): boolean {
 export function chainSummary({ seats }: ClusterView): string {
   const waiting = seats.filter(preventsDeposit).length;
   if (waiting > 0) return count("chainCheck.missing", waiting);
-  return seats.every((seat) => seat.chain === "following") ? t("chainCheck.all", { n: seats.length }) : t("chainCheck.someUnknown");
+  return seats.every((seat) => seat.chain === "following")
+    ? t("chainCheck.all", { n: seats.length })
+    : t("chainCheck.someUnknown");
 }

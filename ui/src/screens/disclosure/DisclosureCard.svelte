@@ -10,13 +10,19 @@
   import FactLine from "./FactLine.svelte";
 
   /** Exact facts about this node that the other operators see, and agreements with them, each with its switch. */
-  let { cluster, name }: {
+  let {
+    cluster,
+    name,
+  }: {
     cluster: string;
     /** Name of the cluster, if there are several. */
     name: string | null;
   } = $props();
   const app = useApp();
-  const model = new DisclosureModel(app.backend, untrack(() => cluster));
+  const model = new DisclosureModel(
+    app.backend,
+    untrack(() => cluster),
+  );
   $effect(() => {
     // The condition of the node changes by itself.
     void app.node.minuteMs;
@@ -42,7 +48,12 @@
     {#if model.lines.length > 0}
       <div class="stack gap-4">
         <h3>{t("disclosure.agreements")}</h3>
-        <Switch label={t("disclosure.absences")} on={!model.abstains} busy={model.busy} onchange={(on) => void model.takePart(on)}>
+        <Switch
+          label={t("disclosure.absences")}
+          on={!model.abstains}
+          busy={model.busy}
+          onchange={(on) => void model.takePart(on)}
+        >
           <p>{model.abstains ? t("disclosure.absencesOff") : t("disclosure.absencesOn")}</p>
         </Switch>
       </div>

@@ -9,8 +9,13 @@
 
   /** Exact facts that the other operators of a cluster would see after a yes. */
   const app = useApp();
-  const model = new DisclosureModel(app.backend, app.node.view?.clusters.find((cluster) => cluster.asks_disclosure)?.id ?? "");
-  $effect(() => { void model.load(); });
+  const model = new DisclosureModel(
+    app.backend,
+    app.node.view?.clusters.find((cluster) => cluster.asks_disclosure)?.id ?? "",
+  );
+  $effect(() => {
+    void model.load();
+  });
   const lines = $derived(proposed(model.lines));
 
   async function answer(tell: boolean): Promise<void> {
@@ -18,12 +23,17 @@
   }
 </script>
 
-<Dialog title={lines.some(({ fact }) => isCondition(fact)) ? t("disclosure.askAll") : t("disclosure.askClients")} onclose={() => (app.dialog = null)}>
+<Dialog
+  title={lines.some(({ fact }) => isCondition(fact)) ? t("disclosure.askAll") : t("disclosure.askClients")}
+  onclose={() => (app.dialog = null)}
+>
   <div class="stack">
     <p>{t("disclosure.askText")}</p>
     <Facts facts={lines.map(({ title, text }) => ({ term: title, value: text }))} narrow />
     <div class="buttons">
-      <Button kind="first" disabled={model.busy || lines.length === 0} onclick={() => void answer(true)}>{t("disclosure.yes")}</Button>
+      <Button kind="first" disabled={model.busy || lines.length === 0} onclick={() => void answer(true)}>
+        {t("disclosure.yes")}
+      </Button>
       <Button disabled={model.busy} onclick={() => void answer(false)}>{t("disclosure.no")}</Button>
     </div>
     <ErrorCard error={model.error} />

@@ -35,7 +35,9 @@
       <Form>
         <TextField label={line.title} hint={fact === "wake" ? t("disclosure.wakeHint") : null} bind:value={typed} />
         <div>
-          <Button submits disabled={model.busy || typed.trim() === ""} onclick={() => void save()}>{t("disclosure.tell")}</Button>
+          <Button submits disabled={model.busy || typed.trim() === ""} onclick={() => void save()}>
+            {t("disclosure.tell")}
+          </Button>
         </div>
       </Form>
     </Disclosure>

@@ -14,7 +14,12 @@
   import { operatorTitle } from "../../model/words";
 
   /** Part of an operator's node: what is known about it, and the effect of another one. */
-  let { cluster, seat, on, onclose }: {
+  let {
+    cluster,
+    seat,
+    on,
+    onclose,
+  }: {
     cluster: ClusterView;
     seat: OperatorStatus;
     on: Dependency;
@@ -62,7 +67,9 @@
         <Button submits kind="first" disabled={isEmpty} onclick={() => void tryOut()}>{t("part.whatIf")}</Button>
         {#if canDescribe(seat, on)}
           <Button disabled={isEmpty} onclick={() => void describe(value)}>{t("part.describe")}</Button>
-          {#if part.source === "owner"}<Button kind="quiet" onclick={() => void describe("")}>{t("part.forget")}</Button>{/if}
+          {#if part.source === "owner"}<Button kind="quiet" onclick={() => void describe("")}>
+              {t("part.forget")}
+            </Button>{/if}
         {/if}
       </div>
     </Form>

@@ -17,7 +17,9 @@
   const replay = new Query(useApp().backend, "what_if");
   let gone = $state("");
 
-  const operators = $derived(cluster.seats.map((seat) => ({ value: `operator ${seat.number}`, label: operatorTitle(seat) })));
+  const operators = $derived(
+    cluster.seats.map((seat) => ({ value: `operator ${seat.number}`, label: operatorTitle(seat) })),
+  );
   const clients = $derived(clientsIn(cluster).map((client) => ({ value: `client ${client}`, label: client })));
   const facts = [
     { term: t("drill.time"), value: t("drill.seconds") },

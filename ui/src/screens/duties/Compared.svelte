@@ -27,9 +27,16 @@
   });
 
   const reply = $derived(answers.latest);
-  const points = $derived(sharePoints(reply?.steps ?? []).map(({ from_ms: at, ours, network }) => ({ at, values: [ours, network] })));
+  const points = $derived(
+    sharePoints(reply?.steps ?? []).map(({ from_ms: at, ours, network }) => ({ at, values: [ours, network] })),
+  );
   const from = $derived(points[0]?.at ?? 0);
-  const stepMs = $derived(Math.min((reply?.until_ms ?? from) + 1 - from, ...points.slice(1).map(({ at }, index) => at - (points[index]?.at ?? 0))));
+  const stepMs = $derived(
+    Math.min(
+      (reply?.until_ms ?? from) + 1 - from,
+      ...points.slice(1).map(({ at }, index) => at - (points[index]?.at ?? 0)),
+    ),
+  );
 </script>
 
 <Head title={t("compared.heading")} sentence={reply?.sentence} />
@@ -70,7 +77,9 @@
           </tr>
         {/each}
       </Table>
-      <p class="muted small">{t("compared.since", { since: when(reply.since_ms, node.minuteMs), votes: grouped(reply.after.votes) })}</p>
+      <p class="muted small">
+        {t("compared.since", { since: when(reply.since_ms, node.minuteMs), votes: grouped(reply.after.votes) })}
+      </p>
     </Card>
   {/if}
   {#if node.view !== null}<Watched />{/if}

@@ -60,7 +60,9 @@
   const lines = $derived(duties === null || network === null ? null : timeline(duties, network, rowsBy));
   const open = $derived(duties === null || place === null ? null : findDuty(duties, place));
   const share = $derived(cluster.effectiveness[period]);
-  const sentence = $derived(share === null ? t("strip.empty") : `${percent(share)} ${t("effect.doneIn", { period: t(`effect.${period}`) })}`);
+  const sentence = $derived(
+    share === null ? t("strip.empty") : `${percent(share)} ${t("effect.doneIn", { period: t(`effect.${period}`) })}`,
+  );
 
   function go(change: Partial<DutiesRoute>): void {
     router.replace({ ...route, ...change });
@@ -102,7 +104,9 @@
       { value: "all", label: t("duties.all") },
       { value: "misses", label: t("duties.onlyMisses") },
     ]}
-    onchange={(value) => { go({ misses: value === "misses" }); }}
+    onchange={(value) => {
+      go({ misses: value === "misses" });
+    }}
   />
   <Segmented
     legend={t("duties.rows")}
@@ -145,10 +149,25 @@
 {#if older !== null || before !== null}
   <div class="buttons pages">
     {#if older !== null}
-      <Button small onclick={() => { router.go({ ...route, duty: null, before: older }); }}>{t("duties.older")}</Button>
+      <Button
+        small
+        onclick={() => {
+          router.go({ ...route, duty: null, before: older });
+        }}
+      >
+        {t("duties.older")}
+      </Button>
     {/if}
     {#if before !== null}
-      <Button small kind="quiet" onclick={() => { router.go({ ...route, duty: null, before: null }); }}>{t("duties.latest")}</Button>
+      <Button
+        small
+        kind="quiet"
+        onclick={() => {
+          router.go({ ...route, duty: null, before: null });
+        }}
+      >
+        {t("duties.latest")}
+      </Button>
     {/if}
   </div>
 {/if}
@@ -161,7 +180,9 @@
     {cluster}
     {network}
     onopen={show}
-    onclose={() => { go({ duty: null }); }}
+    onclose={() => {
+      go({ duty: null });
+    }}
   />
 {/if}
 

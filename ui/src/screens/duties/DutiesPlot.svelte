@@ -32,8 +32,14 @@
   const points = $derived(
     (history.latest?.steps ?? []).flatMap(({ from_ms: at, tally }) => {
       const [done, delay, { unknown = 0 }] = [permille(tally), tally.mean_delay_milli, tally as Partial<typeof tally>];
-      const notes = [tally.missed > 0 && t("effect.missed", { n: tally.missed }), unknown > 0 && count("effect.unknown", unknown), delay !== null && t("effect.delay", { slots: slots(delay) })];
-      return done === null ? [] : [{ at, values: [done / 10], dip: tally.missed > 0, note: notes.filter((note) => note !== false).join(" ") }];
+      const notes = [
+        tally.missed > 0 && t("effect.missed", { n: tally.missed }),
+        unknown > 0 && count("effect.unknown", unknown),
+        delay !== null && t("effect.delay", { slots: slots(delay) }),
+      ];
+      return done === null
+        ? []
+        : [{ at, values: [done / 10], dip: tally.missed > 0, note: notes.filter((note) => note !== false).join(" ") }];
     }),
   );
 
@@ -44,11 +50,28 @@
 </script>
 
 <Card title={t("effect.title")}>
-  {#snippet aside()}<Segmented legend={t("effect.period")} {options} value={period} onchange={(chosen) => (period = chosen)} />{/snippet}
+  {#snippet aside()}<Segmented
+      legend={t("effect.period")}
+      {options}
+      value={period}
+      onchange={(chosen) => (period = chosen)}
+    />{/snippet}
   <ErrorCard error={history.error} />
   {#if history.latest !== null}
     {@const { from_ms: from, until_ms: until } = history.latest}
     <!-- The bars begin at zero, so that a single miss does not look like a collapse. Their color shows it. -->
-    <Plot label={t("effect.title")} series={[t("effect.title")]} {points} {from} until={from + Math.ceil((until + 1 - from) / stepMs) * stepMs} {stepMs} covers={[0, 100]} height={125} unit="%" {time} {onopen} />
+    <Plot
+      label={t("effect.title")}
+      series={[t("effect.title")]}
+      {points}
+      {from}
+      until={from + Math.ceil((until + 1 - from) / stepMs) * stepMs}
+      {stepMs}
+      covers={[0, 100]}
+      height={125}
+      unit="%"
+      {time}
+      {onopen}
+    />
   {/if}
 </Card>

@@ -19,7 +19,14 @@
   import Outcome from "./Outcome.svelte";
   import Stages from "./Stages.svelte";
 
-  let { duty, sameSlot, cluster, network, onopen, onclose }: {
+  let {
+    duty,
+    sameSlot,
+    cluster,
+    network,
+    onopen,
+    onclose,
+  }: {
     duty: DutyRecord;
     /** Other duties of its slot. */
     sameSlot: readonly DutyRecord[];
@@ -48,18 +55,30 @@
       { term: t("drawer.due"), value: `${when(duty.due_ms, node.nowMs)} (${atExactClock(duty.due_ms)})` },
       {
         term: t("drawer.validators"),
-        value: duty.validators.length > 0 ? duty.validators.map((one) => validators.nameOf(one)).join(", ") : count("validators", duty.validator_count),
+        value:
+          duty.validators.length > 0
+            ? duty.validators.map((one) => validators.nameOf(one)).join(", ")
+            : count("validators", duty.validator_count),
         mono: duty.validators.length > 0,
       },
     ];
     // A block has no inclusion delay: it is in its slot or missing.
-    if (duty.on_chain !== null && duty.kind !== "proposer") list.push({ term: t("drawer.delay"), gloss: t("gloss.inclusionDelay"), value: delays(duty.on_chain) });
+    if (duty.on_chain !== null && duty.kind !== "proposer")
+      list.push({ term: t("drawer.delay"), gloss: t("gloss.inclusionDelay"), value: delays(duty.on_chain) });
     if (network !== null) {
-      list.splice(1, 0, { term: t("drawer.epoch"), gloss: t("gloss.epoch"), value: grouped(epochOf(duty.slot, network)), mono: true });
+      list.splice(1, 0, {
+        term: t("drawer.epoch"),
+        gloss: t("gloss.epoch"),
+        value: grouped(epochOf(duty.slot, network)),
+        mono: true,
+      });
     }
     if (duty.leader !== null) {
       const name = byNumber.get(duty.leader) ?? t("seat.numbered", { number: duty.leader });
-      list.push({ term: t("drawer.leader"), value: duty.round === null ? name : t("drawer.round", { name, round: duty.round }) });
+      list.push({
+        term: t("drawer.leader"),
+        value: duty.round === null ? name : t("drawer.round", { name, round: duty.round }),
+      });
     }
     return list;
   });
@@ -105,7 +124,17 @@
             {@const [mark, delay] = [markOf(other), worstDelay(other)]}
             <li>
               <MarkShape {mark} {delay} form={formOf(other.kind)} />
-              <span><Button small kind="quiet" onclick={() => { onopen(other); }}>{dutyKind(other.kind)}</Button></span>
+              <span>
+                <Button
+                  small
+                  kind="quiet"
+                  onclick={() => {
+                    onopen(other);
+                  }}
+                >
+                  {dutyKind(other.kind)}
+                </Button>
+              </span>
               <span class="muted small">{markWord(mark, delay)}</span>
             </li>
           {/each}

@@ -20,7 +20,9 @@
   const slot = $derived(duty.slot);
   const kind = $derived(duty.kind);
   // Runs again only for another duty, because each request reaches all operators.
-  $effect(() => { void answers.ask({ cluster: id, slot, kind }); });
+  $effect(() => {
+    void answers.ask({ cluster: id, slot, kind });
+  });
 
   const reply = $derived(answers.answer.kind === "done" ? answers.answer.reply : null);
   const end = $derived(endOf(reply?.operators ?? []));
@@ -74,7 +76,9 @@
       {#each reply.operators as operator (operator.number)}
         {@const seat = seats.get(operator.number)}
         <li class={{ blamed: operator.number === reply.cause?.operator }}>
-          <span class="name">{seat === undefined ? t("seat.numbered", { number: operator.number }) : operatorTitle(seat)}</span>
+          <span class="name">
+            {seat === undefined ? t("seat.numbered", { number: operator.number }) : operatorTitle(seat)}
+          </span>
           {#if operator.account.kind === "told"}
             <span class="track" aria-hidden="true">
               {#each momentsOf(operator.account.trace) as { stage, atMs } (stage)}

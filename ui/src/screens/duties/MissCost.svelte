@@ -13,7 +13,9 @@
   const miss = $derived(node.cluster(duty.cluster)?.earnings.miss ?? null);
 
   /** Validators whose duty was missed. */
-  const missed = $derived(duty.on_chain === null ? duty.validator_count : duty.on_chain.delays.filter((delay) => delay === null).length);
+  const missed = $derived(
+    duty.on_chain === null ? duty.validator_count : duty.on_chain.delays.filter((delay) => delay === null).length,
+  );
 
   function cost({ attestation, block, sync_message }: MissCost): bigint | null {
     if (duty.kind === "proposer") return BigInt(block);

@@ -30,13 +30,18 @@
   const onChain = $derived.by(() => {
     switch (chain.kind) {
       case "unknown":
-        return duty.kind === "attester" || duty.kind === "sync_message" || proposes ? t("chain.notYet") : t("chain.notSought");
+        return duty.kind === "attester" || duty.kind === "sync_message" || proposes
+          ? t("chain.notYet")
+          : t("chain.notSought");
       case "awaited":
         return t("chain.awaited");
       case "absent":
         return proposes ? t("chain.noBlock") : t("chain.absent");
       case "partly":
-        return t(chain.settled ? "chain.partly" : "chain.partlyYet", { found: grouped(chain.found), all: grouped(chain.all) });
+        return t(chain.settled ? "chain.partly" : "chain.partlyYet", {
+          found: grouped(chain.found),
+          all: grouped(chain.all),
+        });
       case "included":
         if (outcome.kind === "missed") return t("chain.othersDid");
         if (proposes) return t("chain.block");

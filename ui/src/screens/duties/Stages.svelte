@@ -14,7 +14,9 @@
   const list = $derived(steps(duty));
 
   function word(step: Step): string {
-    return step.kind === "passed" && step.atMs !== null ? t("step.at", { span: span(step.atMs) }) : t(`step.${step.kind}`);
+    return step.kind === "passed" && step.atMs !== null
+      ? t("step.at", { span: span(step.atMs) })
+      : t(`step.${step.kind}`);
   }
 </script>
 

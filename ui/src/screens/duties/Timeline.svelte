@@ -13,7 +13,13 @@
   import { dutyKind, markWord } from "../../model/words";
   import { formOf } from "./form";
 
-  let { timeline, rowsBy, nameOf = (validator) => validator, opened, onopen }: {
+  let {
+    timeline,
+    rowsBy,
+    nameOf = (validator) => validator,
+    opened,
+    onopen,
+  }: {
     timeline: Timeline;
     rowsBy: RowsBy;
     /** Name of a validator, by its index. */
@@ -165,8 +171,10 @@
           title={rowName(row.key)}
           class:number={rowsBy === "validator"}
           style:height="{ROW}px"
-          style:transform="translateY({(down.first + step) * ROW - scrolled.top}px)">{rowName(row.key)}</span
+          style:transform="translateY({(down.first + step) * ROW - scrolled.top}px)"
         >
+          {rowName(row.key)}
+        </span>
       {/each}
     </div>
   </div>
@@ -216,7 +224,9 @@
               style:width="{CELL}px"
               style:height="{ROW}px"
               style:transform="translate({column * CELL}px, {row * ROW}px)"
-              onclick={() => { open(row, column); }}
+              onclick={() => {
+                open(row, column);
+              }}
             >
               {#if first !== null && mark !== null}<MarkShape {mark} {delay} form={formOf(first.kind)} />{/if}
             </div>

@@ -41,10 +41,17 @@
   <div class="stack">
     <p>{t("watch.text")}</p>
     {#if watched.length > 0}
-      <Table label={t("watch.list")} columns={[t("watch.validator"), t("watch.since"), t("watch.votes"), t("watch.change")]}>
+      <Table
+        label={t("watch.list")}
+        columns={[t("watch.validator"), t("watch.since"), t("watch.votes"), t("watch.change")]}
+      >
         {#each watched as { index, since_ms, slashed, result } (index)}
           <tr>
-            <th scope="row" class="number"><a href={href({ name: "stake", validator: index })} aria-label={t("stake.title", { name: index })}>{index}</a></th>
+            <th scope="row" class="number">
+              <a href={href({ name: "stake", validator: index })} aria-label={t("stake.title", { name: index })}>
+                {index}
+              </a>
+            </th>
             <td>{when(since_ms, node.minuteMs)}</td>
             <td><p>{slashed ? `${t("watch.slashed")} ${result}` : result}</p></td>
             <td>
@@ -59,7 +66,11 @@
     <ErrorCard {error} />
     <Form>
       <TextField label={t("watch.index")} hint={t("watch.hint")} bind:value={typed} />
-      <SubmitButton busy={changed.busy} missing={indexes.length === 0 ? t("watch.needsIndex") : null} onclick={() => void change(indexes, [])}>
+      <SubmitButton
+        busy={changed.busy}
+        missing={indexes.length === 0 ? t("watch.needsIndex") : null}
+        onclick={() => void change(indexes, [])}
+      >
         {t("watch.add")}
       </SubmitButton>
     </Form>

@@ -47,7 +47,13 @@
       <Form>
         <TextField label={t("watch.index")} hint={t("existing.hint")} bind:value={typed} />
         <ErrorCard error={stake.error ?? watch.error} />
-        <SubmitButton kind="first" busy={stake.busy || watch.busy} missing={index === undefined ? t("watch.needsIndex") : null} next={t("existing.next")} onclick={() => void begin(index ?? "")}>
+        <SubmitButton
+          kind="first"
+          busy={stake.busy || watch.busy}
+          missing={index === undefined ? t("watch.needsIndex") : null}
+          next={t("existing.next")}
+          onclick={() => void begin(index ?? "")}
+        >
           {t("setup.next")}
         </SubmitButton>
       </Form>

@@ -13,7 +13,11 @@
   import { Query } from "../../model/query.svelte";
 
   /** Finds and opens keystores. The node opens them, so that no key gets into the window. */
-  let { title, validator = null, onopened }: {
+  let {
+    title,
+    validator = null,
+    onopened,
+  }: {
     title?: string;
     /** Public key of the validator that matters most. */
     validator?: string | null;
@@ -43,15 +47,34 @@
     {#if places.length > 0}
       <div class="row">
         <span>{t("split.found")}</span>
-        {#each places as place (place.folder)}<Button small onclick={() => { folder = place.folder; }}>{place.program}</Button>{/each}
+        {#each places as place (place.folder)}<Button
+            small
+            onclick={() => {
+              folder = place.folder;
+            }}
+          >
+            {place.program}
+          </Button>{/each}
       </div>
     {:else if found.latest !== null}
       <p>{t("split.notFound")}</p>
     {/if}
-    <TextField mono choose={{ what: "folder" }} label={t("ssv.keystores")} hint={t("ssv.keystoresHint")} bind:value={folder} />
+    <TextField
+      mono
+      choose={{ what: "folder" }}
+      label={t("ssv.keystores")}
+      hint={t("ssv.keystoresHint")}
+      bind:value={folder}
+    />
     <TextField kind="password" label={t("ssv.password")} hint={t("ssv.passwordHint")} bind:value={password} />
     <ErrorCard error={opened.error} />
-    <SubmitButton kind="first" busy={opened.busy} missing={folder.trim() === "" ? t("ssv.needsKeystores") : null} next={t("split.next")} onclick={() => void open()}>
+    <SubmitButton
+      kind="first"
+      busy={opened.busy}
+      missing={folder.trim() === "" ? t("ssv.needsKeystores") : null}
+      next={t("split.next")}
+      onclick={() => void open()}
+    >
       {t("split.open")}
     </SubmitButton>
   </Form>

@@ -12,7 +12,9 @@
   /** Steps of the owner after a split. The old validator client still has the full key. */
   let { forming, cluster }: { forming: Forming; cluster: string } = $props();
   const sent = $derived(forming.old_history?.sent ?? null);
-  const outdated = $derived(forming.seats.filter((seat) => forming.old_history?.outdated.includes(seat.number) === true));
+  const outdated = $derived(
+    forming.seats.filter((seat) => forming.old_history?.outdated.includes(seat.number) === true),
+  );
   const found = new Query(useApp().backend, "find_keystores");
   onMount(() => void found.ask({}));
   const places = $derived((found.latest?.places ?? []).filter((place) => place.export !== null));
@@ -24,19 +26,28 @@
   <li>{t("split.step.backup")}</li>
 </ol>
 {#if forming.old_history?.warning !== undefined}
-  <p role="alert"><strong>{forming.old_history.warning}</strong> <a href={href({ name: "slashing", cluster })}>{t("nav.slashing")}</a></p>
+  <p role="alert">
+    <strong>{forming.old_history.warning}</strong> <a href={href({ name: "slashing", cluster })}>{t("nav.slashing")}</a>
+  </p>
 {/if}
 {#if sent === null}
   <Disclosure title={t("split.history")}>
     <div class="stack gap-2">
       <p>{t("split.historyText")} <a href={href({ name: "slashing", cluster })}>{t("nav.slashing")}</a></p>
       {#each places as place (place.folder)}
-        <p>{place.program}: <span class="number">{place.history ?? place.folder}</span> <code class="box">{place.export}</code></p>
+        <p>
+          {place.program}: <span class="number">{place.history ?? place.folder}</span>
+          <code class="box">{place.export}</code>
+        </p>
       {/each}
     </div>
   </Disclosure>
 {:else if outdated.length > 0}
-  <p><strong>{t("split.historyOutdated", { names: outdated.map((seat) => seatName(seat, forming.me)).join(", ") })}</strong> <code class="box">{sent}</code></p>
+  <p>
+    <strong>
+      {t("split.historyOutdated", { names: outdated.map((seat) => seatName(seat, forming.me)).join(", ") })}
+    </strong> <code class="box">{sent}</code>
+  </p>
 {:else}
   <p>{t("split.historySent")}</p>
 {/if}

@@ -28,16 +28,35 @@
   {:else}
     <Card title={t("split.choose")}>
       <div class="stack">
-        {#if !reply.validators.some((one) => one.pubkey === pubkey)}<Notice tone="warning"><p>{t("split.missing")}</p></Notice>{/if}
+        {#if !reply.validators.some((one) => one.pubkey === pubkey)}<Notice tone="warning">
+            <p>{t("split.missing")}</p>
+          </Notice>{/if}
         {#each reply.validators as { pubkey: key, index } (key)}
-          <Confirmation text={t("split.validator", { index })} bind:checked={() => !dropped.has(key), (checked) => (checked ? dropped.delete(key) : dropped.add(key))} />
+          <Confirmation
+            text={t("split.validator", { index })}
+            bind:checked={() => !dropped.has(key), (checked) => (checked ? dropped.delete(key) : dropped.add(key))}
+          />
         {/each}
         {#each reply.left_out as sentence, position (position)}<p class="left">{sentence}</p>{/each}
         {#if dropped.size + reply.left_out.length > 0}<p><strong>{t("split.others")}</strong></p>{/if}
         {#if reply.warning !== undefined}<p class="left muted">{reply.warning}</p>{/if}
         <div class="buttons">
-          <Button onclick={() => { reply = null; }}>{t("setup.back")}</Button>
-          <Button kind="first" disabled={split.length === 0} onclick={() => { plans = true; }}>{t("setup.next")}</Button>
+          <Button
+            onclick={() => {
+              reply = null;
+            }}
+          >
+            {t("setup.back")}
+          </Button>
+          <Button
+            kind="first"
+            disabled={split.length === 0}
+            onclick={() => {
+              plans = true;
+            }}
+          >
+            {t("setup.next")}
+          </Button>
         </div>
       </div>
     </Card>

@@ -17,7 +17,11 @@
   const ways = $derived([
     reply.targets.length > 0
       ? ({ way: "consolidate", act: t("stake.action.move"), to: stake } as const)
-      : ({ way: "consolidate", act: t("existing.consolidate.act"), to: { name: "existing", validator, way: "consolidate" } } as const),
+      : ({
+          way: "consolidate",
+          act: t("existing.consolidate.act"),
+          to: { name: "existing", validator, way: "consolidate" },
+        } as const),
     { way: "split", act: t("existing.split.act"), to: { name: "existing", validator, way: "split" } } as const,
     { way: "exit", act: t("existing.exit.act"), to: stake } as const,
   ]);
@@ -30,7 +34,17 @@
     {#each ways as { way, act, to } (way)}
       <Card title={t(`existing.way.title.${way}`)}>
         <div class="stack">
-          <div><Button kind={way === "consolidate" ? "first" : "plain"} disabled={!hasAddress} onclick={() => { router.go(to); }}>{act}</Button></div>
+          <div>
+            <Button
+              kind={way === "consolidate" ? "first" : "plain"}
+              disabled={!hasAddress}
+              onclick={() => {
+                router.go(to);
+              }}
+            >
+              {act}
+            </Button>
+          </div>
           <p>{t(`existing.way.text.${way}`)}</p>
           <p><strong>{t("existing.needs")}</strong> {t(`existing.way.needs.${way}`)}</p>
           <p><strong>{t("existing.costs")}</strong> {t(`existing.way.costs.${way}`)}</p>

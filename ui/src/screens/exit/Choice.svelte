@@ -13,7 +13,11 @@
   import { isAwaited, isOpen, nameOf, exitState } from "./exit";
 
   /** Validators of the cluster with the state of their exits. The operator selects some of them. */
-  let { validators, cluster, ticked }: {
+  let {
+    validators,
+    cluster,
+    ticked,
+  }: {
     validators: readonly ValidatorDetail[];
     cluster: ClusterView;
     /** Public keys of the selected validators. */
@@ -33,7 +37,14 @@
 <Card title={t("cluster.validators")}>
   {#snippet aside()}
     {#if open.length > 1}
-      <Button small kind="quiet" onclick={() => { const wanted = !all; for (const { pubkey } of open) tick(pubkey, wanted); }}>
+      <Button
+        small
+        kind="quiet"
+        onclick={() => {
+          const wanted = !all;
+          for (const { pubkey } of open) tick(pubkey, wanted);
+        }}
+      >
         {all ? t("exit.chooseNone") : t("exit.chooseAll", { n: open.length })}
       </Button>
     {/if}
@@ -47,11 +58,18 @@
           type="checkbox"
           disabled={!isOpen(validator, cluster.seats)}
           aria-describedby="{id}-{index}-state"
-          bind:checked={() => ticked.has(pubkey), (wanted) => { tick(pubkey, wanted); }}
+          bind:checked={
+            () => ticked.has(pubkey),
+            (wanted) => {
+              tick(pubkey, wanted);
+            }
+          }
         />
         <div class="who">
           <label for="{id}-{index}">{t("exit.validator", { name: app.validators.nameOf(pubkey) })}</label>
-          <span class="number small muted">{short(pubkey)}<Copy text={pubkey} what={t("exit.key", { name: nameOf(validator) })} /></span>
+          <span class="number small muted">
+            {short(pubkey)}<Copy text={pubkey} what={t("exit.key", { name: nameOf(validator) })} />
+          </span>
         </div>
         <div>
           <p id="{id}-{index}-state">

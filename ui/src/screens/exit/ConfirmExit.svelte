@@ -12,7 +12,13 @@
   import { isLast, nameOf, namesOf, phraseFor, exitState } from "./exit";
 
   /** Final confirmation before this operator signs exits. */
-  let { validators, cluster, exit, ondecide, onclose }: {
+  let {
+    validators,
+    cluster,
+    exit,
+    ondecide,
+    onclose,
+  }: {
     validators: readonly ValidatorDetail[];
     cluster: ClusterView;
     exit: Query<"exit">;
@@ -31,18 +37,37 @@
 <Dialog title={count("exit.decide", validators.length, { name: namesOf(validators) })} {onclose}>
   <div class="stack">
     {#if last.length > 0}<p class="lead">{count("exit.last", last.length, { names: namesOf(last) })}</p>{/if}
-    {#if others.length > 0}<p class="lead">{count("exit.notLast", others.length, { names: namesOf(others), ...numbers })}</p>{/if}
+    {#if others.length > 0}<p class="lead">
+        {count("exit.notLast", others.length, { names: namesOf(others), ...numbers })}
+      </p>{/if}
     {#each validators.filter((one) => one.exit !== null) as validator (validator.pubkey)}
-      <p>{t("exit.validator", { name: nameOf(validator) })}: {exitState(validator, { seats: cluster.seats, needed })}</p>
+      <p>
+        {t("exit.validator", { name: nameOf(validator) })}: {exitState(validator, { seats: cluster.seats, needed })}
+      </p>
     {/each}
     <p>{t("exit.affects", numbers)}</p>
-    <p>{t("exit.sendsTo")} {#each addresses as address (address)}<span class="address number">{address}</span>{/each}</p>
+    <p>
+      {t("exit.sendsTo")}
+      {#each addresses as address (address)}<span class="address number">{address}</span>{/each}
+    </p>
     {#if exit.error !== null}
-      <ErrorCard error={exit.error} onretry={() => { ondecide(null); }} />
+      <ErrorCard
+        error={exit.error}
+        onretry={() => {
+          ondecide(null);
+        }}
+      />
     {:else if nonce === null}
       <Skeleton rows={2} />
     {:else}
-      <TypedPhrase phrase={phraseFor(validators)} act={t("exit.act")} busy={exit.busy} onact={() => { ondecide(nonce); }}>
+      <TypedPhrase
+        phrase={phraseFor(validators)}
+        act={t("exit.act")}
+        busy={exit.busy}
+        onact={() => {
+          ondecide(nonce);
+        }}
+      >
         {#snippet other()}<Button onclick={onclose}>{t("exit.keep")}</Button>{/snippet}
       </TypedPhrase>
     {/if}

@@ -72,8 +72,12 @@
     <Choice {validators} {cluster} {ticked} />
     <ExitEffects {validators} {cluster} />
     <div class="stack gap-2 sticks">
-      <div role="status">{#if agreed > 0}<p><strong>{count("exit.agreed", agreed)}</strong></p>{/if}</div>
-      <SubmitButton busy={false} {missing} next={count("exit.chosen", chosen.length)} onclick={begin}>{t("exit.begin")}</SubmitButton>
+      <div role="status">
+        {#if agreed > 0}<p><strong>{count("exit.agreed", agreed)}</strong></p>{/if}
+      </div>
+      <SubmitButton busy={false} {missing} next={count("exit.chosen", chosen.length)} onclick={begin}>
+        {t("exit.begin")}
+      </SubmitButton>
     </div>
     {#if deciding !== null}
       {@const keys = deciding}

@@ -19,7 +19,8 @@
   <ol>
     <li><strong>{t("exit.final")}</strong> {t("exit.finalText")}</li>
     <li>
-      <strong>{t("exit.takes", { needed: signaturesNeeded(cluster), operators: cluster.seats.length })}</strong> {t("exit.takesText")}
+      <strong>{t("exit.takes", { needed: signaturesNeeded(cluster), operators: cluster.seats.length })}</strong>
+      {t("exit.takesText")}
       {#if charon.length > 0}
         <span class="muted">{t("exit.charon", { names: charon.join(", ") })}</span>
         <a href={href({ name: "settings", tab: "privacy" })}>{t("obolApi.title")}</a>.
@@ -28,7 +29,8 @@
     </li>
     <li><strong>{t("exit.duties")}</strong> {t("exit.dutiesText")}</li>
     <li>
-      <strong>{t("exit.ether")}</strong> {t("exit.etherText")}
+      <strong>{t("exit.ether")}</strong>
+      {t("exit.etherText")}
       {#each addresses as address (address)}
         <span class="address number">{address}<Copy text={address} what={t("exit.address")} /></span>
       {/each}

@@ -16,7 +16,9 @@ export function nameOf({ index, pubkey }: ValidatorDetail): string {
 
 /** Whether this operator can sign the exit: the validator is active, and signatures are still missing. */
 export function isOpen({ stage, exit, exit_ms }: ValidatorDetail, seats: Seats): boolean {
-  return stage === "active" && !hasDate(exit_ms) && (exit === null || (exit.stage === "agreeing" && !isMine(exit, seats)));
+  return (
+    stage === "active" && !hasDate(exit_ms) && (exit === null || (exit.stage === "agreeing" && !isMine(exit, seats)))
+  );
 }
 
 /** Whether others have signed the exit and this operator has not. */
@@ -43,7 +45,8 @@ export function exitState({ stage, exit, exit_ms, paid_out }: ValidatorDetail, {
   if (paid_out) return t("exit.paidOut");
   if (stage === "active" && hasDate(exit_ms)) return t("exit.until", { when: when(exit_ms, Date.now()) });
   if (exit === null || stage === "inactive" || stage === "slashed") return t(`validator.stage.${stage}`);
-  if (exit.stage === "agreeing") return t("exit.agreeing", { n: exit.operators.length, needed, names: signerNames(exit, seats) });
+  if (exit.stage === "agreeing")
+    return t("exit.agreeing", { n: exit.operators.length, needed, names: signerNames(exit, seats) });
   if (typeof exit.refusal === "string") return t("exit.refused", { reason: exit.refusal });
   return exit.stage === "released" ? t("exit.released") : t("exit.onChain");
 }
@@ -52,7 +55,9 @@ export function exitState({ stage, exit, exit_ms, paid_out }: ValidatorDetail, {
 export function summary(validators: Validators, seats: Seats): string {
   const awaited = validators.filter((one) => isAwaited(one, seats)).length;
   if (awaited > 0) return count("exit.awaited", awaited);
-  const wanted = validators.filter(({ stage, exit, exit_ms }) => (exit !== null || hasDate(exit_ms)) && stage !== "inactive" && stage !== "slashed");
+  const wanted = validators.filter(
+    ({ stage, exit, exit_ms }) => (exit !== null || hasDate(exit_ms)) && stage !== "inactive" && stage !== "slashed",
+  );
   const leaving = wanted.filter(({ exit, exit_ms }) => hasDate(exit_ms) || exit?.stage !== "agreeing").length;
   if (leaving > 0) return count("exit.exiting", leaving);
   return wanted.length > 0 ? count("exit.waiting", wanted.length) : t("exit.noneExiting");
@@ -70,5 +75,8 @@ function isMine(exit: ExitDetail, seats: Seats): boolean {
 function signerNames({ operators }: ExitDetail, seats: Seats): string {
   const seatOf = (number: number): OperatorStatus | undefined => seats.find((seat) => seat.number === number);
   const name = (seat: OperatorStatus): string => (seat.me ? t("seat.me") : operatorName(seat));
-  return operators.map((number) => seatOf(number)).flatMap((seat) => (seat === undefined ? [] : [name(seat)])).join(", ");
+  return operators
+    .map((number) => seatOf(number))
+    .flatMap((seat) => (seat === undefined ? [] : [name(seat)]))
+    .join(", ");
 }

@@ -16,10 +16,17 @@
   let nickname = $state("");
   let address = $state("");
   let version = $state("1.11");
-  const forget = keepDraft(useApp(), "assign-seat", () => ({ record, nickname, address, version }), (draft) => {
-    ({ record, nickname, address, version } = draft);
-  });
-  const missing = $derived(record.trim() === "" ? t("assignSeat.needsRecord") : nickname.trim() === "" ? t("assignSeat.needsNickname") : null);
+  const forget = keepDraft(
+    useApp(),
+    "assign-seat",
+    () => ({ record, nickname, address, version }),
+    (draft) => {
+      ({ record, nickname, address, version } = draft);
+    },
+  );
+  const missing = $derived(
+    record.trim() === "" ? t("assignSeat.needsRecord") : nickname.trim() === "" ? t("assignSeat.needsNickname") : null,
+  );
 
   async function name(): Promise<void> {
     const request = { seat, record: record.trim(), nickname: nickname.trim(), address: address.trim() };
@@ -39,14 +46,28 @@
       <span class="label">{t("assignSeat.version")}</span>
       <Segmented
         legend={t("assignSeat.version")}
-        options={[{ value: "1.11", label: t("assignSeat.newer") }, { value: "1.10", label: t("assignSeat.older") }]}
+        options={[
+          { value: "1.11", label: t("assignSeat.newer") },
+          { value: "1.10", label: t("assignSeat.older") },
+        ]}
         value={version}
-        onchange={(value) => { version = value; }}
+        onchange={(value) => {
+          version = value;
+        }}
       />
       <p class="small muted">{t("assignSeat.versionHint")}</p>
     </div>
     <ErrorCard error={model.error} />
-    <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("assignSeat.next")} onclick={() => void name()}>{t("assignSeat.submit")}</SubmitButton>
+    <SubmitButton
+      kind="first"
+      announced
+      busy={model.busy}
+      {missing}
+      next={t("assignSeat.next")}
+      onclick={() => void name()}
+    >
+      {t("assignSeat.submit")}
+    </SubmitButton>
   </Form>
 </Dialog>
 

@@ -12,6 +12,15 @@
 <Card>
   <div class="stack">
     <p>{name === "" ? t("plan.busyUnnamed") : t("plan.busy", { name })}</p>
-    <div><Button kind="first" onclick={() => { app.router.go({ name: "forming" }); }}>{t("forming.goThere")}</Button></div>
+    <div>
+      <Button
+        kind="first"
+        onclick={() => {
+          app.router.go({ name: "forming" });
+        }}
+      >
+        {t("forming.goThere")}
+      </Button>
+    </div>
   </div>
 </Card>

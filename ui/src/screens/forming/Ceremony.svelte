@@ -9,7 +9,11 @@
   let { forming }: { forming: Forming } = $props();
   const STEPS = [0, 1, 2, 3, 4, 5, 6] as const;
   const step = $derived(forming.step ?? 0);
-  const behind = $derived(forming.seats.filter((seat) => seat.number !== forming.me && (seat.step ?? -1) < step).map((seat) => seatName(seat, forming.me)));
+  const behind = $derived(
+    forming.seats
+      .filter((seat) => seat.number !== forming.me && (seat.step ?? -1) < step)
+      .map((seat) => seatName(seat, forming.me)),
+  );
 </script>
 
 <Card title={t("ceremony.title")}>
@@ -17,7 +21,10 @@
     <p><strong>{t("ceremony.keepOpen")}</strong></p>
     <ol class="stack gap-2">
       {#each STEPS as one (one)}
-        <li class={one < step ? "done" : one === step ? "now" : "later"} aria-current={one === step ? "step" : undefined}>
+        <li
+          class={one < step ? "done" : one === step ? "now" : "later"}
+          aria-current={one === step ? "step" : undefined}
+        >
           <span aria-hidden="true">{one < step ? "✓" : one + 1}</span>
           {stepWord(one)}
           <span class="aside">{one < step ? t("ceremony.done") : ""}</span>

@@ -26,7 +26,9 @@
 
 {#if formed === null}
   <div>
-    {#if change.leaving.length > 0}<p><strong>{count("keyChange.leaving", change.leaving.length, { names: leaving })}</strong></p>{/if}
+    {#if change.leaving.length > 0}<p>
+        <strong>{count("keyChange.leaving", change.leaving.length, { names: leaving })}</strong>
+      </p>{/if}
     <p>
       {change.effect.join(" ")}
       {change.is_newcomer ? t("keyChange.newcomer") : t("keyChange.continues")}
@@ -36,8 +38,15 @@
 {:else}
   <Card>
     <div class="stack">
-      <p role="status">{change.is_newcomer && formed.restart_needed ? t("imported.restart") : t("keyChange.switches")}</p>
-      <p>{t("keyChange.backup")} <a href={href({ name: "keys", cluster: changedCluster(change.cluster, formed.cluster, own) })}>{t("formed.backupGo")}</a></p>
+      <p role="status">
+        {change.is_newcomer && formed.restart_needed ? t("imported.restart") : t("keyChange.switches")}
+      </p>
+      <p>
+        {t("keyChange.backup")}
+        <a href={href({ name: "keys", cluster: changedCluster(change.cluster, formed.cluster, own) })}>
+          {t("formed.backupGo")}
+        </a>
+      </p>
       <div><Button kind="first" onclick={() => void close()}>{t("formed.done")}</Button></div>
     </div>
   </Card>

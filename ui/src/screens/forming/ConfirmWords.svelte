@@ -12,7 +12,9 @@
   /** Comparison of the words, which confirm that all operators have the same plan. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
   const mine = $derived(forming.seats.find((seat) => seat.number === forming.me));
-  const others = $derived(forming.seats.filter((seat) => seat.number !== forming.me && !seat.named && !seat.agreed).length);
+  const others = $derived(
+    forming.seats.filter((seat) => seat.number !== forming.me && !seat.named && !seat.agreed).length,
+  );
   const needsContact = $derived(forming.change?.needs_contact ?? false);
   let differs = $state(false);
   let hasSpoken = $state(false);
@@ -27,12 +29,28 @@
     {:else}
       {#if needsContact}<Confirmation text={t("keyChange.contact")} bind:checked={hasSpoken} />{/if}
       <div class="buttons">
-        <Button kind="first" disabled={model.busy || (needsContact && !hasSpoken)} onclick={() => { void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken }); }}>{t("confirmWords.same")}</Button>
-        <Button onclick={() => { differs = true; }}>{t("confirmWords.differs")}</Button>
+        <Button
+          kind="first"
+          disabled={model.busy || (needsContact && !hasSpoken)}
+          onclick={() => {
+            void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken });
+          }}
+        >
+          {t("confirmWords.same")}
+        </Button>
+        <Button
+          onclick={() => {
+            differs = true;
+          }}
+        >
+          {t("confirmWords.differs")}
+        </Button>
       </div>
       {#if differs}<p role="alert"><strong>{t("confirmWords.stop")}</strong></p>{/if}
     {/if}
-    {#if forming.words.length > 6}<p>{forming.record === null ? t("confirmWords.twelveNamed") : t("confirmWords.twelveElsewhere")}</p>{/if}
+    {#if forming.words.length > 6}<p>
+        {forming.record === null ? t("confirmWords.twelveNamed") : t("confirmWords.twelveElsewhere")}
+      </p>{/if}
     <p class="muted small">{t("confirmWords.noSecret")}</p>
     {#if forming.record !== null}<p>{forming.signed ? t("confirmWords.signed") : t("confirmWords.unsigned")}</p>{/if}
     <h3>{t("forming.plan")}</h3>

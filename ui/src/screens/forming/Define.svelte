@@ -15,7 +15,14 @@
   const app = useApp();
   const record = $derived(forming.record ?? "");
   let source = $state("");
-  const forget = keepDraft(app, "definition", () => ({ source }), (draft) => { source = draft.source; });
+  const forget = keepDraft(
+    app,
+    "definition",
+    () => ({ source }),
+    (draft) => {
+      source = draft.source;
+    },
+  );
 
   async function read(): Promise<void> {
     if (await model.act("set_definition", { source: source.trim(), peers: [], charon_1_10: false })) forget();
@@ -26,13 +33,21 @@
   <div class="stack">
     <p>{t("define.recordText")}</p>
     <code class="box">{record}</code>
-    <div><Button kind="first" onclick={() => void app.copy(record, t("define.recordCopied"))}>{t("define.copy")}</Button></div>
+    <div>
+      <Button kind="first" onclick={() => void app.copy(record, t("define.recordCopied"))}>{t("define.copy")}</Button>
+    </div>
   </div>
 </Card>
 <Card title={t("define.title")}>
   <Form>
     <p>{t("define.text")}</p>
-    <TextField mono choose={{ what: "file" }} label={t("define.source")} hint={t("define.sourceHint")} bind:value={source} />
+    <TextField
+      mono
+      choose={{ what: "file" }}
+      label={t("define.source")}
+      hint={t("define.sourceHint")}
+      bind:value={source}
+    />
     <div>
       <Button submits kind="first" disabled={model.busy || source.trim() === ""} onclick={() => void read()}>
         {model.busy ? t("form.openingKeyShares") : t("define.read")}

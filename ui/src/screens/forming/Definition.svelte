@@ -41,8 +41,10 @@
           missing={own.missing}
           next={t("definition.next")}
           working={t("form.openingKeyShares")}
-          onclick={() => void prepare()}>{t("definition.prepare")}</SubmitButton
+          onclick={() => void prepare()}
         >
+          {t("definition.prepare")}
+        </SubmitButton>
       </Form>
     </Card>
   </div>

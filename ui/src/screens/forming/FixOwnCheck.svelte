@@ -7,7 +7,10 @@
   import { href } from "../../lib/router";
 
   /** Fix for a failed check of this computer in the waiting room. For its reachability, the page has a card of its own. */
-  let { kind, folder }: {
+  let {
+    kind,
+    folder,
+  }: {
     kind: Exclude<SeatCheckKind, "reach">;
     /** Folder of the new cluster. */
     folder: string;

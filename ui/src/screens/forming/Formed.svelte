@@ -26,11 +26,20 @@
 {#if formed !== null}
   <Card title={t("formed.title")}>
     <div class="stack gap-4">
-      <div class="created"><Flame flame="lit" size={48} /><p>{isSplit ? t("split.formed") : t("formed.text")}</p></div>
+      <div class="created">
+        <Flame flame="lit" size={48} />
+        <p>{isSplit ? t("split.formed") : t("formed.text")}</p>
+      </div>
       {#if isSplit && forming.me === 1}
         <OldSigner {forming} cluster={formed.cluster} />
       {:else}
-        <p>{isSplit ? t("split.formedNext") : lidoOf(forming.plan.withdrawal_address) === undefined ? t("formed.next") : t("lido.formedNext")}</p>
+        <p>
+          {isSplit
+            ? t("split.formedNext")
+            : lidoOf(forming.plan.withdrawal_address) === undefined
+              ? t("formed.next")
+              : t("lido.formedNext")}
+        </p>
       {/if}
       {#if formed.restart_needed}<p>{t("imported.restart")}</p>{/if}
       <div>

@@ -36,7 +36,9 @@
   const reach = $derived(forming ? reachOf(forming) : null);
   const step = $derived(forming && change === null ? stepOfForming(forming.stage) : null);
   /** Operators with Charon meet the others only in the key ceremony, through a relay. */
-  const needsObol = $derived(forming?.stage === "gathering" && reach?.needs_relay === true && forming.seats.some((seat) => seat.named));
+  const needsObol = $derived(
+    forming?.stage === "gathering" && reach?.needs_relay === true && forming.seats.some((seat) => seat.named),
+  );
   /** The organizer's node cannot connect to this one, and the key ceremony may need that. */
   const isUnreached = $derived(forming?.stage === "gathering" && failedHere(forming).includes("reach"));
   /** A participant knows the seats after the first response of the organizer's node. */
@@ -52,23 +54,50 @@
 
 {#if forming === undefined}
   <Head title={t("forming.title")} />
-  {#if model.refreshError === null}<Skeleton rows={4} />{:else}<ErrorCard error={model.refreshError} onretry={() => { void model.refresh(); }} />{/if}
+  {#if model.refreshError === null}<Skeleton rows={4} />{:else}<ErrorCard
+      error={model.refreshError}
+      onretry={() => {
+        void model.refresh();
+      }}
+    />{/if}
 {:else if forming === null}
   <Head title={t("forming.title")} sentence={t("forming.nothing")} />
   <div class="buttons">
-    <Button kind="first" onclick={() => { app.router.go({ name: "join", link: null }); }}>{t("clusters.join")}</Button>
-    <Button onclick={() => { app.router.go({ name: "plan" }); }}>{t("clusters.start")}</Button>
+    <Button
+      kind="first"
+      onclick={() => {
+        app.router.go({ name: "join", link: null });
+      }}
+    >
+      {t("clusters.join")}
+    </Button>
+    <Button
+      onclick={() => {
+        app.router.go({ name: "plan" });
+      }}
+    >
+      {t("clusters.start")}
+    </Button>
   </div>
 {:else}
   {#if step !== null}<StepRow current={step} deposits={splitOf(forming.plan).length === 0} />{/if}
-  <Head title={forming.plan.name === "" ? t("forming.title") : forming.plan.name} sentence={change !== null && forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)} />
+  <Head
+    title={forming.plan.name === "" ? t("forming.title") : forming.plan.name}
+    sentence={change !== null && forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)}
+  />
   <div class="stack gap-4">
     {#if forming.trouble !== null}<FormingProblem {forming} />{/if}
     {#if forming.needs_keystores}<Keystores title={t("split.again")} onopened={() => void model.refresh()} />{/if}
     {#if change !== null}<ChangeFacts {change} {forming} {model} />{/if}
     <ErrorCard error={model.refreshError} />
     {#if model.error !== null}
-      <div {@attach (card) => { card.scrollIntoView({ block: "nearest" }); }}><ErrorCard error={model.error} /></div>
+      <div
+        {@attach (card) => {
+          card.scrollIntoView({ block: "nearest" });
+        }}
+      >
+        <ErrorCard error={model.error} />
+      </div>
     {/if}
     {#if reach !== null && (forming.stage === "inviting" || needsObol)}<Reach {forming} {model} />{/if}
     {#if forming.stage === "agreeing"}
@@ -94,13 +123,32 @@
     {/if}
     {#if forming.stage !== "formed"}
       <div>
-        <Button onclick={() => { leaving = true; }}>
-          {forming.stage === "ceremony" ? t("forming.stopCeremony") : !isOrganizer(forming) ? t("forming.leaveSeat") : change === null ? t("forming.giveUp") : t("forming.cancelChange")}
+        <Button
+          onclick={() => {
+            leaving = true;
+          }}
+        >
+          {forming.stage === "ceremony"
+            ? t("forming.stopCeremony")
+            : !isOrganizer(forming)
+              ? t("forming.leaveSeat")
+              : change === null
+                ? t("forming.giveUp")
+                : t("forming.cancelChange")}
         </Button>
       </div>
     {/if}
   </div>
   {#if leaving}
-    <LeaveDialog {forming} busy={model.busy} onclose={() => { leaving = false; }} onleave={() => { void leave(); }} />
+    <LeaveDialog
+      {forming}
+      busy={model.busy}
+      onclose={() => {
+        leaving = false;
+      }}
+      onleave={() => {
+        void leave();
+      }}
+    />
   {/if}
 {/if}

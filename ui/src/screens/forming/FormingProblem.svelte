@@ -12,14 +12,26 @@
   /** Last problem, its consequences and what to do. */
   let { forming }: { forming: Forming } = $props();
   const app = useApp();
-  const failed = $derived(forming.definition_hash !== null && forming.connected && forming.stage !== "formed" && forming.stage !== "refused" && forming.stage !== "ceremony");
+  const failed = $derived(
+    forming.definition_hash !== null &&
+      forming.connected &&
+      forming.stage !== "formed" &&
+      forming.stage !== "refused" &&
+      forming.stage !== "ceremony",
+  );
   const problem = $derived(withNames(forming.trouble ?? ""));
-  const sentence = $derived(`${problem.slice(0, 1).toUpperCase()}${problem.slice(1)}${problem.endsWith(".") ? "" : "."}`);
+  const sentence = $derived(
+    `${problem.slice(0, 1).toUpperCase()}${problem.slice(1)}${problem.endsWith(".") ? "" : "."}`,
+  );
   const silent = $derived(failed ? silentOperators(forming) : []);
   /** If none of the others responds, the cause is probably here. */
   const here = $derived(silent.length > 1 && silent.length === forming.seats.length - 1);
   /** Sentence for the group, which names the operators that have to act. */
-  const note = $derived(silent.length === 0 || here ? sentence : t("forming.silent", { names: names(silent.map((seat) => seatName(seat, 0))) }));
+  const note = $derived(
+    silent.length === 0 || here
+      ? sentence
+      : t("forming.silent", { names: names(silent.map((seat) => seatName(seat, 0))) }),
+  );
   const lead = $derived(here ? t("forming.silentHere") : note);
 
   /** Adds the names of operators, which the node gives by number. */
@@ -37,7 +49,11 @@
     {#if failed}
       <p>{t("forming.failedMeans")}</p>
       <p>{t("forming.failedDo")}</p>
-      <div><Button small onclick={() => void app.copy(`${forming.plan.name}: ${note}`, t("forming.noteCopied"))}>{t("forming.copyNote")}</Button></div>
+      <div>
+        <Button small onclick={() => void app.copy(`${forming.plan.name}: ${note}`, t("forming.noteCopied"))}>
+          {t("forming.copyNote")}
+        </Button>
+      </div>
     {:else if forming.stage === "formed"}
       <p>{t("forming.askOthers")}</p>
     {:else if forming.stage === "ceremony"}

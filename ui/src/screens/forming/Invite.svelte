@@ -13,7 +13,15 @@
   import { numberOf } from "./words";
 
   /** Invitation to a free seat, as a message, a QR code or a file. */
-  let { seat, link, cluster, stays, model, onassign, onclose }: {
+  let {
+    seat,
+    link,
+    cluster,
+    stays,
+    model,
+    onassign,
+    onclose,
+  }: {
     seat: FormingSeat;
     link: string;
     /** Name of the cluster. */
@@ -37,7 +45,8 @@
   }
   async function save(): Promise<void> {
     const path = (await shell?.choose({ what: "new_file", name: t("seats.fileName", { seat: number }) })) ?? null;
-    if (path !== null && (await model.act("save_invite", { seat: seat.number, path }))) result = t("seats.saved", { path });
+    if (path !== null && (await model.act("save_invite", { seat: seat.number, path })))
+      result = t("seats.saved", { path });
   }
 </script>
 
@@ -46,7 +55,9 @@
     <p>{t("seats.linkText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}</p>
     <p class="message">{message}</p>
     <div class="buttons gap-2">
-      <Button kind="first" onclick={() => void copy(message, t("seats.messageCopied"))}>{t("seats.copyMessage")}</Button>
+      <Button kind="first" onclick={() => void copy(message, t("seats.messageCopied"))}>
+        {t("seats.copyMessage")}
+      </Button>
       <Button onclick={() => void copy(link, t("seats.linkCopied"))}>{t("seats.copyLink")}</Button>
       {#if seat.page_link !== null}
         {@const page = seat.page_link}
@@ -59,7 +70,11 @@
     {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: number })} />{/if}
     <Disclosure title={t("invite.more")}>
       <p>{t("invite.renewText")}</p>
-      <div><Button disabled={model.busy} onclick={() => void model.act("reopen_seat", { seat: seat.number })}>{t("seats.renew")}</Button></div>
+      <div>
+        <Button disabled={model.busy} onclick={() => void model.act("reopen_seat", { seat: seat.number })}>
+          {t("seats.renew")}
+        </Button>
+      </div>
       <p>{t("invite.assignText")}</p>
       <div><Button onclick={onassign}>{t("seats.assign")}</Button></div>
     </Disclosure>

@@ -39,7 +39,9 @@
     if (app.node.connected) untrack(() => request !== undefined && void sent.ask(request));
   });
   let file = $state("");
-  const invite = $derived(sent.latest ?? (preview.answer.kind === "done" && text.trim() !== "" ? preview.answer.reply : null));
+  const invite = $derived(
+    sent.latest ?? (preview.answer.kind === "done" && text.trim() !== "" ? preview.answer.reply : null),
+  );
   const changed = $derived(app.node.cluster(invite?.change ?? ""));
   // The name in a link can be any. The sender of a request is known by the key of their node.
   const organizer = $derived(request === undefined ? (invite?.organiser ?? "") : nameIn(changed, request.operator));
@@ -84,18 +86,36 @@
 </script>
 
 {#if model.unfinished === null && changed === null}<StepRow current="invite" />{/if}
-<Head title={request === undefined ? t("join.title") : t("keyChange.title")} sentence={changed === null ? t("requirements.all") : t("changeKeys.more")} />
+<Head
+  title={request === undefined ? t("join.title") : t("keyChange.title")}
+  sentence={changed === null ? t("requirements.all") : t("changeKeys.more")}
+/>
 {#if model.unfinished !== null}
   <Busy name={model.unfinished.plan.name} />
 {:else}
   <div class="columns">
     <div class="stack">
-      {#if request === undefined}<TextField mono label={t("join.link")} hint={invite === null ? t("join.linkHint") : null} bind:value={text} />{/if}
+      {#if request === undefined}<TextField
+          mono
+          label={t("join.link")}
+          hint={invite === null ? t("join.linkHint") : null}
+          bind:value={text}
+        />{/if}
       <ErrorCard error={sent.error ?? preview.error} />
       {#if invite !== null}
-        <Card title={isNew ? t("join.preview", { organizer, name: invite.plan.name }) : t("verdict.change", { name: organizer })}>
+        <Card
+          title={isNew
+            ? t("join.preview", { organizer, name: invite.plan.name })
+            : t("verdict.change", { name: organizer })}
+        >
           <div class="stack">
-            {#if leaving.length > 0}<p><strong>{count("keyChange.leaving", leaving.length, { names: names(leaving.map((number) => nameIn(changed, number))) })}</strong></p>{/if}
+            {#if leaving.length > 0}<p>
+                <strong>
+                  {count("keyChange.leaving", leaving.length, {
+                    names: names(leaving.map((number) => nameIn(changed, number))),
+                  })}
+                </strong>
+              </p>{/if}
             {#if isChange(invite) && isNew}<p><strong>{t("keyChange.invited")}</strong></p>{/if}
             <PlanFacts plan={invite.plan} isChange={isChange(invite)} />
             <p class="small muted">
@@ -105,7 +125,9 @@
           </div>
         </Card>
       {:else if request === undefined}
-        {#if preview.error === null && text.trim() !== "" && !mayInvite(text)}<p role="status">{t("join.foreign")}</p>{/if}
+        {#if preview.error === null && text.trim() !== "" && !mayInvite(text)}<p role="status">
+            {t("join.foreign")}
+          </p>{/if}
         <TextField mono choose={{ what: "file" }} label={t("join.file")} hint={t("join.fileHint")} bind:value={file} />
         <p class="small">{t("join.other")} <a href={href({ name: "definition" })}>{t("definition.title")}</a></p>
       {/if}

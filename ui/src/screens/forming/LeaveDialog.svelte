@@ -8,12 +8,20 @@
   import { isOrganizer } from "./words";
 
   /** Confirmation with the consequences of leaving. */
-  let { forming, busy, onclose, onleave }: { forming: Forming; busy: boolean; onclose: () => void; onleave: () => void } = $props();
+  let {
+    forming,
+    busy,
+    onclose,
+    onleave,
+  }: { forming: Forming; busy: boolean; onclose: () => void; onleave: () => void } = $props();
   const words = $derived(
-    forming.stage === "ceremony" ? { title: t("leave.ceremony"), text: t("leave.ceremonyText"), act: t("leave.stop") }
-    : changeIn(forming) !== null && isOrganizer(forming) ? { title: t("leave.change"), text: t("leave.changeText"), act: t("leave.endChange") }
-    : isOrganizer(forming) ? { title: t("leave.organizer"), text: t("leave.organizerText"), act: t("leave.giveUp") }
-    : { title: t("leave.participant"), text: t("leave.participantText"), act: t("leave.leave") },
+    forming.stage === "ceremony"
+      ? { title: t("leave.ceremony"), text: t("leave.ceremonyText"), act: t("leave.stop") }
+      : changeIn(forming) !== null && isOrganizer(forming)
+        ? { title: t("leave.change"), text: t("leave.changeText"), act: t("leave.endChange") }
+        : isOrganizer(forming)
+          ? { title: t("leave.organizer"), text: t("leave.organizerText"), act: t("leave.giveUp") }
+          : { title: t("leave.participant"), text: t("leave.participantText"), act: t("leave.leave") },
   );
 </script>
 

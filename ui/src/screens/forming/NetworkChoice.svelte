@@ -4,7 +4,11 @@
   import { t } from "../../lib/messages";
 
   /** Choice of the network for a new cluster. The networks for most clusters come first. */
-  let { network, followed, onchange }: {
+  let {
+    network,
+    followed,
+    onchange,
+  }: {
     network: string;
     /** Network that the beacon nodes follow. */
     followed: string | null;
@@ -13,11 +17,15 @@
   const COMMON = ["mainnet", "hoodi"];
   const MORE = ["sepolia", "gnosis", "chiado"];
   let more = $state(false);
-  const networks = $derived([...new Set([...COMMON, ...(followed === null ? [] : [followed]), ...(more ? MORE : []), network])]);
+  const networks = $derived([
+    ...new Set([...COMMON, ...(followed === null ? [] : [followed]), ...(more ? MORE : []), network]),
+  ]);
   const hint = $derived(
-    network === "sepolia" ? t("plan.sepolia")
-    : network === "mainnet" || network === "gnosis" ? t("plan.real")
-    : t("plan.test"),
+    network === "sepolia"
+      ? t("plan.sepolia")
+      : network === "mainnet" || network === "gnosis"
+        ? t("plan.real")
+        : t("plan.test"),
   );
 </script>
 
@@ -30,7 +38,15 @@
       value={network}
       {onchange}
     />
-    {#if !more}<Button small kind="quiet" onclick={() => { more = true; }}>{t("plan.moreNetworks")}</Button>{/if}
+    {#if !more}<Button
+        small
+        kind="quiet"
+        onclick={() => {
+          more = true;
+        }}
+      >
+        {t("plan.moreNetworks")}
+      </Button>{/if}
   </div>
   <p class="small muted">{hint}</p>
 </div>

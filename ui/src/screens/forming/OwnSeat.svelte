@@ -8,7 +8,12 @@
   let { own }: { own: OwnSeatInput } = $props();
 </script>
 
-<TextField label={t("forming.nickname")} hint={t("forming.nicknameHint")} autocomplete="nickname" bind:value={own.nickname} />
+<TextField
+  label={t("forming.nickname")}
+  hint={t("forming.nicknameHint")}
+  autocomplete="nickname"
+  bind:value={own.nickname}
+/>
 <Disclosure title={t("forming.addresses")}>
   <p class="small muted">{t("reach.byItself")}</p>
   <TextField mono label={t("forming.address")} hint={t("reach.addressHint")} bind:value={own.address} />

@@ -45,12 +45,26 @@
         <TextField
           mono
           label={t("peerAddresses.address", { number: seat.number, name: seat.nickname })}
-          bind:value={() => typed.get(keyOf(seat.number)) ?? "", (text) => { typed.set(keyOf(seat.number), text); }}
+          bind:value={
+            () => typed.get(keyOf(seat.number)) ?? "",
+            (text) => {
+              typed.set(keyOf(seat.number), text);
+            }
+          }
         />
       {/each}
     </Disclosure>
     <div>
-      <Button submits kind="first" disabled={model.busy} onclick={() => { void begin(); }}>{again ? t("readyCheck.tryAgain") : t("readyCheck.begin")}</Button>
+      <Button
+        submits
+        kind="first"
+        disabled={model.busy}
+        onclick={() => {
+          void begin();
+        }}
+      >
+        {again ? t("readyCheck.tryAgain") : t("readyCheck.begin")}
+      </Button>
     </div>
   </Form>
 </Card>

@@ -29,7 +29,9 @@
   const model = app.newCluster.open();
   const own = new OwnSeatInput(app);
 
-  const followed = $derived([app.node.view?.network?.name].find((known) => known !== undefined && own.canPlan(known)) ?? null);
+  const followed = $derived(
+    [app.node.view?.network?.name].find((known) => known !== undefined && own.canPlan(known)) ?? null,
+  );
   const SIZES = ["3", "4", "5", "6", "7", "10"] as const;
 
   let name = $state("");
@@ -53,7 +55,9 @@
   const network = $derived((existing === null ? chosen : null) ?? followed ?? "hoodi");
   const split = $derived(existing?.split ?? null);
   const lidoHere = $derived(LIDO.find((one) => one.network === network));
-  const sources = $derived((["single", "safe", "lido"] as const).filter((one) => one !== "lido" || lidoHere !== undefined));
+  const sources = $derived(
+    (["single", "safe", "lido"] as const).filter((one) => one !== "lido" || lidoHere !== undefined),
+  );
   const brings = $derived(sources.find((one) => one === source) ?? "single");
   const lido = $derived(existing === null ? (brings === "lido" ? lidoHere : undefined) : lidoOf(existing.address));
   const stakes = $derived(stakesIn(network));
@@ -64,15 +68,23 @@
   /** Whether one of the operators deposits to the address. */
   const deposits = $derived(split === null && lido === undefined);
   const missing = $derived(
-    name.trim() === "" ? t("plan.needsName")
-    : many < 1 ? t("plan.needsValidators")
-    : address === null ? t("plan.needsWithdrawal")
-    : deposits && again.trim().toLowerCase() !== lastSix(address) ? t("plan.needsAgain")
-    : own.missing,
+    name.trim() === ""
+      ? t("plan.needsName")
+      : many < 1
+        ? t("plan.needsValidators")
+        : address === null
+          ? t("plan.needsWithdrawal")
+          : deposits && again.trim().toLowerCase() !== lastSix(address)
+            ? t("plan.needsAgain")
+            : own.missing,
   );
 
   /** Field that a refusal of the node names. */
-  const refused = $derived((["forming.withdrawal", "forming.feeRecipient", "plan.validators", "plan.network", "plan.name"] as const).find((label) => model.error?.remedy.toLowerCase().includes(t(label).toLowerCase())));
+  const refused = $derived(
+    (["forming.withdrawal", "forming.feeRecipient", "plan.validators", "plan.network", "plan.name"] as const).find(
+      (label) => model.error?.remedy.toLowerCase().includes(t(label).toLowerCase()),
+    ),
+  );
 
   async function plan(): Promise<void> {
     const done = await model.act("plan_cluster", {
@@ -95,7 +107,14 @@
 </script>
 
 {#if model.unfinished === null}<StepRow current="plan" deposits={split === null} />{/if}
-<Head title={t("plan.title")} sentence={existing === null ? t("requirements.all") : split === null ? t("existing.consolidate.plan") : count("split.planned", many)} />
+<Head
+  title={t("plan.title")}
+  sentence={existing === null
+    ? t("requirements.all")
+    : split === null
+      ? t("existing.consolidate.plan")
+      : count("split.planned", many)}
+/>
 {#if model.unfinished !== null}
   <Busy name={model.unfinished.plan.name} />
 {:else}
@@ -106,7 +125,13 @@
         <div class="stack">
           <TextField label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
           {@render problem("plan.name")}
-          {#if existing === null}<NetworkChoice {network} {followed} onchange={(value) => { chosen = value; }} />{/if}
+          {#if existing === null}<NetworkChoice
+              {network}
+              {followed}
+              onchange={(value) => {
+                chosen = value;
+              }}
+            />{/if}
           {@render problem("plan.network")}
           <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
           <div class="field">
@@ -115,23 +140,38 @@
               legend={t("plan.operators")}
               options={SIZES.map((value) => ({ value, label: value }))}
               value={size}
-              onchange={(value) => { size = value; }}
+              onchange={(value) => {
+                size = value;
+              }}
             />
             <p class="small muted">
-              {t("plan.needed", { needed: threshold, operators, away: count("forming.mayBeOffline", operators - threshold) })}
+              {t("plan.needed", {
+                needed: threshold,
+                operators,
+                away: count("forming.mayBeOffline", operators - threshold),
+              })}
               {#if operators === 3}{t("plan.three")}{/if}
             </p>
           </div>
-          {#if split === null}<TextField label={t("plan.validators")} hint={t("plan.validatorsHint")} bind:value={validators} />{/if}
+          {#if split === null}<TextField
+              label={t("plan.validators")}
+              hint={t("plan.validatorsHint")}
+              bind:value={validators}
+            />{/if}
           {@render problem("plan.validators")}
           {#if existing === null && lido === undefined}
             <div class="field">
               <span class="label">{t("plan.kind")}</span>
               <Segmented
                 legend={t("plan.kind")}
-                options={[{ value: "plain", label: stakes.least }, { value: "compounding", label: t("plan.compounds", stakes) }]}
+                options={[
+                  { value: "plain", label: stakes.least },
+                  { value: "compounding", label: t("plan.compounds", stakes) },
+                ]}
                 value={kind}
-                onchange={(value) => { kind = value; }}
+                onchange={(value) => {
+                  kind = value;
+                }}
               />
             </div>
           {/if}
@@ -142,7 +182,14 @@
           {#if existing === null}
             <div class="field">
               <span class="label">{t("plan.source")}</span>
-              <Segmented legend={t("plan.source")} options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))} value={brings} onchange={(value) => { source = value; }} />
+              <Segmented
+                legend={t("plan.source")}
+                options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))}
+                value={brings}
+                onchange={(value) => {
+                  source = value;
+                }}
+              />
               <p class="small">{t(`plan.takes.${brings}`)}</p>
             </div>
           {/if}
@@ -156,13 +203,21 @@
           {#if lido === undefined}
             <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
           {:else}
-            <p><span class="label">{t("forming.feeRecipient")}</span><br /><span class="number">{lido.feeRecipient}</span></p>
+            <p>
+              <span class="label">{t("forming.feeRecipient")}</span><br /><span class="number">
+                {lido.feeRecipient}
+              </span>
+            </p>
             <p class="small muted">{t("lido.plan")}</p>
           {/if}
           {@render problem("forming.feeRecipient")}
           {#if deposits}<p class="small muted">{t("plan.moneyText")}</p>{/if}
           <!-- Last, so that its reply moves no field while the organizer types. -->
-          {#if address !== null && lido === undefined}<Controller {address} {network} wantsSafe={existing === null && brings === "safe"} />{/if}
+          {#if address !== null && lido === undefined}<Controller
+              {address}
+              {network}
+              wantsSafe={existing === null && brings === "safe"}
+            />{/if}
         </div>
       </Card>
       <Card title={t("plan.you")}>
@@ -174,7 +229,15 @@
     </div>
     <div class="stack gap-2 sticks">
       {@render problem(undefined)}
-      <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("plan.next")} working={t("form.openingKeyShares")} onclick={() => void plan()}>
+      <SubmitButton
+        kind="first"
+        announced
+        busy={model.busy}
+        {missing}
+        next={t("plan.next")}
+        working={t("form.openingKeyShares")}
+        onclick={() => void plan()}
+      >
         {t("plan.make")}
       </SubmitButton>
     </div>
@@ -183,7 +246,13 @@
 
 {#snippet problem(at: typeof refused)}
   {#if model.error !== null && refused === at}
-    <div {@attach (card) => { card.scrollIntoView({ block: "nearest" }); }}><ErrorCard error={model.error} /></div>
+    <div
+      {@attach (card) => {
+        card.scrollIntoView({ block: "nearest" });
+      }}
+    >
+      <ErrorCard error={model.error} />
+    </div>
   {/if}
 {/snippet}
 

@@ -20,25 +20,69 @@
   const stakes = $derived(stakesIn(plan.network));
   const total = $derived(amountIn(plan.network, String(32_000_000_000n * BigInt(plan.validators))));
   const split = $derived(splitOf(plan));
-  const stake = $derived(isChange || split.length > 0 ? "forming.staked" : lidoOf(plan.withdrawal_address) === undefined ? "forming.stakeText" : "lido.stakeText");
+  const stake = $derived(
+    isChange || split.length > 0
+      ? "forming.staked"
+      : lidoOf(plan.withdrawal_address) === undefined
+        ? "forming.stakeText"
+        : "lido.stakeText",
+  );
   const facts = $derived([
-    { term: t("plan.network"), value: plan.real_money ? t("forming.realMoney", { network: plan.network }) : t("forming.testMoney", { network: plan.network }) },
-    { term: t("forming.stake"), value: t(stake, { validators: count("validators", plan.validators), each: plan.compounding ? t("plan.compounds", stakes) : stakes.least, total }) },
-    ...(several.length > 0 ? [] : [{ term: t("forming.owner"), gloss: t("gloss.withdrawalAddress"), value: plan.withdrawal_address, mono: true, copy: plan.withdrawal_address }]),
+    {
+      term: t("plan.network"),
+      value: plan.real_money
+        ? t("forming.realMoney", { network: plan.network })
+        : t("forming.testMoney", { network: plan.network }),
+    },
+    {
+      term: t("forming.stake"),
+      value: t(stake, {
+        validators: count("validators", plan.validators),
+        each: plan.compounding ? t("plan.compounds", stakes) : stakes.least,
+        total,
+      }),
+    },
+    ...(several.length > 0
+      ? []
+      : [
+          {
+            term: t("forming.owner"),
+            gloss: t("gloss.withdrawalAddress"),
+            value: plan.withdrawal_address,
+            mono: true,
+            copy: plan.withdrawal_address,
+          },
+        ]),
     // A change keeps the fee recipient in force, which may not be that of its lock.
-    ...(isChange ? [] : [{ term: t("forming.feeRecipient"), gloss: t("gloss.feeRecipient"), value: plan.fee_recipient, mono: true, copy: plan.fee_recipient }]),
+    ...(isChange
+      ? []
+      : [
+          {
+            term: t("forming.feeRecipient"),
+            gloss: t("gloss.feeRecipient"),
+            value: plan.fee_recipient,
+            mono: true,
+            copy: plan.fee_recipient,
+          },
+        ]),
   ]);
 </script>
 
 <div class="stack">
   <RealMoney test={!plan.real_money} />
   <p>
-    {t("forming.planSentence", { needed: online, operators: plan.operators, away: count("forming.mayBeOffline", plan.operators - online) })}
+    {t("forming.planSentence", {
+      needed: online,
+      operators: plan.operators,
+      away: count("forming.mayBeOffline", plan.operators - online),
+    })}
     {#if plan.threshold < online}{t("forming.planKey", { threshold: plan.threshold })}{/if}
   </p>
   {#if (plan.threshold_warning ?? null) !== null}<p class="warning" role="note">{plan.threshold_warning}</p>{/if}
   {#if (plan.address_warning ?? null) !== null}<p class="warning" role="note">{plan.address_warning}</p>{/if}
-  {#if split.length > 0}<p class="warning" role="note">{t("split.plan", { keys: split.map((key) => short(key)).join(", ") })}</p>{/if}
+  {#if split.length > 0}<p class="warning" role="note">
+      {t("split.plan", { keys: split.map((key) => short(key)).join(", ") })}
+    </p>{/if}
   <Facts {facts} />
   {#if several.length > 0}
     <div>
@@ -46,7 +90,8 @@
       <ul>
         {#each several as { address, validators }, position (address)}
           <li>
-            <span class="number">{address}</span><Copy text={address} what={t("forming.withdrawal")} /> {count("validators", validators)}
+            <span class="number">{address}</span><Copy text={address} what={t("forming.withdrawal")} />
+            {count("validators", validators)}
             {#if position < MAX_CONTROLLERS}<Controller {address} network={plan.network} />{/if}
           </li>
         {/each}

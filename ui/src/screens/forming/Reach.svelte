@@ -33,17 +33,40 @@
     {#if isStuck}
       <div class="buttons">
         {#if reach.needs_relay}
-          <Button kind="first" disabled={model.busy} onclick={() => { choose({ obol_relays: true }); }}>{t("reach.useObol")}</Button>
+          <Button
+            kind="first"
+            disabled={model.busy}
+            onclick={() => {
+              choose({ obol_relays: true });
+            }}
+          >
+            {t("reach.useObol")}
+          </Button>
         {/if}
         {#if mayStayAtHome}
-          <Button disabled={model.busy} onclick={() => { choose({ one_home: true }); }}>{t("reach.oneHome")}</Button>
+          <Button
+            disabled={model.busy}
+            onclick={() => {
+              choose({ one_home: true });
+            }}
+          >
+            {t("reach.oneHome")}
+          </Button>
         {/if}
       </div>
       <Disclosure title={t("reach.otherRelay")}>
         <Form>
           <TextField mono label={t("forming.relay")} hint={t("reach.relayHint")} bind:value={relay} />
           <div>
-            <Button submits disabled={model.busy || relay.trim() === ""} onclick={() => { choose({ relay: relay.trim() }); }}>{t("reach.useRelay")}</Button>
+            <Button
+              submits
+              disabled={model.busy || relay.trim() === ""}
+              onclick={() => {
+                choose({ relay: relay.trim() });
+              }}
+            >
+              {t("reach.useRelay")}
+            </Button>
           </div>
         </Form>
       </Disclosure>

@@ -17,8 +17,12 @@
   const mine = $derived(forming.seats.find((seat) => seat.number === forming.me));
   const ready = $derived(mine?.ready ?? false);
   const again = $derived(forming.trouble !== null && forming.connected);
-  const missing = $derived(forming.seats.filter((seat) => !seat.named && !(seat.ready && (seat.here || seat.number === forming.me))));
-  const broken = $derived(forming.seats.flatMap((seat) => seat.checks.filter((check) => !check.good).map((check) => ({ seat, check }))));
+  const missing = $derived(
+    forming.seats.filter((seat) => !seat.named && !(seat.ready && (seat.here || seat.number === forming.me))),
+  );
+  const broken = $derived(
+    forming.seats.flatMap((seat) => seat.checks.filter((check) => !check.good).map((check) => ({ seat, check }))),
+  );
   const names = $derived(missing.map((seat) => seatName(seat, forming.me)).join(", "));
   const splits = $derived(forming.me === 1 && splitOf(forming.plan).length > 0);
   let removed = $state(false);
@@ -30,10 +34,15 @@
   const history = $derived(typed ?? (found?.export === null ? found.path : ""));
   const lacksHistory = $derived(asksForHistory && !without && history.trim() === "");
   const why = $derived(
-    broken[0] !== undefined ? t("readyCheck.broken", { name: seatName(broken[0].seat, forming.me), detail: broken[0].check.detail })
-    : missing.length > 0 ? t("readyCheck.awaited", { names })
-    : lacksHistory ? t("split.needsHistory")
-    : forming.me === 1 ? t("readyCheck.allReady") : t("readyCheck.organizerBegins"),
+    broken[0] !== undefined
+      ? t("readyCheck.broken", { name: seatName(broken[0].seat, forming.me), detail: broken[0].check.detail })
+      : missing.length > 0
+        ? t("readyCheck.awaited", { names })
+        : lacksHistory
+          ? t("split.needsHistory")
+          : forming.me === 1
+            ? t("readyCheck.allReady")
+            : t("readyCheck.organizerBegins"),
   );
   const mayBegin = $derived(missing.length === 0 && broken.length === 0 && (removed || !splits) && !lacksHistory);
 
@@ -56,7 +65,13 @@
       {#if asksForHistory}<OldHistory {found} bind:path={() => history, (path) => (typed = path)} bind:without />{/if}
     {/if}
     <div class="buttons">
-      <Button kind={ready ? "plain" : "first"} disabled={model.busy} onclick={() => { void model.act("set_ready", { ready: !ready }); }}>
+      <Button
+        kind={ready ? "plain" : "first"}
+        disabled={model.busy}
+        onclick={() => {
+          void model.act("set_ready", { ready: !ready });
+        }}
+      >
         {ready ? t("readyCheck.notReady") : again ? t("readyCheck.tryAgain") : t("readyCheck.ready")}
       </Button>
       {#if forming.me === 1}

@@ -17,13 +17,19 @@
     const isComing = isOnTheWay(clientsOf(view)) || view.beacons.some(({ state }) => state === "syncing");
     return isComing ? t("requirements.beaconSyncing") : t("requirements.noBeacon");
   });
-  const sleep = $derived(view?.checks.find(({ measured, grade }) => measured.check === "sleep" && (grade === "amber" || grade === "red")));
+  const sleep = $derived(
+    view?.checks.find(({ measured, grade }) => measured.check === "sleep" && (grade === "amber" || grade === "red")),
+  );
 </script>
 
 {#if beacon !== null || sleep !== undefined}
   <Notice tone="warning" announced={isOther}>
-    {#if beacon !== null}<p>{beacon} <a href={href({ name: "setup", step: "beacon" })}>{t("requirements.setUp")}</a></p>{/if}
-    {#if sleep !== undefined}<p>{sleep.found} <a href={href({ name: "setup", step: "checks" })}>{t("requirements.checks")}</a></p>{/if}
+    {#if beacon !== null}<p>
+        {beacon} <a href={href({ name: "setup", step: "beacon" })}>{t("requirements.setUp")}</a>
+      </p>{/if}
+    {#if sleep !== undefined}<p>
+        {sleep.found} <a href={href({ name: "setup", step: "checks" })}>{t("requirements.checks")}</a>
+      </p>{/if}
   </Notice>
 {/if}
 

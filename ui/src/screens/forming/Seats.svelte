@@ -14,7 +14,11 @@
   import { checkWord, isOrganizer, nameIn, numberOf, seatName, seatState } from "./words";
 
   /** Seats with their operators and progress. The organizer assigns the free seats here. `changed`: cluster of a change. */
-  let { forming, model, changed = null }: { forming: Forming; model: FormingModel; changed?: ClusterView | null } = $props();
+  let {
+    forming,
+    model,
+    changed = null,
+  }: { forming: Forming; model: FormingModel; changed?: ClusterView | null } = $props();
   const change = $derived(changeIn(forming));
   const mayFree = $derived(isOrganizer(forming) && forming.stage !== "ceremony");
   let inviting = $state<number | null>(null);
@@ -27,12 +31,19 @@
   /** Whether a seat belongs to an operator who stays in a changed cluster. */
   function stays(seat: FormingSeat): boolean {
     const number = numberOf(seat);
-    return typeof seat.operator === "number" && change?.leaving.includes(number) === false && number <= (changed?.seats.length ?? Infinity);
+    return (
+      typeof seat.operator === "number" &&
+      change?.leaving.includes(number) === false &&
+      number <= (changed?.seats.length ?? Infinity)
+    );
   }
 
   /** Failed checks. Before the waiting room only the version matters, because older ones do not support the words. */
   function checksOf({ checks }: FormingSeat): FormingSeat["checks"] {
-    return checks.filter(({ good, kind }) => !good && (forming.stage === "gathering" || (forming.stage === "inviting" && kind === "version")));
+    return checks.filter(
+      ({ good, kind }) =>
+        !good && (forming.stage === "gathering" || (forming.stage === "inviting" && kind === "version")),
+    );
   }
 
   /** Opens the invitation to a seat, or closes it. */
@@ -49,7 +60,12 @@
 <Card title={t("seats.title")}>
   <ul class="stack">
     {#each forming.seats.toSorted((one, other) => numberOf(one) - numberOf(other)) as seat (seat.number)}
-      {@const name = seat.taken || change === null ? seatName(seat, forming.me) : stays(seat) ? nameIn(changed, numberOf(seat)) : t("seats.newcomer")}
+      {@const name =
+        seat.taken || change === null
+          ? seatName(seat, forming.me)
+          : stays(seat)
+            ? nameIn(changed, numberOf(seat))
+            : t("seats.newcomer")}
       {@const state = seatState(seat, forming.stage, seat.number === forming.me)}
       <li class="stack gap-2">
         <div class="row">
@@ -57,19 +73,54 @@
           <h3>{name}</h3>
           <Tag tone={state.tone}>{!seat.taken && stays(seat) ? t("seats.asked") : state.word}</Tag>
           <!-- Nodes of earlier versions do not report it. -->
-          {#if typeof seat.rtt_ms === "number"}<span class="small muted">{t("seats.latency", { ms: seat.rtt_ms })}</span>{/if}
+          {#if typeof seat.rtt_ms === "number"}<span class="small muted">
+              {t("seats.latency", { ms: seat.rtt_ms })}
+            </span>{/if}
           <span class="end">
             {#if seat.link !== null && stays(seat)}
-              <Button kind="quiet" small label="{t('invite.instead')}: {name}" onclick={() => { invite(seat.number); }}>{t("invite.instead")}</Button>
+              <Button
+                kind="quiet"
+                small
+                label="{t('invite.instead')}: {name}"
+                onclick={() => {
+                  invite(seat.number);
+                }}
+              >
+                {t("invite.instead")}
+              </Button>
             {:else if seat.link !== null}
-              <Button kind="first" small label={t("invite.openOf", { seat: numberOf(seat) })} onclick={() => { invite(seat.number); }}>{t("invite.open")}</Button>
+              <Button
+                kind="first"
+                small
+                label={t("invite.openOf", { seat: numberOf(seat) })}
+                onclick={() => {
+                  invite(seat.number);
+                }}
+              >
+                {t("invite.open")}
+              </Button>
             {:else if mayFree && seat.number > 1 && seat.taken}
-              <Button kind="quiet" small label={t("seats.freeOf", { name })} onclick={() => { freeing = seat.number; }}>{t("seats.free")}</Button>
+              <Button
+                kind="quiet"
+                small
+                label={t("seats.freeOf", { name })}
+                onclick={() => {
+                  freeing = seat.number;
+                }}
+              >
+                {t("seats.free")}
+              </Button>
             {/if}
           </span>
         </div>
-        {#if seat.named && forming.record === null}<p class="small muted">{t("seats.assigned")} <ShowFile folder path={forming.folder} /></p>{/if}
-        {#each checksOf(seat) as { kind, detail } (kind)}<p class="small"><strong>✗ {checkWord(kind)}:</strong> {detail}</p>{/each}
+        {#if seat.named && forming.record === null}<p class="small muted">
+            {t("seats.assigned")}
+            <ShowFile folder path={forming.folder} />
+          </p>{/if}
+        {#each checksOf(seat) as { kind, detail } (kind)}<p class="small">
+            <strong>✗ {checkWord(kind)}:</strong>
+            {detail}
+          </p>{/each}
       </li>
     {/each}
   </ul>
@@ -81,22 +132,52 @@
     cluster={forming.plan.name}
     stays={stays(invited)}
     {model}
-    onassign={() => { naming = inviting; invite(null); }}
-    onclose={() => { invite(null); }}
+    onassign={() => {
+      naming = inviting;
+      invite(null);
+    }}
+    onclose={() => {
+      invite(null);
+    }}
   />
 {/if}
 {#if naming !== null}
-  <AssignSeat seat={naming} {model} onclose={() => { naming = null; }} />
+  <AssignSeat
+    seat={naming}
+    {model}
+    onclose={() => {
+      naming = null;
+    }}
+  />
 {/if}
 {#if leaver !== undefined}
   {@const { number } = leaver}
   {@const name = seatName(leaver, forming.me)}
-  <Dialog title={t("seats.freeAsk", { name })} onclose={() => { freeing = null; }}>
+  <Dialog
+    title={t("seats.freeAsk", { name })}
+    onclose={() => {
+      freeing = null;
+    }}
+  >
     <div class="stack gap-4">
       <p>{t("seats.freeText", { name })}</p>
       <div class="buttons">
-        <Button kind="danger" disabled={model.busy} onclick={() => { free(number); }}>{t("seats.free")}</Button>
-        <Button onclick={() => { freeing = null; }}>{t("leave.stay")}</Button>
+        <Button
+          kind="danger"
+          disabled={model.busy}
+          onclick={() => {
+            free(number);
+          }}
+        >
+          {t("seats.free")}
+        </Button>
+        <Button
+          onclick={() => {
+            freeing = null;
+          }}
+        >
+          {t("leave.stay")}
+        </Button>
       </div>
     </div>
   </Dialog>

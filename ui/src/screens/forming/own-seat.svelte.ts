@@ -61,6 +61,11 @@ export class OwnSeatInput {
   }
 
   get seat(): OwnSeat {
-    return { nickname: this.nickname.trim(), listen: textIn(this.listen), address: textIn(this.address), relay: textIn(this.relay) };
+    return {
+      nickname: this.nickname.trim(),
+      listen: textIn(this.listen),
+      address: textIn(this.address),
+      relay: textIn(this.relay),
+    };
   }
 }

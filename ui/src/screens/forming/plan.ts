@@ -8,7 +8,9 @@ export function needed(operators: number): number {
 }
 
 /** Withdrawal addresses of a plan, if there are several. Nodes of earlier versions do not report them. */
-export function severalAddresses({ withdrawals = [] }: Partial<Pick<ClusterPlan, "withdrawals">>): readonly AddressShare[] {
+export function severalAddresses({
+  withdrawals = [],
+}: Partial<Pick<ClusterPlan, "withdrawals">>): readonly AddressShare[] {
   return withdrawals.length > 1 ? withdrawals : [];
 }
 

@@ -10,7 +10,10 @@ export function nameIn(cluster: ClusterView | null, number: number): string {
 }
 
 /** Number that the operator on a seat has in the cluster. Nodes of earlier versions do not report it. */
-export function numberOf({ number, operator = null }: Pick<FormingSeat, "number"> & Partial<Pick<FormingSeat, "operator">>): number {
+export function numberOf({
+  number,
+  operator = null,
+}: Pick<FormingSeat, "number"> & Partial<Pick<FormingSeat, "operator">>): number {
   return operator ?? number;
 }
 
@@ -28,11 +31,16 @@ export function isOrganizer({ me, record }: Pick<Forming, "me" | "record">): boo
 
 /** Stage of a new cluster as a sentence. */
 export function stageSentence({ stage, seats }: Forming): string {
-  return stage === "inviting" && seats.every((seat) => seat.taken) ? t("forming.stage.drawing") : t(`forming.stage.${stage}`);
+  return stage === "inviting" && seats.every((seat) => seat.taken)
+    ? t("forming.stage.drawing")
+    : t(`forming.stage.${stage}`);
 }
 
 /** Operators that did not respond in the last key ceremony. Nodes of earlier versions do not report `silent`. */
-export function silentOperators({ silent = [], seats }: Pick<Forming, "seats"> & Partial<Pick<Forming, "silent">>): FormingSeat[] {
+export function silentOperators({
+  silent = [],
+  seats,
+}: Pick<Forming, "seats"> & Partial<Pick<Forming, "silent">>): FormingSeat[] {
   return seats.filter((seat) => silent.includes(seat.number));
 }
 
@@ -53,7 +61,11 @@ export type SeatWord = { word: string; tone: "plain" | "info" | "warning" | "ok"
 export function seatState(seat: FormingSeat, stage: Forming["stage"], me: boolean): SeatWord {
   if (!seat.taken) return { word: t("seats.state.open"), tone: "ash" };
   if (stage === "ceremony") {
-    if (seat.step === null) return { word: seat.here ? t("seats.state.connected") : t("seats.state.coming"), tone: seat.here ? "info" : "ash" };
+    if (seat.step === null)
+      return {
+        word: seat.here ? t("seats.state.connected") : t("seats.state.coming"),
+        tone: seat.here ? "info" : "ash",
+      };
     return { word: t("seats.state.step", { step: seat.step }), tone: seat.step >= 7 ? "ok" : "info" };
   }
   if (seat.named) return { word: t("seats.state.ceremonyOnly"), tone: "info" };

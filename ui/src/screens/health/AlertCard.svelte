@@ -21,7 +21,15 @@
   import { settingsAgainst } from "./fix";
   import Runbook from "./Runbook.svelte";
 
-  let { alert, title, note, nowMs, technical, onsnooze, onmute }: {
+  let {
+    alert,
+    title,
+    note,
+    nowMs,
+    technical,
+    onsnooze,
+    onmute,
+  }: {
     alert: Alert;
     /** Its title among the alerts of all clusters. */
     title: string;
@@ -50,7 +58,9 @@
     if (note !== null) return count("alert.ask", note.operators, { names: note.names });
     return alert.steps.length === 0 ? t("alert.nothingToDo") : null;
   });
-  const offersExit = $derived(alert.kind.code === "not_signing" && alert.kind.reason === null && nowMs - alert.since_ms >= 24 * HOUR_MS);
+  const offersExit = $derived(
+    alert.kind.code === "not_signing" && alert.kind.reason === null && nowMs - alert.since_ms >= 24 * HOUR_MS,
+  );
   const settings = $derived(settingsAgainst(alert.kind));
   const link = $derived.by((): { to: string; label: string } | null => {
     const { cluster } = alert;
@@ -63,7 +73,9 @@
       case "cluster":
         return cluster === null ? null : { to: href({ name: "cluster", cluster }), label: t("alert.openCluster") };
       case "request":
-        return "seat" in alert.kind ? { to: href({ name: "request", cluster, operator: alert.kind.seat }), label: t("verdict.read") } : null;
+        return "seat" in alert.kind
+          ? { to: href({ name: "request", cluster, operator: alert.kind.seat }), label: t("verdict.read") }
+          : null;
       case "manage":
         return { to: href({ name: "manage", cluster }), label: t("alert.openManage") };
       case "validators":
@@ -91,7 +103,9 @@
         {t("alert.since", { at: when(alert.since_ms, nowMs), long: howLong(nowMs - alert.since_ms) })}
       </span>
       {#if alert.recovering_since_ms !== null}<Tag tone="ok">{t("alert.recovering")}</Tag>{/if}
-      {#if alert.rests?.kind === "snoozed"}<Tag>{t("alert.snoozedUntil", { at: when(alert.rests.until_ms, nowMs) })}</Tag>{/if}
+      {#if alert.rests?.kind === "snoozed"}<Tag>
+          {t("alert.snoozedUntil", { at: when(alert.rests.until_ms, nowMs) })}
+        </Tag>{/if}
       {#if alert.rests?.kind === "muted"}<Tag>{t("alert.muted")}</Tag>{/if}
     </div>
     <h3>{title}</h3>
@@ -101,12 +115,7 @@
     {#if alert.steps.length > 0}
       <Disclosure title={t("runbook.title")} bind:open>
         {#if open}
-          <Runbook
-            alert={alertId(alert)}
-            steps={alert.steps}
-            waiting={alert.waiting}
-            cluster={alert.cluster}
-          />
+          <Runbook alert={alertId(alert)} steps={alert.steps} waiting={alert.waiting} cluster={alert.cluster} />
         {/if}
       </Disclosure>
     {/if}
@@ -118,15 +127,60 @@
     {/if}
     <div class="acts">
       {#if alert.rests === null}
-        <Button small kind="quiet" label={t("alert.snoozeHourOf", { title })} onclick={() => { onsnooze(nowMs + HOUR_MS); }}>{t("alert.snoozeHour")}</Button>
-        <Button small kind="quiet" label={t("alert.snoozeMorningOf", { title })} onclick={() => { onsnooze(morning()); }}>{t("alert.snoozeMorning")}</Button>
+        <Button
+          small
+          kind="quiet"
+          label={t("alert.snoozeHourOf", { title })}
+          onclick={() => {
+            onsnooze(nowMs + HOUR_MS);
+          }}
+        >
+          {t("alert.snoozeHour")}
+        </Button>
+        <Button
+          small
+          kind="quiet"
+          label={t("alert.snoozeMorningOf", { title })}
+          onclick={() => {
+            onsnooze(morning());
+          }}
+        >
+          {t("alert.snoozeMorning")}
+        </Button>
         {#if alert.severity !== "critical"}
-          <Button small kind="quiet" label={t("alert.muteOf", { title: alert.title })} onclick={() => { onmute(true); }}>{t("alert.mute")}</Button>
+          <Button
+            small
+            kind="quiet"
+            label={t("alert.muteOf", { title: alert.title })}
+            onclick={() => {
+              onmute(true);
+            }}
+          >
+            {t("alert.mute")}
+          </Button>
         {/if}
       {:else if alert.rests.kind === "snoozed"}
-        <Button small kind="quiet" label={t("alert.endSnoozeOf", { title })} onclick={() => { onsnooze(null); }}>{t("alert.endSnooze")}</Button>
+        <Button
+          small
+          kind="quiet"
+          label={t("alert.endSnoozeOf", { title })}
+          onclick={() => {
+            onsnooze(null);
+          }}
+        >
+          {t("alert.endSnooze")}
+        </Button>
       {:else}
-        <Button small kind="quiet" label={t("alert.unmuteOf", { title: alert.title })} onclick={() => { onmute(false); }}>{t("alert.unmute")}</Button>
+        <Button
+          small
+          kind="quiet"
+          label={t("alert.unmuteOf", { title: alert.title })}
+          onclick={() => {
+            onmute(false);
+          }}
+        >
+          {t("alert.unmute")}
+        </Button>
       {/if}
     </div>
     <details>

@@ -38,7 +38,14 @@
   {:else}
     <Table
       label={t("beacons.title")}
-      columns={[t("beacons.url"), t("beacons.state"), t("beacons.version"), t("beacons.head"), t("beacons.latency"), t("beacons.headDelay")]}
+      columns={[
+        t("beacons.url"),
+        t("beacons.state"),
+        t("beacons.version"),
+        t("beacons.head"),
+        t("beacons.latency"),
+        t("beacons.headDelay"),
+      ]}
     >
       {#each beacons as beacon (beacon.url)}
         {@const state = stale ? "unknown" : beacon.state}

@@ -10,7 +10,12 @@
   import { Query } from "../../model/query.svelte";
 
   /** Asks once for the cause of an ended alert. */
-  let { alert, title, cause = $bindable(), onanswer }: { alert: Alert; title: string; cause: string; onanswer: () => void } = $props();
+  let {
+    alert,
+    title,
+    cause = $bindable(),
+    onanswer,
+  }: { alert: Alert; title: string; cause: string; onanswer: () => void } = $props();
   const saved = new Query(useApp().backend, "set_cause");
 
   /** An empty text means that the owner names no cause. */
@@ -23,7 +28,9 @@
 <Form>
   <TextField label={t("cause.question", { title })} hint={t("cause.hint")} bind:value={cause} />
   <div class="buttons gap-2">
-    <Button small submits disabled={saved.busy || cause.trim() === ""} onclick={() => void answer(cause.trim())}>{t("cause.save")}</Button>
+    <Button small submits disabled={saved.busy || cause.trim() === ""} onclick={() => void answer(cause.trim())}>
+      {t("cause.save")}
+    </Button>
     <Button small kind="quiet" disabled={saved.busy} onclick={() => void answer("")}>{t("cause.skip")}</Button>
   </div>
   <ErrorCard error={saved.error} />

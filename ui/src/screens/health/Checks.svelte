@@ -66,7 +66,16 @@
               {@const fix = fixFor(check.measured)}
               {@const settings = settingsFor(check.measured)}
               <p class="act">{check.remedy}</p>
-              {#if fix !== null}<div><Button small onclick={() => { app.router.go(fix.route); }}>{fix.label}</Button></div>{/if}
+              {#if fix !== null}<div>
+                  <Button
+                    small
+                    onclick={() => {
+                      app.router.go(fix.route);
+                    }}
+                  >
+                    {fix.label}
+                  </Button>
+                </div>{/if}
               {#if settings !== null}<OpenSettings {settings} />{/if}
             {/if}
             <details>

@@ -49,7 +49,8 @@
   /** That alert, or else the latest ended one, unless its owner was already asked for its cause. */
   const unexplained = $derived.by((): Alert | null => {
     const isTyped = (one: Alert): boolean => typed.cause !== "" && typed.about === alertId(one) && one.cause === null;
-    const isNew = ({ cause, resolved_ms }: Alert): boolean => cause === null && resolved_ms !== null && node.nowMs - resolved_ms < DAY_MS;
+    const isNew = ({ cause, resolved_ms }: Alert): boolean =>
+      cause === null && resolved_ms !== null && node.nowMs - resolved_ms < DAY_MS;
     return past.find(isTyped) ?? past.slice(0, 1).find(isNew) ?? null;
   });
 </script>

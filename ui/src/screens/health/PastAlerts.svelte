@@ -7,7 +7,11 @@
   import { alertId, alertTitle } from "../../model/alerts";
   import { severityWord } from "../../model/words";
 
-  let { alerts, clusters = [], nowMs }: {
+  let {
+    alerts,
+    clusters = [],
+    nowMs,
+  }: {
     alerts: readonly Alert[];
     /** Clusters to name in the titles. A page about a single one needs none. */
     clusters?: readonly ClusterView[];

@@ -21,7 +21,12 @@
   import { Query } from "../../model/query.svelte";
 
   /** Steps against an alert. The node ticks those that it sees, and the owner ticks the others. */
-  let { alert, steps, waiting, cluster }: {
+  let {
+    alert,
+    steps,
+    waiting,
+    cluster,
+  }: {
     /** Name that no other alert has. */
     alert: string;
     steps: readonly RunbookStep[];
@@ -44,7 +49,10 @@
   function linkTo(place: StepPlace): { to: string; label: string } {
     switch (place) {
       case "cluster":
-        return { to: href(cluster === null ? { name: "clusters" } : { name: "cluster", cluster }), label: t("alert.openCluster") };
+        return {
+          to: href(cluster === null ? { name: "clusters" } : { name: "cluster", cluster }),
+          label: t("alert.openCluster"),
+        };
       case "misses":
         return { to: href(dutiesOf(cluster, { misses: true })), label: t("alert.openMisses") };
       case "beacons":
@@ -66,7 +74,13 @@
     <li class={{ next: position === next }} aria-current={position === next ? "step" : undefined}>
       {#if step.done === null}
         <label>
-          <input type="checkbox" checked={done} onchange={(event) => { tick(step, event.currentTarget.checked); }} />
+          <input
+            type="checkbox"
+            checked={done}
+            onchange={(event) => {
+              tick(step, event.currentTarget.checked);
+            }}
+          />
           <span>{step.say}</span>
         </label>
       {:else}

@@ -12,9 +12,13 @@ export function fixFor(measured: Measured): { label: string; route: Route } | nu
     case "reachability":
       return { label: t("checks.fixReach"), route: { name: "settings", tab: "node" } };
     case "sleep":
-      return measured.awake.kind === "turned_off" ? { label: t("awake.title"), route: { name: "settings", tab: "node" } } : null;
+      return measured.awake.kind === "turned_off"
+        ? { label: t("awake.title"), route: { name: "settings", tab: "node" } }
+        : null;
     case "clock":
-      return measured.source === "nobody" ? { label: t("checks.fixClock"), route: { name: "settings", tab: "privacy" } } : null;
+      return measured.source === "nobody"
+        ? { label: t("checks.fixClock"), route: { name: "settings", tab: "privacy" } }
+        : null;
     default:
       return null;
   }

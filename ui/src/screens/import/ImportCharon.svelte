@@ -33,8 +33,20 @@
     onact={() => void imported.ask({ path: path.trim(), history: textIn(history), confirmed: true })}
   >
     <p>{t("importCharon.text")}</p>
-    <TextField mono choose={{ what: "folder" }} label={t("importCharon.path")} hint={t("importCharon.pathHint")} bind:value={path} />
-    <TextField mono choose={{ what: "file" }} label={t("importCharon.history")} hint={t("importCharon.historyHint")} bind:value={history} />
+    <TextField
+      mono
+      choose={{ what: "folder" }}
+      label={t("importCharon.path")}
+      hint={t("importCharon.pathHint")}
+      bind:value={path}
+    />
+    <TextField
+      mono
+      choose={{ what: "file" }}
+      label={t("importCharon.history")}
+      hint={t("importCharon.historyHint")}
+      bind:value={history}
+    />
     <ObolRelays {settings} />
     <ErrorCard error={settings.error} />
   </ConfirmForm>

@@ -27,9 +27,23 @@
     <p>{next}</p>
     <div>
       {#if blind}
-        <Button kind="first" onclick={() => { app.router.go({ name: "setup", step: "beacon" }); }}>{t("imported.findBeacon")}</Button>
+        <Button
+          kind="first"
+          onclick={() => {
+            app.router.go({ name: "setup", step: "beacon" });
+          }}
+        >
+          {t("imported.findBeacon")}
+        </Button>
       {:else}
-        <Button kind="first" onclick={() => { app.router.go({ name: "cluster", cluster: reply.cluster }); }}>{t("imported.open")}</Button>
+        <Button
+          kind="first"
+          onclick={() => {
+            app.router.go({ name: "cluster", cluster: reply.cluster });
+          }}
+        >
+          {t("imported.open")}
+        </Button>
       {/if}
     </div>
   </div>

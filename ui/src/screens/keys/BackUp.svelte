@@ -11,7 +11,11 @@
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
 
-  let { cluster, onmade, ontest }: {
+  let {
+    cluster,
+    onmade,
+    ontest,
+  }: {
     cluster: string | null;
     /** Gets the path of the new file. */
     onmade: (path: string) => void;
@@ -44,8 +48,20 @@
 
 <Card title={t("backup.title")}>
   <Form>
-    <TextField mono choose={{ what: "new_file", name: t("backup.fileName") }} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={path} />
-    <TextField kind="password" autocomplete="new-password" label={t("backup.passphrase")} hint={t("backup.passphraseHint")} bind:value={passphrase} />
+    <TextField
+      mono
+      choose={{ what: "new_file", name: t("backup.fileName") }}
+      label={t("backup.path")}
+      hint={t("backup.pathHint")}
+      bind:value={path}
+    />
+    <TextField
+      kind="password"
+      autocomplete="new-password"
+      label={t("backup.passphrase")}
+      hint={t("backup.passphraseHint")}
+      bind:value={passphrase}
+    />
     <TextField kind="password" autocomplete="new-password" label={t("backup.again")} bind:value={again} />
     <ErrorCard error={made.error} />
     <div role="status">
@@ -53,13 +69,21 @@
         <p>{t("backup.writing")}</p>
       {:else if made.answer.kind === "done"}
         {@const { path: at, bytes: size, validators, sheet } = made.answer.reply}
-        <p><strong>{count("backup.done", validators, { path: at, size: bytes(size) })}</strong> <ShowFile path={at} /></p>
+        <p>
+          <strong>{count("backup.done", validators, { path: at, size: bytes(size) })}</strong>
+          <ShowFile path={at} />
+        </p>
         <p>{t("backup.keep")}</p>
         {#if typeof sheet === "string"}<p>{t("backup.sheet", { path: sheet })}</p>{/if}
-        {#if ontest !== null}<p><strong>{t("backup.testNow")}</strong> <Button small onclick={ontest}>{t("backup.test")}</Button></p>{/if}
+        {#if ontest !== null}<p>
+            <strong>{t("backup.testNow")}</strong>
+            <Button small onclick={ontest}>{t("backup.test")}</Button>
+          </p>{/if}
       {/if}
     </div>
-    <SubmitButton kind="first" busy={made.busy} {missing} onclick={() => void write()}>{t("backup.write")}</SubmitButton>
+    <SubmitButton kind="first" busy={made.busy} {missing} onclick={() => void write()}>
+      {t("backup.write")}
+    </SubmitButton>
     <p class="small muted">{t("backup.text")}</p>
   </Form>
 </Card>

@@ -14,5 +14,11 @@
   let { path = $bindable(), passphrase = $bindable() }: { path: string; passphrase: string } = $props();
 </script>
 
-<TextField mono choose={{ what: "file" }} label={t("testBackup.path")} hint={t("testBackup.pathHint")} bind:value={path} />
+<TextField
+  mono
+  choose={{ what: "file" }}
+  label={t("testBackup.path")}
+  hint={t("testBackup.pathHint")}
+  bind:value={path}
+/>
 <TextField kind="password" autocomplete="current-password" label={t("backup.passphrase")} bind:value={passphrase} />

@@ -12,7 +12,14 @@
   import { names } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { charonCommand, hasLeaver, hasNewcomer, KEY_CHANGES, keyChangeWords, type KeyChange } from "../../model/key-shares";
+  import {
+    charonCommand,
+    hasLeaver,
+    hasNewcomer,
+    KEY_CHANGES,
+    keyChangeWords,
+    type KeyChange,
+  } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import { operatorName } from "../../model/words";
   import Busy from "../forming/Busy.svelte";
@@ -34,10 +41,16 @@
   let leaver = $state<number | null>(null);
   const others = $derived(cluster.seats.filter((seat) => !seat.me));
   // An operator that cannot be reached is the most likely to leave.
-  const leaving = $derived(others.find((seat) => seat.number === (leaver ?? asked)) ?? others.find((seat) => seat.state === "dark") ?? others[0]);
+  const leaving = $derived(
+    others.find((seat) => seat.number === (leaver ?? asked)) ??
+      others.find((seat) => seat.state === "dark") ??
+      others[0],
+  );
   const staying = $derived(hasLeaver(change) ? others.filter((seat) => seat !== leaving) : others);
   const charon = $derived(staying.filter((seat) => seat.client === "charon").map(operatorName));
-  const record = $derived(facts.latest?.operators.find((operator) => operator.number === leaving?.number)?.enr ?? "enr:…");
+  const record = $derived(
+    facts.latest?.operators.find((operator) => operator.number === leaving?.number)?.enr ?? "enr:…",
+  );
   const command = $derived(charonCommand(change, record));
   const name = $derived(leaving === undefined ? "" : operatorName(leaving));
 
@@ -47,7 +60,12 @@
 
   async function plan(): Promise<void> {
     const numbers = hasLeaver(change) && leaving !== undefined ? [leaving.number] : [];
-    const done = await model.act("plan_change", { cluster: id, leaving: numbers, joins: hasNewcomer(change), seat: own.seat });
+    const done = await model.act("plan_change", {
+      cluster: id,
+      leaving: numbers,
+      joins: hasNewcomer(change),
+      seat: own.seat,
+    });
     if (!done) return;
     own.forget();
     app.router.go({ name: "forming" });
@@ -66,7 +84,9 @@
             legend={t("changeKeys.what")}
             options={KEY_CHANGES.map((value) => ({ value, label: keyChangeWords(value, name).label }))}
             value={change}
-            onchange={(value) => { change = value; }}
+            onchange={(value) => {
+              change = value;
+            }}
           />
           {#if hasLeaver(change) && leaving !== undefined}
             <p class="label">{t("changeKeys.who")}</p>
@@ -74,7 +94,9 @@
               legend={t("changeKeys.who")}
               options={others.map(option)}
               value={String(leaving.number)}
-              onchange={(value) => { leaver = Number(value); }}
+              onchange={(value) => {
+                leaver = Number(value);
+              }}
             />
           {/if}
           <p>{keyChangeWords(change, name).text}</p>
@@ -92,7 +114,15 @@
         <Card><div class="stack"><OwnSeat {own} /></div></Card>
         <div class="stack gap-2 sticks">
           <ErrorCard error={model.error} />
-          <SubmitButton kind="first" announced busy={model.busy} missing={own.missing} next={t("changeKeys.next")} working={t("form.openingKeyShares")} onclick={() => void plan()}>
+          <SubmitButton
+            kind="first"
+            announced
+            busy={model.busy}
+            missing={own.missing}
+            next={t("changeKeys.next")}
+            working={t("form.openingKeyShares")}
+            onclick={() => void plan()}
+          >
             {t("changeKeys.plan")}
           </SubmitButton>
         </div>

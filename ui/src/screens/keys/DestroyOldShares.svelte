@@ -10,7 +10,12 @@
   import { Query } from "../../model/query.svelte";
 
   /** Last confirmation before replaced key shares are destroyed. */
-  let { generations, cluster, onchange, onclose }: {
+  let {
+    generations,
+    cluster,
+    onchange,
+    onclose,
+  }: {
     generations: readonly KeyGeneration[];
     cluster: string;
     onchange: () => void;
@@ -33,7 +38,9 @@
       <p role="status"><strong>{t("destroyShares.done")}</strong></p>
       {#if reply.left.length > 0}
         <p>{t("destroyShares.left")}</p>
-        <ul>{#each reply.left as path (path)}<li class="number">{path}</li>{/each}</ul>
+        <ul>
+          {#each reply.left as path (path)}<li class="number">{path}</li>{/each}
+        </ul>
       {/if}
       <p>{t("destroyShares.copies")}</p>
       <div><Button kind="first" onclick={onclose}>{t("dialog.close")}</Button></div>
@@ -41,10 +48,17 @@
       <p>{t("destroyShares.text")}</p>
       {#if backups.length > 0}
         <p>{t("destroyShares.backups")}</p>
-        <ul>{#each backups as path (path)}<li class="number">{path}</li>{/each}</ul>
+        <ul>
+          {#each backups as path (path)}<li class="number">{path}</li>{/each}
+        </ul>
       {/if}
       <ErrorCard error={destroyed.error} />
-      <TypedPhrase phrase={t("destroyShares.phrase")} act={t("oldShares.destroy")} busy={destroyed.busy} onact={() => void destroy()} />
+      <TypedPhrase
+        phrase={t("destroyShares.phrase")}
+        act={t("oldShares.destroy")}
+        busy={destroyed.busy}
+        onact={() => void destroy()}
+      />
     {/if}
   </div>
 </Dialog>

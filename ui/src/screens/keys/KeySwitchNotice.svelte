@@ -16,9 +16,11 @@
   const confirmed = new Query(app.backend, "confirm_client");
   const awaited = $derived(cluster.seats.filter((seat) => pending.awaited.includes(seat.number)).map(operatorName));
   const text = $derived(
-    pending.agreed ? t("keySwitch.agreed")
-    : awaited.length > 0 ? t("keySwitch.awaited", { names: names(awaited) })
-    : t("keySwitch.ready"),
+    pending.agreed
+      ? t("keySwitch.agreed")
+      : awaited.length > 0
+        ? t("keySwitch.awaited", { names: names(awaited) })
+        : t("keySwitch.ready"),
   );
 
   async function confirm(): Promise<void> {
@@ -33,7 +35,11 @@
       <p><strong>{t("keySwitch.client")}</strong></p>
       <p>{t("keySwitch.clientText")}</p>
       <ErrorCard error={confirmed.error} />
-      <div><Button kind="first" disabled={confirmed.busy} onclick={() => void confirm()}>{t("keySwitch.clientCleared")}</Button></div>
+      <div>
+        <Button kind="first" disabled={confirmed.busy} onclick={() => void confirm()}>
+          {t("keySwitch.clientCleared")}
+        </Button>
+      </div>
     {:else}
       <p role="status"><strong>{text}</strong></p>
       <p>{t("keySwitch.text")}</p>

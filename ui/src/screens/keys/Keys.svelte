@@ -57,16 +57,28 @@
       : [
           { term: t("keys.backedUp"), value: when(kept.backed_up_ms) },
           { term: t("keys.tested"), value: when(kept.practised_ms) },
-          { term: t("keys.passwords"), value: !kept.sealed ? t("keys.textFiles") : kept.in_keychain ? t("keys.inKeychain") : t("keys.sealed") },
+          {
+            term: t("keys.passwords"),
+            value: !kept.sealed ? t("keys.textFiles") : kept.in_keychain ? t("keys.inKeychain") : t("keys.sealed"),
+          },
           { term: t("keys.folder"), value: kept.folder, mono: true },
-          ...(earlier[0] === undefined ? [] : [{ term: t("keys.since"), value: ago(earlier[0].replaced_ms, node.nowMs) }]),
+          ...(earlier[0] === undefined
+            ? []
+            : [{ term: t("keys.since"), value: ago(earlier[0].replaced_ms, node.nowMs) }]),
         ],
   );
 </script>
 
 <Head title={page === "keys" ? t("nav.keys") : t("keys.title")} sentence={page === "keys" ? sentence : t("keys.rule")}>
   {#if shown !== null && stepOfCluster(shown, (kept?.practised_ms ?? null) !== null) === "deposit"}
-    <Button kind="first" onclick={() => { app.router.go({ name: "deposit", cluster }); }}>{t("keys.toDeposit")}</Button>
+    <Button
+      kind="first"
+      onclick={() => {
+        app.router.go({ name: "deposit", cluster });
+      }}
+    >
+      {t("keys.toDeposit")}
+    </Button>
   {/if}
 </Head>
 <div class="stack gap-4">
@@ -92,12 +104,16 @@
             </tr>
           {/each}
         </Table>
-        {#if kept.shares.length > MAX_ROWS}<p class="muted">{count("deposit.more", kept.shares.length - MAX_ROWS)}</p>{/if}
+        {#if kept.shares.length > MAX_ROWS}<p class="muted">
+            {count("deposit.more", kept.shares.length - MAX_ROWS)}
+          </p>{/if}
       </div>
     </Card>
   {/if}
   <p>
-    <a href={href({ name: "key-shares" })}>{t("keys.custody")}</a> · <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a> ·
+    <a href={href({ name: "key-shares" })}>{t("keys.custody")}</a> ·
+    <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
+    ·
     <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>
   </p>
 </div>

@@ -10,7 +10,12 @@
   import { operatorName } from "../../model/words";
 
   /** Confirmation that the old key share of an operator is lost, so that the new ones do not wait for it. */
-  let { operator, cluster, onchange, onclose }: {
+  let {
+    operator,
+    cluster,
+    onchange,
+    onclose,
+  }: {
     operator: OperatorStatus;
     cluster: string;
     onchange: () => void;
@@ -34,6 +39,11 @@
     <p><strong>{t("lostShare.danger", { name })}</strong></p>
     <p>{t("lostShare.others", { name })}</p>
     <ErrorCard error={confirmed.error} />
-    <TypedPhrase phrase={t("lostShare.phrase")} act={t("lostShare.act", { name })} busy={confirmed.busy} onact={() => void confirm()} />
+    <TypedPhrase
+      phrase={t("lostShare.phrase")}
+      act={t("lostShare.act", { name })}
+      busy={confirmed.busy}
+      onact={() => void confirm()}
+    />
   </div>
 </Dialog>

@@ -13,7 +13,11 @@
   import LostKeyShare from "./LostKeyShare.svelte";
 
   /** Replaced key shares, and how many must be destroyed until the rest are worthless. */
-  let { generations, cluster, onchange }: {
+  let {
+    generations,
+    cluster,
+    onchange,
+  }: {
     generations: readonly KeyGeneration[];
     cluster: ClusterView;
     onchange: () => void;
@@ -21,7 +25,9 @@
   const { node } = useApp();
   let destroying = $state(false);
   let lost = $state<OperatorStatus | null>(null);
-  const missing = $derived(cluster.seats.filter((seat) => generations.some((one) => unstoppedIn(one).includes(seat.number))));
+  const missing = $derived(
+    cluster.seats.filter((seat) => generations.some((one) => unstoppedIn(one).includes(seat.number))),
+  );
   const mine = $derived(generations.filter((one) => one.own === "stopped"));
 
   function awaited(generation: KeyGeneration): string {
@@ -33,7 +39,15 @@
   <div class="stack gap-4">
     {#each missing as seat (seat.number)}
       <p role="status"><strong>{t("lostShare.waits", { name: operatorName(seat) })}</strong></p>
-      <div><Button onclick={() => { lost = seat; }}>{t("lostShare.open", { name: operatorName(seat) })}</Button></div>
+      <div>
+        <Button
+          onclick={() => {
+            lost = seat;
+          }}
+        >
+          {t("lostShare.open", { name: operatorName(seat) })}
+        </Button>
+      </div>
     {/each}
     <p>{t("oldShares.text")}</p>
     <ul class="stack">
@@ -53,16 +67,38 @@
       {/each}
     </ul>
     {#if mine.length > 0}
-      <div><Button onclick={() => { destroying = true; }}>{t("oldShares.destroy")}</Button></div>
+      <div>
+        <Button
+          onclick={() => {
+            destroying = true;
+          }}
+        >
+          {t("oldShares.destroy")}
+        </Button>
+      </div>
     {/if}
     <p class="small muted">{t("oldShares.words")}</p>
   </div>
 </Card>
 {#if destroying}
-  <DestroyOldShares generations={mine} cluster={cluster.id} {onchange} onclose={() => { destroying = false; }} />
+  <DestroyOldShares
+    generations={mine}
+    cluster={cluster.id}
+    {onchange}
+    onclose={() => {
+      destroying = false;
+    }}
+  />
 {/if}
 {#if lost !== null}
-  <LostKeyShare operator={lost} cluster={cluster.id} {onchange} onclose={() => { lost = null; }} />
+  <LostKeyShare
+    operator={lost}
+    cluster={cluster.id}
+    {onchange}
+    onclose={() => {
+      lost = null;
+    }}
+  />
 {/if}
 
 <style>

@@ -2,7 +2,10 @@
   import { arcs } from "../../model/ring";
 
   /** Four key shares, and the key that some of them replace. The text next to it has the same facts. */
-  let { signing, lost = null }: {
+  let {
+    signing,
+    lost = null,
+  }: {
     /** Numbers of the operators that sign. */
     signing: readonly number[];
     /** Number of the operator whose share is lost. */
@@ -23,7 +26,10 @@
     <text x={x(operator)} y="26">{operator}</text>
   {/each}
   <g transform="translate({KEY.x} {KEY.y})">
-    {#each pieces as piece, index (index)}<path class={["piece", signing.includes(index + 1) && "lit"]} d={piece} />{/each}
+    {#each pieces as piece, index (index)}<path
+        class={["piece", signing.includes(index + 1) && "lit"]}
+        d={piece}
+      />{/each}
     {#if signing.length >= NEEDED}
       <path class="yes" d="M-8 0l5 6 11-12" />
     {:else if signing.length > 0}

@@ -9,14 +9,20 @@
   import { Query } from "../../model/query.svelte";
   import BackupFields, { missingIn } from "./BackupFields.svelte";
 
-  let { cluster, path = $bindable(), ontested }: { cluster: string | null; path: string; ontested: () => void } = $props();
+  let {
+    cluster,
+    path = $bindable(),
+    ontested,
+  }: { cluster: string | null; path: string; ontested: () => void } = $props();
   const app = useApp();
   const opened = new Query(app.backend, "practise_restore");
   let passphrase = $state("");
 
   // The node also refuses a path that is not absolute.
   const isWrong = $derived(opened.error?.code === "value_refused" && /^([~/\\]|[a-z]:)/i.test(path.trim()));
-  const error = $derived(opened.error !== null && isWrong ? { ...opened.error, message: t("testBackup.wrong") } : opened.error);
+  const error = $derived(
+    opened.error !== null && isWrong ? { ...opened.error, message: t("testBackup.wrong") } : opened.error,
+  );
 
   async function test(): Promise<void> {
     await opened.ask({ cluster, path: path.trim(), passphrase });
@@ -41,6 +47,8 @@
         <p>{t("testBackup.facts", { cluster, number: operator, ago: ago(madeMs, app.node.nowMs) })}</p>
       {/if}
     </div>
-    <SubmitButton busy={opened.busy} missing={missingIn(path, passphrase)} onclick={() => void test()}>{t("testBackup.open")}</SubmitButton>
+    <SubmitButton busy={opened.busy} missing={missingIn(path, passphrase)} onclick={() => void test()}>
+      {t("testBackup.open")}
+    </SubmitButton>
   </Form>
 </Card>

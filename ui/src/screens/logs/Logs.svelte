@@ -35,10 +35,22 @@
 
 <Head title={t("logs.title")} sentence={t("logs.sentence")} more={log.stopped ? t("logs.stopped") : null}>
   <div class="buttons gap-2">
-    <Button small kind="quiet" disabled={log.lines.length === 0} onclick={() => void app.copy(logText(log.lines), t("logs.copied"))}>
+    <Button
+      small
+      kind="quiet"
+      disabled={log.lines.length === 0}
+      onclick={() => void app.copy(logText(log.lines), t("logs.copied"))}
+    >
       {t("logs.copy")}
     </Button>
-    <Button small onclick={() => { log.paused = !log.paused; }}>{log.paused ? t("logs.resume") : t("logs.pause")}</Button>
+    <Button
+      small
+      onclick={() => {
+        log.paused = !log.paused;
+      }}
+    >
+      {log.paused ? t("logs.resume") : t("logs.pause")}
+    </Button>
   </div>
 </Head>
 
@@ -46,7 +58,9 @@
   <div class="row filters">
     <label>
       <span>{t("logs.level")}</span>
-      <select bind:value={level}>{#each LEVELS as one (one)}<option value={one}>{t(`logs.level.${one}`)}</option>{/each}</select>
+      <select bind:value={level}>
+        {#each LEVELS as one (one)}<option value={one}>{t(`logs.level.${one}`)}</option>{/each}
+      </select>
     </label>
     <label>
       <span>{t("logs.component")}</span>
@@ -57,7 +71,13 @@
     </label>
     <label>
       <span>{t("logs.slot")}</span>
-      <input type="text" inputmode="numeric" size="10" autocomplete="off" bind:value={() => slot, (typed) => (typedSlot = typed)} />
+      <input
+        type="text"
+        inputmode="numeric"
+        size="10"
+        autocomplete="off"
+        bind:value={() => slot, (typed) => (typedSlot = typed)}
+      />
     </label>
     <label>
       <span>{t("logs.search")}</span>
@@ -72,7 +92,9 @@
         <span class="muted">{atExactClock(line.at_ms)}</span>
         <span class={line.level}>{line.level.toUpperCase().padEnd(5)}</span>
         <span class="muted">{line.component.padEnd(8)}</span>
-        <button type="button" aria-label={t("logs.explain", { event: line.message })} onclick={() => (chosen = line)}>{line.message}</button>
+        <button type="button" aria-label={t("logs.explain", { event: line.message })} onclick={() => (chosen = line)}>
+          {line.message}
+        </button>
         <span class="muted">{line.fields}</span>
       {/snippet}
     </VirtualList>

@@ -18,7 +18,10 @@
   let { cluster }: { cluster: ClusterView } = $props();
   const app = useApp();
   // Each cluster has its own instance of this component.
-  const settings = new SettingsModel(app.backend, untrack(() => cluster.id));
+  const settings = new SettingsModel(
+    app.backend,
+    untrack(() => cluster.id),
+  );
   let typed = $state<Record<string, string>>({});
   $effect(() => {
     if (app.node.connected) void settings.load();
@@ -31,7 +34,9 @@
   const listen = $derived(typed["listen"] ?? (kept?.listen ?? []).join(", "));
 
   async function save(): Promise<void> {
-    const peers = others.map(({ number }) => ({ number, addresses: listIn(shown(number)) })).filter((peer) => peer.addresses.length > 0);
+    const peers = others
+      .map(({ number }) => ({ number, addresses: listIn(shown(number)) }))
+      .filter((peer) => peer.addresses.length > 0);
     if (await settings.change({ listen: listIn(listen), peers })) typed = {};
   }
 </script>
@@ -40,7 +45,12 @@
   <Form>
     <p>{t("addresses.text")}</p>
     {#if kept !== null}
-      <TextField mono label={t("ports.listen")} hint={t("addresses.listenHint")} bind:value={() => listen, (text) => (typed["listen"] = text)} />
+      <TextField
+        mono
+        label={t("ports.listen")}
+        hint={t("addresses.listenHint")}
+        bind:value={() => listen, (text) => (typed["listen"] = text)}
+      />
       {#each others as seat (seat.number)}
         <TextField
           mono
@@ -49,7 +59,11 @@
         />
       {/each}
       <p class="small muted">{t("addresses.hint")}</p>
-      <div><Button submits disabled={settings.busy || Object.keys(typed).length === 0} onclick={() => void save()}>{t("node.save")}</Button></div>
+      <div>
+        <Button submits disabled={settings.busy || Object.keys(typed).length === 0} onclick={() => void save()}>
+          {t("node.save")}
+        </Button>
+      </div>
     {/if}
     <Saved {settings} />
   </Form>

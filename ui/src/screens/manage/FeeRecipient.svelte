@@ -32,7 +32,9 @@
     const address = cluster.fee_wish?.fee_recipient ?? null;
     return address !== null && paid.includes(address) ? null : address;
   });
-  const proposers = $derived(cluster.seats.filter(({ number }) => cluster.fee_wish?.operators.includes(number) ?? false));
+  const proposers = $derived(
+    cluster.seats.filter(({ number }) => cluster.fee_wish?.operators.includes(number) ?? false),
+  );
   const joined = $derived(proposers.some((seat) => seat.me));
   const charon = $derived(cluster.seats.filter(({ client }) => client === "charon").map(operatorName));
   let opened = $state<boolean | null>(null);
@@ -52,9 +54,20 @@
     const fact = (term: string, value: string) => ({ term, value, mono: true, copy: value });
     const now = fact(t("feeRecipient.now"), paid.join(", "));
     if (proposed === null) return [now];
-    return [now, fact(t("feeRecipient.proposed", { names: proposers.map(operatorName).join(", "), needed: signaturesNeeded(cluster) }), proposed)];
+    return [
+      now,
+      fact(
+        t("feeRecipient.proposed", {
+          names: proposers.map(operatorName).join(", "),
+          needed: signaturesNeeded(cluster),
+        }),
+        proposed,
+      ),
+    ];
   });
-  const missing = $derived(address.trim() === "" ? t("feeRecipient.needsAddress") : sure ? null : t("form.needsConfirmation"));
+  const missing = $derived(
+    address.trim() === "" ? t("feeRecipient.needsAddress") : sure ? null : t("form.needsConfirmation"),
+  );
 
   async function propose(): Promise<void> {
     await proposal.ask({ cluster: id, fee_recipient: address.trim(), withdraw: false });
@@ -66,12 +79,20 @@
 
 <!-- The node shows the proposal with the most votes. The owner may have another one. -->
 {#snippet withdraw()}
-  <Button small disabled={withdrawal.busy} onclick={() => void withdrawal.ask({ cluster: id, fee_recipient: "", withdraw: true })}>{t("feeRecipient.withdraw")}</Button>
+  <Button
+    small
+    disabled={withdrawal.busy}
+    onclick={() => void withdrawal.ask({ cluster: id, fee_recipient: "", withdraw: true })}
+  >
+    {t("feeRecipient.withdraw")}
+  </Button>
 {/snippet}
 
 <Card>
   <div class="stack">
-    {#if known.error !== null}<ErrorCard error={known.error} />{:else if known.latest === null}<Skeleton rows={1} />{:else}<Facts {facts} />{/if}
+    {#if known.error !== null}<ErrorCard error={known.error} />{:else if known.latest === null}<Skeleton
+        rows={1}
+      />{:else}<Facts {facts} />{/if}
     {#if proposed !== null && joined}
       <div>{@render withdraw()}</div>
     {:else if withdrawal.answer.kind === "done"}
@@ -89,15 +110,25 @@
     <Disclosure title={t("feeRecipient.change")} bind:open={() => open, (now) => (opened = now)}>
       <Form>
         {#if proposed !== null && !joined}
-          <div><Button small onclick={() => (address = proposed)}>{t("feeRecipient.same")}</Button> {@render withdraw()}</div>
+          <div>
+            <Button small onclick={() => (address = proposed)}>{t("feeRecipient.same")}</Button>
+            {@render withdraw()}
+          </div>
         {/if}
         <TextField mono label={t("feeRecipient.address")} hint={t("feeRecipient.hint")} bind:value={address} />
-        <Confirmation text={t("feeRecipient.statement")} bind:checked={() => sure, (now) => (confirmed = now ? address : null)} />
+        <Confirmation
+          text={t("feeRecipient.statement")}
+          bind:checked={() => sure, (now) => (confirmed = now ? address : null)}
+        />
         <ErrorCard error={proposal.error} />
         <p role="status">
-          {#if proposal.answer.kind === "done"}{proposal.answer.reply.agreed ? t("feeRecipient.agreed") : t("feeRecipient.noted")}{/if}
+          {#if proposal.answer.kind === "done"}{proposal.answer.reply.agreed
+              ? t("feeRecipient.agreed")
+              : t("feeRecipient.noted")}{/if}
         </p>
-        <SubmitButton busy={proposal.busy} {missing} onclick={() => void propose()}>{t("feeRecipient.propose")}</SubmitButton>
+        <SubmitButton busy={proposal.busy} {missing} onclick={() => void propose()}>
+          {t("feeRecipient.propose")}
+        </SubmitButton>
       </Form>
     </Disclosure>
   </div>

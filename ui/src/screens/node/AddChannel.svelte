@@ -46,7 +46,15 @@
         const user = textIn(typed.user);
         const password = user === null ? null : typed.password;
         const { security } = typed;
-        return { kind, server: text(typed.server), security, user, password, from: text(typed.from), to: text(typed.to) };
+        return {
+          kind,
+          server: text(typed.server),
+          security,
+          user,
+          password,
+          from: text(typed.from),
+          to: text(typed.to),
+        };
       }
     }
   });
@@ -74,10 +82,20 @@
     {:else if kind === "ntfy"}
       <TextField label={t("addChannel.server")} bind:value={typed.ntfy} />
       <TextField label={t("addChannel.topic")} hint={t("addChannel.topicHint")} bind:value={typed.topic} />
-      <TextField kind="password" label={t("addChannel.ntfyToken")} hint={t("addChannel.ntfyTokenHint")} bind:value={typed.ntfyToken} />
+      <TextField
+        kind="password"
+        label={t("addChannel.ntfyToken")}
+        hint={t("addChannel.ntfyTokenHint")}
+        bind:value={typed.ntfyToken}
+      />
     {:else if kind === "telegram"}
       <TextField label={t("addChannel.chat")} hint={t("addChannel.chatHint")} bind:value={typed.chat} />
-      <TextField kind="password" label={t("addChannel.botToken")} hint={t("addChannel.botTokenHint")} bind:value={typed.botToken} />
+      <TextField
+        kind="password"
+        label={t("addChannel.botToken")}
+        hint={t("addChannel.botTokenHint")}
+        bind:value={typed.botToken}
+      />
     {:else}
       <TextField label={t("addChannel.mailServer")} hint={t("addChannel.mailServerHint")} bind:value={typed.server} />
       <Segmented
@@ -97,7 +115,17 @@
       <TextField label={t("addChannel.to")} autocomplete="email" bind:value={typed.to} />
     {/if}
     <div>
-      <Button submits kind="first" disabled={off} describedby="{id}-why" onclick={() => { void add(); }}>{t("addChannel.add")}</Button>
+      <Button
+        submits
+        kind="first"
+        disabled={off}
+        describedby="{id}-why"
+        onclick={() => {
+          void add();
+        }}
+      >
+        {t("addChannel.add")}
+      </Button>
     </div>
     <p id="{id}-why" class="small muted">{missing ? t("addChannel.missing") : ""}</p>
   </Form>

@@ -85,7 +85,14 @@
       {#if clients === null}
         <div class="row">
           <p>{t("beaconChoice.none")}</p>
-          <Button kind={isFound ? "plain" : "first"} onclick={() => { app.router.go(CLIENTS_TAB); }}>{t("ownClients.setUp")}</Button>
+          <Button
+            kind={isFound ? "plain" : "first"}
+            onclick={() => {
+              app.router.go(CLIENTS_TAB);
+            }}
+          >
+            {t("ownClients.setUp")}
+          </Button>
         </div>
       {/if}
     {:else}
@@ -95,11 +102,24 @@
             <span class="number">{one}</span>
             <span class="muted small">{index === 0 ? t("beaconChoice.first") : t("beaconChoice.spare")}</span>
             {#if index > 0}
-              <Button small label={t("beaconChoice.earlierLabel", { url: one })} onclick={() => { move(one, -1); }}>
+              <Button
+                small
+                label={t("beaconChoice.earlierLabel", { url: one })}
+                onclick={() => {
+                  move(one, -1);
+                }}
+              >
                 {t("beaconChoice.earlier")}
               </Button>
             {/if}
-            <Button small label={t("beaconChoice.removeLabel", { url: one })} disabled={settings.busy} onclick={() => { move(one, null); }}>
+            <Button
+              small
+              label={t("beaconChoice.removeLabel", { url: one })}
+              disabled={settings.busy}
+              onclick={() => {
+                move(one, null);
+              }}
+            >
               {t("beaconChoice.remove")}
             </Button>
           </li>
@@ -121,7 +141,14 @@
           {#each found as one (one.url)}
             <li class="row">
               <div>
-                <p><strong>{one.version === null ? one.url : t("beaconChoice.found", { name: one.version.split("/")[0] ?? "" })}</strong> {beaconWord(one.state)}</p>
+                <p>
+                  <strong>
+                    {one.version === null
+                      ? one.url
+                      : t("beaconChoice.found", { name: one.version.split("/")[0] ?? "" })}
+                  </strong>
+                  {beaconWord(one.state)}
+                </p>
                 <p class="small muted">{facts(one)}</p>
                 {#if one.error !== null}<p class="small">{one.error}</p>{/if}
               </div>
@@ -133,7 +160,9 @@
                   kind="first"
                   label={t("beaconChoice.useLabel", { url: one.url })}
                   disabled={settings.busy}
-                  onclick={() => { void use(one.url); }}
+                  onclick={() => {
+                    void use(one.url);
+                  }}
                 >
                   {t("beaconChoice.use")}
                 </Button>
@@ -143,22 +172,50 @@
         </ul>
       {/if}
     </div>
-    <div><Button disabled={searching} onclick={() => { look([]); }}>{t("beaconChoice.look")}</Button></div>
+    <div>
+      <Button
+        disabled={searching}
+        onclick={() => {
+          look([]);
+        }}
+      >
+        {t("beaconChoice.look")}
+      </Button>
+    </div>
     <Form>
       <label for={id}>{t("beaconChoice.url")}</label>
       <input {id} type="url" spellcheck="false" autocomplete="off" aria-describedby="{id}-hint" bind:value={url} />
       <p id="{id}-hint" class="small muted">{t("beaconChoice.urlHint")}</p>
       <div class="row">
-        <Button disabled={searching || url.trim() === ""} describedby="{id}-hint" onclick={() => { look([url.trim()]); }}>
+        <Button
+          disabled={searching || url.trim() === ""}
+          describedby="{id}-hint"
+          onclick={() => {
+            look([url.trim()]);
+          }}
+        >
           {t("beaconChoice.test")}
         </Button>
-        <Button submits disabled={settings.busy || url.trim() === ""} describedby="{id}-hint" onclick={() => { void use(url.trim()); }}>
+        <Button
+          submits
+          disabled={settings.busy || url.trim() === ""}
+          describedby="{id}-hint"
+          onclick={() => {
+            void use(url.trim());
+          }}
+        >
           {t("beaconChoice.add")}
         </Button>
       </div>
     </Form>
     <ErrorCard error={search.error} />
-    <SearchHome used={chosen} busy={settings.busy} onuse={(found) => { void use(found); }} />
+    <SearchHome
+      used={chosen}
+      busy={settings.busy}
+      onuse={(found) => {
+        void use(found);
+      }}
+    />
   </div>
 </Card>
 {#if settings.reply !== null && chosen.length + given.length === 0 && clients === null}<BeaconGuide />{/if}

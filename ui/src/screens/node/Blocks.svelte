@@ -17,7 +17,12 @@
   <Card title={t("blocks.title")}>
     <div class="stack gap-4">
       <p>{t("blocks.text")}</p>
-      <Switch label={t("blocks.builders")} on={kept.builders} busy={builders.busy} onchange={(on) => void builders.change({ builders: on })}>
+      <Switch
+        label={t("blocks.builders")}
+        on={kept.builders}
+        busy={builders.busy}
+        onchange={(on) => void builders.change({ builders: on })}
+      >
         <p>{t("blocks.buildersText")}</p>
       </Switch>
       {#if kept.builders}

@@ -71,14 +71,30 @@
               aria-label={t("channels.leastOf", { name })}
               value={channel.least}
               disabled={busy}
-              onchange={(event) => { setLeast(channel, event.currentTarget); }}
+              onchange={(event) => {
+                setLeast(channel, event.currentTarget);
+              }}
             >
               {#each SEVERITIES as severity (severity)}<option value={severity}>{severityWord(severity)}</option>{/each}
             </select>
-            <Button small label={t("channels.testLabel", { name })} disabled={busy} onclick={() => { void model.test(channel.id); }}>
+            <Button
+              small
+              label={t("channels.testLabel", { name })}
+              disabled={busy}
+              onclick={() => {
+                void model.test(channel.id);
+              }}
+            >
               {t("channels.test")}
             </Button>
-            <Button small label={t("channels.removeLabel", { name })} disabled={busy} onclick={() => { void model.remove(channel.id); }}>
+            <Button
+              small
+              label={t("channels.removeLabel", { name })}
+              disabled={busy}
+              onclick={() => {
+                void model.remove(channel.id);
+              }}
+            >
               {t("channels.remove")}
             </Button>
           </li>

@@ -15,7 +15,12 @@
     (node.view?.clusters ?? []).flatMap((cluster) =>
       absencesOf(cluster).contacts.map(({ operator, goes_to: goesTo, allowed }) => {
         const seat = cluster.seats.find(({ number }) => number === operator);
-        return { id: `${cluster.id} ${operator}`, name: seat === undefined ? "" : operatorTitle(seat), goesTo, allowed };
+        return {
+          id: `${cluster.id} ${operator}`,
+          name: seat === undefined ? "" : operatorTitle(seat),
+          goesTo,
+          allowed,
+        };
       }),
     ),
   );

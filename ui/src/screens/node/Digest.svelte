@@ -32,7 +32,9 @@
         <ul>
           {#each settings.muted as kind (kind)}
             <li>
-              <Button small disabled={busy} onclick={() => void model.unmute(kind)}>{t("muted.unmute", { kind: alertKindWord(kind) })}</Button>
+              <Button small disabled={busy} onclick={() => void model.unmute(kind)}>
+                {t("muted.unmute", { kind: alertKindWord(kind) })}
+              </Button>
             </li>
           {/each}
         </ul>

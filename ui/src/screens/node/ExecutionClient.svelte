@@ -6,7 +6,9 @@
   import ListSetting from "./ListSetting.svelte";
 
   /** Address of the execution client, which shows contracts and SSV Network. */
-  let { settings: shared }: {
+  let {
+    settings: shared,
+  }: {
     /** Settings that the page uses as well. */
     settings?: SettingsModel;
   } = $props();

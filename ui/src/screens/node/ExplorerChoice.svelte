@@ -32,10 +32,14 @@
         legend={t("explorer.title")}
         value={chosen}
         options={[{ value: "", label: t("settings.off") }, ...[...names].map((name) => ({ value: name, label: name }))]}
-        onchange={(explorer) => { void choose(explorer); }}
+        onchange={(explorer) => {
+          void choose(explorer);
+        }}
       />
     </div>
     <ErrorCard {error} />
-    {#if chosen !== "" && validators.display?.explorer_url === null}<p role="status">{t("explorer.otherNetwork")}</p>{/if}
+    {#if chosen !== "" && validators.display?.explorer_url === null}<p role="status">
+        {t("explorer.otherNetwork")}
+      </p>{/if}
   </div>
 </Card>

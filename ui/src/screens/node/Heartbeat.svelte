@@ -38,7 +38,9 @@
         <Form>
           <TextField kind="password" label={t("heartbeat.address")} bind:value={url} hint={t("heartbeat.hint")} />
           <div>
-            <Button submits disabled={busy || url.trim() === ""} onclick={() => void turnOn()}>{t("heartbeat.turnOn")}</Button>
+            <Button submits disabled={busy || url.trim() === ""} onclick={() => void turnOn()}>
+              {t("heartbeat.turnOn")}
+            </Button>
           </div>
         </Form>
       {:else}

@@ -11,7 +11,9 @@
   const kept = $derived(settings.reply?.settings ?? null);
   const awake = $derived(app.node.view?.node.awake ?? null);
   const hasBattery = $derived(
-    (app.node.view?.checks ?? []).some(({ measured }) => measured.check === "power" && ["mains", "battery"].includes(measured.source)),
+    (app.node.view?.checks ?? []).some(
+      ({ measured }) => measured.check === "power" && ["mains", "battery"].includes(measured.source),
+    ),
   );
   const USUAL_LIMIT = 10;
 </script>

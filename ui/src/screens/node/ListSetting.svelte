@@ -8,7 +8,14 @@
   import Saved from "./Saved.svelte";
 
   /** Setting with a list of hosts or addresses in one line. */
-  let { settings, label, hint, kept, off, save }: {
+  let {
+    settings,
+    label,
+    hint,
+    kept,
+    off,
+    save,
+  }: {
     settings: SettingsModel;
     label: string;
     hint: string;
@@ -30,10 +37,24 @@
 <Form>
   <TextField {label} {hint} bind:value={() => shown, (text) => (typed = text)} />
   <div class="buttons gap-2">
-    <Button submits disabled={settings.busy || named.join(", ") === before} label={t("node.saveOf", { what: label })} onclick={() => { void keep(named); }}>
+    <Button
+      submits
+      disabled={settings.busy || named.join(", ") === before}
+      label={t("node.saveOf", { what: label })}
+      onclick={() => {
+        void keep(named);
+      }}
+    >
       {t("node.save")}
     </Button>
-    <Button disabled={settings.busy || before === ""} onclick={() => { void keep([]); }}>{off}</Button>
+    <Button
+      disabled={settings.busy || before === ""}
+      onclick={() => {
+        void keep([]);
+      }}
+    >
+      {off}
+    </Button>
   </div>
   <Saved {settings} />
 </Form>

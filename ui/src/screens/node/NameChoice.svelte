@@ -14,7 +14,14 @@
   const settings = followSettings(app);
   const id = $props.id();
   let typed = $state<string | null>(null);
-  keepDraft(app, "name", () => ({ typed }), (draft) => { typed = draft.typed; });
+  keepDraft(
+    app,
+    "name",
+    () => ({ typed }),
+    (draft) => {
+      typed = draft.typed;
+    },
+  );
   const kept = $derived(settings.reply?.settings.nickname ?? "");
   const name = $derived(typed ?? kept);
   const left = $derived(MAX_BYTES - new TextEncoder().encode(name.trim()).length);
@@ -41,7 +48,9 @@
       aria-describedby="{id}-hint"
       aria-invalid={!fits}
       value={name}
-      oninput={(event) => { typed = event.currentTarget.value; }}
+      oninput={(event) => {
+        typed = event.currentTarget.value;
+      }}
     />
     <p id="{id}-hint" class="small muted">
       {fits ? t("nameChoice.hint") : t("nameChoice.tooLong", { over: -left })}

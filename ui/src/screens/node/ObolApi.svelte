@@ -24,14 +24,20 @@
         <Form>
           <TextField mono label={t("obolApi.address")} bind:value={typed} />
           <div>
-            <Button submits disabled={settings.busy || typed.trim() === ""} onclick={() => void settings.change({ obol_api: typed.trim() })}>
+            <Button
+              submits
+              disabled={settings.busy || typed.trim() === ""}
+              onclick={() => void settings.change({ obol_api: typed.trim() })}
+            >
               {t("obolApi.turnOn")}
             </Button>
           </div>
         </Form>
       {:else}
         <div>
-          <Button disabled={settings.busy} onclick={() => void settings.change({ obol_api: "" })}>{t("obolApi.turnOff")}</Button>
+          <Button disabled={settings.busy} onclick={() => void settings.change({ obol_api: "" })}>
+            {t("obolApi.turnOff")}
+          </Button>
         </div>
       {/if}
       <ErrorCard error={settings.error} />

@@ -15,7 +15,14 @@
   <div class="stack gap-2">
     <p>{t("obolRelays.text")} {learns}</p>
     <div>
-      <Button disabled={settings.busy} onclick={() => { void settings.change({ relays: [...kept, ...missing] }); }}>{t("reach.useObol")}</Button>
+      <Button
+        disabled={settings.busy}
+        onclick={() => {
+          void settings.change({ relays: [...kept, ...missing] });
+        }}
+      >
+        {t("reach.useObol")}
+      </Button>
     </div>
   </div>
 {:else if learns !== ""}

@@ -13,7 +13,9 @@
   const DAY_BREAK = { from_minute: 22 * 60, to_minute: 7 * 60 };
   const quiet = $derived(model.settings?.quiet ?? null);
   let typed = $state<{ from: string; to: string } | null>(null);
-  const shown = $derived(typed ?? { from: clock((quiet ?? DAY_BREAK).from_minute), to: clock((quiet ?? DAY_BREAK).to_minute) });
+  const shown = $derived(
+    typed ?? { from: clock((quiet ?? DAY_BREAK).from_minute), to: clock((quiet ?? DAY_BREAK).to_minute) },
+  );
   const from = $derived(minute(shown.from));
   const to = $derived(minute(shown.to));
   const differ = $derived(from !== null && to !== null && from !== to);
@@ -40,19 +42,47 @@
   <div class="stack">
     <p>{t("quiet.text")}</p>
     <p role="status">
-      {quiet === null
-        ? t("quiet.off")
-        : t("quiet.on", { from: clock(quiet.from_minute), to: clock(quiet.to_minute) })}
+      {quiet === null ? t("quiet.off") : t("quiet.on", { from: clock(quiet.from_minute), to: clock(quiet.to_minute) })}
     </p>
     <Form>
       <div class="row">
         <label for="{id}-from">{t("quiet.from")}</label>
-        <input id="{id}-from" type="time" value={shown.from} oninput={(event) => { typed = { ...shown, from: event.currentTarget.value }; }} />
+        <input
+          id="{id}-from"
+          type="time"
+          value={shown.from}
+          oninput={(event) => {
+            typed = { ...shown, from: event.currentTarget.value };
+          }}
+        />
         <label for="{id}-to">{t("quiet.to")}</label>
-        <input id="{id}-to" type="time" value={shown.to} oninput={(event) => { typed = { ...shown, to: event.currentTarget.value }; }} />
-        <Button submits disabled={!ready} describedby="{id}-why" onclick={() => { void set(); }}>{t("quiet.set")}</Button>
+        <input
+          id="{id}-to"
+          type="time"
+          value={shown.to}
+          oninput={(event) => {
+            typed = { ...shown, to: event.currentTarget.value };
+          }}
+        />
+        <Button
+          submits
+          disabled={!ready}
+          describedby="{id}-why"
+          onclick={() => {
+            void set();
+          }}
+        >
+          {t("quiet.set")}
+        </Button>
         {#if quiet !== null}
-          <Button disabled={model.doing !== null} onclick={() => { void model.setQuiet(null); }}>{t("quiet.turnOff")}</Button>
+          <Button
+            disabled={model.doing !== null}
+            onclick={() => {
+              void model.setQuiet(null);
+            }}
+          >
+            {t("quiet.turnOff")}
+          </Button>
         {/if}
       </div>
     </Form>

@@ -10,18 +10,39 @@
   let { used, busy, onuse }: { used: readonly string[]; busy: boolean; onuse: (url: string) => void } = $props();
   const search = new HomeSearch(useApp().backend);
   const id = $props.id();
-  $effect(() => () => { search.cancel(); });
+  $effect(() => () => {
+    search.cancel();
+  });
 </script>
 
 <div class="stack">
   <p id="{id}-text">{t("homeSearch.text")}</p>
   {#if search.running}
     <div class="row">
-      <progress aria-label={t("homeSearch.progress")} max={search.latest?.total ?? 1} value={search.latest?.checked ?? 0}></progress>
-      <Button onclick={() => { search.cancel(); }}>{t("homeSearch.cancel")}</Button>
+      <progress
+        aria-label={t("homeSearch.progress")}
+        max={search.latest?.total ?? 1}
+        value={search.latest?.checked ?? 0}
+      ></progress>
+      <Button
+        onclick={() => {
+          search.cancel();
+        }}
+      >
+        {t("homeSearch.cancel")}
+      </Button>
     </div>
   {:else}
-    <div><Button describedby="{id}-text" onclick={() => { void search.start(); }}>{t("homeSearch.start")}</Button></div>
+    <div>
+      <Button
+        describedby="{id}-text"
+        onclick={() => {
+          void search.start();
+        }}
+      >
+        {t("homeSearch.start")}
+      </Button>
+    </div>
   {/if}
   <div role="status">
     {#if search.complete && search.found.length === 0}
@@ -36,7 +57,15 @@
             <p class="small muted">{[one.network, one.version].filter((fact) => fact !== null).join(" · ")}</p>
           </div>
           {#if !used.includes(one.url)}
-            <Button small kind="first" label={t("beaconChoice.useLabel", { url: one.url })} disabled={busy} onclick={() => { onuse(one.url); }}>
+            <Button
+              small
+              kind="first"
+              label={t("beaconChoice.useLabel", { url: one.url })}
+              disabled={busy}
+              onclick={() => {
+                onuse(one.url);
+              }}
+            >
               {t("beaconChoice.use")}
             </Button>
           {/if}

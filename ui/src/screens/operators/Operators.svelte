@@ -37,27 +37,50 @@
   const byDay = (value: (day: OperatorDay) => number | null) =>
     [...new Set(days.map(({ from_ms: at }) => at))].map((at) => ({
       at,
-      values: seats.map(({ number }) => days.filter((day) => day.from_ms === at && day.number === number).map(value)[0] ?? null),
+      values: seats.map(
+        ({ number }) => days.filter((day) => day.from_ms === at && day.number === number).map(value)[0] ?? null,
+      ),
     }));
   const uptimes = $derived(byDay((day) => (day.of === 0 ? null : (uptime([day]) ?? 0) / 10)));
   const latencies = $derived(byDay((day) => day.rtt_ms));
 </script>
 
-<Head title={t("operators.title")} sentence={node.stale ? undefined : t("operators.summary", { operators: seats.length, here: cluster.health.here, needed })}>
-  <Button small onclick={() => { router.go({ name: "change-keys", cluster: id }); }}>{t("operators.change")}</Button>
+<Head
+  title={t("operators.title")}
+  sentence={node.stale
+    ? undefined
+    : t("operators.summary", { operators: seats.length, here: cluster.health.here, needed })}
+>
+  <Button
+    small
+    onclick={() => {
+      router.go({ name: "change-keys", cluster: id });
+    }}
+  >
+    {t("operators.change")}
+  </Button>
 </Head>
 <div class="stack gap-4">
   <Card>
-    <Table label={t("operators.title")} columns={[t("seat.name"), t("seat.state"), t("seat.path"), t("operators.uptime"), t("watch.change")]}>
+    <Table
+      label={t("operators.title")}
+      columns={[t("seat.name"), t("seat.state"), t("seat.path"), t("operators.uptime"), t("watch.change")]}
+    >
       {#each seats as seat (seat.number)}
         {@const [state, name] = [node.stale ? "unknown" : seat.state, operatorTitle(seat)] as const}
         <tr>
-          <th scope="row"><a href={href({ name: "operators", cluster: id, operator: seat.number })}>{seat.me ? t("seats.you", { name }) : name}</a></th>
+          <th scope="row">
+            <a href={href({ name: "operators", cluster: id, operator: seat.number })}>
+              {seat.me ? t("seats.you", { name }) : name}
+            </a>
+          </th>
           <td><span class="row gap-2"><Shape shape={seatShape(state)} />{operatorStateWord(state)}</span></td>
           <td>{seat.me || seat.rtt_ms === null ? "–" : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`}</td>
           <td class="number">{percent(uptime(days.filter(({ number }) => number === seat.number)))}</td>
           <td>
-            {#if !seat.me}<a href={href({ name: "change-keys", cluster: id, operator: seat.number })}>{t("operators.replace")}<span class="aside"> {name}</span></a>{/if}
+            {#if !seat.me}<a href={href({ name: "change-keys", cluster: id, operator: seat.number })}>
+                {t("operators.replace")}<span class="aside"> {name}</span>
+              </a>{/if}
           </td>
         </tr>
       {/each}
@@ -65,13 +88,42 @@
   </Card>
   <div class="columns">
     <Card title={t("operators.uptime")}>
-      <Plot lines label={t("operators.uptime")} {series} points={uptimes} {...period} covers={[99, 100]} unit="%" time={dayText} />
+      <Plot
+        lines
+        label={t("operators.uptime")}
+        {series}
+        points={uptimes}
+        {...period}
+        covers={[99, 100]}
+        unit="%"
+        time={dayText}
+      />
       <p class="small muted">{t("operators.uptimeText")}</p>
     </Card>
-    <Card title={t("seat.rtt")}><Plot lines label={t("seat.rtt")} {series} points={latencies} {...period} unit="ms" time={dayText} /></Card>
+    <Card title={t("seat.rtt")}>
+      <Plot lines label={t("seat.rtt")} {series} points={latencies} {...period} unit="ms" time={dayText} />
+    </Card>
   </div>
-  <Facts facts={[{ term: t("lock.hash"), gloss: t("gloss.lockHash"), value: preferences.technical ? id : short(id), mono: true, copy: id }]} />
+  <Facts
+    facts={[
+      {
+        term: t("lock.hash"),
+        gloss: t("gloss.lockHash"),
+        value: preferences.technical ? id : short(id),
+        mono: true,
+        copy: id,
+      },
+    ]}
+  />
 </div>
 {#if open !== undefined}
-  <Dialog side title={operatorTitle(open)} onclose={() => { router.replace({ name: "operators", cluster: id }); }}><SeatPanel {cluster} seat={open} /></Dialog>
+  <Dialog
+    side
+    title={operatorTitle(open)}
+    onclose={() => {
+      router.replace({ name: "operators", cluster: id });
+    }}
+  >
+    <SeatPanel {cluster} seat={open} />
+  </Dialog>
 {/if}

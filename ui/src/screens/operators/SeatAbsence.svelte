@@ -7,8 +7,12 @@
   /** Current absence of an operator, and whether this node has sent a message about an outage. */
   let { cluster, seat, nowMs }: { cluster: ClusterView; seat: OperatorStatus; nowMs: number } = $props();
   const { current, informed } = $derived(absencesOf(cluster));
-  const own = $derived(current.filter(({ operator, until_ms: untilMs }) => operator === seat.number && nowMs < untilMs));
+  const own = $derived(
+    current.filter(({ operator, until_ms: untilMs }) => operator === seat.number && nowMs < untilMs),
+  );
 </script>
 
-{#each own as absence (`${absence.reason} ${absence.from_ms}`)}<p class="small">{absenceSentence(absence, nowMs)}</p>{/each}
+{#each own as absence (`${absence.reason} ${absence.from_ms}`)}<p class="small">
+    {absenceSentence(absence, nowMs)}
+  </p>{/each}
 {#if informed.includes(seat.number)}<p class="small">{t("absence.informed")}</p>{/if}

@@ -65,7 +65,9 @@
   {:else if error !== null}
     <ErrorCard {error} onretry={() => void collect()} />
   {/if}
-  <p role="status">{#if saved !== null}<strong>{t("report.saved", { path: saved })}</strong>{/if}</p>
+  <p role="status">
+    {#if saved !== null}<strong>{t("report.saved", { path: saved })}</strong>{/if}
+  </p>
   {#if app === null}
     <Card><p>{t("report.command")} <code class="number">hearth diagnostics</code></p></Card>
   {:else if report !== null}

@@ -68,7 +68,11 @@
     {:else if step === "beacon"}
       <p>{t("setup.beaconText")}</p>
       <BeaconChoice searches />
-      {#if node.view !== null && node.view.beacons.length > 0}<Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />{/if}
+      {#if node.view !== null && node.view.beacons.length > 0}<Beacons
+          beacons={node.view.beacons}
+          stale={node.stale}
+          technical={preferences.technical}
+        />{/if}
     {:else if step === "checks"}
       <p>{t("setup.checksText")}</p>
       <Checks checks={node.view?.checks ?? []} stale={node.stale} />
@@ -77,12 +81,27 @@
     {/if}
     <div class="buttons sticks">
       {#if before !== null}
-        <Button onclick={() => { router.go({ name: "setup", step: before }); }}>{t("setup.back")}</Button>
+        <Button
+          onclick={() => {
+            router.go({ name: "setup", step: before });
+          }}
+        >
+          {t("setup.back")}
+        </Button>
       {/if}
       {#if after !== null}
-        <Button kind={fails ? "plain" : "first"} disabled={saving} onclick={() => void next(after)}>{fails ? t("setup.nextAnyway") : t("setup.next")}</Button>
+        <Button kind={fails ? "plain" : "first"} disabled={saving} onclick={() => void next(after)}>
+          {fails ? t("setup.nextAnyway") : t("setup.next")}
+        </Button>
       {:else}
-        <Button kind="first" onclick={() => { router.go({ name: "home" }); }}>{t("dialog.close")}</Button>
+        <Button
+          kind="first"
+          onclick={() => {
+            router.go({ name: "home" });
+          }}
+        >
+          {t("dialog.close")}
+        </Button>
       {/if}
     </div>
   </div>

@@ -7,7 +7,10 @@
   import Conditions from "./Conditions.svelte";
 
   const { node } = useApp();
-  const hasBeacon = $derived(isOnTheWay(clientsOf(node.view)) || node.view?.beacons.some(({ state }) => state === "ready" || state === "syncing") === true);
+  const hasBeacon = $derived(
+    isOnTheWay(clientsOf(node.view)) ||
+      node.view?.beacons.some(({ state }) => state === "ready" || state === "syncing") === true,
+  );
 </script>
 
 <p>{t("setup.doneText")}</p>

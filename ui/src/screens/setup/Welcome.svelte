@@ -28,25 +28,58 @@
         <Mail size={28} aria-hidden="true" />
         <h2>{t("welcome.invited")}</h2>
         <p>{t("welcome.invitedText")}</p>
-        <div><Button kind="first" onclick={() => { router.go({ name: "join", link: null }); }}>{t("clusters.join")}</Button></div>
+        <div>
+          <Button
+            kind="first"
+            onclick={() => {
+              router.go({ name: "join", link: null });
+            }}
+          >
+            {t("clusters.join")}
+          </Button>
+        </div>
       </li>
       <li>
         <Users size={28} aria-hidden="true" />
         <h2>{t("welcome.friends")}</h2>
         <p>{t("welcome.friendsText")}</p>
-        <div><Button onclick={() => { router.go({ name: "plan" }); }}>{t("clusters.start")}</Button></div>
+        <div>
+          <Button
+            onclick={() => {
+              router.go({ name: "plan" });
+            }}
+          >
+            {t("clusters.start")}
+          </Button>
+        </div>
       </li>
       <li>
         <Import size={28} aria-hidden="true" />
         <h2>{t("existing.title")}</h2>
         <p>{t("welcome.existingText")}</p>
-        <div><Button onclick={() => { router.go({ name: "existing", validator: null, way: null }); }}>{t("welcome.existing")}</Button></div>
+        <div>
+          <Button
+            onclick={() => {
+              router.go({ name: "existing", validator: null, way: null });
+            }}
+          >
+            {t("welcome.existing")}
+          </Button>
+        </div>
       </li>
       <li>
         <Handshake size={28} aria-hidden="true" />
         <h2>{t("ssv.title")}</h2>
         <p>{t("welcome.ssvText")}</p>
-        <div><Button onclick={() => { router.go({ name: "ssv", page: null }); }}>{t("welcome.ssv")}</Button></div>
+        <div>
+          <Button
+            onclick={() => {
+              router.go({ name: "ssv", page: null });
+            }}
+          >
+            {t("welcome.ssv")}
+          </Button>
+        </div>
       </li>
       <li>
         <Compass size={28} aria-hidden="true" />
@@ -56,7 +89,13 @@
     </ul>
   {/if}
   <Card title={t("welcome.computer")}>
-    {#snippet aside()}<Button onclick={() => { router.go({ name: "setup", step: "welcome" }); }}>{t("nav.setup")}</Button>{/snippet}
+    {#snippet aside()}<Button
+        onclick={() => {
+          router.go({ name: "setup", step: "welcome" });
+        }}
+      >
+        {t("nav.setup")}
+      </Button>{/snippet}
     <p>{t("welcome.computerText", { long: setupLength() })}</p>
   </Card>
   <p>

@@ -14,7 +14,11 @@
   const slashable = $derived(reply.validators.filter((one) => one.slashable > 0).length);
 </script>
 
-<Table label={t("import.changes")} caption={t("import.changes")} columns={[t("signingHistory.validator"), t("import.before"), t("import.after")]}>
+<Table
+  label={t("import.changes")}
+  caption={t("import.changes")}
+  columns={[t("signingHistory.validator"), t("import.before"), t("import.after")]}
+>
   {#each reply.validators as { pubkey, before, after } (pubkey)}
     <tr>
       <th scope="row">{validators.nameOf(pubkey)}</th>
@@ -26,7 +30,12 @@
 {#if reply.silent > 0}<p>{count("import.noData", reply.silent)}</p>{/if}
 {#if reply.strangers > 0}<p class="muted">{count("import.otherClusters", reply.strangers)}</p>{/if}
 {#if slashable > 0}
-  <p class="warning"><TriangleAlert size={20} aria-hidden="true" /><span><strong>{t("severity.warning")}:</strong> {count("import.slashable", slashable)}</span></p>
+  <p class="warning">
+    <TriangleAlert size={20} aria-hidden="true" /><span>
+      <strong>{t("severity.warning")}:</strong>
+      {count("import.slashable", slashable)}
+    </span>
+  </p>
 {/if}
 
 <style>

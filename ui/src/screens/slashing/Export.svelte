@@ -27,7 +27,13 @@
 <Card title={t("export.title")}>
   <Form>
     <p>{t("export.text")}</p>
-    <TextField mono choose={{ what: "new_file", name: t("export.fileName") }} label={t("export.path")} hint={t("export.pathHint")} bind:value={path} />
+    <TextField
+      mono
+      choose={{ what: "new_file", name: t("export.fileName") }}
+      label={t("export.path")}
+      hint={t("export.pathHint")}
+      bind:value={path}
+    />
     <div class="row">
       <p id="export-for">{t("export.for")}</p>
       <Segmented
@@ -44,11 +50,19 @@
     <div role="status">
       {#if written.answer.kind === "done"}
         {@const { path: at, validators, bytes: size } = written.answer.reply}
-        <p><strong>{count("export.done", validators, { path: at, size: bytes(size) })}</strong> <ShowFile path={at} /></p>
+        <p>
+          <strong>{count("export.done", validators, { path: at, size: bytes(size) })}</strong>
+          <ShowFile path={at} />
+        </p>
         <p>{t("export.careful")}</p>
       {/if}
     </div>
-    <SubmitButton busy={written.busy} missing={path.trim() === "" ? t("export.needsPath") : null} working={t("signingHistory.waiting")} onclick={write}>
+    <SubmitButton
+      busy={written.busy}
+      missing={path.trim() === "" ? t("export.needsPath") : null}
+      working={t("signingHistory.waiting")}
+      onclick={write}
+    >
       {t("export.write")}
     </SubmitButton>
   </Form>

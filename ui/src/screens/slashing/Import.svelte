@@ -41,8 +41,19 @@
   <div class="stack">
     <p>{t("import.text")}</p>
     <Form>
-      <TextField mono choose={{ what: "file" }} label={t("import.path")} hint={t("import.pathHint")} bind:value={path} />
-      <SubmitButton busy={asking} missing={path.trim() === "" ? t("import.needsPath") : null} working={t("signingHistory.waiting")} onclick={() => void look()}>
+      <TextField
+        mono
+        choose={{ what: "file" }}
+        label={t("import.path")}
+        hint={t("import.pathHint")}
+        bind:value={path}
+      />
+      <SubmitButton
+        busy={asking}
+        missing={path.trim() === "" ? t("import.needsPath") : null}
+        working={t("signingHistory.waiting")}
+        onclick={() => void look()}
+      >
         {t("import.look")}
       </SubmitButton>
     </Form>

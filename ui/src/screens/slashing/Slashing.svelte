@@ -28,7 +28,11 @@
 
   const kept = $derived(record.latest);
   const sentence = $derived(
-    kept === null ? undefined : kept.validators.length === 0 ? t("signingHistory.none") : count("signingHistory.sentence", kept.validators.length),
+    kept === null
+      ? undefined
+      : kept.validators.length === 0
+        ? t("signingHistory.none")
+        : count("signingHistory.sentence", kept.validators.length),
   );
 </script>
 
@@ -47,7 +51,15 @@
     {:else if kept.validators.length === 0}
       <p>{t("signingHistory.noneText")}</p>
     {:else}
-      <Table label={t("signingHistory.title")} columns={[t("signingHistory.validator"), t("signingHistory.votes"), t("signingHistory.blocks"), t("signingHistory.entries")]}>
+      <Table
+        label={t("signingHistory.title")}
+        columns={[
+          t("signingHistory.validator"),
+          t("signingHistory.votes"),
+          t("signingHistory.blocks"),
+          t("signingHistory.entries"),
+        ]}
+      >
         {#each kept.validators as { pubkey, reach, entries } (pubkey)}
           <tr>
             <th scope="row"><ValidatorName {pubkey} /></th>

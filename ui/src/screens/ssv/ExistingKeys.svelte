@@ -17,16 +17,24 @@
   /** Whether the validators ran in SSV Network before. */
   const returns = $derived(plan.input.ran === "ssv");
   const missing = $derived(
-    missingBefore
-    ?? (plan.input.keystores.trim() === "" ? t("ssv.needsKeystores")
-      : plan.input.file.trim() === "" ? t("ssv.needsFile")
-      : null),
+    missingBefore ??
+      (plan.input.keystores.trim() === ""
+        ? t("ssv.needsKeystores")
+        : plan.input.file.trim() === ""
+          ? t("ssv.needsFile")
+          : null),
   );
 
   function split(): void {
     const { keystores, history, file } = plan.input;
     const earlier = returns ? null : textIn(history);
-    const keys = { keystores: keystores.trim(), password: plan.password, history: earlier, file: file.trim(), confirmed: true };
+    const keys = {
+      keystores: keystores.trim(),
+      password: plan.password,
+      history: earlier,
+      file: file.trim(),
+      confirmed: true,
+    };
     void model.start(plan.network, {
       kind: "split",
       registration: plan.terms,
@@ -46,24 +54,47 @@
   onact={split}
 >
   <p>{t("ssv.existing.text")}</p>
-  <TextField mono choose={{ what: "folder" }} label={t("ssv.keystores")} hint={t("ssv.keystoresHint")} bind:value={plan.input.keystores} />
+  <TextField
+    mono
+    choose={{ what: "folder" }}
+    label={t("ssv.keystores")}
+    hint={t("ssv.keystoresHint")}
+    bind:value={plan.input.keystores}
+  />
   <TextField kind="password" label={t("ssv.password")} hint={t("ssv.passwordHint")} bind:value={plan.password} />
   <div class="row">
     <strong>{t("ssv.ran")}</strong>
     <Segmented
       legend={t("ssv.ran")}
-      options={[{ value: "elsewhere", label: t("ssv.ran.elsewhere") }, { value: "ssv", label: t("ssv.ran.ssv") }]}
+      options={[
+        { value: "elsewhere", label: t("ssv.ran.elsewhere") },
+        { value: "ssv", label: t("ssv.ran.ssv") },
+      ]}
       value={plan.input.ran}
-      onchange={(ran) => { plan.input.ran = ran; }}
+      onchange={(ran) => {
+        plan.input.ran = ran;
+      }}
     />
   </div>
   {#if returns}
     <p>{t("ssv.ran.ssvText")}</p>
     <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} />
   {:else}
-    <TextField mono choose={{ what: "file" }} label={t("ssv.history")} hint={t("ssv.historyHint")} bind:value={plan.input.history} />
+    <TextField
+      mono
+      choose={{ what: "file" }}
+      label={t("ssv.history")}
+      hint={t("ssv.historyHint")}
+      bind:value={plan.input.history}
+    />
   {/if}
-  <TextField mono choose={{ what: "new_file", name: "keyshares.json" }} label={t("ssv.file")} hint={t("export.pathHint")} bind:value={plan.input.file} />
+  <TextField
+    mono
+    choose={{ what: "new_file", name: "keyshares.json" }}
+    label={t("ssv.file")}
+    hint={t("export.pathHint")}
+    bind:value={plan.input.file}
+  />
   <Disclosure title={t("ssv.cluster.title")}>
     <p><strong>{t("ssv.cluster.whole")}</strong></p>
     <ol class="stack">

@@ -16,10 +16,13 @@
   let { plan, model, settings }: { plan: SsvPlan; model: SsvModel; settings: SettingsModel } = $props();
   /** Missing input that both kinds of validators need. */
   const missing = $derived(
-    plan.chosen.length === 0 ? t("ssv.needsOperators")
-    : addressIn(plan.input.owner) === null ? t("ssv.needsOwner")
-    : !settings.hasExecutionClient && plan.terms.nonce === null ? t("ssv.needsNonce")
-    : null,
+    plan.chosen.length === 0
+      ? t("ssv.needsOperators")
+      : addressIn(plan.input.owner) === null
+        ? t("ssv.needsOwner")
+        : !settings.hasExecutionClient && plan.terms.nonce === null
+          ? t("ssv.needsNonce")
+          : null,
   );
 </script>
 
@@ -27,14 +30,23 @@
   <div class="stack">
     <p>{t("ssv.owner.text")}</p>
     <TextField mono label={t("ssv.owner")} hint={t("plan.withdrawalHint")} bind:value={plan.input.owner} />
-    {#if !settings.hasExecutionClient}<TextField label={t("ssv.nonce")} hint={t("ssv.nonceHint")} bind:value={plan.input.nonce} />{/if}
+    {#if !settings.hasExecutionClient}<TextField
+        label={t("ssv.nonce")}
+        hint={t("ssv.nonceHint")}
+        bind:value={plan.input.nonce}
+      />{/if}
     <div class="row">
       <strong>{t("ssv.way")}</strong>
       <Segmented
         legend={t("ssv.way")}
-        options={[{ value: "new", label: t("ssv.way.new") }, { value: "existing", label: t("ssv.way.existing") }]}
+        options={[
+          { value: "new", label: t("ssv.way.new") },
+          { value: "existing", label: t("ssv.way.existing") },
+        ]}
         value={plan.input.way}
-        onchange={(way) => { plan.input.way = way; }}
+        onchange={(way) => {
+          plan.input.way = way;
+        }}
       />
     </div>
   </div>
@@ -46,5 +58,7 @@
 {/if}
 <TaskStatus {model} task="make" />
 {#if model.reply?.made}
-  <p role="status"><strong>{t("ssv.made")}</strong> <a href={href({ name: "ssv", page: "shares" })}>{t("ssv.sentence.shares")}</a></p>
+  <p role="status">
+    <strong>{t("ssv.made")}</strong> <a href={href({ name: "ssv", page: "shares" })}>{t("ssv.sentence.shares")}</a>
+  </p>
 {/if}

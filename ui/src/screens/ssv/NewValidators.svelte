@@ -16,13 +16,18 @@
   const many = $derived(/^\d{1,3}$/.test(plan.input.validators.trim()) ? Number(plan.input.validators) : 0);
   const address = $derived(addressIn(plan.input.withdrawal));
   const missing = $derived(
-    missingBefore
-    ?? (many < 1 ? t("plan.needsValidators")
-      : address === null ? t("plan.needsWithdrawal")
-      : plan.input.again.trim().toLowerCase() !== lastSix(address) ? t("plan.needsAgain")
-      : plan.chosen.some((operator) => plan.server(operator).trim() === "") ? t("ssv.needsServers")
-      : plan.input.folder.trim() === "" ? t("ssv.needsFolder")
-      : null),
+    missingBefore ??
+      (many < 1
+        ? t("plan.needsValidators")
+        : address === null
+          ? t("plan.needsWithdrawal")
+          : plan.input.again.trim().toLowerCase() !== lastSix(address)
+            ? t("plan.needsAgain")
+            : plan.chosen.some((operator) => plan.server(operator).trim() === "")
+              ? t("ssv.needsServers")
+              : plan.input.folder.trim() === ""
+                ? t("ssv.needsFolder")
+                : null),
   );
 
   function create(): void {
@@ -46,22 +51,51 @@
       <strong>{t("plan.kind")}</strong>
       <Segmented
         legend={t("plan.kind")}
-        options={[{ value: "plain", label: stakes.least }, { value: "compounding", label: t("plan.compounds", stakes) }]}
+        options={[
+          { value: "plain", label: stakes.least },
+          { value: "compounding", label: t("plan.compounds", stakes) },
+        ]}
         value={plan.input.kind}
-        onchange={(kind) => { plan.input.kind = kind; }}
+        onchange={(kind) => {
+          plan.input.kind = kind;
+        }}
       />
     </div>
     <p>{t("ssv.new.money")}</p>
-    <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={plan.input.withdrawal} />
+    <TextField
+      mono
+      label={t("forming.withdrawal")}
+      hint={t("plan.withdrawalHint")}
+      bind:value={plan.input.withdrawal}
+    />
     <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={plan.input.again} />
     {#if plan.chosen.length > 0}
       <h3>{t("ssv.servers")}</h3>
       <p>{t("ssv.serversText")}</p>
       {#each plan.chosen as operator (operator)}
-        <TextField mono label={t("ssv.server", { operator })} bind:value={() => plan.server(operator), (typed) => { plan.setServer(operator, typed); }} />
+        <TextField
+          mono
+          label={t("ssv.server", { operator })}
+          bind:value={
+            () => plan.server(operator),
+            (typed) => {
+              plan.setServer(operator, typed);
+            }
+          }
+        />
       {/each}
     {/if}
-    <TextField mono choose={{ what: "folder" }} label={t("ssv.folder")} hint={t("ssv.folderHint")} bind:value={plan.input.folder} />
-    <div class="stack gap-2 sticks"><SubmitButton kind="first" announced busy={model.busy} {missing} next={t("ssv.new.next")} onclick={create}>{t("ssv.new.create")}</SubmitButton></div>
+    <TextField
+      mono
+      choose={{ what: "folder" }}
+      label={t("ssv.folder")}
+      hint={t("ssv.folderHint")}
+      bind:value={plan.input.folder}
+    />
+    <div class="stack gap-2 sticks">
+      <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("ssv.new.next")} onclick={create}>
+        {t("ssv.new.create")}
+      </SubmitButton>
+    </div>
   </Form>
 </Card>

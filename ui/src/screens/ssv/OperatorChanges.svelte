@@ -27,7 +27,10 @@
   let stage = $state<"typing" | "signing" | "sent">("typing");
 
   const kind = $derived(isRegistered ? chosen : "register");
-  const [hasAccount, hasFee] = $derived([kind !== "set_fee" && kind !== "withdraw", kind === "register" || kind === "set_fee"]);
+  const [hasAccount, hasFee] = $derived([
+    kind !== "set_fee" && kind !== "withdraw",
+    kind === "register" || kind === "set_fee",
+  ]);
   const account = $derived(addressIn(typedAccount));
   const fee = $derived(typedFee.trim() === "0" ? "0" : gweiIn("mainnet", typedFee));
   const change = $derived.by((): OperatorChange | null => {
@@ -37,7 +40,9 @@
     if (kind !== "register") return { kind, account };
     return fee === null ? null : { kind, owner: account, yearly_fee: fee, is_public: isPublic };
   });
-  const transaction = $derived(stage !== "typing" && query.answer.kind === "done" ? query.answer.reply.transaction : null);
+  const transaction = $derived(
+    stage !== "typing" && query.answer.kind === "done" ? query.answer.reply.transaction : null,
+  );
 
   async function prepare(): Promise<void> {
     if (change !== null) await query.ask({ action: "prepare", change });
@@ -50,24 +55,65 @@
     <Form>
       {#if isRegistered}
         <div>
-          <Segmented legend={t("ssvSeat.change")} options={KINDS.map((value) => ({ value, label: t(`ssvSeat.kind.${value}`) }))} value={chosen} onchange={(one) => { chosen = one; }} />
+          <Segmented
+            legend={t("ssvSeat.change")}
+            options={KINDS.map((value) => ({ value, label: t(`ssvSeat.kind.${value}`) }))}
+            value={chosen}
+            onchange={(one) => {
+              chosen = one;
+            }}
+          />
         </div>
       {/if}
       <p>{t(`ssvSeat.about.${kind}`)}</p>
-      {#if hasAccount}<TextField mono label={isRegistered ? t("ssvSeat.account") : t("ssvSeat.owner")} bind:value={typedAccount} />{/if}
+      {#if hasAccount}<TextField
+          mono
+          label={isRegistered ? t("ssvSeat.account") : t("ssvSeat.owner")}
+          bind:value={typedAccount}
+        />{/if}
       {#if hasFee}<TextField label={t("ssvSeat.fee")} hint={t("ssvSeat.feeHint")} bind:value={typedFee} />{/if}
-      {#if !isRegistered}<Switch label={t("ssvSeat.public")} on={isPublic} onchange={(on) => { isPublic = on; }}>{t("ssvSeat.publicText")}</Switch>{/if}
+      {#if !isRegistered}<Switch
+          label={t("ssvSeat.public")}
+          on={isPublic}
+          onchange={(on) => {
+            isPublic = on;
+          }}
+        >
+          {t("ssvSeat.publicText")}
+        </Switch>{/if}
       <ErrorCard error={query.error} />
-      <SubmitButton kind="first" busy={query.busy} missing={change !== null ? null : hasAccount && account === null ? t("ssvSeat.needsAccount") : t("ssvSeat.needsFee")} onclick={() => void prepare()}>
+      <SubmitButton
+        kind="first"
+        busy={query.busy}
+        missing={change !== null
+          ? null
+          : hasAccount && account === null
+            ? t("ssvSeat.needsAccount")
+            : t("ssvSeat.needsFee")}
+        onclick={() => void prepare()}
+      >
         {t("ssvSeat.prepare")}
       </SubmitButton>
     </Form>
   {:else}
     <div class="stack gap-4">
       <p><strong>{transaction.title}</strong></p>
-      <SignTransaction {transaction} onresult={(result) => { if (result.kind === "sent" && stage === "signing") stage = "sent"; }} />
+      <SignTransaction
+        {transaction}
+        onresult={(result) => {
+          if (result.kind === "sent" && stage === "signing") stage = "sent";
+        }}
+      />
       {#if stage === "sent"}<p role="status">{t("ssvSeat.sent")}</p>{/if}
-      <div><Button onclick={() => { stage = "typing"; }}>{t("setup.back")}</Button></div>
+      <div>
+        <Button
+          onclick={() => {
+            stage = "typing";
+          }}
+        >
+          {t("setup.back")}
+        </Button>
+      </div>
     </div>
   {/if}
 </Card>

@@ -14,7 +14,13 @@
   let password = $state("");
   let again = $state("");
   const imports = $derived(way === "import");
-  const missing = $derived(file.trim() === "" ? t("ssvSeat.needsFile") : !imports && (password === "" || password !== again) ? t("ssvSeat.needsPassword") : null);
+  const missing = $derived(
+    file.trim() === ""
+      ? t("ssvSeat.needsFile")
+      : !imports && (password === "" || password !== again)
+        ? t("ssvSeat.needsPassword")
+        : null,
+  );
 
   async function send(): Promise<void> {
     await query.ask({ action: hasKey ? "backup" : way, file: file.trim(), password });
@@ -39,12 +45,19 @@
           legend={t("ssvSeat.key")}
           options={(["create", "import"] as const).map((value) => ({ value, label: t(`ssvSeat.way.${value}`) }))}
           value={way}
-          onchange={(chosen) => { way = chosen; }}
+          onchange={(chosen) => {
+            way = chosen;
+          }}
         />
       </div>
     {/if}
     <p>{imports ? t("ssvSeat.importText") : t("ssvSeat.createText")}</p>
-    <TextField mono choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }} label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")} bind:value={file} />
+    <TextField
+      mono
+      choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }}
+      label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")}
+      bind:value={file}
+    />
     <TextField kind="password" label={t("ssvSeat.password")} bind:value={password} />
     {#if !imports}<TextField kind="password" label={t("ssvSeat.passwordAgain")} bind:value={again} />{/if}
   </ConfirmForm>

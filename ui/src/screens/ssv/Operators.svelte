@@ -32,7 +32,8 @@
   let isListed = false;
 
   const find = (numbers: number[]): void => void model.start(plan.network, { kind: "operators", numbers });
-  const accepts = (operator: SsvOperator): string => (operator.private ? t("ssv.operators.admitted") : t("ssv.operators.everyone"));
+  const accepts = (operator: SsvOperator): string =>
+    operator.private ? t("ssv.operators.admitted") : t("ssv.operators.everyone");
   $effect(() => {
     if (!settings.hasExecutionClient || model.reply === null) return;
     untrack(() => {
@@ -52,7 +53,9 @@
         legend={t("plan.network")}
         options={SSV_NETWORKS.map((value) => ({ value, label: value }))}
         value={plan.network}
-        onchange={(network) => { plan.input.network = network; }}
+        onchange={(network) => {
+          plan.input.network = network;
+        }}
       />
     </div>
     <RealMoney test={plan.network !== "mainnet"} />
@@ -61,16 +64,26 @@
       {#if found.unusable !== null}
         <Notice tone="warning"><p>{found.unusable}</p></Notice>
       {:else if usable && found.needed !== null}
-        <p role="status"><strong>{t("ssv.operators.good", { needed: found.needed, all: found.requested.length })}</strong></p>
+        <p role="status">
+          <strong>{t("ssv.operators.good", { needed: found.needed, all: found.requested.length })}</strong>
+        </p>
       {/if}
       {#if found.warnings.length > 0}
         <Notice tone="warning">
-          <ul class="stack gap-2">{#each found.warnings as warning (warning)}<li>{warning}</li>{/each}</ul>
+          <ul class="stack gap-2">
+            {#each found.warnings as warning (warning)}<li>{warning}</li>{/each}
+          </ul>
         </Notice>
       {/if}
       <Table
         label={t("ssv.operators.found")}
-        columns={[t("ssv.operators.number"), t("ssv.operators.fee"), t("ssv.operators.validators"), t("ssv.operators.accepts"), t("ssv.operators.choice")]}
+        columns={[
+          t("ssv.operators.number"),
+          t("ssv.operators.fee"),
+          t("ssv.operators.validators"),
+          t("ssv.operators.accepts"),
+          t("ssv.operators.choice"),
+        ]}
       >
         {#each found.found as operator (operator.number)}
           {@const { number } = operator}
@@ -84,7 +97,9 @@
               <Button
                 small
                 label={t(isChosen ? "ssv.operators.removeOf" : "ssv.operators.addOf", { number })}
-                onclick={() => { plan.input.operators = toggled(plan.input.operators, number); }}
+                onclick={() => {
+                  plan.input.operators = toggled(plan.input.operators, number);
+                }}
               >
                 {isChosen ? t("ssv.operators.remove") : t("ssv.operators.add")}
               </Button>
@@ -103,8 +118,23 @@
       />
       {#if settings.hasExecutionClient}
         <div class="buttons">
-          <Button submits disabled={model.busy || plan.chosen.length === 0} onclick={() => { find(plan.chosen); }}>{t("ssv.operators.check")}</Button>
-          <Button disabled={model.busy} onclick={() => { find([]); }}>{t("ssv.operators.list")}</Button>
+          <Button
+            submits
+            disabled={model.busy || plan.chosen.length === 0}
+            onclick={() => {
+              find(plan.chosen);
+            }}
+          >
+            {t("ssv.operators.check")}
+          </Button>
+          <Button
+            disabled={model.busy}
+            onclick={() => {
+              find([]);
+            }}
+          >
+            {t("ssv.operators.list")}
+          </Button>
         </div>
       {/if}
     </Form>
@@ -113,9 +143,19 @@
     {:else if plan.chosen.includes(own)}
       <p>{t("ssvSeat.mustAdmit")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
     {:else}
-      <div><Button onclick={() => { plan.input.operators = toggled(plan.input.operators, own); }}>{t("ssvSeat.addOwn", { number: own })}</Button></div>
+      <div>
+        <Button
+          onclick={() => {
+            plan.input.operators = toggled(plan.input.operators, own);
+          }}
+        >
+          {t("ssvSeat.addOwn", { number: own })}
+        </Button>
+      </div>
     {/if}
     <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
   </div>
 </Card>
-{#if settings.hasExecutionClient}<Disclosure title={t("executionClient.title")}><ExecutionClient {settings} /></Disclosure>{/if}
+{#if settings.hasExecutionClient}<Disclosure title={t("executionClient.title")}>
+    <ExecutionClient {settings} />
+  </Disclosure>{/if}

@@ -23,8 +23,12 @@
   const checked = $derived(model.reply?.checked ?? null);
   const rest = $derived(checked?.shares.validators.length ?? 0);
   const typed = $derived(plan.input.stake.trim());
-  const stake = $derived(/^\d{2,4}$/.test(typed) && Number(typed) >= 32 && Number(typed) <= 2048 ? Number(typed) : null);
-  const missing = $derived(file.trim() === "" ? t("ssv.needsShares") : typed !== "" && stake === null ? t("ssv.needsStake") : null);
+  const stake = $derived(
+    /^\d{2,4}$/.test(typed) && Number(typed) >= 32 && Number(typed) <= 2048 ? Number(typed) : null,
+  );
+  const missing = $derived(
+    file.trim() === "" ? t("ssv.needsShares") : typed !== "" && stake === null ? t("ssv.needsStake") : null,
+  );
   /** The node keeps old checks, whose nonce may be used by now. So only a check for this purpose reaches the wallet. */
   let signing = $state<"no" | "open" | "sent">("no");
 
@@ -61,18 +65,41 @@
 <Card title={t("ssv.check.title")}>
   <Form>
     <p>{t("ssv.check.text")}</p>
-    <TextField mono choose={{ what: "file" }} label={t("ssv.file")} bind:value={() => file, (path) => { plan.input.registered = path; }} />
-    <TextField label={t("ssv.stakeOfEach")} hint={t("ssv.stakeOfEachHint")} bind:value={() => plan.input.stake, (eth) => { plan.input.stake = eth; }} />
+    <TextField
+      mono
+      choose={{ what: "file" }}
+      label={t("ssv.file")}
+      bind:value={
+        () => file,
+        (path) => {
+          plan.input.registered = path;
+        }
+      }
+    />
+    <TextField
+      label={t("ssv.stakeOfEach")}
+      hint={t("ssv.stakeOfEachHint")}
+      bind:value={
+        () => plan.input.stake,
+        (eth) => {
+          plan.input.stake = eth;
+        }
+      }
+    />
     <div class="row">
       <strong>{t("ssv.days")}</strong>
       <Segmented
         legend={t("ssv.days")}
         options={DAYS.map((value) => ({ value, label: count("time.days", Number(value)) }))}
         value={DAYS.find((days) => days === plan.input.days) ?? "180"}
-        onchange={(days) => { plan.input.days = days; }}
+        onchange={(days) => {
+          plan.input.days = days;
+        }}
       />
     </div>
-    <SubmitButton kind="first" busy={model.busy} {missing} onclick={() => void check(file.trim())}>{t("ssv.check")}</SubmitButton>
+    <SubmitButton kind="first" busy={model.busy} {missing} onclick={() => void check(file.trim())}>
+      {t("ssv.check")}
+    </SubmitButton>
   </Form>
 </Card>
 <TaskStatus {model} task="check" />
@@ -100,9 +127,18 @@
       {#if transaction !== null}
         <p><strong>{t("ssv.register.stopped")}</strong></p>
         {#if signing === "no"}
-          <div><Button kind="first" disabled={model.busy || missing !== null} onclick={() => void sign(path)}>{t("ssv.register.wallet")}</Button></div>
+          <div>
+            <Button kind="first" disabled={model.busy || missing !== null} onclick={() => void sign(path)}>
+              {t("ssv.register.wallet")}
+            </Button>
+          </div>
         {:else}
-          <SignTransaction {transaction} onresult={({ kind }) => { if (kind === "sent" && signing === "open") signing = "sent"; }} />
+          <SignTransaction
+            {transaction}
+            onresult={({ kind }) => {
+              if (kind === "sent" && signing === "open") signing = "sent";
+            }}
+          />
           {#if signing === "sent"}<p role="status">{t("ssv.register.sent")}</p>{/if}
         {/if}
       {/if}

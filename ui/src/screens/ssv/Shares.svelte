@@ -23,15 +23,30 @@
     <div class="stack">
       <p>{t("ssv.shares.none")}</p>
       <div class="buttons">
-        <Button kind="first" onclick={() => { router.go({ name: "ssv", page: "keys" }); }}>{t("ssv.shares.make")}</Button>
-        <Button onclick={() => { router.go({ name: "ssv", page: "register" }); }}>{t("ssv.shares.have")}</Button>
+        <Button
+          kind="first"
+          onclick={() => {
+            router.go({ name: "ssv", page: "keys" });
+          }}
+        >
+          {t("ssv.shares.make")}
+        </Button>
+        <Button
+          onclick={() => {
+            router.go({ name: "ssv", page: "register" });
+          }}
+        >
+          {t("ssv.shares.have")}
+        </Button>
       </div>
     </div>
   </Card>
 {:else}
   {#if made.warnings.length > 0}
     <Notice tone="warning">
-      <ul class="stack gap-2">{#each made.warnings as warning (warning)}<li>{warning}</li>{/each}</ul>
+      <ul class="stack gap-2">
+        {#each made.warnings as warning (warning)}<li>{warning}</li>{/each}
+      </ul>
     </Notice>
   {/if}
   <Card title={t("ssv.shares.title")}>
@@ -64,7 +79,10 @@
       <div><ShowFile path={made.file} /></div>
       {#if made.ceremony !== null}
         <p><strong>{t("ssv.backup")}</strong> {t("ssv.backupText")}</p>
-        <p class="row"><span class="number">{made.ceremony.folder}</span> <ShowFile folder path={made.ceremony.folder} /></p>
+        <p class="row">
+          <span class="number">{made.ceremony.folder}</span>
+          <ShowFile folder path={made.ceremony.folder} />
+        </p>
         <p><strong>{t("ssv.deposit")}</strong> {t("ssv.depositText")}</p>
         <p class="row"><span class="number">{made.ceremony.deposit}</span> <ShowFile path={made.ceremony.deposit} /></p>
       {/if}

@@ -30,19 +30,28 @@
     if (asked !== null) plan.input.page = asked;
   });
   $effect(() => {
-    if (app.node.connected) untrack(() => { void model.refresh(); });
+    if (app.node.connected)
+      untrack(() => {
+        void model.refresh();
+      });
   });
   $effect(() => model.follow());
 
   const at = $derived(SSV_STEPS.indexOf(page));
   const [before, after] = $derived([SSV_STEPS[at - 1], SSV_STEPS[at + 1]]);
-  const go = (to: SsvPage): void => { app.router.go({ name: "ssv", page: to }); };
+  const go = (to: SsvPage): void => {
+    app.router.go({ name: "ssv", page: to });
+  };
 </script>
 
 <Head title={t("ssv.title")} sentence={pageWords(page).sentence} />
 <Tabs
   label={t("ssv.pages")}
-  tabs={SSV_STEPS.map((one, index) => ({ label: `${index + 1} ${pageWords(one).title}`, href: href({ name: "ssv", page: one }), current: one === page }))}
+  tabs={SSV_STEPS.map((one, index) => ({
+    label: `${index + 1} ${pageWords(one).title}`,
+    href: href({ name: "ssv", page: one }),
+    current: one === page,
+  }))}
 />
 <div class="stack gap-5">
   <ErrorCard error={model.error} onretry={() => void model.refresh()} />
@@ -58,7 +67,20 @@
     <Watch {plan} {model} />
   {/if}
   <div class={["buttons", { sticks: page !== "keys" }]}>
-    {#if before !== undefined}<Button onclick={() => { go(before); }}>{t("setup.back")}</Button>{/if}
-    {#if after !== undefined}<Button kind={page === "keys" ? "plain" : "first"} onclick={() => { go(after); }}>{t("setup.next")}</Button>{/if}
+    {#if before !== undefined}<Button
+        onclick={() => {
+          go(before);
+        }}
+      >
+        {t("setup.back")}
+      </Button>{/if}
+    {#if after !== undefined}<Button
+        kind={page === "keys" ? "plain" : "first"}
+        onclick={() => {
+          go(after);
+        }}
+      >
+        {t("setup.next")}
+      </Button>{/if}
   </div>
 </div>

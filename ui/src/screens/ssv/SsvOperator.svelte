@@ -29,11 +29,16 @@
     const { owner, terms, peers, inbound_peers: inbound } = operator;
     return [
       { term: t("ssvSeat.peers"), value: t("ssvSeat.peersOf", { peers, inbound }) },
-      ...(terms === null ? [] : [
-        { term: t("ssvSeat.earnings"), value: `${terms.earnings} ETH` },
-        { term: t("ssv.operators.fee"), value: `${terms.yearly_fee} ETH` },
-        { term: t("ssv.operators.accepts"), value: terms.is_private ? t("ssv.operators.admitted") : t("ssv.operators.everyone") },
-      ]),
+      ...(terms === null
+        ? []
+        : [
+            { term: t("ssvSeat.earnings"), value: `${terms.earnings} ETH` },
+            { term: t("ssv.operators.fee"), value: `${terms.yearly_fee} ETH` },
+            {
+              term: t("ssv.operators.accepts"),
+              value: terms.is_private ? t("ssv.operators.admitted") : t("ssv.operators.everyone"),
+            },
+          ]),
       ...(owner === null ? [] : [{ term: t("ssvSeat.owner"), value: owner, mono: true, copy: owner }]),
     ];
   });
@@ -41,19 +46,25 @@
   /** Opens the choice of operators, with this one among them. */
   function runValidator(number: number): void {
     if (!numbersIn(plan.input.operators).includes(number)) plan.input.operators = toggled(plan.input.operators, number);
-    if (ceremonies !== null && plan.server(number) === "") plan.setServer(number, ceremonies.replace(/^0\.0\.0\.0:/, "127.0.0.1:"));
+    if (ceremonies !== null && plan.server(number) === "")
+      plan.setServer(number, ceremonies.replace(/^0\.0\.0\.0:/, "127.0.0.1:"));
     app.router.go({ name: "ssv", page: "operators" });
   }
 </script>
 
-<Head title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")} sentence={operator?.sentence ?? t("ssvSeat.sentence")} />
+<Head
+  title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")}
+  sentence={operator?.sentence ?? t("ssvSeat.sentence")}
+/>
 <div class="stack gap-5">
   {#if failed !== undefined}<Notice tone="error"><p>{t("paused.reason", { reason: failed.reason })}</p></Notice>{/if}
   {#if operator === null}
     {#if app.node.view?.beacons.length === 0}
       <p>{t("beacons.none")} <a href={href({ name: "setup", step: "beacon" })}>{t("checks.fixBeacon")}</a></p>
     {/if}
-    {#if settings.hasExecutionClient}<OperatorKey hasKey={false} />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
+    {#if settings.hasExecutionClient}<OperatorKey hasKey={false} />{:else if settings.reply !== null}<ExecutionClient
+        {settings}
+      />{/if}
   {:else}
     {@const { number, problem, unusable } = operator}
     {#if problem !== null}<Notice tone="error"><p>{t("paused.reason", { reason: problem })}</p></Notice>{/if}
@@ -65,7 +76,15 @@
           {#each committees as { id, name, validators } (id)}
             <p><a href={href({ name: "cluster", cluster: id })}>{name}</a> · {count("validators", validators)}</p>
           {/each}
-          <div><Button onclick={() => { runValidator(number); }}>{t("ssvSeat.run")}</Button></div>
+          <div>
+            <Button
+              onclick={() => {
+                runValidator(number);
+              }}
+            >
+              {t("ssvSeat.run")}
+            </Button>
+          </div>
         </div>
       </Card>
     {/if}

@@ -22,7 +22,13 @@
   let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
   /** Time between two updates while the page is open, about an epoch. */
   const REFRESH_MS = 384_000;
-  const SHAPES: Record<SsvClusterState, ShapeName> = { funded: "full", low: "half", critical: "half", liquidated: "crossed", empty: "hollow" };
+  const SHAPES: Record<SsvClusterState, ShapeName> = {
+    funded: "full",
+    low: "half",
+    critical: "half",
+    liquidated: "crossed",
+    empty: "hollow",
+  };
   const { clock, node } = useApp();
   const subject = $derived(plan.input.subject === "" ? plan.input.owner : plan.input.subject);
   const watched = $derived(model.reply?.watched ?? null);
@@ -31,13 +37,36 @@
     if (!model.busy && wanted !== "") void model.start(plan.network, { kind: "watch", subject: wanted });
   }
   // Only a state that the node has read before is read again by itself.
-  $effect(() => clock.every(REFRESH_MS, () => { look(watched?.subject ?? ""); }));
+  $effect(() =>
+    clock.every(REFRESH_MS, () => {
+      look(watched?.subject ?? "");
+    }),
+  );
 </script>
 
 <Card title={t("ssv.watch.title")}>
   <Form>
-    <TextField mono label={t("ssv.watch.subject")} hint={t("ssv.watch.subjectHint")} bind:value={() => subject, (typed) => { plan.input.subject = typed; }} />
-    <SubmitButton kind="first" busy={model.busy} missing={subject.trim() === "" ? t("ssv.needsOwner") : null} onclick={() => { look(subject.trim()); }}>{t("ssv.watch.look")}</SubmitButton>
+    <TextField
+      mono
+      label={t("ssv.watch.subject")}
+      hint={t("ssv.watch.subjectHint")}
+      bind:value={
+        () => subject,
+        (typed) => {
+          plan.input.subject = typed;
+        }
+      }
+    />
+    <SubmitButton
+      kind="first"
+      busy={model.busy}
+      missing={subject.trim() === "" ? t("ssv.needsOwner") : null}
+      onclick={() => {
+        look(subject.trim());
+      }}
+    >
+      {t("ssv.watch.look")}
+    </SubmitButton>
   </Form>
 </Card>
 <TaskStatus {model} task="watch" />
@@ -45,31 +74,49 @@
   <p class="muted">{t("ssv.watch.asOf", { ago: ago(watched.at_ms, node.minuteMs) })}</p>
   {#if watched.ignored.length > 0}
     <Notice tone="error">
-      <ul class="stack gap-2">{#each watched.ignored as reason (reason)}<li>{reason}</li>{/each}</ul>
+      <ul class="stack gap-2">
+        {#each watched.ignored as reason (reason)}<li>{reason}</li>{/each}
+      </ul>
     </Notice>
   {/if}
   {#if watched.warnings.length > 0}
     <Notice tone="warning">
-      <ul class="stack gap-2">{#each watched.warnings as warning (warning)}<li>{warning}</li>{/each}</ul>
+      <ul class="stack gap-2">
+        {#each watched.warnings as warning (warning)}<li>{warning}</li>{/each}
+      </ul>
     </Notice>
   {/if}
   {#if watched.clusters.length === 0 && watched.ignored.length === 0}<p role="status">{t("ssv.watch.none")}</p>{/if}
   {#each watched.clusters as cluster (`${cluster.owner} ${cluster.operators.join()}`)}
     <Card title={t("ssv.watch.cluster", { operators: cluster.operators.join(", ") })}>
       <div class="stack gap-4">
-        <p class="lead"><Shape shape={hasQuorum(cluster) ? SHAPES[cluster.state] : "crossed"} /> {clusterWords(cluster)}</p>
-        {#if cluster.left.length > 0}<p><strong>{t("ssv.watch.left", { operators: cluster.left.join(", ") })}</strong></p>{/if}
+        <p class="lead">
+          <Shape shape={hasQuorum(cluster) ? SHAPES[cluster.state] : "crossed"} />
+          {clusterWords(cluster)}
+        </p>
+        {#if cluster.left.length > 0}<p>
+            <strong>{t("ssv.watch.left", { operators: cluster.left.join(", ") })}</strong>
+          </p>{/if}
         {#if cluster.state === "low" || cluster.state === "critical"}
-          <p>{cluster.deposit === null ? t("ssv.watch.migrate") : t("ssv.watch.deposit", { amount: cluster.deposit[0], days: cluster.deposit[1] })}</p>
+          <p>
+            {cluster.deposit === null
+              ? t("ssv.watch.migrate")
+              : t("ssv.watch.deposit", { amount: cluster.deposit[0], days: cluster.deposit[1] })}
+          </p>
         {:else if cluster.state === "liquidated"}
           <p>{t("ssv.watch.reactivate")}</p>
         {/if}
         <Facts
           facts={[
             { term: t("ssv.watch.balance"), value: cluster.balance, mono: true },
-            ...(cluster.stake_eth === null ? [] : [{ term: t("ssv.assumedStake"), value: `${cluster.stake_eth} ETH`, mono: true }]),
+            ...(cluster.stake_eth === null
+              ? []
+              : [{ term: t("ssv.assumedStake"), value: `${cluster.stake_eth} ETH`, mono: true }]),
             { term: t("ssv.operators.validators"), value: String(cluster.validators), mono: true },
-            { term: t("ssv.watch.needed"), value: t("ssv.watch.neededOf", { needed: cluster.needed, all: cluster.operators.length }) },
+            {
+              term: t("ssv.watch.needed"),
+              value: t("ssv.watch.neededOf", { needed: cluster.needed, all: cluster.operators.length }),
+            },
           ]}
         />
       </div>

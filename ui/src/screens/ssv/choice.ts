@@ -26,14 +26,18 @@ export function toggled(text: string, operator: number): string {
 
 /** Whether the node has checked exactly these operators, and they can run a validator together. */
 export function isUsable(found: SsvOperators | null, chosen: readonly number[]): found is SsvOperators {
-  return found !== null && found.unusable === null && found.requested.length > 0 && found.requested.join() === chosen.join();
+  return (
+    found !== null && found.unusable === null && found.requested.length > 0 && found.requested.join() === chosen.join()
+  );
 }
 
 /** Addresses by operator, as stored. */
 export function serversIn(text: string): Record<string, string> {
   try {
     const found: unknown = JSON.parse(text);
-    const known = Object.entries(found ?? {}).filter((entry): entry is [string, string] => typeof entry[1] === "string");
+    const known = Object.entries(found ?? {}).filter(
+      (entry): entry is [string, string] => typeof entry[1] === "string",
+    );
     return Object.fromEntries(known);
   } catch {
     return {};

@@ -78,6 +78,10 @@ export class SsvPlan {
   /** Operators and owner of new key shares. The chain has the nonce, if it is not typed. */
   get terms(): SsvTerms {
     const { operators, owner, nonce } = this.input;
-    return { operators: listIn(operators), owner: addressIn(owner) ?? owner.trim(), nonce: /^\d{1,9}$/.test(nonce.trim()) ? Number(nonce) : null };
+    return {
+      operators: listIn(operators),
+      owner: addressIn(owner) ?? owner.trim(),
+      nonce: /^\d{1,9}$/.test(nonce.trim()) ? Number(nonce) : null,
+    };
   }
 }

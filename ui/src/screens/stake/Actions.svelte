@@ -14,7 +14,16 @@
     {@const { kind, refusal } = offer}
     {#if kind !== "deposit"}
       <li>
-        <Button small disabled={refusal !== null} describedby="{id}-{kind}" onclick={() => { onchoose(offer); }}>{t(`stake.action.${kind}`)}…</Button>
+        <Button
+          small
+          disabled={refusal !== null}
+          describedby="{id}-{kind}"
+          onclick={() => {
+            onchoose(offer);
+          }}
+        >
+          {t(`stake.action.${kind}`)}…
+        </Button>
         <p id="{id}-{kind}" class={{ muted: refusal !== null }}>{refusal ?? t(`stake.purpose.${kind}`)}</p>
       </li>
     {/if}

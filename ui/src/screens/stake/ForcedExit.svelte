@@ -12,7 +12,11 @@
 
 <p>
   {t("stake.forcedText")}
-  <a href={href(only === undefined ? { name: "validators", cluster, find: "" } : { name: "stake", validator: only.pubkey })}>
+  <a
+    href={href(
+      only === undefined ? { name: "validators", cluster, find: "" } : { name: "stake", validator: only.pubkey },
+    )}
+  >
     {only === undefined ? t("stake.forcedChoose") : t("stake.action.force_exit")}
   </a>
 </p>

@@ -13,7 +13,12 @@
 
   /** Transactions that the node follows, with their stages. `next`: further steps for one of them. */
   let { requests, next }: { requests: readonly FollowedRequest[]; next?: Snippet<[FollowedRequest]> } = $props();
-  const TONES: Partial<Record<RequestStage, "warning" | "critical" | "ok" | "ash">> = { prepared: "warning", done: "ok", ignored: "critical", unknown: "ash" };
+  const TONES: Partial<Record<RequestStage, "warning" | "critical" | "ok" | "ash">> = {
+    prepared: "warning",
+    done: "ok",
+    ignored: "critical",
+    unknown: "ash",
+  };
   const { backend, node } = useApp();
   const report = new Query(backend, "report_stake");
 </script>
@@ -25,7 +30,11 @@
       <div>
         <div class="row">
           <strong>{title}</strong>
-          <Tag tone={TONES[stage] ?? "info"}>{stage === "queued" && untilMs !== null ? t("stake.queuedUntil", { when: when(untilMs, node.minuteMs) }) : t(`stake.stage.${stage}`)}</Tag>
+          <Tag tone={TONES[stage] ?? "info"}>
+            {stage === "queued" && untilMs !== null
+              ? t("stake.queuedUntil", { when: when(untilMs, node.minuteMs) })
+              : t(`stake.stage.${stage}`)}
+          </Tag>
         </div>
         <p>{text}</p>
         <p class="small muted">

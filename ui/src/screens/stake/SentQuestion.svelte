@@ -17,13 +17,28 @@
       <p tabindex="-1" {@attach focused}>{t("sign.neverWarning")}</p>
       <div class="buttons">
         <Button small onclick={() => (warns = false)}>{t("sign.keep")}</Button>
-        <Button small kind="danger" onclick={() => { onanswer({ kind: "not_sent" }); }}>{t("sign.forget")}</Button>
+        <Button
+          small
+          kind="danger"
+          onclick={() => {
+            onanswer({ kind: "not_sent" });
+          }}
+        >
+          {t("sign.forget")}
+        </Button>
       </div>
     </div>
   </Notice>
 {:else}
   <div class="buttons">
-    {#if !isSent}<Button small onclick={() => { onanswer({ kind: "sent", hash: null }); }}>{t("sign.isSent")}</Button>{/if}
+    {#if !isSent}<Button
+        small
+        onclick={() => {
+          onanswer({ kind: "sent", hash: null });
+        }}
+      >
+        {t("sign.isSent")}
+      </Button>{/if}
     <Button small kind="quiet" onclick={() => (warns = true)}>{isSent ? t("sign.failed") : t("sign.never")}</Button>
   </div>
 {/if}

@@ -14,7 +14,11 @@
   import TransactionValues from "./TransactionValues.svelte";
 
   /** Hands one transaction to the owner's wallet. It leaves by one way only, so that it is not sent twice. */
-  let { transaction, onresult, onleave }: {
+  let {
+    transaction,
+    onresult,
+    onleave,
+  }: {
     transaction: Transaction;
     /** Gets the word of the wallet or of the owner, also after this component is gone. Another result can follow `unknown`. */
     onresult: (result: WalletResult) => void;
@@ -69,7 +73,9 @@
     <p>{transaction.from_safe ? t("sign.chooseSafe") : t("sign.choose")}</p>
     <div class="buttons">
       {#each ways as way, position (way)}
-        <Button kind={position === 0 ? "first" : "plain"} disabled={stage === "saving"} onclick={() => void leave(way)}>{t(`sign.way.${way}`)}</Button>
+        <Button kind={position === 0 ? "first" : "plain"} disabled={stage === "saving"} onclick={() => void leave(way)}>
+          {t(`sign.way.${way}`)}
+        </Button>
       {/each}
     </div>
   {:else}

@@ -50,15 +50,24 @@
   /** Page with the target of a consolidation. It is an active validator of a cluster, with the same withdrawal address. */
   const target = $derived.by(() => {
     const address = reply?.withdrawal_address?.toLowerCase();
-    const [only, ...others] = validators.all.filter((one) => one.stage === "active" && one.withdrawal_address.toLowerCase() === address);
-    return href(only === undefined || others.length > 0 ? { name: "validators", cluster: null, find: "" } : { name: "stake", validator: only.pubkey });
+    const [only, ...others] = validators.all.filter(
+      (one) => one.stage === "active" && one.withdrawal_address.toLowerCase() === address,
+    );
+    return href(
+      only === undefined || others.length > 0
+        ? { name: "validators", cluster: null, find: "" }
+        : { name: "stake", validator: only.pubkey },
+    );
   });
 
   let sheet = $state<string | null>(null);
   let sheetError = $state.raw<UiError | null>(null);
   async function saveSheet({ index, pubkey, emergency_sheet: text }: StakeReply): Promise<void> {
     try {
-      [sheet, sheetError] = [await backend.saveText(t("stake.sheetName", { id: index ?? pubkey.slice(2, 10) }), text), null];
+      [sheet, sheetError] = [
+        await backend.saveText(t("stake.sheetName", { id: index ?? pubkey.slice(2, 10) }), text),
+        null,
+      ];
     } catch (thrown) {
       sheetError = asUiError(thrown);
     }
@@ -66,15 +75,20 @@
 </script>
 
 <Head title={t("stake.title", { name: validators.nameOf(reply?.index ?? validator) })} sentence={reply?.summary}>
-  {#if reply !== null}<Button small disabled={stake.busy} onclick={load}>{stake.busy ? t("stake.refreshing") : t("stake.refresh")}</Button>{/if}
+  {#if reply !== null}<Button small disabled={stake.busy} onclick={load}>
+      {stake.busy ? t("stake.refreshing") : t("stake.refresh")}
+    </Button>{/if}
 </Head>
 <div class="stack gap-4">
   <ErrorCard error={stake.error} onretry={load} />
   {#if reply === null}
-    {#if stake.error === null}<p>{t("stake.checking")}</p><Skeleton rows={4} />{/if}
+    {#if stake.error === null}<p>{t("stake.checking")}</p>
+      <Skeleton rows={4} />{/if}
   {:else}
     {#if runsUntilMs !== undefined}
-      <Notice tone="warning"><p class="lead">{t("stake.keepRunning", { when: when(runsUntilMs, node.minuteMs) })}</p></Notice>
+      <Notice tone="warning">
+        <p class="lead">{t("stake.keepRunning", { when: when(runsUntilMs, node.minuteMs) })}</p>
+      </Notice>
     {/if}
     {#if current.length + reply.pending.length > 0}
       <Card title={t("stake.changes")}>
@@ -84,11 +98,18 @@
             <div>
               <p><strong>{t("stake.queues")}</strong></p>
               {#each reply.pending as { text, until_ms: untilMs }, position (position)}
-                <p>{text} {#if untilMs !== null}<span class="muted">{t("stake.expected", { when: when(untilMs, node.minuteMs) })}</span>{/if}</p>
+                <p>
+                  {text}
+                  {#if untilMs !== null}<span class="muted">
+                      {t("stake.expected", { when: when(untilMs, node.minuteMs) })}
+                    </span>{/if}
+                </p>
               {/each}
             </div>
           {/if}
-          {#if earlier.length > 0}<Disclosure title={t("stake.earlier")}><Requests requests={earlier} /></Disclosure>{/if}
+          {#if earlier.length > 0}<Disclosure title={t("stake.earlier")}>
+              <Requests requests={earlier} />
+            </Disclosure>{/if}
         </div>
       </Card>
     {/if}
@@ -98,7 +119,9 @@
         {#if reply.withdrawal_address === null}
           <p>{t("stake.noAddress")}</p>
         {:else}
-          <p class="number">{reply.withdrawal_address}<Copy text={reply.withdrawal_address} what={t("exit.address")} /></p>
+          <p class="number">
+            {reply.withdrawal_address}<Copy text={reply.withdrawal_address} what={t("exit.address")} />
+          </p>
           <Controller address={reply.withdrawal_address} />
         {/if}
         <div class="row">
@@ -110,7 +133,13 @@
       </div>
     </Card>
     {#if chosen !== null}
-      <StakeDialog kind={chosen.kind} validator={reply.pubkey} most={chosen.most} targets={reply.targets} onclose={() => (chosen = null)} />
+      <StakeDialog
+        kind={chosen.kind}
+        validator={reply.pubkey}
+        most={chosen.most}
+        targets={reply.targets}
+        onclose={() => (chosen = null)}
+      />
     {/if}
   {/if}
 </div>

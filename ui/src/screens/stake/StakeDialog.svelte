@@ -19,7 +19,14 @@
   import SignTransaction from "./SignTransaction.svelte";
 
   /** One transaction: its amount or target, its explanation, and its way to the wallet. */
-  let { kind, validator, most = null, targets = [], anyway = false, onclose }: {
+  let {
+    kind,
+    validator,
+    most = null,
+    targets = [],
+    anyway = false,
+    onclose,
+  }: {
     kind: StakeKind;
     /** Public key. */
     validator: string;
@@ -34,7 +41,9 @@
   /** Time for which a checked transaction waits for the choice of a way. */
   const FRESH_MS = 300_000;
   const { backend, clock, node, toasts, validators } = useApp();
-  const order = new StakeOrder(backend, ({ message, remedy }) => { toasts.show(`${message} ${remedy}`); });
+  const order = new StakeOrder(backend, ({ message, remedy }) => {
+    toasts.show(`${message} ${remedy}`);
+  });
   const step = $derived(order.step);
   const network = $derived(node.view?.network?.name ?? "");
   let typed = $state("");
@@ -45,7 +54,9 @@
   const missing = $derived.by(() => {
     if (!hasAmount) return target === null ? t("stake.needsTarget") : null;
     if (amount === null) return t("stake.needsAmount");
-    return most !== null && BigInt(amount) > BigInt(most) ? t("stake.tooMuch", { amount: amountIn(network, amount) }) : null;
+    return most !== null && BigInt(amount) > BigInt(most)
+      ? t("stake.tooMuch", { amount: amountIn(network, amount) })
+      : null;
   });
 
   const explain = (): void => void order.explain({ kind, validator, amount, target, anyway });
@@ -54,14 +65,28 @@
     if (!hasForm) explain();
   }
   onMount(restart);
-  $effect(() => (step.kind === "signing" ? clock.every(FRESH_MS, () => { order.expire(); }) : undefined));
-  onDestroy(() => { order.close(); });
+  $effect(() =>
+    step.kind === "signing"
+      ? clock.every(FRESH_MS, () => {
+          order.expire();
+        })
+      : undefined,
+  );
+  onDestroy(() => {
+    order.close();
+  });
 </script>
 
 <Dialog title={step.kind === "asking" ? t(`stake.action.${kind}`) : step.reply.title} {onclose}>
   <div class="stack">
     {#if step.kind === "signing"}
-      <SignTransaction transaction={step.transaction} onresult={(result) => void order.report(result)} onleave={(left) => { order.leave(left); }} />
+      <SignTransaction
+        transaction={step.transaction}
+        onresult={(result) => void order.report(result)}
+        onleave={(left) => {
+          order.leave(left);
+        }}
+      />
       {#if step.reply.request === null}<p>{t("stake.notFollowed")}</p>{/if}
     {:else if step.kind === "not_sent"}
       <p tabindex="-1" {@attach focused}><strong>{t("stake.notSent")}</strong></p>
@@ -71,31 +96,53 @@
         {#each step.reply.effects as effect, position (position)}<li>{effect}</li>{/each}
       </ul>
       {#each step.reply.warnings as warning, position (position)}<Notice tone="warning"><p>{warning}</p></Notice>{/each}
-      {#if kind === "deposit" || kind === "add" || kind === "move"}<RealMoney test={node.view?.network?.test ?? false} />{/if}
+      {#if kind === "deposit" || kind === "add" || kind === "move"}<RealMoney
+          test={node.view?.network?.test ?? false}
+        />{/if}
       {#if kind === "compound" || kind === "force_exit" || kind === "move"}
-        <TypedPhrase phrase={t(`stake.phrase.${kind}`)} act={t("stake.confirm")} busy={order.busy} onact={() => void order.confirm(step)} other={back} />
+        <TypedPhrase
+          phrase={t(`stake.phrase.${kind}`)}
+          act={t("stake.confirm")}
+          busy={order.busy}
+          onact={() => void order.confirm(step)}
+          other={back}
+        />
       {:else}
         <div class="buttons">
           {@render back()}
-          <Button kind="first" disabled={order.busy} onclick={() => void order.confirm(step)}>{t("stake.confirm")}</Button>
+          <Button kind="first" disabled={order.busy} onclick={() => void order.confirm(step)}>
+            {t("stake.confirm")}
+          </Button>
         </div>
       {/if}
     {:else if hasForm}
       <Form>
         {#if hasAmount}
-          <TextField label={t("stake.amount", { unit: unitOf(network) })} hint={most === null ? null : t("stake.most", { amount: amountIn(network, most) })} bind:value={typed} />
+          <TextField
+            label={t("stake.amount", { unit: unitOf(network) })}
+            hint={most === null ? null : t("stake.most", { amount: amountIn(network, most) })}
+            bind:value={typed}
+          />
         {:else}
           <select aria-label={t("stake.target")} bind:value={target}>
             <option value={null} disabled>{t("stake.target")}</option>
             {#each targets as index (index)}<option value={index}>{validators.nameOf(index)}</option>{/each}
           </select>
         {/if}
-        <SubmitButton kind="first" busy={order.busy} {missing} next={amount === null ? "" : t("stake.typed", { amount: amountIn(network, amount) })} onclick={explain}>
+        <SubmitButton
+          kind="first"
+          busy={order.busy}
+          {missing}
+          next={amount === null ? "" : t("stake.typed", { amount: amountIn(network, amount) })}
+          onclick={explain}
+        >
           {t("setup.next")}
         </SubmitButton>
       </Form>
     {/if}
-    {#if order.busy && (step.kind === "asking" || step.kind === "explained")}<p role="status">{t("stake.checking")}</p>{/if}
+    {#if order.busy && (step.kind === "asking" || step.kind === "explained")}<p role="status">
+        {t("stake.checking")}
+      </p>{/if}
     {#if step.kind === "signing" || step.kind === "not_sent" || (step.kind === "asking" && hasForm)}
       <ErrorCard error={order.error} />
     {:else}
@@ -105,7 +152,9 @@
 </Dialog>
 
 {#snippet back()}
-  <Button disabled={order.busy} onclick={hasForm ? restart : onclose}>{hasForm ? t("setup.back") : t("exit.keep")}</Button>
+  <Button disabled={order.busy} onclick={hasForm ? restart : onclose}>
+    {hasForm ? t("setup.back") : t("exit.keep")}
+  </Button>
 {/snippet}
 
 <style>

@@ -12,7 +12,10 @@
 
 {#snippet line(what: string, text: string, unit = "")}
   <dt>{what}</dt>
-  <dd class="number">{text} {unit}{#if copies}<Copy {text} {what} />{/if}</dd>
+  <dd class="number">
+    {text}
+    {unit}{#if copies}<Copy {text} {what} />{/if}
+  </dd>
 {/snippet}
 
 <dl>
@@ -26,7 +29,9 @@
     {t("sign.digits")}{#if copies}<Copy text={dataOf(transaction)} what={t("sign.data")} />{/if}
     {#each transaction.parts as { digits, meaning }, position (position)}
       <p class="small muted">{meaning}</p>
-      <code class="box">{#each groupsOf(digits) as group, at (at)}<span>{group}</span>{/each}</code>
+      <code class="box">
+        {#each groupsOf(digits) as group, at (at)}<span>{group}</span>{/each}
+      </code>
     {/each}
   </dd>
 </dl>

@@ -7,7 +7,9 @@ export type OrderRequest = Omit<PrepareStakeRequest, "seen">;
 type Explained = { request: OrderRequest; reply: PrepareStakeReply };
 
 /** Progress of an order. `not_sent`: the node has dropped its transaction, so another try needs a new one. */
-export type OrderStep = { kind: "asking" } | (Explained & ({ kind: "explained" | "not_sent" } | { kind: "signing"; transaction: Transaction }));
+export type OrderStep =
+  | { kind: "asking" }
+  | (Explained & ({ kind: "explained" | "not_sent" } | { kind: "signing"; transaction: Transaction }));
 
 /** One transaction on its way from the explanation to the wallet. The node learns of every one that did not leave the window. */
 export class StakeOrder {
@@ -30,7 +32,11 @@ export class StakeOrder {
 
   explain(request: OrderRequest): Promise<void> {
     return this.#run(async () => {
-      this.#step = { kind: "explained", request, reply: await this.backend.call("prepare_stake", { ...request, seen: null }) };
+      this.#step = {
+        kind: "explained",
+        request,
+        reply: await this.backend.call("prepare_stake", { ...request, seen: null }),
+      };
     });
   }
 

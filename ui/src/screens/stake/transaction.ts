@@ -15,7 +15,10 @@ export function groupsOf(digits: string): string[] {
 }
 
 /** Exact value of a transaction in whole coins. */
-export function valueOf({ value_wei: wei, chain_id: chain }: Pick<Transaction, "value_wei" | "chain_id">): { amount: string; symbol: string } {
+export function valueOf({ value_wei: wei, chain_id: chain }: Pick<Transaction, "value_wei" | "chain_id">): {
+  amount: string;
+  symbol: string;
+} {
   const digits = wei.padStart(DECIMALS + 1, "0");
   const amount = `${digits.slice(0, -DECIMALS)}.${digits.slice(-DECIMALS)}`.replace(/\.?0*$/, "");
   return { amount, symbol: XDAI_CHAINS.includes(chain) ? "xDAI" : "ETH" };

@@ -6,7 +6,10 @@
   import { t } from "../../lib/messages";
 
   /** Changes of a release in plain words, and the command that installs it if the node cannot. */
-  let { release, installed }: {
+  let {
+    release,
+    installed,
+  }: {
     release: ReleaseView;
     /** Whether its programs are installed already. */
     installed: boolean;

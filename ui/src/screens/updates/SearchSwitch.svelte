@@ -13,7 +13,12 @@
 </script>
 
 {#if on !== null}
-  <Switch label={t("updates.search")} {on} busy={settings.busy} onchange={(wanted) => void settings.change({ check_updates: wanted })}>
+  <Switch
+    label={t("updates.search")}
+    {on}
+    busy={settings.busy}
+    onchange={(wanted) => void settings.change({ check_updates: wanted })}
+  >
     <p>{t("updates.searchText")}</p>
   </Switch>
 {/if}

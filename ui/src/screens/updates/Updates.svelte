@@ -41,26 +41,64 @@
       <p role="status" class="lead">{updateSentence(updates.state, updates.release?.version ?? "", node.nowMs)}</p>
       {#if (updates.turn ?? null) !== null}<p>{updates.turn}</p>{/if}
       {#if updates.problem !== null}<Notice tone="warning" announced={false}><p>{updates.problem}</p></Notice>{/if}
-      {#if updates.release !== null}<Release release={updates.release} installed={isInstalled(updates.state, updates.release.version)} />{/if}
+      {#if updates.release !== null}<Release
+          release={updates.release}
+          installed={isInstalled(updates.state, updates.release.version)}
+        />{/if}
       <div class="buttons">
         {#if open}
-          <Button kind="first" disabled={decision.busy} onclick={() => { choose("at_good_time"); }}>
+          <Button
+            kind="first"
+            disabled={decision.busy}
+            onclick={() => {
+              choose("at_good_time");
+            }}
+          >
             {kind === "installed" ? t("updates.restartLater") : t("updates.atGoodTime")}
           </Button>
         {/if}
         {#if open || kind === "waiting"}
-          <Button disabled={decision.busy} onclick={() => { choose("now"); }}>
+          <Button
+            disabled={decision.busy}
+            onclick={() => {
+              choose("now");
+            }}
+          >
             {kind === "installed" || kind === "waiting" ? t("updates.restartNow") : t("updates.now")}
           </Button>
         {/if}
         {#if (kind === "available" && byItself) || updates.undone !== null}
-          <Button kind="quiet" disabled={decision.busy} onclick={() => { choose("skip"); }}>{t("updates.skip")}</Button>
+          <Button
+            kind="quiet"
+            disabled={decision.busy}
+            onclick={() => {
+              choose("skip");
+            }}
+          >
+            {t("updates.skip")}
+          </Button>
         {/if}
         {#if kind === "waiting" || kind === "fetching"}
-          <Button kind="quiet" disabled={decision.busy} onclick={() => { choose("cancel"); }}>{t("updates.cancel")}</Button>
+          <Button
+            kind="quiet"
+            disabled={decision.busy}
+            onclick={() => {
+              choose("cancel");
+            }}
+          >
+            {t("updates.cancel")}
+          </Button>
         {/if}
         {#if kind === "current" || kind === "available" || kind === "skipped"}
-          <Button small disabled={decision.busy || updates.checking} onclick={() => { choose("check"); }}>{t("updates.check")}</Button>
+          <Button
+            small
+            disabled={decision.busy || updates.checking}
+            onclick={() => {
+              choose("check");
+            }}
+          >
+            {t("updates.check")}
+          </Button>
         {/if}
       </div>
       <ErrorCard error={decision.error} />
@@ -70,7 +108,10 @@
       {#if signedBy !== null}
         <Facts
           facts={[
-            { term: t("updates.channel"), value: previews === true ? t("updates.channelPreviews") : t("updates.channelStable") },
+            {
+              term: t("updates.channel"),
+              value: previews === true ? t("updates.channelPreviews") : t("updates.channelStable"),
+            },
             { term: t("updates.signedBy"), value: signedBy, mono: true },
           ]}
         />

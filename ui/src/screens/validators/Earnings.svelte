@@ -26,9 +26,12 @@
   });
   const committee = $derived.by(() => {
     const { sync_committee: term, sync_known_until_ms: known } = cluster.upcoming;
-    if (term === null) return known === null ? t("unknown") : t("earnings.noCommittee", { until: when(known, node.minuteMs) });
+    if (term === null)
+      return known === null ? t("unknown") : t("earnings.noCommittee", { until: when(known, node.minuteMs) });
     const until = when(term.until_ms, node.minuteMs);
-    return term.from_ms <= node.minuteMs ? t("earnings.inCommittee", { until }) : t("earnings.nextCommittee", { from: when(term.from_ms, node.minuteMs), until });
+    return term.from_ms <= node.minuteMs
+      ? t("earnings.inCommittee", { until })
+      : t("earnings.nextCommittee", { from: when(term.from_ms, node.minuteMs), until });
   });
   const facts = $derived.by(() => {
     if (network === null) return [];
@@ -37,10 +40,15 @@
       { term: t("earnings.day"), value: change(day.gwei, network.coin) },
       { term: t("earnings.since", { when: when(since_ms, node.minuteMs) }), value: change(total.gwei, network.coin) },
     ];
-    if (week.withdrawn !== "0") list.push({ term: t("earnings.withdrawn"), value: amount(week.withdrawn, network.coin) });
+    if (week.withdrawn !== "0")
+      list.push({ term: t("earnings.withdrawn"), value: amount(week.withdrawn, network.coin) });
     if (Number(week.moved) > 0) list.push({ term: t("earnings.moved"), value: amount(week.moved, network.coin) });
-    if (total.unknown_hours > 0) list.push({ term: t("earnings.notKnown"), value: count("time.hours", total.unknown_hours) });
-    list.push({ term: t("earnings.block"), value: block }, { term: t("earnings.committee"), gloss: t("gloss.syncCommittee"), value: committee });
+    if (total.unknown_hours > 0)
+      list.push({ term: t("earnings.notKnown"), value: count("time.hours", total.unknown_hours) });
+    list.push(
+      { term: t("earnings.block"), value: block },
+      { term: t("earnings.committee"), gloss: t("gloss.syncCommittee"), value: committee },
+    );
     return list;
   });
 </script>
@@ -48,7 +56,12 @@
 <Head title={t("nav.earnings")} sentence={earnings.sentence === "" ? t("earnings.none") : earnings.sentence} />
 {#if earnings.balance !== null && network !== null}
   <Card title={t("earnings.plot")}>
-    {#snippet aside()}<Segmented legend={t("effect.period")} options={PERIODS} value={days} onchange={(chosen) => (days = chosen)} />{/snippet}
+    {#snippet aside()}<Segmented
+        legend={t("effect.period")}
+        options={PERIODS}
+        value={days}
+        onchange={(chosen) => (days = chosen)}
+      />{/snippet}
     <div class="stack">
       <EarningsPlot cluster={cluster.id} coin={network.coin} days={Number(days)} height={180} saves />
       <Facts {facts} />

@@ -6,7 +6,11 @@
   import { followLink } from "../../model/outside";
 
   /** Link to a page of the explorer, if the owner wants such links. It opens the browser. */
-  let { kind, id, what }: {
+  let {
+    kind,
+    id,
+    what,
+  }: {
     kind: "validator" | "slot";
     /** Public key or slot. */
     id: string;
@@ -25,7 +29,9 @@
     rel="noreferrer"
     title={label}
     aria-label={label}
-    onclick={(event) => { followLink(app, event, url); }}
+    onclick={(event) => {
+      followLink(app, event, url);
+    }}
   >
     <ExternalLink size={15} aria-hidden="true" />
   </a>

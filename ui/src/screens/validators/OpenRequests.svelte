@@ -12,8 +12,13 @@
 </script>
 
 {#each stake.unannounced as { severity, reason }, position (position)}
-  <Notice tone={severity === "critical" ? "error" : "warning"}><p><strong>{t("stake.unannounced")}</strong> {reason}</p></Notice>
+  <Notice tone={severity === "critical" ? "error" : "warning"}>
+    <p><strong>{t("stake.unannounced")}</strong> {reason}</p>
+  </Notice>
 {/each}
 {#each stake.requests.filter(isUnderWay) as { id, validator, title, stage } (id)}
-  <p><a href={href({ name: "stake", validator })}>{title}</a> <Tag tone={stage === "prepared" ? "warning" : "info"}>{t(`stake.stage.${stage}`)}</Tag></p>
+  <p>
+    <a href={href({ name: "stake", validator })}>{title}</a>
+    <Tag tone={stage === "prepared" ? "warning" : "info"}>{t(`stake.stage.${stage}`)}</Tag>
+  </p>
 {/each}

@@ -68,8 +68,16 @@
     />
   {:else}
     {#if label !== null}<strong>{label}</strong>{/if}
-    <span class="number" title={pubkey}>{app.preferences.technical ? pubkey : short(pubkey)}</span><Copy text={pubkey} what={t("deposit.key")} />
-    <button type="button" aria-label={t("validator.rename", { key: short(pubkey) })} {@attach returned} onclick={() => (typed = label ?? "")}>
+    <span class="number" title={pubkey}>{app.preferences.technical ? pubkey : short(pubkey)}</span><Copy
+      text={pubkey}
+      what={t("deposit.key")}
+    />
+    <button
+      type="button"
+      aria-label={t("validator.rename", { key: short(pubkey) })}
+      {@attach returned}
+      onclick={() => (typed = label ?? "")}
+    >
       <Pencil size={15} aria-hidden="true" />
     </button>
   {/if}

@@ -29,12 +29,16 @@
   let skipped = $state(0);
   let trends = $state.raw<TrendsReply[]>([]);
 
-  const ids = $derived((node.view?.clusters ?? []).flatMap(({ id }) => (cluster === null || id === cluster ? [id] : [])).join());
+  const ids = $derived(
+    (node.view?.clusters ?? []).flatMap(({ id }) => (cluster === null || id === cluster ? [id] : [])).join(),
+  );
   $effect(() => {
     void node.minuteMs;
     if (node.stale || ids === "") return;
     // A node of an earlier version has no figures.
-    const replies = ids.split(",").map((id) => backend.call("trends", { cluster: id, validators: true }).catch(() => []));
+    const replies = ids
+      .split(",")
+      .map((id) => backend.call("trends", { cluster: id, validators: true }).catch(() => []));
     void Promise.all(replies).then((all) => (trends = all.flat()));
   });
 
@@ -45,13 +49,26 @@
   const watched = $derived(watch.latest?.validators ?? []);
 
   const coin = $derived(node.view?.network?.coin ?? null);
-  const all = $derived(sorted(validatorRows(validators.all.filter((one) => cluster === null || one.cluster === cluster), trends), order));
+  const all = $derived(
+    sorted(
+      validatorRows(
+        validators.all.filter((one) => cluster === null || one.cluster === cluster),
+        trends,
+      ),
+      order,
+    ),
+  );
   const found = $derived(matchingValidators(all, typed ?? find));
   const since = $derived(Math.min(...trends.map((reply) => reply.validators_since_ms ?? Infinity)));
 </script>
 
 <Head title={t("validator.title")} sentence={count("validators", all.length, { n: grouped(all.length) })}>
-  <input type="search" aria-label={t("validator.search")} placeholder={t("validator.searchHint")} bind:value={() => typed ?? find, (text) => ([typed, skipped] = [text, 0])} />
+  <input
+    type="search"
+    aria-label={t("validator.search")}
+    placeholder={t("validator.searchHint")}
+    bind:value={() => typed ?? find, (text) => ([typed, skipped] = [text, 0])}
+  />
   {#if coin !== null && found.length > 0}<SaveCsv name="validators" csv={() => validatorsCsv(found, coin)} />{/if}
 </Head>
 <Card>
@@ -66,7 +83,8 @@
             {@const way = order.by !== by ? undefined : order.descending ? "descending" : "ascending"}
             <th scope="col" aria-sort={way}>
               <button type="button" onclick={() => ([order, skipped] = [{ by, descending: way === "ascending" }, 0])}>
-                {t(`validator.${by}`)} <span aria-hidden="true">{way === undefined ? "" : order.descending ? "↓" : "↑"}</span>
+                {t(`validator.${by}`)}
+                <span aria-hidden="true">{way === undefined ? "" : order.descending ? "↓" : "↑"}</span>
               </button>
             </th>
           {/each}
@@ -74,13 +92,24 @@
         {/snippet}
         {#each found.slice(skipped, skipped + PAGE) as { pubkey, index, stage, figures, cluster: of } (pubkey)}
           <tr>
-            <th scope="row"><ValidatorName {pubkey} />{#if ids.includes(",")}<p class="small muted">{node.cluster(of)?.name}</p>{/if}</th>
+            <th scope="row">
+              <ValidatorName {pubkey} />{#if ids.includes(",")}<p class="small muted">{node.cluster(of)?.name}</p>{/if}
+            </th>
             <td class="number">{index ?? "–"}</td>
             <td>{t(`validator.stage.${stage}`).split(".")[0]}</td>
             <td class="number">{figures === null || coin === null ? "–" : amount(figures.balance, coin)}</td>
-            <td class="number">{figures === null || figures.earned === null || coin === null ? "–" : change(figures.earned, coin)}</td>
+            <td class="number">
+              {figures === null || figures.earned === null || coin === null ? "–" : change(figures.earned, coin)}
+            </td>
             <td class="number">{percent(figures === null ? null : permille(figures))}</td>
-            <td><a href={href({ name: "stake", validator: pubkey })} aria-label={t("stake.title", { name: validators.nameOf(pubkey) })}>{t("stake.link")}</a></td>
+            <td>
+              <a
+                href={href({ name: "stake", validator: pubkey })}
+                aria-label={t("stake.title", { name: validators.nameOf(pubkey) })}
+              >
+                {t("stake.link")}
+              </a>
+            </td>
           </tr>
         {/each}
       </Table>
@@ -88,17 +117,29 @@
     {#if found.length > PAGE}
       <div class="row">
         <Button small disabled={skipped === 0} onclick={() => (skipped -= PAGE)}>{t("setup.back")}</Button>
-        <span role="status">{t("validator.page", { first: grouped(skipped + 1), last: grouped(Math.min(skipped + PAGE, found.length)), all: grouped(found.length) })}</span>
-        <Button small disabled={skipped + PAGE >= found.length} onclick={() => (skipped += PAGE)}>{t("setup.next")}</Button>
+        <span role="status">
+          {t("validator.page", {
+            first: grouped(skipped + 1),
+            last: grouped(Math.min(skipped + PAGE, found.length)),
+            all: grouped(found.length),
+          })}
+        </span>
+        <Button small disabled={skipped + PAGE >= found.length} onclick={() => (skipped += PAGE)}>
+          {t("setup.next")}
+        </Button>
       </div>
     {/if}
     {#if watched.length > 0}
       <p class="row">
         {t("stake.watched")}
-        {#each watched as { index } (index)}<a class="number" href={href({ name: "stake", validator: index })}>{index}</a>{/each}
+        {#each watched as { index } (index)}<a class="number" href={href({ name: "stake", validator: index })}>
+            {index}
+          </a>{/each}
       </p>
     {/if}
-    {#if since !== Infinity}<p class="small muted">{t("validator.figures", { since: when(since, node.minuteMs) })}</p>{/if}
+    {#if since !== Infinity}<p class="small muted">
+        {t("validator.figures", { since: when(since, node.minuteMs) })}
+      </p>{/if}
   </div>
 </Card>
 

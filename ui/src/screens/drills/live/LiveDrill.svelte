@@ -9,7 +9,15 @@
   import { operatorTitle } from "../../../model/words";
 
   /** Drill to propose, with its time, its possible loss and the operators who must agree. */
-  let { cluster, failure, beacons, obstacles, unasked = [], busy, onpropose }: {
+  let {
+    cluster,
+    failure,
+    beacons,
+    obstacles,
+    unasked = [],
+    busy,
+    onpropose,
+  }: {
     cluster: ClusterView;
     failure: DrillKind;
     /** Number of beacon nodes of this node. */
@@ -26,16 +34,23 @@
   const others = $derived(cluster.seats.filter(({ me }) => !me));
   /** Operators who cannot answer here. */
   const foreign = $derived(others.filter(({ client, number }) => client !== "hearth" || unasked.includes(number)));
-  const names = $derived(others.filter((seat) => !foreign.includes(seat)).map(operatorTitle).join(", "));
+  const names = $derived(
+    others
+      .filter((seat) => !foreign.includes(seat))
+      .map(operatorTitle)
+      .join(", "),
+  );
   const facts = $derived([
     { term: t("liveDrill.time"), value: t("liveDrill.anHour") },
     { term: t("liveDrill.loss"), value: t("liveDrill.twoDuties") },
     { term: t("liveDrill.consent"), value: names === "" ? t("liveDrill.noOne") : names },
   ]);
   const text = $derived(
-    failure === "leave" ? t("liveDrill.leaveText")
-    : beacons > 1 ? t("liveDrill.unplugText")
-    : t("liveDrill.unplugOnlyText"),
+    failure === "leave"
+      ? t("liveDrill.leaveText")
+      : beacons > 1
+        ? t("liveDrill.unplugText")
+        : t("liveDrill.unplugOnlyText"),
   );
   const missing = $derived(obstacles[0] ?? (foreign.length > 0 && !told ? t("liveDrill.tellFirst") : null));
 </script>
@@ -52,7 +67,11 @@
       {missing}
       next={t("liveDrill.next")}
       working={t("liveDrill.asking")}
-      onclick={() => { onpropose({ kind: "propose", failure, others_told: told }); }}>{t("liveDrill.propose")}</SubmitButton
+      onclick={() => {
+        onpropose({ kind: "propose", failure, others_told: told });
+      }}
     >
+      {t("liveDrill.propose")}
+    </SubmitButton>
   </div>
 </Card>

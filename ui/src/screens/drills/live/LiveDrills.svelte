@@ -48,13 +48,21 @@
   <Card title={running ? t("liveDrill.running") : t("liveDrill.proposed")}>
     <div class="stack">
       <p role="status" class="lead">{sentence}</p>
-      <p>{running ? t("liveDrill.progress", { duties, at: when(untilMs, node.nowMs) }) : t("liveDrill.open", { at: when(untilMs, node.nowMs) })}</p>
+      <p>
+        {running
+          ? t("liveDrill.progress", { duties, at: when(untilMs, node.nowMs) })
+          : t("liveDrill.open", { at: when(untilMs, node.nowMs) })}
+      </p>
       <div class="buttons">
         {#if !running && operator !== me && !agreed.includes(me)}
-          <Button kind="first" disabled={chosen.busy} onclick={() => void choose({ kind: "agree", operator })}>{t("liveDrill.agree")}</Button>
+          <Button kind="first" disabled={chosen.busy} onclick={() => void choose({ kind: "agree", operator })}>
+            {t("liveDrill.agree")}
+          </Button>
         {/if}
         {#if running || operator === me}
-          <Button disabled={chosen.busy} onclick={() => void choose({ kind: "end" })}>{running ? t("liveDrill.end") : t("liveDrill.withdraw")}</Button>
+          <Button disabled={chosen.busy} onclick={() => void choose({ kind: "end" })}>
+            {running ? t("liveDrill.end") : t("liveDrill.withdraw")}
+          </Button>
         {/if}
       </div>
     </div>
@@ -62,8 +70,24 @@
 {/each}
 <ErrorCard {error} />
 {#if current.length === 0}
-  <LiveDrill {cluster} failure="leave" {beacons} {obstacles} {unasked} {busy} onpropose={(choice) => void choose(choice)} />
-  <LiveDrill {cluster} failure="unplug" {beacons} {obstacles} {unasked} {busy} onpropose={(choice) => void choose(choice)} />
+  <LiveDrill
+    {cluster}
+    failure="leave"
+    {beacons}
+    {obstacles}
+    {unasked}
+    {busy}
+    onpropose={(choice) => void choose(choice)}
+  />
+  <LiveDrill
+    {cluster}
+    failure="unplug"
+    {beacons}
+    {obstacles}
+    {unasked}
+    {busy}
+    onpropose={(choice) => void choose(choice)}
+  />
 {/if}
 {#if results.length > 0}
   <Card title={t("liveDrill.results")}>
