@@ -10,7 +10,7 @@ use hearth_crypto::k1::NodeKey;
 use hearth_duties::{
     Cluster, ConsensusDraft, ConsensusMessage, DutyMessage, DutyProtocol as _, Partial, Value,
 };
-use hearth_obol::cluster::{DepositFile, Lock, Networks, deposit_files};
+use hearth_obol::cluster::{DepositFile, Lock, deposit_files};
 use hearth_obol::infosync;
 use hearth_obol::wire::priority::{PriorityCodec, decode_result};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, PeerInfo, partial};
@@ -19,7 +19,8 @@ use hearth_qbft::{MessageKind, UnsignedMessage};
 use hearth_testkit::operator;
 use hearth_tests::recording::{RecordedMessage, Recording};
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, LockHash, NonSlashableMessage, SigningRoot, VoluntaryExit, unsigned_attestation,
+    ChainSpec, Duty, DutyKind, LockHash, Networks, NonSlashableMessage, SigningRoot, VoluntaryExit,
+    unsigned_attestation,
 };
 
 use super::messages::checked;

@@ -11,9 +11,10 @@ use hearth_obol::ceremony::frost::SHARES_PROTOCOL;
 use hearth_obol::ceremony::pedersen::PEDERSEN_PROTOCOLS;
 use hearth_obol::ceremony::sync::{Report, SYNC_PROTOCOL};
 use hearth_obol::ceremony::{Ceremony, Message, Output, Release};
-use hearth_obol::cluster::{Lock, Networks};
+use hearth_obol::cluster::Lock;
 use hearth_obol::wire::PARTIALS_PROTOCOL;
 use hearth_testkit::operator;
+use hearth_types::Networks;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 

@@ -233,7 +233,7 @@ fn created_cluster_can_be_imported_exported_and_combined() {
         "create cluster --cluster-dir d --nodes 7 --network hoodi --insecure-keys --split-existing-keys --split-keys-dir keys \
          --withdrawal-addresses {ADDRESS},{OTHER} --fee-recipient-addresses {ADDRESS}"
     );
-    let hoodi = hearth_cluster::Networks::known().by_name("hoodi").unwrap().genesis_validators_root().unwrap();
+    let hoodi = hearth_types::Networks::known().by_name("hoodi").unwrap().genesis_validators_root().unwrap();
     let validator = shown["validators"][1]["public_key"].as_str().unwrap().parse().unwrap();
     hearth_tests::write_teku_history(&work.path("keys"), hoodi, validator, 1 << 40);
     work.refuses(&command, "is still in the future");

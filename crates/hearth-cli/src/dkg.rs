@@ -113,7 +113,7 @@ fn approve(
         format!("The withdrawal address {address} has no checksum. Compare every digit with its owner.")
     });
     let warnings: Vec<String> = verify.payee_warning(&definition).into_iter().chain(unchecked).collect();
-    let network = verify.networks().of(&definition).cloned();
+    let network = definition.network_in(&verify.networks()).cloned();
     let planned = Planned::cluster(definition, network.as_ref()).context("the definition cannot be hashed")?;
     Approved::asked(planned, |PlanView { cluster, effect, hash, words }| {
         output::line(format!(

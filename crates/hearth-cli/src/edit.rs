@@ -186,7 +186,7 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let mut options = ceremony.options(&folder, settings, timeout)?;
     let asks = !ceremony.yes && std::io::stdin().is_terminal();
     show_operators(&plan);
-    let network = options.verify.networks().of(plan.definition()).cloned();
+    let network = plan.definition().network_in(&options.verify.networks()).cloned();
     let plan = Arc::new(plan);
     let approved = Approved::asked(Planned::change(Arc::clone(&plan), network.as_ref()), |view| {
         let facts = plan_text(&view.cluster, &view.effect);

@@ -15,9 +15,10 @@ use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_ssv_owner::KeySplitter;
 use hearth_ssv_owner::commands::{
-    KeysharesFile, OperatorKeyFile, OperatorPrivateKey, Operators, OwnerAddress, OwnerNonce, Registration,
-    TypedOperators, check_output, check_own_shares, parse_operators, read_keyshares,
+    KeysharesFile, OperatorKeyFile, OperatorPrivateKey, Operators, Registration, TypedOperators, check_output,
+    check_own_shares, parse_operators, read_keyshares,
 };
+use hearth_types::{OwnerAddress, OwnerNonce};
 
 use self::chain::ChainArguments;
 use self::handover::HandoverArguments;

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use hearth_obol::cluster::{Lock, Networks};
+use hearth_obol::cluster::Lock;
 use hearth_obol::wire::charter_note::{CHARTER_NOTE, CharterNote};
 use hearth_obol::wire::notes::Notes;
 use hearth_obol::wire::stake_note::{NotedRequest, STAKE_NOTE, StakeNote};
 use hearth_testkit::operator;
-use hearth_types::UnixMillis;
+use hearth_types::{Networks, UnixMillis};
 use serde_json::Value;
 
 use super::{recorded, text_of};

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_crypto::k1::NodeKey;
-use hearth_obol::cluster::{Lock, Networks, Operator, UsableLock};
+use hearth_obol::cluster::{Lock, Operator, UsableLock};
 use hearth_obol::infosync::{duty, own_topics};
 use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL, PriorityCodec};
 use hearth_obol::wire::{
@@ -28,7 +28,7 @@ use hearth_testkit::operator;
 use hearth_tests::lodestar::packages;
 use hearth_tests::recording::{RecordedMessage, Recording};
 use hearth_tests::workspace;
-use hearth_types::{ChainSpec, DutyKind, OperatorIndex, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, DutyKind, Networks, OperatorIndex, Slot, UnixMillis, ValidatorIndex};
 use prost::Message as _;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};

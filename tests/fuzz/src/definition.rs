@@ -1,6 +1,7 @@
 //! Cluster definitions: reading, hashing, verification and writing.
 
-use hearth_obol::cluster::{Check, Definition, Finding, Networks, Outcome, Problem, VerifyError};
+use hearth_obol::cluster::{Check, Definition, Finding, Outcome, Problem, VerifyError};
+use hearth_types::Networks;
 
 use crate::assert_is_a_line;
 
@@ -23,7 +24,7 @@ fn check_verdict(definition: &Definition) {
     assert_eq!(definition.verify(&networks), first_failure(&findings).map_or(Ok(()), Err));
     for request in definition.contract_signatures(&networks) {
         // Four bytes of the function selector, then words of 32 bytes.
-        assert_eq!(request.call_data().len() % 32, 4);
+        assert_eq!(hearth_obol::cluster::signature_call(&request).len() % 32, 4);
     }
 }
 

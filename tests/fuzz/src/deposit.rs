@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use hearth_obol::cluster::{Networks, deposit_files, read_deposit_file};
-use hearth_types::Network;
+use hearth_obol::cluster::{deposit_files, read_deposit_file};
+use hearth_types::{Network, Networks};
 
 use crate::assert_is_a_line;
 

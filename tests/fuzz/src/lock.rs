@@ -1,7 +1,7 @@
 //! Cluster locks: reading, hashing, verification, writing and use.
 
-use hearth_obol::cluster::{Lock, Networks, Outcome, UsableLock, VerifiedLock, VerifyError};
-use hearth_types::OperatorIndex;
+use hearth_obol::cluster::{Lock, Outcome, UsableLock, VerifiedLock, VerifyError};
+use hearth_types::{Networks, OperatorIndex};
 
 use crate::assert_is_a_line;
 use crate::definition::first_failure;

@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 
 use hearth_ssv::OperatorId;
-use hearth_ssv::contract::{ContractRefusal, Event, NetworkState, SsvNetwork};
-use hearth_types::{BlockHash, BlockRef, ContractLog, LogTopic};
+use hearth_ssv::contract::{ContractRefusal, Contracts, Event, NetworkState};
+use hearth_types::{BlockHash, BlockRef, ContractLog, LogTopic, SsvNetwork};
 
 use crate::assert_is_a_line;
 
@@ -57,8 +57,8 @@ fn check_event(log: ContractLog) {
 
 fn check_answers(input: &[u8], network: &SsvNetwork) {
     let Some(operator) = OperatorId::new(12) else { return };
-    let _read = network.version().read(input);
-    let _read = network.operator(operator).read(input);
-    let _read = network.announced_fee(operator).read(input);
-    let _read = network.network_fee().read(input);
+    let _read = Contracts::of(network).version().read(input);
+    let _read = Contracts::of(network).operator(operator).read(input);
+    let _read = Contracts::of(network).announced_fee(operator).read(input);
+    let _read = Contracts::of(network).network_fee().read(input);
 }

@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_sim::demo::committee::{OWNER, block};
 use hearth_ssv::contract::SimulatedEvents;
-use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet, OwnerAddress, OwnerNonce};
+use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::wire::{
     CONSENSUS, Decode, Encode, PARTIALS, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage,
     bounded_list,
 };
 use hearth_ssv_duties::{Address, CommitteeId, Executor, Role};
-use hearth_types::{Root, SignatureBytes, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    OwnerAddress, OwnerNonce, Root, SignatureBytes, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey,
+};
 use rand::seq::IteratorRandom;
 use sha2::{Digest, Sha256};
 

@@ -21,12 +21,15 @@ mod containers;
 mod duty;
 mod execution;
 mod network;
+mod networks;
 mod non_slashable;
 mod number;
 mod reward;
 mod shape;
 mod signing;
 mod spec;
+mod ssv_network;
+mod ssv_owner;
 pub mod system;
 #[cfg(test)]
 mod testing;
@@ -62,6 +65,7 @@ pub use containers::{
 pub use duty::{Duty, DutyKind, UnknownDutyKind};
 pub use execution::{BlockRef, ContractCall, ContractLog, ExecutionBlock, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 pub use network::{IncompleteNetwork, Network};
+pub use networks::{ContractSignature, Networks};
 pub use non_slashable::{
     DepositMessage, DomainError, KeyShareProof, NonSlashableMessage, ProposerPreferences,
     SignedProposerPreferences, ValidatorRegistration,
@@ -76,3 +80,5 @@ pub use spec::{
     ChainSpec, Deadlines, ForkName, ForkSchedule, GloasDeadlines, InvalidSpec, Preset, SYNC_SUBCOMMITTEES,
     ScheduledFork, UnknownFork,
 };
+pub use ssv_network::SsvNetwork;
+pub use ssv_owner::{OwnerAddress, OwnerNonce};

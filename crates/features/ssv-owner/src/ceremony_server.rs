@@ -102,9 +102,9 @@ mod tests {
     use std::collections::BTreeMap;
 
     use hearth_ssv::ceremony::{CeremonyError, Rule, Terms, Violation};
-    use hearth_ssv::{Operator, Operators, OwnerNonce};
+    use hearth_ssv::{Operator, Operators};
     use hearth_ssv_client::{ClientError, Connections, ServerUrl};
-    use hearth_types::{ForkVersion, Gwei};
+    use hearth_types::{ForkVersion, Gwei, OwnerNonce};
 
     use super::*;
 

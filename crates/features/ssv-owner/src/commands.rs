@@ -15,6 +15,19 @@ mod stake;
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub use ceremony::{
+    NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
+};
+pub use chain::{
+    ChainError, ChainSource, Progress, WATCHED_BLOCKS, WATCHED_EVENTS, advance, check_client,
+    registered_validators, ssv_network,
+};
+pub(crate) use chain::{WHOLE_BY_NODE, possibly_registered};
+pub use choice::{TypedOperators, choice_warnings, parse_operators};
+pub use copies::Copies;
+pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
+pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
+pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
 use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
 use hearth_files::{ReadError, read, read_text};
@@ -33,25 +46,8 @@ use hearth_ssv::keyshares::{KeysharesError, MAX_BYTES, OwnShareError, SplitError
 use hearth_ssv::{InvalidOperatorKey, OperatorPublicKey, SealedKeyError};
 pub use hearth_ssv::{
     InvalidOperators, KeyShares, KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators,
-    OwnerAddress, OwnerNonce,
 };
 use hearth_types::typed::bare;
-use thiserror::Error;
-use zeroize::Zeroizing;
-
-pub use ceremony::{
-    NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
-};
-pub use chain::{
-    ChainError, ChainSource, Progress, WATCHED_BLOCKS, WATCHED_EVENTS, advance, check_client,
-    registered_validators, ssv_network,
-};
-pub(crate) use chain::{WHOLE_BY_NODE, possibly_registered};
-pub use choice::{TypedOperators, choice_warnings, parse_operators};
-pub use copies::Copies;
-pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
-pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
-pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
 pub use registered::RegisteredValidators;
 pub use registration::{
     ChainCheck, Coverage, RegistrationPlan, check_on_chain, check_terms, copy_warnings, plan_registration,
@@ -60,6 +56,8 @@ pub use report::{
     ClusterReport, OperatorReport, StatusReport, Subject, look_up, missing_funds, operators, status,
 };
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
+use thiserror::Error;
+use zeroize::Zeroizing;
 
 /// Size limit of a file with an operator key. A sealed one has 4 KiB.
 const MAX_KEY_BYTES: u64 = 64 << 10;
@@ -262,6 +260,7 @@ fn unreadable(path: &Path) -> impl Fn(ReadError) -> SsvError {
 #[cfg(test)]
 mod tests {
     use hearth_signer::keystore::Cost;
+    use hearth_types::OwnerNonce;
 
     use super::*;
 

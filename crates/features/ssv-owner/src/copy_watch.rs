@@ -15,19 +15,17 @@ use hearth_home::Installation;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_setup::SettingsHandle;
-use hearth_ssv::contract::{CopyRisk, FoundCopy, SsvNetwork};
+use hearth_ssv::contract::{CopyRisk, FoundCopy};
 use hearth_status::{Publisher, SsvCopy};
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
+pub use verdict::CopyVerdict;
 
-use crate::commands::{
-    ChainError, ChainSource, Copies, OwnerAddress, Progress, WHOLE_BY_NODE, possibly_registered,
-};
+use crate::commands::{ChainError, ChainSource, Copies, Progress, WHOLE_BY_NODE, possibly_registered};
 use crate::following::{PAUSE, accounts};
 use crate::reader::read_chain;
-pub use verdict::CopyVerdict;
 
 /// Age up to which a read answers a check. A slow computer needs longer for a read than a check waits.
 const MAX_AGE: Duration = Duration::from_secs(10 * 60);

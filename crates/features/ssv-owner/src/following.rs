@@ -12,12 +12,12 @@ use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_setup::SettingsHandle;
 use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
 use hearth_text::text;
-use hearth_types::UnixMillis;
+use hearth_types::{OwnerAddress, UnixMillis};
 use tokio::time::sleep;
 
 use crate::commands::{
-    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, OwnerAddress, Progress,
-    RegisteredValidators, follow, short_ether, yearly,
+    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, Progress, RegisteredValidators, follow,
+    short_ether, yearly,
 };
 use crate::reader::{BACKOFF_FACTOR, read_chain};
 

@@ -12,14 +12,12 @@ use std::process::{Command, Stdio};
 use hearth_api::secret::Secret;
 use hearth_cluster::{KeyOrder, KeysError, read_keys_with};
 use hearth_signer_process::{Running, SignerError, give_up_network, receive, send, send_json, separate};
-use hearth_types::ValidatorPubkey;
+use hearth_types::{OwnerNonce, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use zeroize::Zeroizing;
 
-use crate::commands::{
-    KeysharesFile, Operators, OwnerNonce, Registration, parse_operator, read_keyshares, split_for_ssv,
-};
+use crate::commands::{KeysharesFile, Operators, Registration, parse_operator, read_keyshares, split_for_ssv};
 
 /// Receives the finished keys and their total, and returns `false` to stop.
 type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);

@@ -21,9 +21,8 @@ use hearth_api::ssv::{
 };
 use hearth_home::Installation;
 use hearth_setup::SettingsHandle;
-use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;
-
+use hearth_types::SsvNetwork;
 use worker::Worker;
 
 /// Starts, stops and shows the tasks.
@@ -165,9 +164,10 @@ mod tests {
     use hearth_cluster::settings::Settings;
     use hearth_crypto::SecretKey;
     use hearth_signer::keystore::{Cost, Password, encrypt};
+    use hearth_types::OwnerNonce;
 
     use super::*;
-    use crate::commands::{Operators, OwnerNonce, Registration, parse_operator, split_for_ssv};
+    use crate::commands::{Operators, Registration, parse_operator, split_for_ssv};
     use crate::ssv_world::{self, Contract, IDS};
 
     const OWNER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";

@@ -9,14 +9,15 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use hearth_home::Installation;
-use hearth_ssv::contract::{ClusterSnapshot, FollowError, OwnerAction, RegistrationProblem, SsvClusterId};
+use hearth_ssv::contract::{
+    ClusterSnapshot, Contracts, FollowError, OwnerAction, RegistrationProblem, SsvClusterId,
+};
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, KeysharesFile, Operators,
-    OwnerNonce, StakeSources, StatusReport, Subject, check_on_chain, follow, look_up, operators,
-    plan_registration, registered_validators, ssv_network, status,
+    StakeSources, StatusReport, Subject, check_on_chain, follow, look_up, operators, plan_registration,
+    registered_validators, ssv_network, status,
 };
-use hearth_types::{ExecutionAddress, ForkVersion};
-
+use hearth_types::{ExecutionAddress, ForkVersion, OwnerNonce};
 use ssv_world::logs::{network, validator_added, validator_removed};
 use ssv_world::{BLOCKS_A_DAY, Contract, FEE, IDS, THRESHOLD_BLOCKS, beacon, owner, serve, split};
 
@@ -130,7 +131,7 @@ fn validators_are_registered_followed_liquidated_and_removed() {
     let cluster = SsvClusterId { owner: owner(), operators: more.validators()[0].operators().set().clone() };
     let keys: Vec<_> = file.validators().iter().chain(more.validators()).map(|one| one.validator()).collect();
     let latest = report.clusters[0].snapshot;
-    let removal = network().transaction(OwnerAction::Remove(&keys), (&cluster, &latest), 0);
+    let removal = Contracts::of(&network()).transaction(OwnerAction::Remove(&keys), (&cluster, &latest), 0);
     contract.lock().unwrap().send(&removal).unwrap();
     let report = of_owner();
     assert_eq!((report.clusters.len(), report.owner.unwrap().0), (0, OwnerNonce::after(3)));
@@ -231,7 +232,11 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
 
     let keys: Vec<_> = file.validators().iter().map(KeyShares::validator).collect();
     let running = &running.clusters[0].report;
-    let removal = network().transaction(OwnerAction::Remove(&keys), (&running.cluster, &running.snapshot), 0);
+    let removal = Contracts::of(&network()).transaction(
+        OwnerAction::Remove(&keys),
+        (&running.cluster, &running.snapshot),
+        0,
+    );
     contract.lock().unwrap().send(&removal).unwrap();
     let removed = followed();
     assert_eq!((removed.clusters[0].removed, removed.operators.len()), (2, 0));

@@ -3,9 +3,9 @@
 use anyhow::Context;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
-use hearth_cluster::{ClusterOptions, DkgAlgorithm, Networks, Testnet};
-use hearth_types::Network;
+use hearth_cluster::{ClusterOptions, DkgAlgorithm, Testnet};
 use hearth_types::typed::items;
+use hearth_types::{Network, Networks};
 
 use crate::given::FreeText;
 use crate::testnet::TestnetArguments;

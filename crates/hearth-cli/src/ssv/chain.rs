@@ -8,12 +8,11 @@ use clap::Args;
 use hearth_cluster::settings::Settings;
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
-    OwnerAddress, OwnerNonce, Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS,
-    check_on_chain, check_terms, choice_warnings, copy_warnings, ether, look_up, missing_funds, operators,
-    short_ether, status, yearly,
+    Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS, check_on_chain, check_terms,
+    choice_warnings, copy_warnings, ether, look_up, missing_funds, operators, short_ether, status, yearly,
 };
-use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
+use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use crate::data_folder::data_folder;
 use crate::given::path;

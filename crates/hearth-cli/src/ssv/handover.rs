@@ -4,12 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
-use hearth_cluster::Networks;
 use hearth_ssv_owner::commands::{
     EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters, ssv_network,
 };
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{Networks, ValidatorPubkey};
 
 use crate::data_folder::data_folder;
 use crate::given::path;

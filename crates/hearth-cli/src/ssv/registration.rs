@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
-use hearth_cluster::Networks;
 use hearth_home::clock;
 use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_ssv_owner::commands::{
-    NewDeposit, Operator, OperatorId, Operators, OwnerAddress, OwnerNonce, Proofs, Registration, Terms,
-    parse_server, read_servers, save_ceremony,
+    NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, parse_server, read_servers,
+    save_ceremony,
 };
 use hearth_types::typed::PayeeAddress;
+use hearth_types::{Networks, OwnerAddress, OwnerNonce};
 
 use super::chain::ChainArguments;
 use crate::given::{path, payee};

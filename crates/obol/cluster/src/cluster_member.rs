@@ -8,11 +8,11 @@ use hearth_duties::{Cluster, ClusterValidator};
 use hearth_home::folder::DataFolder;
 use hearth_home::key_shares::{KeySharesError, open_key_shares};
 use hearth_home::{DamagedFile, Installation, find_damaged};
-use hearth_obol::cluster::{Networks, Operator, UsableLock, cluster_words, matching_words};
+use hearth_obol::cluster::{Operator, UsableLock, cluster_words, matching_words};
 use hearth_signer::Keyring;
 use hearth_signer::folder::{LoadError, LockedValidator};
 use hearth_text::text;
-use hearth_types::{ForkVersion, LockHash, ValidatorPubkey};
+use hearth_types::{ForkVersion, LockHash, Networks, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_folder::{ClusterFolder, OpenClusterError};

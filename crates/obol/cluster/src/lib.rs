@@ -71,8 +71,6 @@ mod stopped;
 mod testnet;
 mod verify;
 
-pub use hearth_obol::cluster::{Definition, Deposit, DkgAlgorithm, Networks, cluster_words, threshold_warning};
-
 pub use activation::{ExpectedStart, QueueState};
 #[doc(hidden)]
 pub use backup::read_any as read_any_backup;
@@ -101,6 +99,7 @@ pub use generation::{
     check_changes, confirmed_change, hide_lock, join_changed_cluster, joined_earlier, left_clusters,
     new_numbers, previous_clusters, rival_of, start_changed_clusters, waiting_change_of,
 };
+pub use hearth_obol::cluster::{Definition, Deposit, DkgAlgorithm, cluster_words, threshold_warning};
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};

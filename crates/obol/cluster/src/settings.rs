@@ -16,21 +16,19 @@ use hearth_files::read::read_stream;
 use hearth_files::write::replace_private;
 use hearth_files::{ReadError, decode, names};
 use hearth_home::folder::{FolderError, refuse_newer};
-use hearth_obol::cluster::Networks;
-use hearth_ssv::OwnerAddress;
 use hearth_text::text;
 use hearth_types::typed::bare;
-use hearth_types::{Builder, ValidatorPubkey};
+use hearth_types::{Builder, Networks, OwnerAddress, ValidatorPubkey};
+pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
+pub use proposals::{builders_at, check_gas_limit};
 use serde::Deserialize;
+pub use size::{TooLarge, check_size, first_faults};
+pub use ssv::{PrivateSsvNetwork, SsvSettings};
 use thiserror::Error;
+pub use values::line_of;
 
 use crate::testnet::Testnet;
 use crate::verify::VerifyOptions;
-pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
-pub use proposals::{builders_at, check_gas_limit};
-pub use size::{TooLarge, check_size, first_faults};
-pub use ssv::{PrivateSsvNetwork, SsvSettings};
-pub use values::line_of;
 
 /// Name of the file in the data directory.
 pub const FILE_NAME: &str = "settings.toml";

@@ -14,13 +14,13 @@ use hearth_api::slashing::{
 };
 use hearth_home::clock;
 use hearth_home::draft::{Unwritable, put_whole};
-use hearth_obol::cluster::Networks;
 use hearth_slashing::{
     EpochStart, Extent, Form, ImportSummary, Interchange, InterchangeError, Overview, SlashingDb, StorageError,
 };
 use hearth_text::text;
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, Network, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
+    ChainSpec, Epoch, ForkName, ForkSchedule, Network, Networks, Root, ScheduledFork, UnixMillis,
+    ValidatorPubkey,
 };
 use thiserror::Error;
 

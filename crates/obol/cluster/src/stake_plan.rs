@@ -332,8 +332,8 @@ fn destination(credentials: &Root) -> String {
 #[cfg(test)]
 mod tests {
     use hearth_crypto::SecretKey;
-    use hearth_obol::cluster::{Networks, read_deposit_file};
-    use hearth_types::SignatureBytes;
+    use hearth_obol::cluster::read_deposit_file;
+    use hearth_types::{Networks, SignatureBytes};
 
     use super::*;
     use crate::deposits::add_deposits;

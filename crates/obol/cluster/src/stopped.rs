@@ -7,9 +7,8 @@ use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
 use hearth_home::folder::{DataFolder, SIGNING_HISTORY};
-use hearth_obol::cluster::Networks;
 use hearth_slashing::{OpenError, SlashingDb};
-use hearth_types::{Epoch, Network, ValidatorPubkey};
+use hearth_types::{Epoch, Network, Networks, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_folder::{ClusterFolder, OpenClusterError};

@@ -1,7 +1,6 @@
 //! Description of a private test network.
 
-use hearth_obol::cluster::Networks;
-use hearth_types::{ForkVersion, Network};
+use hearth_types::{ForkVersion, Network, Networks};
 use serde::Deserialize;
 
 /// Private test network.

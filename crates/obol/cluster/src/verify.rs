@@ -6,10 +6,10 @@ use hearth_beacon::{BeaconError, ExecutionClient, InvalidNodeUrl, NoTrustRoots, 
 use hearth_files::{ReadError, read_json};
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{
-    ContractSignature, Definition, Lock, MAX_FILE_BYTES, Networks, ParseError, Unusable, UsableLock,
+    Definition, Lock, MAX_FILE_BYTES, ParseError, Unusable, UsableLock, is_signature_accepted, signature_call,
 };
 use hearth_text::text;
-use hearth_types::{ForkVersion, LockHash, Network};
+use hearth_types::{ContractSignature, ForkVersion, LockHash, Network, Networks};
 use thiserror::Error;
 
 use crate::testnet::Testnet;
@@ -228,8 +228,8 @@ async fn ask(
     }
     let mut accepted = Vec::new();
     for signature in signatures {
-        let returned = client.call(&signature.account, &signature.call_data()).await?;
-        if ContractSignature::is_accepted(&returned) {
+        let returned = client.call(&signature.account, &signature_call(&signature)).await?;
+        if is_signature_accepted(&returned) {
             accepted.push(signature);
         }
     }

@@ -8,9 +8,9 @@
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_lobby::{ClusterTerms, JoinError, Organizer, OrganizerReply, Participant, ReplyEffect, Report};
-use hearth_obol::cluster::{Definition, Networks, uuid_of};
+use hearth_obol::cluster::{Definition, uuid_of};
 use hearth_obol::enr::Enr;
-use hearth_types::{Root, UnixMillis};
+use hearth_types::{Networks, Root, UnixMillis};
 use minicbor::bytes::ByteArray;
 use minicbor::{Decode, Encode};
 use rand_chacha::ChaCha20Rng;

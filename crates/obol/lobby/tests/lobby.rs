@@ -8,9 +8,9 @@ use hearth_lobby::{
     Field, Invite, InviteError, JoinError, LINK, Organizer, OrganizerReply, Participant, ParticipantStatus,
     Refusal, ReplyEffect, Report, SplitTerms,
 };
-use hearth_obol::cluster::{Definition, Networks, Version};
+use hearth_obol::cluster::{Definition, Version};
 use hearth_obol::enr::Enr;
-use hearth_types::{Gwei, LockHash, Network, Root, UnixMillis};
+use hearth_types::{Gwei, LockHash, Network, Networks, Root, UnixMillis};
 use proptest::prelude::*;
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng;

@@ -12,12 +12,11 @@ use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterEvent, ClusterStatusSender};
 use hearth_runtime::quiet_time::until_quiet;
 use hearth_signer_process::{NewlyStopped, Registrations, SetRegistered};
-use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv_owner::commands::{
     ChainError, Progress, RegisteredValidators, WATCHED_EVENTS, registered_validators,
 };
 use hearth_ssv_owner::{BACKOFF_FACTOR, read_chain};
-use hearth_types::{ChainSpec, ValidatorPubkey};
+use hearth_types::{ChainSpec, SsvNetwork, ValidatorPubkey};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
@@ -77,7 +76,7 @@ impl SsvWatch {
                 matches!(&checked, Err(error @ ChainError::Incomplete { .. }) if error.is_of_history());
             if has_gap && began >= not_before {
                 checked = self.read_again().await;
-                not_before = Instant::now() + began.elapsed() * BACKOFF_FACTOR + PAUSE * PATIENCE;
+                not_before = Instant::now() + began.elapsed() * BACKOFF_FACTOR + PAUSE * BACKOFF_FACTOR;
             }
             if let Err(error) = &checked
                 && !has_failed

@@ -7,8 +7,8 @@ use divan::{Bencher, black_box};
 use hearth_crypto::SecretKey;
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::threshold::recombine_secret;
-use hearth_obol::cluster::{DkgAlgorithm, Lock, Networks, NewCluster, Plan, deal};
-use hearth_types::{OperatorIndex, ShareIndex};
+use hearth_obol::cluster::{DkgAlgorithm, Lock, NewCluster, Plan, deal};
+use hearth_types::{Networks, OperatorIndex, ShareIndex};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 

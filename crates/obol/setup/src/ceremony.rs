@@ -25,15 +25,24 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+pub(crate) use change::peers_after;
+pub use change::{ChangeConfig, ConnectionKeys, peers_in_change, renewal_step_words, run_change};
+use connections::{Connections, host_config};
+use drive::Driver;
+pub use error::CeremonyError;
+use files::{ClusterFiles, Place};
 use hearth_cluster::{KeyGuard, VerifyOptions, check_room};
 use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
 pub use hearth_obol::ceremony::Release;
 use hearth_obol::ceremony::{Ceremony, Split};
-use hearth_obol::cluster::{Definition, Networks, check_all_addresses, weak_threshold};
+use hearth_obol::cluster::{Definition, check_all_addresses, weak_threshold};
 use hearth_signer::identity;
 use hearth_text::text;
-use hearth_types::{Approved, LockHash, Network, OperatorIndex, Threshold};
+use hearth_types::{Approved, LockHash, Network, Networks, OperatorIndex, Threshold};
+pub use journal::FILE_NAME as CEREMONY_FILE;
+use journal::{About, Journal, Past};
+pub(crate) use journal::{FILE_NAME as JOURNAL, forget};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use tokio::sync::mpsc;
@@ -42,15 +51,6 @@ use zeroize::Zeroizing;
 
 use crate::Planned;
 use crate::relay_finder::RelayQuery;
-pub(crate) use change::peers_after;
-pub use change::{ChangeConfig, ConnectionKeys, peers_in_change, renewal_step_words, run_change};
-use connections::{Connections, host_config};
-use drive::Driver;
-pub use error::CeremonyError;
-use files::{ClusterFiles, Place};
-pub use journal::FILE_NAME as CEREMONY_FILE;
-use journal::{About, Journal, Past};
-pub(crate) use journal::{FILE_NAME as JOURNAL, forget};
 
 /// Protocol with which a restarted node asks its peers whether they are still in the ceremony. They then send
 /// missed messages again. The request is the definition hash, the response one byte, 1 or 0. Only Hearth
@@ -285,7 +285,7 @@ fn network_of(
     options: &CeremonyOptions,
 ) -> Result<Network, CeremonyError> {
     let unknown = || CeremonyError::Definition(text!("ceremony.unknownNetwork"));
-    let network = networks.of(definition).cloned().ok_or_else(unknown)?;
+    let network = definition.network_in(networks).cloned().ok_or_else(unknown)?;
     if options.insecure_keys && network.holds_real_money() {
         return Err(CeremonyError::Insecure(network.name));
     }

@@ -38,10 +38,12 @@ use hearth_api::split::OpenKeystoresRequest;
 use hearth_cluster::OldHistory;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
-use hearth_obol::cluster::Networks;
 use hearth_runtime::{Mailbox, absolute, run_blocking, sentence};
 use hearth_text::text;
-use hearth_types::{ExecutionAddress, Root, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Networks, Root, ValidatorPubkey};
+use keystores::{Keystores, OpenedKeys, pick};
+use lobby::Lobby;
+pub use requests::{ChangeRequests, requests_change};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -49,10 +51,6 @@ use tokio_util::sync::CancellationToken;
 use crate::cluster_import::ClusterImporter;
 use crate::obol_relays::relay_learns;
 use crate::settings_handle::SettingsHandle;
-use keystores::{Keystores, OpenedKeys, pick};
-use lobby::Lobby;
-
-pub use requests::{ChangeRequests, requests_change};
 
 /// Most orders in the queue.
 const WAITING: usize = 16;

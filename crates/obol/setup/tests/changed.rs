@@ -10,16 +10,15 @@ use std::time::Duration;
 
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{
-    Blueprint, Change, ClusterMember, Combination, Creation, Keys, Networks, VerifyOptions, combine,
-    create_cluster, create_identity, import_charon, plan_change,
+    Blueprint, Change, ClusterMember, Combination, Creation, Keys, VerifyOptions, combine, create_cluster,
+    create_identity, import_charon, plan_change,
 };
 use hearth_home::folder::{DataFolder, LOCK};
 use hearth_setup::{CeremonyOptions, ChangeConfig, Planned, StopSignals, run_change};
 use hearth_signer::folder::is_sealed;
-use hearth_types::{Approvable, ForkVersion};
-use tokio::sync::mpsc;
-
+use hearth_types::{Approvable, ForkVersion, Networks};
 use meeting::{approved, free_ports, installation, options, replacement};
+use tokio::sync::mpsc;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_operator_replaces_one_that_is_gone() {

@@ -15,7 +15,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use hearth_cluster::Networks;
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::ceremony::frost::SHARES_PROTOCOL;
 use hearth_obol::ceremony::sync::{
@@ -28,11 +27,10 @@ use hearth_p2p::{Event, Events, Host, HostConfig, Limits, Pattern, PeerConfig, P
 use hearth_setup::{CeremonyError, DkgProgress, DkgResult, Release, StopSignals, run_ceremony};
 use hearth_signer::identity;
 use hearth_testkit::late_if;
-use hearth_types::OperatorIndex;
+use hearth_types::{Networks, OperatorIndex};
+use meeting::{OPERATORS, RELEASE, dkg_config, free_ports, installation, operator, plan};
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
-
-use meeting::{OPERATORS, RELEASE, dkg_config, free_ports, installation, operator, plan};
 
 /// Position of the faulty operator.
 const FAULTY: u8 = 3;

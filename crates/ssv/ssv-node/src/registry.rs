@@ -17,23 +17,23 @@ use hearth_api::ssv_operator::OperatorTerms;
 use hearth_beacon::{CallOutcome, ExecutionClient};
 use hearth_home::clock;
 use hearth_ssv::contract::{
-    Event as ContractEvent, Follower, NetworkState, SsvNetwork, View, short_ether, yearly,
+    Contracts, Event as ContractEvent, Follower, NetworkState, View, short_ether, yearly,
 };
-use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
+use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Directory, Input, MessageValidator, OwnerEvent};
 use hearth_ssv_owner::BACKOFF_FACTOR;
 use hearth_ssv_owner::commands::{ChainError, WATCHED_BLOCKS, advance};
-use hearth_types::{ChainSpec, ContractLog, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, ContractLog, OwnerAddress, SsvNetwork, UnixMillis, ValidatorPubkey};
+use roster::LeftOut;
+pub use roster::select_roster;
+use store::Store;
 use tokio::sync::watch;
 use tokio::time::sleep;
+use upgrade::Upgrade;
 
 pub(crate) use self::store::running_shares;
 use crate::event::{Event, Events};
 use crate::operator::Reading;
-use roster::LeftOut;
-pub use roster::select_roster;
-use store::Store;
-use upgrade::Upgrade;
 
 /// Blocks behind the newest one at which the other programs read. All must start and stop a validator together.
 const DISTANCE: u64 = 8;
@@ -172,7 +172,7 @@ impl Registry {
         let asks = followed.has_changed || followed.terms_at.is_none_or(|at| at.elapsed() >= TERMS_PAUSE);
         // Only the contract knows of an operator after the last one that the events show.
         if let Some((next, gap)) = state.next_operator().filter(|_| asks && self.network.has_all_numbers)
-            && self.answer(&self.network.validators_of(next), state).await.flatten().is_some()
+            && self.answer(&Contracts::of(&self.network).validators_of(next), state).await.flatten().is_some()
         {
             return Err(ChainError::Gap(gap).into());
         }
@@ -291,8 +291,8 @@ impl Registry {
 
     async fn terms(&self, state: &NetworkState) -> Option<OperatorTerms> {
         let me: OperatorId = state.own_operator()?;
-        let facts = self.answer(&self.network.operator(me), state).await?;
-        let earnings = short_ether(self.answer(&self.network.earnings(me), state).await?);
+        let facts = self.answer(&Contracts::of(&self.network).operator(me), state).await?;
+        let earnings = short_ether(self.answer(&Contracts::of(&self.network).earnings(me), state).await?);
         Some(OperatorTerms {
             yearly_fee: short_ether(yearly(facts.fee)),
             earnings,

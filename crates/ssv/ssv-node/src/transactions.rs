@@ -7,13 +7,13 @@ use hearth_api::wallet::{DataPart, Transaction};
 use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, NodeUrl};
 use hearth_cluster::settings::Settings;
 use hearth_ssv::contract::{
-    ContractRefusal, FeeLimits, OperatorAction, SsvNetwork, View, fee_of_yearly, short_ether, yearly,
+    ContractRefusal, Contracts, FeeLimits, OperatorAction, View, fee_of_yearly, short_ether, yearly,
 };
-use hearth_ssv::{OperatorId, OperatorPublicKey, OwnerAddress};
+use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_owner::commands::ChainError;
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, SsvNetwork};
 
 use crate::error::{OperatorError, refused};
 
@@ -59,7 +59,7 @@ pub(crate) async fn prepare(
             };
             (
                 title,
-                network
+                Contracts::of(&network)
                     .operator_transaction(owner, OperatorAction::Register { key, fee, is_private: !is_public }),
             )
         }
@@ -94,7 +94,7 @@ impl Contract {
         number: OperatorId,
         change: &OperatorChange,
     ) -> Result<(String, ContractCall), OperatorError> {
-        let facts = self.answer(&self.network.operator(number)).await?;
+        let facts = self.answer(&Contracts::of(&self.network).operator(number)).await?;
         let accounts;
         let (title, action) = match change {
             OperatorChange::Admit { account: text } | OperatorChange::Dismiss { account: text } => {
@@ -112,7 +112,7 @@ impl Contract {
             }
             OperatorChange::SetFee { yearly_fee } => {
                 let fee = self.fee(yearly_fee.get()).await?;
-                let announced = self.answer(&self.network.announced_fee(number)).await?;
+                let announced = self.answer(&Contracts::of(&self.network).announced_fee(number)).await?;
                 let is_announced = announced.is_some_and(|announced| {
                     announced.fee == fee && announced.expires > hearth_home::clock::now()
                 });
@@ -143,13 +143,13 @@ impl Contract {
                 (text!("ssvOperator.change.withdraw"), OperatorAction::Withdraw(number))
             }
         };
-        Ok((title, self.network.operator_transaction(facts.owner, action)))
+        Ok((title, Contracts::of(&self.network).operator_transaction(facts.owner, action)))
     }
 
     /// Fee of the contract for a yearly amount. Errors: the contract allows no such fee.
     async fn fee(&self, yearly_gwei: u64) -> Result<u128, OperatorError> {
         let fee = fee_of_yearly(u128::from(yearly_gwei) * WEI_PER_GWEI);
-        let FeeLimits { least, most } = self.network.fee_limits();
+        let FeeLimits { least, most } = Contracts::of(&self.network).fee_limits();
         if yearly_gwei == 0 {
             return Ok(0);
         }

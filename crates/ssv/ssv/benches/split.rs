@@ -5,8 +5,8 @@
 use divan::{Bencher, black_box};
 use hearth_crypto::SecretKey;
 use hearth_ssv::keyshares::{Registration, split_keys};
-use hearth_ssv::{KeysharesFile, Operator, OperatorId, Operators, OwnerNonce};
-use hearth_types::UnixMillis;
+use hearth_ssv::{KeysharesFile, Operator, OperatorId, Operators};
+use hearth_types::{OwnerNonce, UnixMillis};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 use serde_json::Value;

@@ -4,7 +4,6 @@
 //! operator_key   public key of an operator, in each of its forms
 //! private_key    private key of an operator: plain, sealed, and opening key shares
 //! operators      ids and keys of a validator's operators
-//! owner          account and nonce of a registration, which the validator key signs
 //! shares_data    payload of a registration in the contract
 //! keyshares      splitting validator keys, and the file keyshares.json
 //! ceremony       creating a validator key that exists only as key shares
@@ -26,7 +25,6 @@ pub mod contract;
 pub mod keyshares;
 mod operator_key;
 mod operators;
-mod owner;
 mod pem;
 mod private_key;
 mod rsa_key;
@@ -35,6 +33,5 @@ mod shares_data;
 pub use keyshares::{KeyShares, KeysharesFile};
 pub use operator_key::{InvalidOperatorKey, OperatorPublicKey};
 pub use operators::{InvalidOperatorSet, InvalidOperators, Operator, OperatorId, OperatorSet, Operators};
-pub use owner::{OwnerAddress, OwnerNonce};
 pub use private_key::{OperatorPrivateKey, SealedKeyError};
 pub use shares_data::{EncryptedShare, OperatorShare, SharesData, SharesLength};

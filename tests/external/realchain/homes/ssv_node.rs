@@ -6,10 +6,10 @@ use hearth_crypto::SecretKey;
 use hearth_crypto::k1::NodeKey;
 use hearth_p2p::peer_id_of;
 use hearth_ssv::keyshares::{KeyShares, Registration, split_keys};
-use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, Operators, OwnerAddress, OwnerNonce};
+use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, Operators};
 use hearth_ssv_duties::CommitteeId;
 use hearth_ssv_gossip::Subnets;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
 use serde_json::json;
 
 use super::network::{PEERS, address, beacon_address};

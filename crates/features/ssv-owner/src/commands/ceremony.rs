@@ -8,9 +8,9 @@ use hearth_home::clock;
 use hearth_home::draft::{Draft, Unwritable, put};
 use hearth_obol::cluster::{check_amounts, withdrawal_credentials};
 use hearth_ssv::ceremony::{CreatedValidator, Deposit, MAX_PROOFS_BYTES, Proofs, Terms};
-use hearth_ssv::{KeysharesFile, Operator, OwnerAddress, OwnerNonce};
+use hearth_ssv::{KeysharesFile, Operator};
 use hearth_types::typed::bare;
-use hearth_types::{ExecutionAddress, ForkVersion, Gwei, UnixMillis};
+use hearth_types::{ExecutionAddress, ForkVersion, Gwei, OwnerAddress, OwnerNonce, UnixMillis};
 
 use super::{SsvError, parse_operator, unreadable};
 
@@ -145,11 +145,12 @@ mod tests {
     use std::collections::BTreeMap;
     use std::net::Ipv4Addr;
 
-    use hearth_obol::cluster::{Networks, read_deposit_file};
+    use hearth_obol::cluster::read_deposit_file;
     use hearth_ssv::ceremony::{
         Arrival, CeremonyOperator, Initiator, InitiatorIdentity, Output, Request, Route, read_health,
     };
     use hearth_ssv::{OperatorId, OperatorPrivateKey, Operators};
+    use hearth_types::Networks;
 
     use super::super::read_keyshares;
     use super::*;

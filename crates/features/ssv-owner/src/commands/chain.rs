@@ -11,13 +11,12 @@ use hearth_beacon::{
 use hearth_files::read;
 use hearth_files::write::{parent, replace_private};
 use hearth_home::{Installation, clock};
-use hearth_obol::cluster::Networks;
 use hearth_ssv::contract::{
-    ContractRefusal, EventFilter, FollowError, Follower, Gap, MAX_STATE_BYTES, NetworkState,
-    RegistrationProblem, Request, Response, SsvNetwork, View,
+    ContractRefusal, Contracts, EventFilter, FollowError, Follower, Gap, MAX_STATE_BYTES, NetworkState,
+    RegistrationProblem, Request, Response, View,
 };
 use hearth_ssv::{InvalidOperatorKey, OperatorId};
-use hearth_types::{ContractCall, ContractLog, ForkVersion, ValidatorPubkey};
+use hearth_types::{ContractCall, ContractLog, ForkVersion, Networks, SsvNetwork, ValidatorPubkey};
 use rand::seq::SliceRandom;
 use thiserror::Error;
 
@@ -279,14 +278,15 @@ impl Chain {
             return Ok(Some(gap));
         }
         if let Some((next, gap)) = self.state.next_operator()
-            && self.try_answer(&self.network.validators_of(next)).await?.flatten().is_some()
+            && self.try_answer(&Contracts::of(&self.network).validators_of(next)).await?.flatten().is_some()
         {
             return Ok(Some(gap));
         }
         let mut operators: Vec<_> = self.state.validators_by_operator().into_iter().collect();
         operators.shuffle(&mut rand::rng());
         for (operator, seen) in operators.into_iter().take(compared) {
-            let counted = self.try_answer(&self.network.validators_of(operator)).await?.flatten();
+            let counted =
+                self.try_answer(&Contracts::of(&self.network).validators_of(operator)).await?.flatten();
             if let Some(counted) = counted.filter(|counted| *counted > seen) {
                 return Ok(Some(Gap::Validators { counted, seen }));
             }
@@ -296,7 +296,7 @@ impl Chain {
 
     /// Fails if the contract has a version whose answers may have another meaning.
     async fn check_version(&self) -> Result<(), ChainError> {
-        let version = self.answer(&self.network.version()).await?;
+        let version = self.answer(&Contracts::of(&self.network).version()).await?;
         if version.starts_with("v2.") { Ok(()) } else { Err(ChainError::OtherVersion(version)) }
     }
 
@@ -346,7 +346,10 @@ pub fn registered_validators(
         let mut registered = Vec::new();
         for (validator, registration) in chain.state.registrations() {
             // Some clients leave out old events, such as the removal of a validator.
-            if chain.answer(&network.is_registered(&registration.cluster.owner, validator)).await? {
+            if chain
+                .answer(&Contracts::of(&network).is_registered(&registration.cluster.owner, validator))
+                .await?
+            {
                 registered.push((*validator, registration.clone()));
             }
         }

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use hearth_ssv::OwnerAddress;
 use hearth_ssv::contract::FoundCopy;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{OwnerAddress, ValidatorPubkey};
 
 use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Pace, Progress, ask};
 

@@ -9,9 +9,8 @@ use hearth_beacon::{
 };
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
-use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;
-use hearth_types::{ChainSpec, Epoch, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ChainSpec, Epoch, SsvNetwork, ValidatorIndex, ValidatorPubkey};
 use thiserror::Error;
 
 use super::chain::ssv_network;

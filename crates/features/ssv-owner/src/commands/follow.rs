@@ -4,8 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hearth_home::clock;
-use hearth_ssv::contract::{AnnouncedFee, IgnoredBecause, NetworkState, OperatorFacts, SsvClusterId};
-use hearth_ssv::{OperatorId, OwnerAddress};
+use hearth_ssv::OperatorId;
+use hearth_ssv::contract::{
+    AnnouncedFee, Contracts, IgnoredBecause, NetworkState, OperatorFacts, SsvClusterId,
+};
+use hearth_types::OwnerAddress;
 
 use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
 use super::report::ClusterReport;
@@ -84,7 +87,7 @@ impl Chain {
         }
         let mut operators = Vec::with_capacity(members.len());
         for operator in members {
-            let facts = self.answer(&self.network.operator(operator)).await?;
+            let facts = self.answer(&Contracts::of(&self.network).operator(operator)).await?;
             let announced = self.announced_fee(operator).await?;
             operators.push(FollowedOperator { operator, facts, announced });
         }
@@ -105,7 +108,7 @@ impl Chain {
     }
 
     async fn announced_fee(&self, operator: OperatorId) -> Result<Option<AnnouncedFee>, ChainError> {
-        let announced = match self.try_answer(&self.network.announced_fee(operator)).await {
+        let announced = match self.try_answer(&Contracts::of(&self.network).announced_fee(operator)).await {
             // A later version of the contract may answer in another form. The balance is more important.
             Err(ChainError::NoAnswer) => None,
             answer => answer?.flatten(),

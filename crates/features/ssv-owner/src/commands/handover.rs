@@ -15,9 +15,8 @@ use hearth_cluster::{ClusterFileError, read_lock};
 use hearth_home::clock;
 use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_slashing::Interchange;
-use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;
-use hearth_types::{Epoch, UnixMillis, ValidatorPubkey};
+use hearth_types::{Epoch, SsvNetwork, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
 use super::duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use hearth_files::state::{SSV_VALIDATORS, StateFile};
 use hearth_ssv::contract::{Registration, SsvClusterId};
-use hearth_ssv::{OperatorId, OperatorSet, OwnerAddress, OwnerNonce};
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_ssv::{OperatorId, OperatorSet};
+use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 /// Version of the format. A file of another version is not read.

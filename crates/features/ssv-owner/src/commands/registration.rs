@@ -7,14 +7,14 @@ use hearth_api::wallet::{DataPart, Transaction};
 use hearth_beacon::{BeaconError, CallOutcome, Problem};
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_ssv::contract::{
-    self, ClusterSnapshot, ContractRefusal, Costs, Currency, Funding, OwnerAction, SsvClusterId,
+    self, ClusterSnapshot, ContractRefusal, Contracts, Costs, Currency, Funding, OwnerAction, SsvClusterId,
     check_registration, first_transaction,
 };
 use hearth_ssv::keyshares::Registration;
-use hearth_ssv::{KeyShares, KeysharesFile, OperatorId, OwnerAddress};
+use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ContractCall, ValidatorPubkey};
+use hearth_types::{ContractCall, OwnerAddress, ValidatorPubkey};
 use serde_json::json;
 
 use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Progress, ask};
@@ -122,7 +122,7 @@ impl Chain {
             let snapshot = self.state.cluster(&cluster);
             let action = OwnerAction::Register(validators);
             // Without ether the contract refuses at the latest for the balance, which it checks last.
-            let call = self.network.transaction(action, (&cluster, &snapshot), 0);
+            let call = Contracts::of(&self.network).transaction(action, (&cluster, &snapshot), 0);
             if let CallOutcome::Reverted(reason) = self.call(&call).await? {
                 let refusal = ContractRefusal::read(&reason);
                 // Some clients leave out the reason.
@@ -153,7 +153,7 @@ impl Chain {
         let costs = self.costs((&cluster, &snapshot), stake.total).await?;
         let value = costs.deposit_for(coverage.days);
         let action = OwnerAction::Register(validators);
-        let transaction = self.network.transaction(action, (&cluster, &snapshot), value);
+        let transaction = Contracts::of(&self.network).transaction(action, (&cluster, &snapshot), value);
         let lacks_ether = match self.call(&transaction).await {
             Ok(CallOutcome::Returned(_)) => false,
             Ok(CallOutcome::Reverted(reason)) => return Err(ContractRefusal::read(&reason).into()),
@@ -184,7 +184,7 @@ impl Chain {
         if cluster.1.validators == 0 {
             return Ok(0);
         }
-        let stake = self.answer(&self.network.effective_balance(cluster)).await?;
+        let stake = self.answer(&Contracts::of(&self.network).effective_balance(cluster)).await?;
         u64::try_from(stake).map_err(|_| ChainError::NoAnswer)
     }
 
@@ -196,20 +196,20 @@ impl Chain {
     ) -> Result<Funding, ChainError> {
         let network = self.network;
         let (id, snapshot) = cluster;
-        let mut fees = self.answer(&network.network_fee()).await?;
+        let mut fees = self.answer(&Contracts::of(&network).network_fee()).await?;
         for operator in id.operators.ids() {
-            fees = fees.saturating_add(self.answer(&network.operator(*operator)).await?.fee);
+            fees = fees.saturating_add(self.answer(&Contracts::of(&network).operator(*operator)).await?.fee);
         }
         let balance = if snapshot.validators > 0 {
-            self.answer(&network.balance(cluster, Currency::Eth)).await?
+            self.answer(&Contracts::of(&network).balance(cluster, Currency::Eth)).await?
         } else {
             snapshot.balance
         };
         let funding = Funding {
             balance,
             burn_rate: 0,
-            minimum_collateral: self.answer(&network.minimum_collateral(Currency::Eth)).await?,
-            threshold_blocks: self.answer(&network.threshold_blocks(Currency::Eth)).await?,
+            minimum_collateral: self.answer(&Contracts::of(&network).minimum_collateral(Currency::Eth)).await?,
+            threshold_blocks: self.answer(&Contracts::of(&network).threshold_blocks(Currency::Eth)).await?,
         };
         Ok(Costs { fees, stake: stake.into() }.applied_to(funding))
     }

@@ -5,13 +5,13 @@ use std::str::FromStr;
 
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{
-    ClusterSnapshot, CopiedShares, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
+    ClusterSnapshot, Contracts, CopiedShares, Currency, Funding, IgnoredBecause, OperatorFacts, Registration,
     RegistrationProblem, SsvClusterId, USUAL_DAYS, ether,
 };
-use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey, OwnerAddress, OwnerNonce};
+use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey};
 use hearth_text::text;
 use hearth_types::typed::{AddressError, bare};
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
 use super::stake::{Members, StakeSources, Stakes};
@@ -122,7 +122,7 @@ pub fn operators(
         }
         let mut reports = Vec::with_capacity(shown.len());
         for (operator, validators) in shown {
-            let facts = chain.answer(&chain.network.operator(operator)).await?;
+            let facts = chain.answer(&Contracts::of(&chain.network).operator(operator)).await?;
             reports.push(OperatorReport { operator, facts, validators });
         }
         Ok(reports)
@@ -295,9 +295,11 @@ impl Chain {
     ) -> Result<(Currency, u128), ChainError> {
         let network = self.network;
         // The contract refuses the question for a cluster with the other currency.
-        Ok(match self.try_answer(&network.balance(cluster, Currency::Eth)).await? {
+        Ok(match self.try_answer(&Contracts::of(&network).balance(cluster, Currency::Eth)).await? {
             Some(balance) => (Currency::Eth, balance),
-            None => (Currency::Ssv, self.answer(&network.balance(cluster, Currency::Ssv)).await?),
+            None => {
+                (Currency::Ssv, self.answer(&Contracts::of(&network).balance(cluster, Currency::Ssv)).await?)
+            }
         })
     }
 
@@ -309,9 +311,9 @@ impl Chain {
         let (currency, balance) = self.balance(cluster).await?;
         let funding = Funding {
             balance,
-            burn_rate: self.answer(&network.burn_rate(cluster, currency)).await?,
-            minimum_collateral: self.answer(&network.minimum_collateral(currency)).await?,
-            threshold_blocks: self.answer(&network.threshold_blocks(currency)).await?,
+            burn_rate: self.answer(&Contracts::of(&network).burn_rate(cluster, currency)).await?,
+            minimum_collateral: self.answer(&Contracts::of(&network).minimum_collateral(currency)).await?,
+            threshold_blocks: self.answer(&Contracts::of(&network).threshold_blocks(currency)).await?,
         };
         Ok((currency, funding))
     }

@@ -8,10 +8,9 @@ use std::fmt;
 use std::path::Path;
 
 use hearth_files::read;
-use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{SsvNetwork, ValidatorPubkey};
 use serde::Deserialize;
 
 use super::duties::{DutiesError, connect};

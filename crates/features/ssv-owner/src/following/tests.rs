@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use hearth_home::folder::LOCK;
-use hearth_ssv::contract::{ClusterSnapshot, OwnerAction, SsvClusterId};
+use hearth_ssv::contract::{ClusterSnapshot, Contracts, OwnerAction, SsvClusterId};
 use hearth_types::ContractCall;
 
 use super::*;
@@ -32,7 +32,7 @@ fn transaction(
     value: u128,
 ) -> ContractCall {
     let cluster = SsvClusterId { owner: owner(), operators: shares.operators().set().clone() };
-    network().transaction(action, (&cluster, &snapshot), value)
+    Contracts::of(&network()).transaction(action, (&cluster, &snapshot), value)
 }
 
 /// Days that the first cluster lasts.

@@ -93,7 +93,7 @@ impl From<HandoverError> for Failure {
 
 #[cfg(test)]
 mod tests {
-    use hearth_ssv::OwnerNonce;
+    use hearth_types::OwnerNonce;
 
     use super::*;
 

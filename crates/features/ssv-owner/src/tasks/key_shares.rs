@@ -8,21 +8,19 @@ use hearth_api::ssv::{
     SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvServer, SsvShares, SsvStep, SsvTerms, SsvValidator,
 };
 use hearth_beacon::block_on;
-use hearth_cluster::Networks;
 use hearth_home::clock;
 use hearth_runtime::{absolute, sentence};
 use hearth_ssv::OperatorId;
 use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
 use hearth_types::typed::PayeeAddress;
+use hearth_types::{Networks, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::failure::Failure;
 use super::worker::{Worker, numbers};
 use crate::commands::{
-    EarlierHistory, Handover, KeyShares, NewDeposit, Operators, OwnerAddress, OwnerNonce, Registration,
-    SsvError, Terms, check_handover, check_output, check_terms, folder_of_all, look_up, parse_operators,
-    save_ceremony,
+    EarlierHistory, Handover, KeyShares, NewDeposit, Operators, Registration, SsvError, Terms, check_handover,
+    check_output, check_terms, folder_of_all, look_up, parse_operators, save_ceremony,
 };
 use crate::splitter::KeySplitter;
 

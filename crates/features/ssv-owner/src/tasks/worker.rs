@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{SsvFailure, SsvStep, SsvTask};
 use hearth_ssv::OperatorId;
-use hearth_ssv::contract::SsvNetwork;
 use hearth_text::text;
+use hearth_types::SsvNetwork;
 
 use super::failure::Failure;
 use super::{Done, Resources, State, kind_of, lock};

@@ -14,15 +14,16 @@ use hearth_crypto::SecretKey;
 use hearth_home::clock;
 use hearth_ssv::contract::ClusterSnapshot;
 use hearth_ssv_owner::commands::{
-    KeyShares, KeysharesFile, Operators, OwnerAddress, OwnerNonce, Registration, parse_operator, split_for_ssv,
+    KeyShares, KeysharesFile, Operators, Registration, parse_operator, split_for_ssv,
 };
-use hearth_types::{BlockRef, ContractCall, ContractLog, ExecutionAddress, ValidatorPubkey};
-use serde_json::{Value, json};
-
+use hearth_types::{
+    BlockRef, ContractCall, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey,
+};
 use logs::{
     LIQUIDATED, Part, VALIDATOR_ADDED, VALIDATOR_REMOVED, block, cluster_changed, encode, network,
     operator_added, operator_removed, place, validator_added, validator_removed,
 };
+use serde_json::{Value, json};
 
 pub(crate) const OWNER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 pub(crate) const IDS: [u64; 4] = [12, 220, 221, 223];

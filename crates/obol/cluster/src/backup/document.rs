@@ -7,12 +7,12 @@ use hearth_crypto::k1::NodeKey;
 use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
-use hearth_obol::cluster::{Networks, UsableLock};
+use hearth_obol::cluster::UsableLock;
 use hearth_signer::Progress;
 use hearth_signer::folder::{EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError};
 use hearth_signer::identity::{self, IdentityError};
 use hearth_signer::keystore::Password;
-use hearth_types::OperatorIndex;
+use hearth_types::{Networks, OperatorIndex};
 use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, Zeroizing};
 

@@ -1,9 +1,8 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use hearth_obol::cluster::Networks;
 use hearth_testkit::chain_spec;
-use hearth_types::ForkName;
+use hearth_types::{ForkName, Networks};
 use rusqlite::Connection;
 
 use super::*;

@@ -2,8 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use hearth_ssv::contract::SsvNetwork;
-use hearth_types::{ExecutionAddress, ForkVersion};
+use hearth_types::{ExecutionAddress, ForkVersion, SsvNetwork};
 use serde::Deserialize;
 
 use super::values;

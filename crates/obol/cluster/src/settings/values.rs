@@ -6,9 +6,8 @@ use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
 use hearth_api::secret::Secret;
-use hearth_ssv::OwnerAddress;
-use hearth_types::ValidatorPubkey;
 use hearth_types::typed::{bare, items};
+use hearth_types::{OwnerAddress, ValidatorPubkey};
 use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};
 use toml::de::DeTable;
 

@@ -3,15 +3,13 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use hearth_cluster::StakePlan;
 use hearth_cluster::settings::Settings;
-use hearth_cluster::{ClusterMember, RegistrationFile};
+use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan};
 use hearth_duties::PartialSet;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::Services;
-use hearth_ssv::contract::SsvNetwork;
 use hearth_ssv_owner::commands::ssv_network;
-use hearth_types::operators_needed;
+use hearth_types::{SsvNetwork, operators_needed};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 

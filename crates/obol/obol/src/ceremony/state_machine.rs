@@ -20,23 +20,21 @@ use hearth_crypto::SecretKey;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_dkg::frost::{FrostParams, Round2Broadcast, RoundOne, RoundTwo};
 use hearth_dkg::pedersen::reshare::Exposure;
-use hearth_types::{LockHash, OperatorIndex, Root};
+use hearth_types::{LockHash, Networks, OperatorIndex, Root};
 use rand::CryptoRng;
 use zeroize::Zeroizing;
 
-use super::Release;
 use super::drafts::Drafts;
 use super::exchange::BroadcastExchange;
 use super::failure::{Failure, Reason, of_abort};
-use super::frost;
-use super::pedersen;
 use super::runs::{FailureCause, KeyRuns};
 use super::setup::{Setup, Split};
 use super::signatures::{self, Purpose};
 use super::signer::{BroadcastContent, BroadcastSigner, SignedBroadcast};
 use super::sync::{Report, Steps, SyncRejection, has_definition, versions_agree};
+use super::{Release, frost, pedersen};
 use crate::change::{ChangeMember, ChangePlan, Role};
-use crate::cluster::{Definition, DepositFile, Networks, VerifiedLock};
+use crate::cluster::{Definition, DepositFile, VerifiedLock};
 
 /// Action for the caller.
 pub enum Output {

@@ -6,14 +6,14 @@ use hearth_crypto::PublicKey;
 use hearth_crypto::batch::all_interpolate;
 use hearth_crypto::k1::NodePublicKey;
 use hearth_dkg::pedersen::reshare::{InvalidParams, OldKey, Params};
-use hearth_types::{OperatorIndex, Quorum, Root, Threshold};
+use hearth_types::{Networks, OperatorIndex, Quorum, Root, Threshold};
 use sha2::{Digest as _, Sha256};
 
 use super::refusal::ChangeRefusal;
 use super::{Change, ChangeEffect, NewValidators, Removal};
 use crate::cluster::{
-    Addresses, Creator, Definition, MATCHING_WORDS, MAX_VALIDATORS, Networks, OperatorEntry, PlanError,
-    Unhashable, UsableLock, Version, matching_words, network_of_definition, new_addresses, threshold_warning,
+    Addresses, Creator, Definition, MATCHING_WORDS, MAX_VALIDATORS, OperatorEntry, PlanError, Unhashable,
+    UsableLock, Version, matching_words, network_of_definition, new_addresses, threshold_warning,
 };
 use crate::enr::Enr;
 

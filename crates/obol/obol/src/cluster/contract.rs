@@ -1,54 +1,42 @@
 //! Signatures of contract wallets such as a Safe: the call that asks the account, and the meaning of its
 //! answer. The caller sends the call to the execution client and passes accepted signatures to
-//! [`super::Networks::accepting`].
+//! [`hearth_types::Networks::accepting`].
 //!
 //! Source: obol-cluster.md 4.5; EIP-1271.
 
-use hearth_types::ExecutionAddress;
+use hearth_types::ContractSignature;
 
 /// Function selector of the call, and the start of a positive answer.
 const MAGIC: [u8; 4] = [0x16, 0x26, 0xba, 0x7e];
 /// Bytes of a word in the contract ABI.
 const WORD: usize = 32;
 
-/// Signature that was not made with its account's key. Only the account's contract can tell whether it is
-/// valid.
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub struct ContractSignature {
-    /// Account that should have signed.
-    pub account: ExecutionAddress,
-    /// Signed digest.
-    pub digest: [u8; 32],
-    /// The signature: 65 bytes for each signer of the wallet.
-    pub signature: Vec<u8>,
+/// Data of the call `isValidSignature(bytes32, bytes)` to the account.
+pub fn signature_call(question: &ContractSignature) -> Vec<u8> {
+    let word = |number: usize| {
+        let mut word = [0; WORD];
+        word.iter_mut().rev().zip(number.to_le_bytes()).for_each(|(to, from)| *to = from);
+        word
+    };
+    let mut data = MAGIC.to_vec();
+    data.extend_from_slice(&question.digest);
+    // The bytes start after the two words of the head.
+    data.extend_from_slice(&word(2 * WORD));
+    data.extend_from_slice(&word(question.signature.len()));
+    data.extend_from_slice(&question.signature);
+    data.resize(data.len() + question.signature.len().next_multiple_of(WORD) - question.signature.len(), 0);
+    data
 }
 
-impl ContractSignature {
-    /// Data of the call `isValidSignature(bytes32, bytes)` to the account.
-    pub fn call_data(&self) -> Vec<u8> {
-        let word = |number: usize| {
-            let mut word = [0; WORD];
-            word.iter_mut().rev().zip(number.to_le_bytes()).for_each(|(to, from)| *to = from);
-            word
-        };
-        let mut data = MAGIC.to_vec();
-        data.extend_from_slice(&self.digest);
-        // The bytes start after the two words of the head.
-        data.extend_from_slice(&word(2 * WORD));
-        data.extend_from_slice(&word(self.signature.len()));
-        data.extend_from_slice(&self.signature);
-        data.resize(data.len() + self.signature.len().next_multiple_of(WORD) - self.signature.len(), 0);
-        data
-    }
-
-    /// Whether the returned data means that the account accepts the signature. A reverted call returns nothing.
-    pub fn is_accepted(returned: &[u8]) -> bool {
-        returned.len() >= WORD && returned.starts_with(&MAGIC)
-    }
+/// Whether the returned data means that the account accepts the signature. A reverted call returns nothing.
+pub fn is_signature_accepted(returned: &[u8]) -> bool {
+    returned.len() >= WORD && returned.starts_with(&MAGIC)
 }
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::ExecutionAddress;
+
     use super::*;
 
     #[test]
@@ -68,7 +56,7 @@ mod tests {
                 "ab".repeat(bytes),
                 "00".repeat(padded - bytes)
             );
-            assert_eq!(hex::encode(question.call_data()), expected, "{bytes} bytes");
+            assert_eq!(hex::encode(signature_call(&question)), expected, "{bytes} bytes");
         }
     }
 
@@ -93,7 +81,7 @@ mod tests {
             ),
             ("refusal", word(&[0xff, 0xff, 0xff, 0xff]), false),
         ] {
-            assert_eq!(ContractSignature::is_accepted(&returned), accepted, "{name}");
+            assert_eq!(is_signature_accepted(&returned), accepted, "{name}");
         }
     }
 }

@@ -7,14 +7,13 @@ use std::collections::BTreeSet;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_crypto::threshold::split;
 use hearth_crypto::{SecretKey, Signature};
-use hearth_types::{Network, SigningRoot, Threshold};
+use hearth_types::{Network, Networks, SigningRoot, Threshold};
 use rand::CryptoRng;
 use rayon::prelude::*;
 
 use super::deposit::{DepositFile, files_of_signed};
 use super::finding::{Check, Finding, Outcome, VerifyError};
 use super::model::{Creator, Definition, Deposit, DistributedValidator, Lock, OperatorEntry, Registration};
-use super::network::Networks;
 use super::plan::{Plan, PlanError, check_checksums, operator_count};
 use super::unsigned::{deposit_root, registration_root, unsigned};
 use super::usable::VerifiedLock;

@@ -13,7 +13,7 @@
 //! usable        locks that a node can use
 //! plan, deal    creation of a cluster by a trusted dealer
 //! deposit, registration    messages that validators sign before they start
-//! network, threshold, version   constants and rules
+//! threshold, version            constants and rules
 //! words         words that operators compare
 //! key_lock      lock file of a node key
 //! overrides     later fee recipients of Charon clusters
@@ -32,7 +32,6 @@ mod hash;
 mod key_lock;
 mod merkle;
 mod model;
-mod network;
 mod obol_api;
 mod obol_reply;
 mod obol_request;
@@ -53,7 +52,7 @@ mod wallet;
 mod words;
 mod write;
 
-pub use contract::ContractSignature;
+pub use contract::{is_signature_accepted, signature_call};
 pub use deal::{NewCluster, deal, deal_definition};
 pub use deposit::{
     AmountError, DepositFile, DepositFileError, amounts_to_sign, check_amounts, deposit_files, file_name,
@@ -67,7 +66,6 @@ pub use merkle::Oversize;
 pub use model::{
     Addresses, Creator, Definition, Deposit, DistributedValidator, Lock, OperatorEntry, Registration,
 };
-pub use network::Networks;
 pub use obol_api::{PartialExit, exit_access_root, partial_exits_root, test_result_root};
 pub use obol_reply::{Collected, read_collected_deposits, read_collected_exit, read_collected_registrations};
 pub use obol_request::{ObolRequest, ObolUser};

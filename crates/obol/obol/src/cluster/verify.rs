@@ -11,7 +11,7 @@ use hearth_crypto::threshold::recombine_public;
 use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::ClusterValidator;
 use hearth_types::{
-    ExecutionAddress, ForkVersion, Network, OperatorIndex, ShareIndex, SignatureBytes, SignedObject,
+    ExecutionAddress, ForkVersion, Network, Networks, OperatorIndex, ShareIndex, SignatureBytes, SignedObject,
     SigningRoot, Threshold, ValidatorPubkey, ValidatorRegistration,
 };
 use rayon::prelude::*;
@@ -19,7 +19,6 @@ use rayon::prelude::*;
 use super::deposit::withdrawal_credentials;
 use super::finding::{Check, Finding, Outcome, Problem, VerifyError};
 use super::model::{Definition, DistributedValidator, Lock, Registration};
-use super::network::Networks;
 use super::plan::{AddressError, parse_address, payee_on};
 use super::threshold::threshold_warning;
 use super::usable::{AcceptedUnverified, Unusable, UsableLock, VerifiedLock};
@@ -51,7 +50,7 @@ impl Definition {
     /// First address in the definition at which money would be lost. It has an invalid checksum, or it is the
     /// zero address on a network with real money.
     pub fn payee_problem(&self, networks: &Networks) -> Option<Problem> {
-        let holds_real_money = networks.of(self).is_some_and(Network::holds_real_money);
+        let holds_real_money = self.network_in(networks).is_some_and(Network::holds_real_money);
         let mut seen = BTreeSet::new();
         let validators = (0..self.validators.len().max(1)).filter_map(|at| Some((at, self.addresses_of(at)?)));
         let named = validators.flat_map(|(validator, addresses)| {
@@ -114,16 +113,16 @@ fn finding(check: Check, result: Result<(), Problem>) -> Finding {
 
 /// Network of a definition.
 pub(super) fn network_of<'a>(plan: &Definition, networks: &'a Networks) -> Result<&'a Network, Problem> {
-    networks.of(plan).ok_or_else(|| {
+    plan.network_in(networks).ok_or_else(|| {
         let shown = plan.fork_version.get(..8).unwrap_or(&plan.fork_version);
         Problem::UnknownNetwork(hex::encode(shown))
     })
 }
 
-impl Networks {
-    /// Network of a definition, if it is known.
-    pub fn of(&self, plan: &Definition) -> Option<&Network> {
-        self.by_fork_version(fork_version(plan)?)
+impl Definition {
+    /// Its network, if that is one of these.
+    pub fn network_in<'a>(&self, networks: &'a Networks) -> Option<&'a Network> {
+        networks.by_fork_version(fork_version(self)?)
     }
 }
 

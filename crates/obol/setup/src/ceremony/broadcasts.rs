@@ -105,9 +105,10 @@ mod tests {
     use hearth_obol::ceremony::broadcast::{Content, Topic, encode_request};
     use hearth_obol::ceremony::signatures::encode_node_signature;
     use hearth_obol::ceremony::{Ceremony, Release};
-    use hearth_obol::cluster::{DkgAlgorithm, Networks, Plan};
+    use hearth_obol::cluster::{DkgAlgorithm, Plan};
     use hearth_obol::enr::Enr;
     use hearth_p2p::{Host, HostConfig, Pattern, PeerConfig, Protocol};
+    use hearth_types::Networks;
 
     use super::*;
 

@@ -11,11 +11,11 @@ use hearth_crypto::k1::NodePublicKey;
 use hearth_home::clock;
 use hearth_home::folder::cluster_folders;
 use hearth_lobby::{ClusterTerms, MAX_OPERATORS, MAX_SPLIT, NAME_BYTES, SplitTerms};
-use hearth_obol::cluster::{Networks, payee_on};
+use hearth_obol::cluster::payee_on;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};
 use hearth_text::text;
-use hearth_types::is_public_address;
 use hearth_types::typed::{AddressError, PayeeAddress, bare};
+use hearth_types::{Networks, is_public_address};
 
 use super::reach::KeptPort;
 use super::usual_relays;

@@ -189,7 +189,7 @@ impl Lobby {
                 (Some(of_terms(&participant.invite().terms)?), participant.status().last_ceremony)
             }
             Side::Named(named) => {
-                (named.definition().and_then(|definition| networks.of(definition)).cloned(), 0)
+                (named.definition().and_then(|definition| definition.network_in(&networks)).cloned(), 0)
             }
         };
         let change = side.changed().map(|cluster| ChangeTask::new(cluster, &key));

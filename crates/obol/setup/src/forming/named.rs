@@ -139,7 +139,7 @@ pub(super) fn examine(
     if let (Err(error), false) = (definition.verify(&networks), options.no_verify) {
         return Err(because(text!("definition.invalid"), &error));
     }
-    let network = networks.of(&definition).cloned().ok_or_else(super::lobby::unknown_network)?;
+    let network = definition.network_in(&networks).cloned().ok_or_else(super::lobby::unknown_network)?;
     let operators = u8::try_from(definition.operators.len()).unwrap_or(u8::MAX);
     if let Some(weak) = obstacle(Some(&network), operators, definition.threshold) {
         return Err(because(text!("definition.weakThreshold"), &weak));

@@ -2,9 +2,10 @@
 
 use hearth_api::error::UiError;
 use hearth_api::forming::{BeginCeremonyRequest, Forming};
-use hearth_cluster::{Networks, OldHistory};
+use hearth_cluster::OldHistory;
 use hearth_runtime::{absolute, sentence};
 use hearth_text::text;
+use hearth_types::Networks;
 
 use super::lobby::unknown_network;
 

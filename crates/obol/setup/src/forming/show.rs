@@ -5,8 +5,8 @@ use hearth_api::forming::{
     SeatCheckKind,
 };
 use hearth_lobby::{Check, CheckKind, ClusterTerms, Kind, NAME_BYTES, SeatState, SplitTerms};
-use hearth_obol::cluster::{Networks, weak_threshold};
-use hearth_types::{Network, Threshold, ValidatorPubkey};
+use hearth_obol::cluster::weak_threshold;
+use hearth_types::{Network, Networks, Threshold, ValidatorPubkey};
 use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;

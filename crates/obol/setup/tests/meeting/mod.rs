@@ -13,14 +13,14 @@ use std::time::Duration;
 
 use hearth_cluster::settings::Settings;
 use hearth_cluster::{
-    Change, ClusterOptions, Creation, Keys, Networks, VerifyOptions, create_cluster, create_definition,
-    create_identity, plan_change, read_definition, read_identity,
+    Change, ClusterOptions, Creation, Keys, VerifyOptions, create_cluster, create_definition, create_identity,
+    plan_change, read_definition, read_identity,
 };
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{Definition, DkgAlgorithm};
 use hearth_setup::{CeremonyOptions, ChangeConfig, DkgConfig, Planned, Release};
-use hearth_types::{Approved, ForkVersion, OperatorIndex};
+use hearth_types::{Approved, ForkVersion, Networks, OperatorIndex};
 use tokio::sync::Semaphore;
 
 pub(crate) const RELEASE: Release = Release::V1_11;

@@ -8,11 +8,9 @@ use hearth_home::Installation;
 use hearth_p2p::peer_id_of;
 use hearth_ssv::contract::SimulatedEvents;
 use hearth_ssv::keyshares::{Registration, split_keys};
-use hearth_ssv::{
-    Operator, OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators, OwnerAddress, OwnerNonce,
-};
+use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
 use hearth_ssv_node::folder::{add_operator, network_key, operator_folder};
-use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress};
+use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce};
 
 use super::operator::node_folder;
 use super::{DemoError, system};

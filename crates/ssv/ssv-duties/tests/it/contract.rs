@@ -5,11 +5,9 @@ use std::collections::BTreeMap;
 use hearth_crypto::SecretKey;
 use hearth_crypto::threshold::{recombine_secret, split_at};
 use hearth_sim::chain::Chain;
-use hearth_ssv::contract::{NetworkState, SimulatedEvents, SsvNetwork};
-use hearth_ssv::{
-    EncryptedShare, OperatorId, OperatorSet, OperatorShare, OwnerAddress, OwnerNonce, SharesData,
-};
-use hearth_types::{BlockHash, BlockRef, Root, Slot, ValidatorPubkey};
+use hearth_ssv::contract::{NetworkState, SimulatedEvents};
+use hearth_ssv::{EncryptedShare, OperatorId, OperatorSet, OperatorShare, SharesData};
+use hearth_types::{BlockHash, BlockRef, OwnerAddress, OwnerNonce, Root, Slot, SsvNetwork, ValidatorPubkey};
 use rand_chacha::ChaCha8Rng;
 
 use crate::keys::{RECIPIENT, id, key, operator_set, owner};

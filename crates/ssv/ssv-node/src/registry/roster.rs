@@ -5,9 +5,9 @@ use std::path::Path;
 
 use hearth_signer_process::{HeldShare, HexBytes};
 use hearth_ssv::OperatorPublicKey;
-use hearth_ssv::contract::{LeftOutBecause, NetworkState, SsvNetwork};
+use hearth_ssv::contract::{LeftOutBecause, NetworkState};
 use hearth_ssv_duties::Committee;
-use hearth_types::{Epoch, ValidatorPubkey};
+use hearth_types::{Epoch, SsvNetwork, ValidatorPubkey};
 
 use super::store::Store;
 use crate::folder::REGISTRY;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hearth_ssv::OperatorPublicKey;
-use hearth_ssv::contract::{NetworkState, Row, SsvNetwork};
-use hearth_types::{BlockHash, BlockRef, Epoch, UnixMillis, ValidatorPubkey};
+use hearth_ssv::contract::{NetworkState, Row};
+use hearth_types::{BlockHash, BlockRef, Epoch, SsvNetwork, UnixMillis, ValidatorPubkey};
 use rusqlite::{Connection, OpenFlags, OptionalExtension, Result, params};
 
 /// `source`: the contract and the operator that the rows are for. `running`: first epoch of each key share.

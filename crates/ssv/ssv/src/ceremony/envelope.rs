@@ -5,6 +5,7 @@
 use std::fmt;
 
 use hearth_crypto::k1::{ethereum_address, keccak256, recover};
+use hearth_types::OwnerAddress;
 use rand::CryptoRng;
 use ssz::{Decode, Encode};
 use ssz_types::typenum::U128;
@@ -12,7 +13,6 @@ use ssz_types::typenum::U128;
 use super::messages::{Bytes, Combined, Identifier, Kind, SignedTransport, Transport, list};
 use super::violation::Rule;
 use crate::operator_key::OperatorPublicKey;
-use crate::owner::OwnerAddress;
 use crate::private_key::OperatorPrivateKey;
 
 /// Release that this implementation follows.

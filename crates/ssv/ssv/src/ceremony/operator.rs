@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use hearth_crypto::{Polynomial, SecretKey};
-use hearth_types::{ExecutionAddress, UnixMillis, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, OwnerAddress, UnixMillis, ValidatorPubkey};
 use rand::CryptoRng;
 use ssz::{Decode, Encode};
 
@@ -28,7 +28,6 @@ use super::run::{Messages, Run, SharedKey, exchange};
 use super::terms::{InvalidTerms, Terms};
 use crate::operator_key::OperatorPublicKey;
 use crate::operators::{OperatorId, OperatorSet, Operators};
-use crate::owner::OwnerAddress;
 use crate::private_key::OperatorPrivateKey;
 
 /// Time for the ceremony of one validator. Several validators take turns.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_files::NotText;
 use hearth_files::read::clean_json;
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, OwnerAddress, ValidatorPubkey};
 use rand::CryptoRng;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -17,7 +17,6 @@ use super::messages::{Bytes, Proof, SignedProof, list};
 use super::run::SharedKey;
 use super::violation::{Rule, Violation};
 use crate::operators::Operators;
-use crate::owner::OwnerAddress;
 use crate::private_key::OperatorPrivateKey;
 use crate::shares_data::EncryptedShare;
 

@@ -2,13 +2,13 @@
 
 use hearth_crypto::SecretKey;
 use hearth_types::{
-    DepositMessage, ExecutionAddress, ForkVersion, Gwei, SignatureBytes, SigningRoot, ValidatorPubkey,
+    DepositMessage, ExecutionAddress, ForkVersion, Gwei, OwnerAddress, OwnerNonce, SignatureBytes, SigningRoot,
+    ValidatorPubkey,
 };
 use ssz_types::typenum::U32;
 use thiserror::Error;
 
 use super::messages::{Bytes, list};
-use crate::owner::{OwnerAddress, OwnerNonce};
 
 const ETH: u64 = 1_000_000_000;
 /// Smallest and largest deposit of a ceremony.

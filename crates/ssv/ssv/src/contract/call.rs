@@ -5,7 +5,7 @@
 use hearth_types::{ContractCall, ExecutionAddress, ValidatorPubkey};
 
 use super::cluster::{ClusterSnapshot, SsvClusterId};
-use super::network::SsvNetwork;
+use super::contracts::Contracts;
 use crate::abi::{Value, encode, selector};
 use crate::keyshares::KeyShares;
 
@@ -30,7 +30,7 @@ pub enum OwnerAction<'a> {
     SetFeeRecipient(ExecutionAddress),
 }
 
-impl SsvNetwork {
+impl Contracts {
     /// Transaction for an action. `snapshot` must be the latest state of the cluster.
     pub fn transaction(
         &self,

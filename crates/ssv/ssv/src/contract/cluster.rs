@@ -1,10 +1,10 @@
 //! Account of an owner's validators with the same operators.
 
+use hearth_types::OwnerAddress;
 use serde::{Deserialize, Serialize};
 
 use crate::abi::{Encoded, Value};
 use crate::operators::{OperatorId, OperatorSet};
-use crate::owner::OwnerAddress;
 
 /// Validators of one owner with the same operators. The contract calls them a cluster, and pays their operators
 /// from one balance.

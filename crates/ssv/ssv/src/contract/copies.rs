@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::k1::keccak256;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{OwnerAddress, ValidatorPubkey};
 use thiserror::Error;
 
 use super::cluster::SsvClusterId;
@@ -18,7 +18,6 @@ use super::state::NetworkState;
 use super::tables::{Change, Published, RegisteredShares};
 use crate::keyshares::KeyShares;
 use crate::operators::OperatorId;
-use crate::owner::OwnerAddress;
 use crate::shares_data::SharesData;
 
 /// Validator with a key share that a registration of another validator has too.

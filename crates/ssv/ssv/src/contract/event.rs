@@ -4,12 +4,11 @@
 
 use std::sync::LazyLock;
 
-use hearth_types::{ContractLog, ExecutionAddress, LogTopic};
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic, OwnerAddress};
 
 use super::cluster::ClusterSnapshot;
 use crate::abi::{self, Encoded, Word};
 use crate::operators::OperatorId;
-use crate::owner::OwnerAddress;
 
 /// Event of a cluster, with the state after it.
 #[derive(Clone, Debug, Eq, PartialEq)]

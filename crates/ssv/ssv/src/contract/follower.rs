@@ -3,10 +3,9 @@
 //! The caller sends each [`Request`] and returns the response. An execution client is not trusted to be
 //! complete, in order or up to date.
 
-use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionBlock, UnixMillis};
+use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionBlock, SsvNetwork, UnixMillis};
 use thiserror::Error;
 
-use super::network::SsvNetwork;
 use super::rows::Row;
 use super::scope::EventFilter;
 use super::state::{NetworkState, TooManyEntries};

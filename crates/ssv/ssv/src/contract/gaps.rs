@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use hearth_types::SsvNetwork;
 use thiserror::Error;
 
-use super::network::SsvNetwork;
 use super::scope::Scope;
 use super::state::NetworkState;
 use crate::operators::OperatorId;

@@ -1,7 +1,7 @@
 //! Contract of SSV Network: its events, the state that they describe, and calls.
 //!
 //! ```text
-//! network       addresses of the contracts
+//! contracts     the two contracts of a network
 //! event         decoding logs
 //! cluster       account of an owner's validators with the same operators
 //! state         operators, owners, clusters and validators after a block, with undo
@@ -25,12 +25,12 @@
 mod bindings;
 mod call;
 mod cluster;
+mod contracts;
 mod copies;
 mod event;
 mod follower;
 mod funding;
 mod gaps;
-mod network;
 mod operator_call;
 mod registration;
 mod rows;
@@ -44,12 +44,12 @@ mod view;
 pub use bindings::LeftOutBecause;
 pub use call::OwnerAction;
 pub use cluster::{ClusterSnapshot, SsvClusterId};
+pub use contracts::Contracts;
 pub use copies::{CopiedShares, CopyRisk, FoundCopy};
 pub use event::{ClusterEvent, Event};
 pub use follower::{FollowError, Follower, Request, Response};
 pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, yearly};
 pub use gaps::Gap;
-pub use network::SsvNetwork;
 pub use operator_call::{FeeLimits, OperatorAction, fee_of_yearly};
 pub use registration::{Costs, RegistrationProblem, check_registration, check_terms, first_transaction};
 pub use rows::Row;

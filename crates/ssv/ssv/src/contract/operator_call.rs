@@ -4,8 +4,8 @@
 
 use hearth_types::{ContractCall, ExecutionAddress};
 
+use super::contracts::Contracts;
 use super::funding::yearly;
-use super::network::SsvNetwork;
 use super::view::View;
 use crate::abi::{Value, encode, selector};
 use crate::operator_key::OperatorPublicKey;
@@ -54,7 +54,7 @@ pub fn fee_of_yearly(wei: u128) -> u128 {
     wei / yearly(FEE_STEP) * FEE_STEP
 }
 
-impl SsvNetwork {
+impl Contracts {
     /// Transaction for an action, from the account that owns the operator.
     pub fn operator_transaction(&self, owner: ExecutionAddress, action: OperatorAction<'_>) -> ContractCall {
         let number = |operator: OperatorId| Value::amount(operator.get().into());
@@ -101,6 +101,8 @@ impl SsvNetwork {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::SsvNetwork;
+
     use super::*;
 
     #[test]
@@ -108,8 +110,8 @@ mod tests {
         let network = SsvNetwork::by_name("hoodi").unwrap();
         let id = OperatorId::new(7).unwrap();
         let friend = [ExecutionAddress::new([9; 20])];
-        let call = |action| hex::encode(network.operator_transaction(friend[0], action).data);
-        let FeeLimits { least, most } = network.fee_limits();
+        let call = |action| hex::encode(Contracts::of(&network).operator_transaction(friend[0], action).data);
+        let FeeLimits { least, most } = Contracts::of(&network).fee_limits();
         let word = |number: u64| format!("{number:064x}");
         let lists =
             [word(64), word(128), word(1), word(7), word(1), format!("{:0>64}", "09".repeat(20))].concat();
@@ -120,7 +122,7 @@ mod tests {
             (call(OperatorAction::AnnounceFee(id, 5)), format!("b317c35f{}{}", word(7), word(5))),
             (call(OperatorAction::ConfirmFee(id)), format!("8932cee0{}", word(7))),
             (call(OperatorAction::Withdraw(id)), format!("008108d5{}", word(7))),
-            (hex::encode(network.earnings(id).call.data), format!("6d0db0e4{}", word(7))),
+            (hex::encode(Contracts::of(&network).earnings(id).call.data), format!("6d0db0e4{}", word(7))),
             (hex::encode(least.call.data), "fd8bfb1c".into()),
             (hex::encode(most.call.data), "df02ef7f".into()),
         ] {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use hearth_crypto::k1::keccak256;
-use hearth_types::{Root, ValidatorPubkey};
+use hearth_types::{OwnerAddress, OwnerNonce, Root, ValidatorPubkey};
 use thiserror::Error;
 
 use super::cluster::SsvClusterId;
@@ -15,7 +15,6 @@ use super::state::NetworkState;
 use super::tables::{IgnoredBecause, Registration};
 use crate::keyshares::{self, KeyShares, KeysharesFile};
 use crate::operators::{OperatorId, Operators};
-use crate::owner::{OwnerAddress, OwnerNonce};
 
 /// Stake for which fees are stated, in ETH.
 const FEE_STAKE: u128 = 32;

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_types::{BlockRef, ExecutionAddress, ValidatorPubkey};
+use hearth_types::{BlockRef, ExecutionAddress, OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::{ClusterSnapshot, SsvClusterId};
-use super::network::SsvNetwork;
 use super::scope::Scope;
 use super::state::NetworkState;
 use super::tables::{
@@ -14,7 +13,6 @@ use super::tables::{
     Tables,
 };
 use crate::operators::{OperatorId, OperatorSet};
-use crate::owner::{OwnerAddress, OwnerNonce};
 
 /// Maximum size of a saved state. Each registration takes about 500 bytes.
 pub const MAX_STATE_BYTES: u64 = 256 << 20;

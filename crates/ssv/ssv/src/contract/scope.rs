@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use hearth_types::{ContractLog, LogTopic, ValidatorPubkey};
+use hearth_types::{ContractLog, LogTopic, OwnerAddress, ValidatorPubkey};
 
 use super::event::{Event, Subject};
 use crate::abi;
-use crate::owner::OwnerAddress;
 
 /// Part of the network that a state stores.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]

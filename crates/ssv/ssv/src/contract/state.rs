@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use hearth_crypto::k1::keccak256;
 use hearth_crypto::{PublicKey, Signature};
-use hearth_types::{BlockRef, ContractLog, ExecutionAddress, ValidatorPubkey};
+use hearth_types::{BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 use rayon::prelude::*;
 use thiserror::Error;
 
@@ -17,7 +17,6 @@ use super::tables::{
     Change, Count, IgnoredBecause, Owner, RegisteredOperator, RegisteredShares, Registration, Removal, Tables,
 };
 use crate::operators::OperatorId;
-use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::SharesData;
 
 /// Number of blocks that can be undone. The chain finalizes blocks after about 64 others.

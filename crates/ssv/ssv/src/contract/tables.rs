@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 
 use hearth_crypto::PublicKey;
 use hearth_crypto::k1::keccak256;
-use hearth_types::{ExecutionAddress, Root, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, Root, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::cluster::{ClusterSnapshot, SsvClusterId};
 use crate::keyshares::gives_key;
 use crate::operators::{OperatorId, OperatorSet};
-use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::SharesData;
 
 /// Operator that registered and has not left.

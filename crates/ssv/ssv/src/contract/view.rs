@@ -2,14 +2,13 @@
 //!
 //! Source: ssv-keyshares.md 5.2, 5.3.
 
-use hearth_types::{ContractCall, ExecutionAddress, UnixMillis, ValidatorPubkey};
+use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
 use super::cluster::{ClusterSnapshot, SsvClusterId};
-use super::network::SsvNetwork;
+use super::contracts::Contracts;
 use crate::abi::{Encoded, Value, address, encode, selector};
 use crate::operators::OperatorId;
-use crate::owner::OwnerAddress;
 
 /// Question to a contract, with the type of the answer.
 #[derive(Clone, Debug)]
@@ -75,7 +74,7 @@ pub struct AnnouncedFee {
     pub expires: UnixMillis,
 }
 
-impl SsvNetwork {
+impl Contracts {
     /// Version of the contract, such as `v2.0.0`.
     pub fn version(&self) -> View<String> {
         let call = view(self.contract, "getVersion()", &[]);

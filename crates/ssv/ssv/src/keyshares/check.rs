@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 
 use hearth_crypto::threshold::recombine_public;
 use hearth_crypto::{PublicKey, Signature};
+use hearth_types::OwnerAddress;
 
 use super::error::SharesError;
 use super::json::{Entry, digits};
 use super::{KeyShares, OperatorKeys};
 use crate::operators::{InvalidOperators, Operator, OperatorId, OperatorSet, Operators};
-use crate::owner::OwnerAddress;
 use crate::shares_data::SharesData;
 
 /// Checks an entry of a file. `keys` has all operator keys of the file.

@@ -3,12 +3,12 @@
 use hearth_crypto::InvalidPoint;
 use hearth_files::NotText;
 use hearth_types::typed::AddressError;
+use hearth_types::{OwnerAddress, OwnerNonce};
 use thiserror::Error;
 
 use super::{MAX_BYTES, MAX_VALIDATORS};
 use crate::operator_key::InvalidOperatorKey;
 use crate::operators::{InvalidOperators, OperatorId};
-use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::SharesLength;
 
 /// Reason why a file cannot be registered.

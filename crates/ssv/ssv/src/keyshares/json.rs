@@ -1,7 +1,7 @@
 //! JSON form of the file: parser and writer.
 
 use hearth_files::read::clean_json;
-use hearth_types::UnixMillis;
+use hearth_types::{OwnerNonce, UnixMillis};
 use jiff::Timestamp;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
@@ -10,7 +10,6 @@ use zeroize::Zeroizing;
 use super::error::KeysharesError;
 use super::{KeyShares, MAX_BYTES};
 use crate::operators::OperatorId;
-use crate::owner::OwnerNonce;
 
 /// Version that is written.
 const VERSION: &str = "v1.2.0";

@@ -9,18 +9,16 @@ mod split;
 
 use std::collections::BTreeMap;
 
-use hearth_crypto::{PublicKey, SecretKey};
-use hearth_types::{UnixMillis, ValidatorPubkey};
-use rand::CryptoRng;
-use rayon::prelude::*;
-
 pub(crate) use check::gives_key;
 pub use error::{KeysharesError, OwnShareError, SharesError};
+use hearth_crypto::{PublicKey, SecretKey};
+use hearth_types::{OwnerAddress, OwnerNonce, UnixMillis, ValidatorPubkey};
+use rand::CryptoRng;
+use rayon::prelude::*;
 pub use split::{Registration, SplitError, split_keys};
 
 use crate::operator_key::{InvalidOperatorKey, OperatorPublicKey};
 use crate::operators::{OperatorId, Operators};
-use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::private_key::OperatorPrivateKey;
 use crate::shares_data::SharesData;
 

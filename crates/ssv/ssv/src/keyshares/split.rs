@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use hearth_crypto::SecretKey;
 use hearth_crypto::threshold::split_at;
+use hearth_types::{OwnerAddress, OwnerNonce};
 use rand::rngs::StdRng;
 use rand::{CryptoRng, SeedableRng as _};
 use rayon::prelude::*;
@@ -12,7 +13,6 @@ use thiserror::Error;
 
 use super::{KeyShares, KeysharesFile, MAX_VALIDATORS};
 use crate::operators::{OperatorId, Operators};
-use crate::owner::{OwnerAddress, OwnerNonce};
 use crate::shares_data::{OperatorShare, SharesData};
 
 /// Registration of several validators with the same operators.

@@ -4,7 +4,8 @@ use std::sync::LazyLock;
 
 use hearth_crypto::SecretKey;
 use hearth_ssv::keyshares::{Registration, split_keys};
-use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators, OwnerNonce};
+use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators};
+use hearth_types::OwnerNonce;
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 use serde_json::Value;

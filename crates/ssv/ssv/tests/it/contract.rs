@@ -1,14 +1,17 @@
 //! Events, state and calls of the contract.
 
+use hearth_ssv::KeyShares;
 use hearth_ssv::contract::{
-    AnnouncedFee, ClusterSnapshot, ContractRefusal, CopiedShares, CopyRisk, Currency, Event, IgnoredBecause,
-    NetworkState, OwnerAction, RegistrationProblem, SsvClusterId, SsvNetwork, check_registration, check_terms,
-    first_transaction,
+    AnnouncedFee, ClusterSnapshot, ContractRefusal, Contracts, CopiedShares, CopyRisk, Currency, Event,
+    IgnoredBecause, NetworkState, OwnerAction, RegistrationProblem, SsvClusterId, check_registration,
+    check_terms, first_transaction,
 };
 use hearth_ssv::keyshares::{Registration, split_keys};
-use hearth_ssv::{KeyShares, OwnerAddress, OwnerNonce};
 use hearth_testkit::vector_json;
-use hearth_types::{BlockRef, ContractLog, ExecutionAddress, LogTopic, UnixMillis, ValidatorPubkey};
+use hearth_types::{
+    BlockRef, ContractLog, ExecutionAddress, LogTopic, OwnerAddress, OwnerNonce, SsvNetwork, UnixMillis,
+    ValidatorPubkey,
+};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::Rng as _;
 use serde_json::Value;
@@ -442,26 +445,29 @@ fn calls_have_the_published_selectors() {
         (OwnerAction::SetFeeRecipient(ExecutionAddress::new([1; 20])), "dbcdc2cc"),
         (OwnerAction::Migrate, "36e87b12"),
     ] {
-        let call = network.transaction(action, cluster, 5);
+        let call = Contracts::of(&network).transaction(action, cluster, 5);
         assert_eq!(start(&call.data), expected, "{action:?}");
         assert_eq!((call.from, call.to, call.value_wei), (Some(*owner().account()), network.contract, 5));
     }
     let eth = Currency::Eth;
     for (call, expected) in [
-        (network.version().call, "0d8e6e2c"),
-        (network.operator(id(12)).call, "be3f058e"),
-        (network.announced_fee(id(12)).call, "03b3d436"),
-        (network.is_registered(&owner(), &keys[0]).call, "3e2ec160"),
-        (network.network_fee().call, "fc043830"),
-        (network.minimum_collateral(eth).call, "5ba3d62a"),
-        (network.threshold_blocks(eth).call, "9040f7c3"),
-        (network.balance(cluster, eth).call, "eb8ecfa7"),
-        (network.burn_rate(cluster, eth).call, "ca162e5e"),
-        (network.effective_balance(cluster).call, "8905bd7c"),
+        (Contracts::of(&network).version().call, "0d8e6e2c"),
+        (Contracts::of(&network).operator(id(12)).call, "be3f058e"),
+        (Contracts::of(&network).announced_fee(id(12)).call, "03b3d436"),
+        (Contracts::of(&network).is_registered(&owner(), &keys[0]).call, "3e2ec160"),
+        (Contracts::of(&network).network_fee().call, "fc043830"),
+        (Contracts::of(&network).minimum_collateral(eth).call, "5ba3d62a"),
+        (Contracts::of(&network).threshold_blocks(eth).call, "9040f7c3"),
+        (Contracts::of(&network).balance(cluster, eth).call, "eb8ecfa7"),
+        (Contracts::of(&network).burn_rate(cluster, eth).call, "ca162e5e"),
+        (Contracts::of(&network).effective_balance(cluster).call, "8905bd7c"),
     ] {
         assert_eq!(start(&call.data), expected);
     }
-    assert_ne!(network.balance(cluster, Currency::Ssv).call, network.balance(cluster, eth).call);
+    assert_ne!(
+        Contracts::of(&network).balance(cluster, Currency::Ssv).call,
+        Contracts::of(&network).balance(cluster, eth).call
+    );
 }
 
 #[test]
@@ -469,22 +475,23 @@ fn registration_repeats_the_state_of_the_cluster() {
     let shares = shares(1, 0);
     let of_owner = SsvClusterId { owner: owner(), operators: operators(4).set().clone() };
     let cluster = (&of_owner, &SNAPSHOT);
-    let call = network().transaction(OwnerAction::Register(std::slice::from_ref(&shares)), cluster, 0);
+    let call =
+        Contracts::of(&network()).transaction(OwnerAction::Register(std::slice::from_ref(&shares)), cluster, 0);
     let validator = shares.validator();
     let data = shares.data().to_bytes();
     let parts = [Part::Bytes(validator.as_bytes()), Part::Numbers(&IDS[..4]), Part::Bytes(&data)];
     let expected = encode(&parts.into_iter().chain(fields(&SNAPSHOT)).collect::<Vec<_>>());
     assert_eq!(call.data[4..], expected);
 
-    let balance = network().balance(cluster, Currency::Eth);
+    let balance = Contracts::of(&network()).balance(cluster, Currency::Eth);
     assert_eq!(balance.read(&encode(&[Part::Number(7), Part::Number(32)])), Some(7));
     assert_eq!(balance.read(&[]), None);
-    let facts = network().operator(id(12));
+    let facts = Contracts::of(&network()).operator(id(12));
     let words = [0xabcd, 1_000, 3, 0, 1, 1].map(Part::Number);
     let read = facts.read(&encode(&words)).unwrap();
     assert_eq!((read.fee, read.is_private, read.is_active), (1_000, true, true));
     let version = encode(&[Part::Bytes(b"v2.0.0")]);
-    assert_eq!(network().version().read(&version).as_deref(), Some("v2.0.0"));
+    assert_eq!(Contracts::of(&network()).version().read(&version).as_deref(), Some("v2.0.0"));
 }
 
 /// Source: ssv-keyshares.md 5.2.
@@ -504,7 +511,7 @@ fn announced_fee_is_read_in_every_known_form() {
         ("nothing", &[], None),
     ] {
         let answer: Vec<_> = words.iter().copied().map(Part::Number).collect();
-        assert_eq!(network().announced_fee(id(12)).read(&encode(&answer)), expected, "{name}");
+        assert_eq!(Contracts::of(&network()).announced_fee(id(12)).read(&encode(&answer)), expected, "{name}");
     }
 }
 

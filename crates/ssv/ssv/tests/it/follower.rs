@@ -1,10 +1,11 @@
 //! Reading events from execution clients with limits, delays and faults.
 
-use hearth_ssv::OwnerAddress;
 use hearth_ssv::contract::{
     ClusterSnapshot, EventFilter, FollowError, Follower, NetworkState, Request, Response,
 };
-use hearth_types::{BlockRef, ContractLog, ExecutionAddress, ExecutionBlock, UnixMillis, ValidatorPubkey};
+use hearth_types::{
+    BlockRef, ContractLog, ExecutionAddress, ExecutionBlock, OwnerAddress, UnixMillis, ValidatorPubkey,
+};
 
 use crate::logs::{
     LIQUIDATED, account, block, cluster_changed, network, operator_added, operator_removed, place,

@@ -4,9 +4,10 @@ use hearth_crypto::SecretKey;
 use hearth_keystore::{Cost, KeystoreError, Password};
 use hearth_ssv::{
     EncryptedShare, InvalidOperatorKey, InvalidOperatorSet, InvalidOperators, Operator, OperatorId,
-    OperatorPrivateKey, OperatorPublicKey, OperatorSet, Operators, OwnerAddress, OwnerNonce, SealedKeyError,
+    OperatorPrivateKey, OperatorPublicKey, OperatorSet, Operators, SealedKeyError,
 };
 use hearth_testkit::bytes;
+use hearth_types::{OwnerAddress, OwnerNonce};
 use proptest::prelude::*;
 use serde_json::Value;
 

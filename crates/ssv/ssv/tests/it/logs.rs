@@ -1,7 +1,7 @@
 //! Events of a contract on a test chain. The encoder is independent of the one in the crate.
 
-use hearth_ssv::contract::{ClusterSnapshot, SsvNetwork};
-use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress, LogTopic};
+use hearth_ssv::contract::ClusterSnapshot;
+use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress, LogTopic, SsvNetwork};
 
 /// Kinds of events. Source: ssv-network.md 2.1, ssv-keyshares.md 5.4.
 pub(crate) const OPERATOR_ADDED: &str = "0xd839f31c14bd632f424e307b36abff63ca33684f77f28e35dc13718ef338f7f4";

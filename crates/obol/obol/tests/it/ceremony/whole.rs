@@ -15,9 +15,9 @@ use hearth_obol::ceremony::pedersen::{
 use hearth_obol::ceremony::signatures::{Purpose, SignatureRejection, encode_node_signature, encode_partials};
 use hearth_obol::ceremony::sync::{Moment, Report, SyncRejection, sign_definition};
 use hearth_obol::ceremony::{Ceremony, CeremonyOutput, Failure, Message, Output, Reason, Release};
-use hearth_obol::cluster::{Definition, DkgAlgorithm, Lock, Networks, Plan, WalletMessage, new_uuid};
+use hearth_obol::cluster::{Definition, DkgAlgorithm, Lock, Plan, WalletMessage, new_uuid};
 use hearth_obol::enr::Enr;
-use hearth_types::{Gwei, OperatorIndex, SigningRoot, ValidatorPubkey};
+use hearth_types::{Gwei, Networks, OperatorIndex, SigningRoot, ValidatorPubkey};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha20Rng;
 

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hearth_obol::change::{Change, ChangePlan, ChangeRefusal, NewValidators, Removal, Role};
-use hearth_obol::cluster::{AddressError, Lock, Networks, Plan, PlanError, Version};
+use hearth_obol::cluster::{AddressError, Lock, Plan, PlanError, Version};
 use hearth_obol::enr::EnrError;
 use hearth_testkit::operator;
+use hearth_types::Networks;
 
 use super::Cluster;
 use crate::cluster::support::{ADDRESS, networks, own_locks, plan};

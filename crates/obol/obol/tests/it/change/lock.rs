@@ -3,9 +3,9 @@
 use hearth_crypto::PublicKey;
 use hearth_crypto::threshold::recombine_public;
 use hearth_obol::change::{Change, ChangePlan};
-use hearth_obol::cluster::{Lock, Networks, UsableLock};
+use hearth_obol::cluster::{Lock, UsableLock};
 use hearth_testkit::vector;
-use hearth_types::OperatorIndex;
+use hearth_types::{Networks, OperatorIndex};
 
 fn lock(name: &str) -> Option<UsableLock> {
     let json = vector(&format!("obol-dkg/changes/{name}.json"))?;

@@ -11,9 +11,8 @@ use hearth_obol::ceremony::pedersen::{
 use hearth_obol::ceremony::signatures::{SignatureRejection, encode_no_signature, encode_node_signature};
 use hearth_obol::ceremony::{Ceremony, Reason, Release};
 use hearth_obol::change::{Change, Removal};
-use hearth_obol::cluster::Networks;
 use hearth_testkit::operator;
-use hearth_types::Root;
+use hearth_types::{Networks, Root};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 

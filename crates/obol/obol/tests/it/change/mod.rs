@@ -15,8 +15,9 @@ use std::sync::Arc;
 use hearth_crypto::SecretKey;
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::change::{Change, ChangeMember, ChangePlan, ChangeRefusal};
-use hearth_obol::cluster::{DkgAlgorithm, Networks, Plan, UsableLock, deal};
+use hearth_obol::cluster::{DkgAlgorithm, Plan, UsableLock, deal};
 use hearth_obol::enr::Enr;
+use hearth_types::Networks;
 
 use crate::cluster::support::{node_keys, plan, rng, secrets};
 

@@ -18,9 +18,9 @@ use hearth_obol::ceremony::pedersen::{
 use hearth_obol::ceremony::sync::{Moment, Report, sign_definition};
 use hearth_obol::ceremony::{Ceremony, CeremonyOutput, Failure, Message, Output, Release};
 use hearth_obol::change::{Change, ChangePlan, NewValidators, Removal, Role};
-use hearth_obol::cluster::{DkgAlgorithm, Lock, Networks};
+use hearth_obol::cluster::{DkgAlgorithm, Lock};
 use hearth_testkit::{operator, seeds};
-use hearth_types::OperatorIndex;
+use hearth_types::{Networks, OperatorIndex};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha20Rng;
 

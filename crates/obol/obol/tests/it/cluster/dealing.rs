@@ -3,11 +3,11 @@
 use hearth_crypto::threshold::{recombine, recombine_secret};
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_obol::cluster::{
-    AddressError, Definition, DkgAlgorithm, Lock, Networks, OperatorEntry, Plan, PlanError, Version,
-    check_all_addresses, deal, deal_definition, new_uuid, read_deposit_file, timestamp_text,
+    AddressError, Definition, DkgAlgorithm, Lock, OperatorEntry, Plan, PlanError, Version, check_all_addresses,
+    deal, deal_definition, new_uuid, read_deposit_file, timestamp_text,
 };
 use hearth_obol::enr::Enr;
-use hearth_types::{Gwei, OperatorIndex, ShareIndex, SigningRoot, UnixMillis};
+use hearth_types::{Gwei, Networks, OperatorIndex, ShareIndex, SigningRoot, UnixMillis};
 use proptest::prelude::*;
 
 use crate::cluster::support::{ADDRESS, latest_lock, networks, node_keys, plan, rng, secrets};

@@ -2,10 +2,10 @@
 
 use hearth_crypto::{PublicKey, SecretKey, Signature};
 use hearth_obol::cluster::{
-    Deposit, DepositFileError, Lock, Networks, Registration, amounts_to_sign, check_amounts, deposit_files,
-    file_name, read_deposit_file, withdrawal_credentials,
+    Deposit, DepositFileError, Lock, Registration, amounts_to_sign, check_amounts, deposit_files, file_name,
+    read_deposit_file, withdrawal_credentials,
 };
-use hearth_types::{ForkVersion, Gwei, Network};
+use hearth_types::{ForkVersion, Gwei, Network, Networks};
 use serde_json::Value;
 
 use crate::cluster::support::{latest_lock, rows, vectors_in};

@@ -1,8 +1,8 @@
 //! Tests of networks, thresholds and wallet messages.
 
 use hearth_crypto::k1::{NodeKey, checksum_address, ethereum_address, recover};
-use hearth_obol::cluster::{Networks, WalletMessage};
-use hearth_types::{ForkVersion, Network, Threshold};
+use hearth_obol::cluster::WalletMessage;
+use hearth_types::{ForkVersion, Network, Networks, Threshold};
 use serde_json::json;
 
 use crate::cluster::support::rows;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use hearth_crypto::SecretKey;
 use hearth_crypto::k1::NodeKey;
-use hearth_obol::cluster::{DkgAlgorithm, Networks, Plan};
-use hearth_types::{ForkVersion, Network};
+use hearth_obol::cluster::{DkgAlgorithm, Plan};
+use hearth_types::{ForkVersion, Network, Networks};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 use serde_json::Value;

@@ -2,11 +2,10 @@
 
 use hearth_crypto::k1::NodeKey;
 use hearth_obol::cluster::{
-    Check, Definition, Finding, Lock, Networks, Outcome, Problem, Signatory, Unusable, VerifyError,
-    WalletProblem,
+    Check, Definition, Finding, Lock, Outcome, Problem, Signatory, Unusable, VerifyError, WalletProblem,
 };
 use hearth_obol::enr::Enr;
-use hearth_types::{LockHash, OperatorIndex};
+use hearth_types::{LockHash, Networks, OperatorIndex};
 use serde_json::{Value, json};
 
 use crate::cluster::support::{latest_lock, networks, own_locks, rows, vectors_in};

@@ -136,7 +136,7 @@ mod vectors {
             loop {
                 let byte = after[0];
                 length |= usize::from(byte & 0x7f) << shift;
-                shift = shift + 7;
+                shift += 7;
                 after = &after[1..];
                 if byte < 0x80 {
                     break;

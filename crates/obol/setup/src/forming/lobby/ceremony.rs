@@ -238,7 +238,7 @@ mod tests {
         let record = |key: &NodeKey| Enr::create(key).text().to_owned();
         let mut organizer = Organizer::new(terms, (record(&sam), "Sam".into()), now, &mut rand::rng());
         let hoodi =
-            hearth_cluster::Networks::known().by_name("hoodi").unwrap().genesis_validators_root().unwrap();
+            hearth_types::Networks::known().by_name("hoodi").unwrap().genesis_validators_root().unwrap();
         organizer.history = Some(format!(
             r#"{{"metadata":{{"interchange_format_version":"5","genesis_validators_root":"{hoodi}"}},
             "data":[{{"pubkey":"{}","signed_blocks":[{{"slot":"9000000000"}}],"signed_attestations":[]}}]}}"#,

@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 
 use hearth_crypto::threshold::{recombine_public, split_at};
 use hearth_crypto::{PublicKey, SecretKey};
-use hearth_ssv::contract::{NetworkState, SimulatedEvents, SsvNetwork};
-use hearth_ssv::{
-    EncryptedShare, OperatorId, OperatorPrivateKey, OperatorSet, OperatorShare, OwnerAddress, OwnerNonce,
-    SharesData,
+use hearth_ssv::contract::{NetworkState, SimulatedEvents};
+use hearth_ssv::{EncryptedShare, OperatorId, OperatorPrivateKey, OperatorSet, OperatorShare, SharesData};
+use hearth_types::{
+    BlockHash, BlockRef, ContractLog, Epoch, ExecutionAddress, OwnerAddress, OwnerNonce, SsvNetwork,
+    ValidatorPubkey,
 };
-use hearth_types::{BlockHash, BlockRef, ContractLog, Epoch, ExecutionAddress, ValidatorPubkey};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use tempfile::TempDir;

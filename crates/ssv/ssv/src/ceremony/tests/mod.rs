@@ -14,14 +14,14 @@ use std::sync::LazyLock;
 use hearth_crypto::SecretKey;
 use hearth_crypto::k1::{NodeKey, ethereum_address};
 use hearth_crypto::threshold::recombine_secret;
-use hearth_types::{ForkVersion, Gwei, UnixMillis};
+use hearth_types::{ForkVersion, Gwei, OwnerAddress, OwnerNonce, UnixMillis};
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::SeedableRng as _;
 use serde_json::Value;
 
 use super::envelope::{Version, personal_hash};
 use super::*;
-use crate::{Operator, OperatorId, OperatorPrivateKey, Operators, OwnerAddress, OwnerNonce};
+use crate::{Operator, OperatorId, OperatorPrivateKey, Operators};
 
 static VECTORS: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_str(include_str!("../../../tests/vectors/operators.json")).unwrap());

@@ -1,12 +1,13 @@
-//! Account and nonce of a registration, and the message that binds key shares to them.
+//! Account and nonce of a registration in SSV Network, and the message that binds key shares to them.
 
 use std::fmt;
 use std::str::FromStr;
 
-use hearth_crypto::k1::keccak256;
-use hearth_types::typed::{AddressError, PayeeAddress, checksum_address};
-use hearth_types::{ExecutionAddress, SigningRoot};
 use serde::{Deserialize, Serialize};
+use sha3::{Digest as _, Keccak256};
+
+use crate::typed::{AddressError, PayeeAddress, checksum_address};
+use crate::{ExecutionAddress, SigningRoot};
 
 /// Account that registers validators in the contract. Never the zero address. Displayed with its checksum.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -36,7 +37,7 @@ impl OwnerAddress {
     ///
     /// Source: ssv-keyshares.md 4.2.
     pub fn message(&self, nonce: OwnerNonce) -> SigningRoot {
-        SigningRoot::new(keccak256(format!("{self}:{nonce}").as_bytes()))
+        SigningRoot::new(Keccak256::digest(format!("{self}:{nonce}")).into())
     }
 }
 

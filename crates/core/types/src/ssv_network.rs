@@ -1,6 +1,6 @@
-//! Networks and the addresses of their contracts.
+//! Chains on which SSV Network runs, and the addresses of its contracts.
 
-use hearth_types::ExecutionAddress;
+use crate::ExecutionAddress;
 
 /// Network whose contracts Hearth knows.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

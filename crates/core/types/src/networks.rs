@@ -4,9 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use hearth_types::{ForkVersion, Network};
-
-use super::contract::ContractSignature;
+use crate::{ExecutionAddress, ForkVersion, Network};
 
 /// Networks that clusters may use, and the signatures that contracts on them have accepted.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -36,7 +34,7 @@ impl Networks {
     }
 
     /// Whether the account's contract has accepted this signature.
-    pub(super) fn accepts(&self, signature: &ContractSignature) -> bool {
+    pub fn accepts(&self, signature: &ContractSignature) -> bool {
         self.accepted.contains(signature)
     }
 
@@ -67,4 +65,16 @@ impl From<Network> for Networks {
     fn from(network: Network) -> Self {
         Self { list: vec![network], accepted: BTreeSet::new() }
     }
+}
+
+/// Signature that was not made with its account's key. Only the account's contract can tell whether it is
+/// valid.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub struct ContractSignature {
+    /// Account that should have signed.
+    pub account: ExecutionAddress,
+    /// Signed digest.
+    pub digest: [u8; 32],
+    /// The signature: 65 bytes for each signer of the wallet.
+    pub signature: Vec<u8>,
 }

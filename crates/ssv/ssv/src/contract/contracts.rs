@@ -1,0 +1,17 @@
+//! The two contracts of a network.
+
+use hearth_types::{ExecutionAddress, SsvNetwork};
+
+/// Makes calls of the contracts of one network.
+#[derive(Clone, Copy, Debug)]
+pub struct Contracts {
+    pub(super) contract: ExecutionAddress,
+    pub(super) views: ExecutionAddress,
+}
+
+impl Contracts {
+    /// Contracts of this network.
+    pub const fn of(network: &SsvNetwork) -> Self {
+        Self { contract: network.contract, views: network.views }
+    }
+}
