@@ -51,7 +51,7 @@ use hearth_api::ssv_operator::SsvOperatorReply;
 use hearth_api::stake::{PrepareStakeReply, StakeReply, StakeView};
 use hearth_api::trends::TrendsReply;
 use hearth_api::view::NodeView;
-use hearth_cluster::settings::Settings;
+use hearth_settings::Settings;
 use hearth_tests::{output_text, run, workspace};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

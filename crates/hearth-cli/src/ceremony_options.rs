@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use hearth_cluster::settings::Settings;
+use hearth_settings::Settings;
 use hearth_setup::{CeremonyOptions, Release};
 use hearth_types::typed::items;
 use jiff::SignedDuration;

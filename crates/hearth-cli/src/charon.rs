@@ -8,7 +8,7 @@ use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
 use hearth_node::RunError;
-use hearth_setup::relay_learns;
+use hearth_settings::obol_relays::relay_learns;
 
 use crate::data_folder::{cluster_folder, imported_folder};
 use crate::given::path;

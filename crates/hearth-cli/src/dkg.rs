@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{DEFINITION, Definition, VerifyOptions, cluster_words, read_definition, withdrawals};
+use hearth_settings::Settings;
 use hearth_setup::{
     CEREMONY_FILE, CeremonyError, CeremonyOptions, DkgConfig, DkgResult, PlanView, Planned, StopSignals,
     run_ceremony, step_words,

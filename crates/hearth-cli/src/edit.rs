@@ -10,10 +10,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{Change, ChangePlan, NewValidators, Removal, Role, cluster_words, plan_change};
 use hearth_home::folder::{CLUSTERS, node_above};
 use hearth_node::RunError;
+use hearth_settings::Settings;
 use hearth_setup::{
     CeremonyError, ChangeConfig, DkgResult, Planned, StopSignals, peers_in_change, renewal_step_words,
     run_change, step_words,

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::{Args, Subcommand};
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{ActiveValidator, ExitOutcome, ExitSigner};
+use hearth_settings::Settings;
 use hearth_types::Approved;
 
 use crate::data_folder::data_folder;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use clap::Args;
 use hearth_api::settings::ChangeSettingsRequest;
-use hearth_cluster::settings::Settings;
-use hearth_setup::{OBOL_RELAYS, SettingsHandle, relay_learns};
+use hearth_settings::obol_relays::{OBOL_RELAYS, relay_learns};
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_types::typed::items;
 
 /// Options for relays.

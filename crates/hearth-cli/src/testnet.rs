@@ -1,7 +1,7 @@
 //! Options for your own test network.
 
 use clap::Args;
-use hearth_cluster::Testnet;
+use hearth_settings::Testnet;
 use hearth_types::ForkVersion;
 
 /// Description of a test network. All four options belong together.

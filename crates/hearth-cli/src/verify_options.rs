@@ -4,7 +4,7 @@ use std::path::Path;
 
 use clap::Args;
 use hearth_cluster::VerifyOptions;
-use hearth_cluster::settings::{Settings, testnet_described_in};
+use hearth_settings::{Settings, testnet_described_in};
 
 use crate::testnet::TestnetArguments;
 

@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use hearth_cluster::settings::Settings;
 use hearth_home::{Installation, RollbackMarkerFile};
 use hearth_keystore::Password;
+use hearth_settings::Settings;
 use hearth_signer_process::open_operator_key;
 use hearth_slashing::{Form, Gap, HistoryGap, SlashingDb};
 use hearth_ssv::contract::NetworkState;

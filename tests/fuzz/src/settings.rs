@@ -29,9 +29,10 @@ pub fn settings(input: &[u8]) {
         metrics: Some("127.0.0.1:3620".into()),
         ..ChangeSettingsRequest::default()
     };
-    if let Some(changed) = fuzz::change_settings(text, &change) {
+    if let Some(changed) = hearth_settings::fuzz::change_settings(text, &change) {
         let changed = changed.expect("the change is valid");
-        let again = fuzz::change_settings(&changed, &change).expect("changed settings are valid");
+        let again =
+            hearth_settings::fuzz::change_settings(&changed, &change).expect("changed settings are valid");
         assert_eq!(again.ok(), Some(changed), "the same change has another effect the second time");
     }
 }

@@ -10,11 +10,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use hearth_cluster::settings::Settings;
 use hearth_home::Installation;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::status::{StatusEvent, StatusSender};
-use hearth_setup::SettingsHandle;
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
 use hearth_status::{Publisher, SsvCopy};
 use hearth_text::text;

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use hearth_cluster::settings::Settings;
 use hearth_home::clock;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::metrics::SsvRunway;
 use hearth_monitor::status::{StatusEvent, StatusSender};
-use hearth_setup::SettingsHandle;
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
 use hearth_text::text;
 use hearth_types::{OwnerAddress, UnixMillis};

@@ -20,7 +20,7 @@ use hearth_api::ssv::{
     SsvWatched,
 };
 use hearth_home::Installation;
-use hearth_setup::SettingsHandle;
+use hearth_settings::SettingsHandle;
 use hearth_text::text;
 use hearth_types::SsvNetwork;
 use worker::Worker;
@@ -161,8 +161,8 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 mod tests {
     use hearth_api::secret::Secret;
     use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvTerms};
-    use hearth_cluster::settings::Settings;
     use hearth_crypto::SecretKey;
+    use hearth_settings::Settings;
     use hearth_signer::keystore::{Cost, Password, encrypt};
     use hearth_types::OwnerNonce;
 

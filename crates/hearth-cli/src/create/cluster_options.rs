@@ -3,7 +3,8 @@
 use anyhow::Context;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
-use hearth_cluster::{ClusterOptions, DkgAlgorithm, Testnet};
+use hearth_cluster::{ClusterOptions, DkgAlgorithm};
+use hearth_settings::Testnet;
 use hearth_types::typed::items;
 use hearth_types::{Network, Networks};
 

@@ -44,23 +44,13 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::Args;
-use hearth_api::client::Client;
-use hearth_api::error::UiError;
-use hearth_api::message::Role;
-use hearth_cluster::settings::Settings;
-use hearth_types::ValidatorPubkey;
-
-use crate::data_folder::data_folder;
-use crate::given::path;
-use crate::output;
-
 pub(crate) use alerts::{Arguments as AlertsArguments, run as alerts};
 pub(crate) use away::{Arguments as AwayArguments, run as away};
 pub(crate) use beacons::{Arguments as BeaconsArguments, run as beacons};
 pub(crate) use channels::{Arguments as ChannelsArguments, run as channels};
 pub(crate) use charter::{Arguments as CharterArguments, run as charter};
 pub(crate) use checks::{Arguments as ChecksArguments, run as checks};
+use clap::Args;
 pub(crate) use clients::{Arguments as ClientsArguments, run as clients};
 pub(crate) use deposit::{Arguments as DepositArguments, run as deposit};
 pub(crate) use diagnostics::{Arguments as DiagnosticsArguments, run as diagnostics};
@@ -69,6 +59,11 @@ pub(crate) use drill::{Command as DrillCommand, run as drill};
 pub(crate) use duties::{Arguments as DutiesArguments, run as duties};
 pub(crate) use exit::{Arguments as ExitArguments, run as exit};
 pub(crate) use fee_recipient::{Arguments as FeeRecipientArguments, run as fee_recipient};
+use hearth_api::client::Client;
+use hearth_api::error::UiError;
+use hearth_api::message::Role;
+use hearth_settings::Settings;
+use hearth_types::ValidatorPubkey;
 pub(crate) use keys::{Arguments as KeysArguments, run as keys};
 pub(crate) use lobby::{InviteArguments, JoinArguments, invite, join};
 pub(crate) use logs::{Arguments as LogsArguments, run as logs};
@@ -86,6 +81,10 @@ pub(crate) use update::{Arguments as UpdateArguments, run as update};
 pub(crate) use validators::{Arguments as ValidatorsArguments, run as validators};
 pub(crate) use watch::{Arguments as WatchArguments, run as watch};
 pub(crate) use words::now_ms;
+
+use crate::data_folder::data_folder;
+use crate::given::path;
+use crate::output;
 
 /// Options that select the node and the form of the answer.
 #[derive(Args)]

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Args;
-use hearth_cluster::settings::Settings;
+use hearth_settings::Settings;
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
     Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS, check_on_chain, check_terms,

@@ -12,6 +12,7 @@ mod document;
 use std::path::{Path, PathBuf};
 
 use age::secrecy::SecretString;
+use document::{CheckedDocument, Document, gather};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::secret::Secret;
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
@@ -27,9 +28,8 @@ use thiserror::Error;
 use zeroize::Zeroizing;
 
 use crate::cluster_folder::{OpenClusterError, store_identity};
+use crate::old_shares;
 use crate::verify::VerifyOptions;
-use crate::{old_shares, settings};
-use document::{CheckedDocument, Document, gather};
 
 /// Size limit of a backup. 3,000 validators need 6 MiB.
 const MAX_BYTES: u64 = 256 << 20;
@@ -179,7 +179,7 @@ pub fn restore(
         put(&folder.join(name), content.as_bytes(), if name == LOCK { 0o400 } else { 0o444 })?;
     }
     if let Some(settings) = &whole.document.settings {
-        put(&folder.join(settings::FILE_NAME), settings.as_bytes(), 0o600)?;
+        put(&folder.join(hearth_settings::FILE_NAME), settings.as_bytes(), 0o600)?;
     }
     let key = installation.sealing_key().map_err(OpenClusterError::from)?;
     let keystores = KeystoreFolder { folder: &folder.join(FOLDER_NAME), passwords: Passwords::Sealed(&key) };
@@ -343,12 +343,12 @@ mod tests {
 
     use hearth_home::folder::DataFolder;
     use hearth_obol::change::{Change, SwitchStep};
+    use hearth_settings::Settings;
     use hearth_signer::identity;
     use hearth_types::{Epoch, ForkVersion};
 
     use super::*;
     use crate::cluster_member::ClusterMember;
-    use crate::settings::Settings;
     use crate::{Creation, Keys, OldGeneration, PreviousCluster, create_cluster, plan_change};
 
     const PASSPHRASE: &str = "amber bridge candle meadow";

@@ -120,11 +120,11 @@ mod tests {
     use hearth_files::state::SWITCH_STEPS;
     use hearth_home::folder::CHANGES;
     use hearth_obol::change::SwitchStep;
+    use hearth_settings::Settings;
     use hearth_types::{Epoch, ForkVersion, OperatorIndex};
 
     use super::*;
     use crate::generation::PreviousCluster;
-    use crate::settings::Settings;
     use crate::{Creation, Keys, create_cluster, create_identity};
 
     #[test]
@@ -134,7 +134,7 @@ mod tests {
         let folders = create_cluster(&creation, Keys::Fresh(2), &mut |_, _| true).unwrap().folders;
         let newcomer = home.path().join("newcomer");
         let new = create_identity(&newcomer).unwrap().enr;
-        let options = Settings::load(&folders[0]).unwrap().verify_options();
+        let options = VerifyOptions::of(&Settings::load(&folders[0]).unwrap());
         let record = |folder: &Path| crate::read_identity(folder).unwrap().enr;
         let change = Change::ReplaceOperator { old: record(&folders[1]), new };
         let (plan, _warnings) = plan_change(&folders[0], &change, &options).unwrap();
@@ -159,7 +159,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let creation = Creation::for_tests(&home.path().join("c"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let folders = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders;
-        let options = Settings::load(&folders[0]).unwrap().verify_options();
+        let options = VerifyOptions::of(&Settings::load(&folders[0]).unwrap());
         let renew = |folder: &Path| plan_change(folder, &Change::RenewShares, &options);
         let plan = Arc::new(renew(&folders[0]).unwrap().0);
         let installation = Installation::at(home.path().join("state"));

@@ -15,6 +15,7 @@ use hearth_home::draft::{Draft, Unwritable, put, refuse_occupied};
 use hearth_home::folder::{CHANGED_MARK, LOCK, RESTORED, SIGNING_HISTORY};
 use hearth_obol::ceremony::CeremonyOutput;
 use hearth_obol::cluster::OVERRIDES_FILE;
+use hearth_settings::{Testnet, testnet_described_in};
 use hearth_signer::identity;
 use hearth_slashing::SlashingDb;
 use hearth_types::Network;
@@ -23,8 +24,6 @@ use crate::charon::{copy_files, is_deposit_file};
 use crate::copied_history::{HistoryError, copy_history};
 use crate::formed::{Keystores, SaveError, bytes_for, bytes_of, refuse_full, write_files};
 use crate::generation::{confirm, copy_decisions};
-use crate::settings::{self, testnet_described_in};
-use crate::testnet::Testnet;
 
 /// Folder for a changed cluster.
 #[derive(Clone, Debug)]
@@ -105,12 +104,12 @@ impl ChangedFolder {
         let key = identity::load(&old.join(identity::FILE_NAME))?;
         identity::store(&node.join(identity::FILE_NAME), &key, &mut rand::rng())?;
         let text = settings_text(old, network).map_err(|source| {
-            let path = old.join(settings::FILE_NAME);
+            let path = old.join(hearth_settings::FILE_NAME);
             SaveError::Unreadable { path, source }
         })?;
-        let text = settings::with_gas_limit_of(old, text);
+        let text = hearth_settings::with_gas_limit_of(old, text);
         if !text.is_empty() {
-            put(&node.join(settings::FILE_NAME), text.as_bytes(), 0o600)?;
+            put(&node.join(hearth_settings::FILE_NAME), text.as_bytes(), 0o600)?;
         }
         if let Some(numbers) = &self.numbers {
             copy_decisions(old, node, numbers)?;
@@ -121,7 +120,7 @@ impl ChangedFolder {
 
 /// Settings of the old folder, with the test network of the cluster.
 fn settings_text(old: &Path, network: &Network) -> io::Result<String> {
-    let text = match settings::read_text(old) {
+    let text = match hearth_settings::read_text(old) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
         read => read?,
     };
@@ -181,7 +180,7 @@ mod tests {
         let read = |folder: &Path, name: &str| fs::read(folder.join(name)).ok();
         assert_eq!(read(&new, LOCK).unwrap(), formed.lock_json.as_bytes());
         assert_ne!(read(&old, LOCK).unwrap(), formed.lock_json.as_bytes(), "the old cluster continues");
-        for name in kept.into_iter().chain([identity::FILE_NAME, settings::FILE_NAME]) {
+        for name in kept.into_iter().chain([identity::FILE_NAME, hearth_settings::FILE_NAME]) {
             assert_eq!(read(&new, name).expect(name), read(&old, name).unwrap(), "{name}");
         }
         let described = r#"{"operators":{"2":{"country":["PT"]}}}"#;

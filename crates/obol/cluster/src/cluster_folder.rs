@@ -117,10 +117,10 @@ pub(crate) fn store_identity(folder: &Path, key: &NodeKey) -> Result<(), OpenClu
 
 #[cfg(test)]
 mod tests {
+    use hearth_settings::Settings;
     use hearth_types::ForkVersion;
 
     use super::*;
-    use crate::settings::Settings;
     use crate::{Creation, Keys, create_cluster};
 
     #[test]
@@ -128,7 +128,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let creation = Creation::for_tests(&home.path().join("c"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let folder = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(2);
-        let options = Settings::load(&folder).unwrap().verify_options();
+        let options = VerifyOptions::of(&Settings::load(&folder).unwrap());
 
         let running = DataFolder::open(&folder).unwrap();
         assert_eq!(ClusterFolder::open(&folder, &options).unwrap().me.share().get(), 3);

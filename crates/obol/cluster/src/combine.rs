@@ -258,11 +258,11 @@ fn write(
 
 #[cfg(test)]
 mod tests {
+    use hearth_settings::Settings;
     use hearth_signer::keystore::{Keystore, Password};
     use hearth_types::ForkVersion;
 
     use super::*;
-    use crate::settings::Settings;
     use crate::{Creation, Keys, create_cluster};
 
     const FORK: ForkVersion = ForkVersion::new([0, 0xde, 0x30, 1]);

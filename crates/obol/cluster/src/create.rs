@@ -9,6 +9,7 @@ use hearth_home::draft::{Draft, Unwritable, put};
 use hearth_obol::cluster::{
     Definition, DkgAlgorithm, NewCluster, OperatorEntry, PlanError, deal, deal_definition, threshold_warning,
 };
+use hearth_settings::Testnet;
 use hearth_signer::keystore::Cost;
 use hearth_signer::{folder, identity};
 use hearth_types::{ForkVersion, LockHash, Network, OperatorIndex, Threshold};
@@ -17,8 +18,6 @@ use thiserror::Error;
 use crate::cluster_keys::ClusterKeys;
 use crate::old_history::OldHistory;
 use crate::plan::ClusterOptions;
-use crate::settings;
-use crate::testnet::Testnet;
 use crate::verify::{ClusterFileError, VerifyOptions, fork_version};
 
 /// Burn address for test chains.
@@ -278,7 +277,7 @@ fn write_nodes(
             put(&node.join(&deposit.name), deposit.json.as_bytes(), 0o444)?;
         }
         if let Some(testnet) = Testnet::of(network) {
-            put(&node.join(settings::FILE_NAME), testnet.to_toml().as_bytes(), 0o600)?;
+            put(&node.join(hearth_settings::FILE_NAME), testnet.to_toml().as_bytes(), 0o600)?;
         }
         // Written last, so its presence marks a complete folder.
         put(&node.join("cluster-lock.json"), dealt.lock_json.as_bytes(), 0o400)?;
@@ -293,13 +292,13 @@ mod tests {
 
     use hearth_home::Installation;
     use hearth_home::folder::DataFolder;
+    use hearth_settings::Settings;
 
     use super::*;
     use crate::cluster_member::{ClusterMember, ClusterMemberError};
-    use crate::settings::Settings;
 
     fn open_member(folder: &Path) -> Result<ClusterMember, ClusterMemberError> {
-        let verify = Settings::load(folder).unwrap().verify_options();
+        let verify = VerifyOptions::of(&Settings::load(folder).unwrap());
         let installation = Installation::at(folder.join("state"));
         ClusterMember::open(&DataFolder::open(folder).unwrap(), &verify, &installation, |_| {})
     }

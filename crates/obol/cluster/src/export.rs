@@ -168,13 +168,13 @@ mod tests {
     use hearth_home::InstallationError;
     use hearth_home::folder::{BACKUP_MARK, CHANGED_MARK, CLUSTERS, FolderError, RESTORED};
     use hearth_obol::cluster::KEY_LOCK_FILE;
+    use hearth_settings::Settings;
     use hearth_slashing::{ImportOptions, Interchange, SignedAttestation, SignedBlock, SigningHistory};
     use hearth_types::{Epoch, ForkVersion, Root, Slot, ValidatorPubkey};
 
     use super::*;
     use crate::cluster_member::ClusterMember;
     use crate::generation::PreviousCluster;
-    use crate::settings::Settings;
     use crate::{ClientHistory, Creation, DepositsError, ImportError, Keys, create_cluster, import_charon};
 
     const CHAIN: Root = Root::new([9; 32]);
@@ -272,7 +272,7 @@ mod tests {
         let settings = Settings::load(&world.path("hearth")).unwrap();
         let taken = ClusterMember::open(
             &DataFolder::open(&world.path("hearth")).unwrap(),
-            &settings.verify_options(),
+            &VerifyOptions::of(&settings),
             &world.installation,
             |_| {},
         );
@@ -542,7 +542,7 @@ mod tests {
         let deposits = ours.join("deposit-data.json");
         fs::remove_file(&deposits).unwrap();
         fs::copy(theirs.join("deposit-data.json"), &deposits).unwrap();
-        let options = Settings::load(&ours).unwrap().verify_options();
+        let options = VerifyOptions::of(&Settings::load(&ours).unwrap());
         let installation = Installation::at(home.path().join("state"));
         let to = home.path().join("hearth");
         let refused = import_charon(&ours, &to, None, &options, &installation, &mut |_, _| true).unwrap_err();

@@ -8,6 +8,7 @@ use hearth_files::state::{BACKUP_NOTES, CONFIRMED_OPERATORS};
 use hearth_home::draft::{CopyError, Draft, Unwritable, put};
 use hearth_home::folder::{LOCK, SIGNING_HISTORY};
 use hearth_obol::ceremony::CeremonyOutput;
+use hearth_settings::Testnet;
 use hearth_signer::SealingKey;
 use hearth_signer::folder::{self, FOLDER_NAME, KeystoreFolder, Passwords, WriteError, is_sealed, load};
 use hearth_signer::identity::IdentityError;
@@ -17,8 +18,6 @@ use hearth_types::Network;
 use thiserror::Error;
 
 use crate::copied_history::HistoryError;
-use crate::settings;
-use crate::testnet::Testnet;
 
 /// Notes about one cluster, on which its deposit depends.
 const NOTES: [&str; 2] = [BACKUP_NOTES.name(), CONFIRMED_OPERATORS.name()];
@@ -150,9 +149,9 @@ fn save_on(
     let node = draft.folder("node")?;
     write_files(&node, formed, &there, keystores, progress)?;
     // Existing settings stay unchanged.
-    let described = place.join(settings::FILE_NAME).exists();
+    let described = place.join(hearth_settings::FILE_NAME).exists();
     if let (Some(testnet), false) = (Testnet::of(network), described) {
-        put(&node.join(settings::FILE_NAME), testnet.to_toml().as_bytes(), 0o600)?;
+        put(&node.join(hearth_settings::FILE_NAME), testnet.to_toml().as_bytes(), 0o600)?;
     }
     // The lock is moved last, so its presence marks a complete folder.
     Ok(draft.publish_folder(&node, place, LOCK)?)

@@ -9,6 +9,7 @@ use hearth_home::draft::{CopyError, Draft, Unwritable, put, refuse_occupied};
 use hearth_home::folder::{DataFolder, LOCK, SIGNING_HISTORY};
 use hearth_home::key_shares::copies_in;
 use hearth_obol::cluster::{Claimant, KEY_LOCK_FILE};
+use hearth_settings::Testnet;
 use hearth_signer::Progress;
 use hearth_signer::folder::{
     EncryptedKeystores, FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_sealed, transfer,
@@ -24,10 +25,8 @@ use crate::cluster_keys::ClusterKeys;
 use crate::cluster_member::locked_validators;
 use crate::deposits::{self, DepositsError};
 use crate::key_guard::{KeyGuardError, refuse_if_used};
-use crate::settings;
 use crate::slashing_data::{SlashingDataError, check_chain, check_reach, first_in_the_future_of, read_file};
 use crate::stake_plan::credentials_of;
-use crate::testnet::Testnet;
 use crate::verify::VerifyOptions;
 
 /// Result of [`import_charon`].
@@ -179,10 +178,11 @@ pub fn import_charon(
     }
     store_identity(&folder, &cluster.identity)?;
     copy_open_files(from, &folder)?;
-    let settings = settings::with_gas_limit_of(from, settings_text(options, network.as_ref()));
-    warnings.extend(from.join(settings::PROPOSER_CONFIG).exists().then(|| text!("import.proposerConfig")));
+    let settings = hearth_settings::with_gas_limit_of(from, settings_text(options, network.as_ref()));
+    warnings
+        .extend(from.join(hearth_settings::PROPOSER_CONFIG).exists().then(|| text!("import.proposerConfig")));
     if !settings.is_empty() {
-        put(&folder.join(settings::FILE_NAME), settings.as_bytes(), 0o600)?;
+        put(&folder.join(hearth_settings::FILE_NAME), settings.as_bytes(), 0o600)?;
     }
 
     let sealing_key = installation.sealing_key().map_err(OpenClusterError::from)?;

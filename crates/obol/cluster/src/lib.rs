@@ -25,7 +25,6 @@
 //! exit_files             voluntary exits by all its key shares, without a node
 //! old_generation         earlier key shares of its validators, and who may still have them
 //! old_shares             destroying key shares that were replaced
-//! settings               the file settings.toml
 //! disclosure             decisions about the facts that the other operators see
 //! ```
 //!
@@ -63,12 +62,10 @@ mod old_shares;
 mod plan;
 mod registrations;
 mod report;
-pub mod settings;
 mod show;
 pub mod slashing_data;
 mod stake_plan;
 mod stopped;
-mod testnet;
 mod verify;
 
 pub use activation::{ExpectedStart, QueueState};
@@ -117,5 +114,4 @@ pub use report::{ReportError, make_report, missing_notes, verify_report};
 pub use show::{ClusterFacts, OperatorFacts, ValidatorFacts, fee_recipients, show, withdrawals};
 pub use stake_plan::{ChainStake, StakePlan, StakeState};
 pub use stopped::{StoppedNode, StoppedNodeError};
-pub use testnet::Testnet;
 pub use verify::{ClusterFileError, FileKind, VerifyOptions, read_bounded, read_lock, stated_lock_hash};

@@ -213,10 +213,10 @@ fn hex(bytes: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use hearth_obol::cluster::Version;
+    use hearth_settings::Settings;
     use hearth_types::{ForkVersion, Root};
 
     use super::*;
-    use crate::settings::Settings;
     use crate::{Creation, Keys, create_cluster};
 
     #[test]

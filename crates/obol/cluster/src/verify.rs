@@ -8,11 +8,10 @@ use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{
     Definition, Lock, MAX_FILE_BYTES, ParseError, Unusable, UsableLock, is_signature_accepted, signature_call,
 };
+use hearth_settings::{Settings, Testnet};
 use hearth_text::text;
 use hearth_types::{ContractSignature, ForkVersion, LockHash, Network, Networks};
 use thiserror::Error;
-
-use crate::testnet::Testnet;
 
 /// Options for verifying cluster files.
 #[derive(Clone, Debug, Default)]
@@ -156,6 +155,15 @@ struct Probe {
 }
 
 impl VerifyOptions {
+    /// Options in the settings of a node.
+    pub fn of(settings: &Settings) -> Self {
+        Self {
+            testnet: settings.testnet.clone(),
+            execution_client: settings.execution_client.clone(),
+            no_verify: settings.no_verify,
+        }
+    }
+
     /// Reads and verifies a lock. Also returns warnings for the owner.
     ///
     /// Blocks, and must not be called from a task of an async runtime.
@@ -209,10 +217,7 @@ impl VerifyOptions {
 
     /// Known networks, including the configured testnet.
     pub fn networks(&self) -> Networks {
-        match &self.testnet {
-            Some(testnet) => Networks::known().with(testnet.network()),
-            None => Networks::known(),
-        }
+        Testnet::networks(self.testnet.as_ref())
     }
 }
 

@@ -7,9 +7,9 @@ mod start;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use features::RunningHandles;
 use hearth_api::view::StartStep;
-use hearth_cluster::settings::Settings;
-use hearth_cluster::{ClusterMember, KeyGuard, PreviousCluster, Replacement, check_changes};
+use hearth_cluster::{ClusterMember, KeyGuard, PreviousCluster, Replacement, VerifyOptions, check_changes};
 use hearth_crypto::PublicKey;
 use hearth_duties::Cluster;
 use hearth_files::state::check_needed;
@@ -18,16 +18,16 @@ use hearth_home::folder::DataFolder;
 use hearth_monitor::status::{Membership, StatusEvent, StatusSender};
 use hearth_p2p::PeerConfig;
 use hearth_runtime::DriverError;
-use hearth_setup::{KeysHandle, SettingsHandle, check_settings};
+use hearth_settings::{Settings, SettingsHandle, check_settings};
+use hearth_setup::KeysHandle;
 use hearth_signer_process::{OpenShares, PublicShares};
 use hearth_text::text;
 use hearth_types::{ForkVersion, LockHash, OperatorIndex, ValidatorPubkey};
+pub use start::ObolServices;
 
 use crate::SignerPlace;
 use crate::obol_error::ObolError;
 use crate::signing::SigningThread;
-pub use features::RunningHandles;
-pub use start::ObolServices;
 
 /// Locked and checked folder of a cluster.
 pub struct OpenCluster {
@@ -73,7 +73,7 @@ impl OpenCluster {
             let warn = |warning: String| tracing::warn!(%warning, "problem in cluster lock");
             settings.validator_api()?;
             warn_of_unused_token(&path, &settings, of_node.as_ref());
-            let member = ClusterMember::without_shares(&folder, &settings.verify_options(), warn)?;
+            let member = ClusterMember::without_shares(&folder, &VerifyOptions::of(&settings), warn)?;
             check_changes(&node, member.lock_hash).map_err(ObolError::Unreadable)?;
             let share = member.cluster.me.share();
             refuse_replaced(&path, Replacement::on_computer(&installation, member.lock_hash, share))?;
@@ -157,7 +157,7 @@ impl OpenCluster {
     /// Handle for requests about key shares.
     pub fn keys(&self) -> KeysHandle {
         let cluster = Some((self.member.lock_hash, Arc::clone(&self.member.keys)));
-        KeysHandle::new(self.path(), cluster, self.settings.verify_options(), Arc::clone(&self.installation))
+        KeysHandle::new(self.path(), cluster, VerifyOptions::of(&self.settings), Arc::clone(&self.installation))
     }
 
     /// Handle of the cluster's settings. Without own settings, that of the node.

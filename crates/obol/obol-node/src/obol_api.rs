@@ -22,7 +22,7 @@ use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{ObolRequest, ObolUser, Oversize, ParseError};
 use hearth_runtime::WeakMailbox;
 use hearth_runtime::quiet_time::until_quiet;
-use hearth_setup::SettingsHandle;
+use hearth_settings::SettingsHandle;
 use hearth_text::text;
 use hearth_types::{ChainSpec, DomainError, LockHash, NonSlashableMessage, ValidatorPubkey};
 use thiserror::Error;

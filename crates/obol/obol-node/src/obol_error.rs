@@ -2,14 +2,13 @@
 
 use std::path::PathBuf;
 
-use hearth_cluster::settings::SettingsError;
 use hearth_cluster::{ClusterMemberError, KeyGuardError};
+use hearth_home::CopyRuns;
 use hearth_home::folder::FolderError;
 use hearth_runtime::DriverError;
+use hearth_settings::SettingsError;
 use hearth_text::text;
 use thiserror::Error;
-
-use hearth_home::CopyRuns;
 
 /// Reason why a cluster does not start.
 #[derive(Debug, Error)]

@@ -23,9 +23,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use duty_accounts::DutyAccounts;
+pub(crate) use duty_accounts::{AccountSource, own_account, told};
+pub use fee_recipient::typed_fee_recipient;
+use fee_recipient::{FeeRecipientEvent, FeeRecipientStore};
 use hearth_api::explain::OperatorAccount;
 use hearth_cluster::disclosure::DisclosureSettings;
-use hearth_cluster::settings::Settings;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_duties::{Cluster, Input};
 use hearth_home::{Installation, clock};
@@ -37,7 +40,14 @@ use hearth_obol::wire::notes::{ExportedNote, Note, NoteContradiction, Notes};
 use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::{Bytes, Host, Pattern, Protocol, Reply};
 use hearth_runtime::Mailbox;
+use hearth_settings::Settings;
 use hearth_types::{ChainSpec, Duty, Epoch, LockHash, OperatorIndex, Slot};
+use key_shares::KeyShareProofs;
+use notes::NoteBook;
+pub(crate) use operator_notes::{OperatorNotes, ReportedDrill};
+use peer_info::PeerInfoHandle;
+pub(crate) use peer_info::runs_twice;
+use switch::{SwitchBook, SwitchEvent};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
@@ -45,16 +55,6 @@ use tokio_util::task::TaskTracker;
 use crate::event::Observer;
 use crate::evidence::EquivocationProof;
 use crate::signing::FreeRequest;
-use duty_accounts::DutyAccounts;
-pub(crate) use duty_accounts::{AccountSource, own_account, told};
-pub use fee_recipient::typed_fee_recipient;
-use fee_recipient::{FeeRecipientEvent, FeeRecipientStore};
-use key_shares::KeyShareProofs;
-use notes::NoteBook;
-pub(crate) use operator_notes::{OperatorNotes, ReportedDrill};
-use peer_info::PeerInfoHandle;
-pub(crate) use peer_info::runs_twice;
-use switch::{SwitchBook, SwitchEvent};
 
 /// Exchange of requests and replies with peers.
 pub(crate) trait PeerProtocol {

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{ImportCharonRequest, NewClusterReply, RestoreBackupRequest};
-use hearth_cluster::settings::testnet_described_in;
 use hearth_cluster::{
     BackupFacts, ClientHistory, ClusterFileError, ImportError, Imported, VerifyOptions, has_usable_keys,
     hide_lock, import_charon, restore, stated_lock_hash, test_backup,
@@ -14,6 +13,7 @@ use hearth_cluster::{
 use hearth_home::Installation;
 use hearth_home::folder::{CLUSTERS, DataFolder, FolderError, LOCK, cluster_folders};
 use hearth_runtime::{absolute, run_blocking};
+use hearth_settings::testnet_described_in;
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
 use tokio::sync::{Mutex, Notify};
@@ -218,8 +218,8 @@ fn refuse_unless(confirmed: bool, remedy: String) -> Result<(), UiError> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::settings::Settings;
     use hearth_cluster::{Creation, Keys, back_up, create_cluster};
+    use hearth_settings::Settings;
     use hearth_types::ForkVersion;
 
     use super::*;
@@ -234,7 +234,7 @@ mod tests {
         let installation = |name: &str| Arc::new(Installation::at(place.path().join(name)));
         let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let folder = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
-        let options = Settings::load(&folder).unwrap().verify_options();
+        let options = VerifyOptions::of(&Settings::load(&folder).unwrap());
         let made =
             back_up(&folder, &file, &PASSPHRASE.into(), &options, &installation("old"), 7, &mut |_, _| true);
         assert_eq!(made.unwrap().validators, 1);

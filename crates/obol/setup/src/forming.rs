@@ -39,6 +39,8 @@ use hearth_cluster::OldHistory;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
 use hearth_runtime::{Mailbox, absolute, run_blocking, sentence};
+use hearth_settings::SettingsHandle;
+use hearth_settings::obol_relays::relay_learns;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, Networks, Root, ValidatorPubkey};
 use keystores::{Keystores, OpenedKeys, pick};
@@ -49,8 +51,6 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::cluster_import::ClusterImporter;
-use crate::obol_relays::relay_learns;
-use crate::settings_handle::SettingsHandle;
 
 /// Most orders in the queue.
 const WAITING: usize = 16;
@@ -163,7 +163,7 @@ impl FormingHandle {
     /// Starts the key ceremony. A split first reads the old signing history.
     pub async fn begin(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
         let forming = self.order(Order::Show(None)).await?.forming;
-        let networks = self.settings.in_effect().verify_options().networks();
+        let networks = self.settings.in_effect().networks();
         // An export of years takes seconds. In the lobby task, that would make all participants look offline.
         let order = run_blocking(move || {
             let history = forming.map_or(Ok(None), |forming| old_history::read(&request, &forming, &networks));
@@ -180,7 +180,7 @@ impl FormingHandle {
             None => text,
         };
         let invite = Invite::read(&text).map_err(refused)?;
-        let networks = self.settings.in_effect().verify_options().networks();
+        let networks = self.settings.in_effect().networks();
         let plan = show::plan(&invite.terms, &networks);
         let obstacle = if invite.is_over(clock::now()) {
             Some(InviteError::Expired.to_string())
@@ -249,7 +249,7 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
         Order::Show(_) => Ok(()),
         Order::Plan(request, keystores) => {
             free(current)?;
-            let networks = resources.settings.in_effect().verify_options().networks();
+            let networks = resources.settings.in_effect().networks();
             let terms = input::terms(&request, &networks)?;
             if let Some(weak) = weak(&terms, &networks) {
                 return Err(UiError::value_refused(sentence(&weak)));
@@ -272,7 +272,7 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             if invite.is_over(clock::now()) {
                 return Err(refused(InviteError::Expired));
             }
-            let networks = resources.settings.in_effect().verify_options().networks();
+            let networks = resources.settings.in_effect().networks();
             if let Some(weak) = weak(&invite.terms, &networks).filter(|_| invite.change().is_none()) {
                 return Err(UiError::value_refused(sentence(&weak)));
             }

@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{
     Blueprint, Change, ClusterMember, Combination, Creation, Keys, VerifyOptions, combine, create_cluster,
     create_identity, import_charon, plan_change,
 };
 use hearth_home::folder::{DataFolder, LOCK};
+use hearth_settings::Settings;
 use hearth_setup::{CeremonyOptions, ChangeConfig, Planned, StopSignals, run_change};
 use hearth_signer::folder::is_sealed;
 use hearth_types::{Approvable, ForkVersion, Networks};
@@ -47,7 +47,7 @@ async fn new_operator_replaces_one_that_is_gone() {
         let settings = Settings::load(&config.output).unwrap();
         assert_eq!(settings.peers, config.options.peers);
         let folder = DataFolder::open(&config.output).unwrap();
-        let verify = settings.verify_options();
+        let verify = VerifyOptions::of(&settings);
         let member = ClusterMember::open(&folder, &verify, &installation(home.path(), me), |_| {}).unwrap();
         assert_eq!(member.lock_hash, result.lock_hash);
         assert_eq!(member.cluster.validators.len(), 2);

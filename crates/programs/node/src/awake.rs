@@ -15,16 +15,16 @@ use hearth_api::checks::KeepAwake;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{ClusterStage, NodeView};
 use hearth_monitor::status::{StatusEvent, StatusSender};
-use hearth_setup::SettingsHandle;
-use tokio::time::Instant;
-
-use crate::battery::BatteryWatch;
+use hearth_settings::SettingsHandle;
 #[cfg(target_os = "linux")]
 pub(crate) use linux::lock;
 #[cfg(target_os = "macos")]
 pub(crate) use macos::lock;
+use tokio::time::Instant;
 #[cfg(windows)]
 pub(crate) use windows::lock;
+
+use crate::battery::BatteryWatch;
 
 /// Time after which a new lock replaces the former one. That of a desktop ends when its user signs out.
 const RENEWAL: Duration = Duration::from_secs(300);
@@ -110,7 +110,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use hearth_api::settings::ChangeSettingsRequest;
-    use hearth_cluster::settings::Settings;
+    use hearth_settings::Settings;
     use hearth_status::{Publisher, judge};
     use hearth_testkit::cluster_view;
     use tokio::sync::watch;

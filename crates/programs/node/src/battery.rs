@@ -9,7 +9,7 @@ use hearth_api::publish::Watcher;
 use hearth_api::view::NodeView;
 use hearth_monitor::checks::Power;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle, StatusSender};
-use hearth_setup::SettingsHandle;
+use hearth_settings::SettingsHandle;
 use hearth_types::ClusterId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -125,8 +125,8 @@ mod tests {
     use std::path::Path;
 
     use hearth_api::view::ClusterView;
-    use hearth_cluster::settings::Settings;
     use hearth_monitor::status::StatusEvent;
+    use hearth_settings::Settings;
     use hearth_status::{Publisher, judge};
     use hearth_testkit::cluster_view;
     use tokio::time::Instant;

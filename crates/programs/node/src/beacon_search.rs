@@ -4,7 +4,7 @@ use hearth_api::beacons::{BeaconState, FindBeaconsReply, FindBeaconsRequest, Fou
 use hearth_api::error::UiError;
 use hearth_beacon::{FoundNode, NodeUrl, Timeouts, USUAL_PORTS, check_nodes};
 use hearth_duties::STALLED_SLOTS;
-use hearth_setup::url_remedy;
+use hearth_settings::url_remedy;
 use hearth_text::text;
 use hearth_types::Networks;
 use hearth_types::typed::items;

@@ -5,7 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_obol_node::{NodeAbsences, RunningHandles};
-use hearth_setup::{KeysHandle, SettingsHandle};
+use hearth_settings::SettingsHandle;
+use hearth_setup::KeysHandle;
 use hearth_ssv_node::OperatorHistory;
 use hearth_text::{listed, text};
 use hearth_types::ClusterId;
@@ -196,8 +197,8 @@ mod tests {
     use std::path::Path;
 
     use hearth_cluster::VerifyOptions;
-    use hearth_cluster::settings::Settings;
     use hearth_home::Installation;
+    use hearth_settings::Settings;
 
     use super::*;
 

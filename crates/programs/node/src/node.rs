@@ -12,10 +12,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use attempts::Attempts;
 use futures::FutureExt;
 use hearth_api::view::Mode;
 use hearth_clients::{ClientsHandle, Places};
-use hearth_cluster::settings::Settings;
+use hearth_cluster::VerifyOptions;
 use hearth_files::data_format;
 use hearth_files::state::check_needed;
 use hearth_home::folder::{DataFolder, FolderError, cluster_folders};
@@ -24,8 +25,9 @@ use hearth_monitor::channels::{AlertDispatcher, send_exit_alert};
 use hearth_monitor::lifetime::{Lifetime, Record, StopReason};
 use hearth_obol_node::{ObolServices, Observer, SignerPlace};
 use hearth_runtime::{DriverError, TaskMonitor};
+use hearth_settings::{Settings, SettingsHandle, check_settings};
 use hearth_setup::forming::{FormingHandle, LobbyResources, settle_formed};
-use hearth_setup::{ClusterImporter, KeysHandle, SettingsHandle, check_settings};
+use hearth_setup::{ClusterImporter, KeysHandle};
 use hearth_ssv_node::folder::operator_folder;
 use hearth_ssv_owner::SsvFollow;
 use tokio::task::JoinSet;
@@ -38,7 +40,6 @@ use crate::runner::{ObolKind, SsvKind, runner_folders};
 use crate::status_service::{SetupHandles, StatusService};
 use crate::updates::{UpdateTask, UpdatesHandle};
 use crate::{heap, left_out, service_manager};
-use attempts::Attempts;
 
 /// Runs the node of `folder` with all its clusters until it is stopped or updated, then finishes the last duties
 /// and closes the databases.
@@ -107,7 +108,7 @@ async fn run_with(
     }
     let waits = stays_without_cluster && clusters == 0;
     let settings_handle = SettingsHandle::new(folder.path(), settings);
-    let verify = settings_handle.in_effect().verify_options();
+    let verify = VerifyOptions::of(&settings_handle.in_effect());
     let keys = KeysHandle::new(folder.path(), None, verify.clone(), Arc::clone(&installation));
     let importer = ClusterImporter::new(folder.path(), verify, Arc::clone(&installation));
     importer.set_open(!waits);

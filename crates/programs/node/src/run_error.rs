@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use hearth_beacon::{ConnectError, InvalidNodeUrl};
-use hearth_cluster::settings::SettingsError;
 use hearth_home::folder::FolderError;
 use hearth_obol_node::ObolError;
 use hearth_runtime::DriverError;
+use hearth_settings::SettingsError;
 use hearth_ssv_node::OperatorError;
 use hearth_text::text;
 use hearth_types::ClusterId;

@@ -12,18 +12,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hearth_cluster::settings::Settings;
 use hearth_home::folder::{DataFolder, FolderError};
 use hearth_monitor::Services;
 use hearth_monitor::inclusion::ChainListener;
 use hearth_monitor::status::{Membership, StatusSender};
 use hearth_runtime::DriverError;
+use hearth_settings::Settings;
 use hearth_types::{ClusterId, ForkVersion};
+pub(crate) use obol::ObolKind;
+pub(crate) use ssv::SsvKind;
 use tokio_util::sync::CancellationToken;
 
 use crate::run_error::RunError;
-pub(crate) use obol::ObolKind;
-pub(crate) use ssv::SsvKind;
 
 /// Protocol that runs validators.
 pub trait RunnerKind: Send + Sync {

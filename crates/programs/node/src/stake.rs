@@ -10,7 +10,7 @@ use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_monitor::status::{Question, StatusEvent, StatusSender};
 use hearth_runtime::Mailbox;
-use hearth_setup::SettingsHandle;
+use hearth_settings::SettingsHandle;
 use hearth_ssv_owner::CopyWatch;
 use hearth_stake::Host;
 use hearth_status::Publisher;

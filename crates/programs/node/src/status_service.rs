@@ -2,14 +2,13 @@
 
 mod socket;
 
-use hearth_stake::StakeService;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, Weak};
-use tokio::sync::watch;
 
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
 use hearth_clients::ClientsHandle;
+use hearth_cluster::VerifyOptions;
 use hearth_history::{ClusterReplacement, DutyHistory};
 use hearth_monitor::channels::{AlertDispatcher, ChannelsHandle};
 use hearth_monitor::checks::MachineMonitor;
@@ -19,11 +18,14 @@ use hearth_monitor::watch_list::WatchList;
 use hearth_monitor::{ClusterHost, Services};
 use hearth_obol_node::Contacts;
 use hearth_runtime::TaskMonitor;
+use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
-use hearth_setup::{ClusterImporter, DisplayHandle, KeysHandle, SettingsHandle};
+use hearth_setup::{ClusterImporter, KeysHandle};
 use hearth_ssv_owner::{CopyWatch, SsvTasks};
+use hearth_stake::StakeService;
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, ClusterId};
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -91,7 +93,7 @@ impl StatusService {
         stop_node: CancellationToken,
         task_monitor: TaskMonitor,
     ) -> Self {
-        let options = settings.in_effect().verify_options();
+        let options = VerifyOptions::of(&settings.in_effect());
         let test_network =
             options.testnet.as_ref().and_then(|own| options.networks().by_name(&own.name).cloned());
         let view = StatusView::open(

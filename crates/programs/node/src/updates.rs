@@ -15,25 +15,24 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::publish::Watcher;
 use hearth_api::updates::{UpdateChoice, UpdateState, UpdatesView};
 use hearth_api::view::NodeView;
-use hearth_cluster::settings::Settings;
 use hearth_home::clock;
 use hearth_monitor::status::{Question, StatusEvent, StatusSender};
 use hearth_obol::absence::AbsenceReason;
 use hearth_obol_node::NodeAbsences;
 use hearth_runtime::Mailbox;
-use hearth_setup::SettingsHandle;
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_status::can_spare_this_node;
 use hearth_text::text;
 use hearth_update::{Input, Moment, Output, Phase, Timing, UpdateTurn, Updater, Worker, this_version};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
+use trial::{Seen, Trial};
+use turn::TriedByOthers;
 
 use crate::battery::BatteryWatch;
 use crate::control::Updates;
 use crate::restart::disturbs_nothing;
-use trial::{Seen, Trial};
-use turn::TriedByOthers;
 
 /// Most decisions of the owner that wait for this task, and most pieces of work that wait for the disk or the
 /// network.

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::secret::Secret;
 use hearth_beacon::NodeUrl;
-use hearth_cluster::settings::{Settings, check_gas_limit};
 use hearth_files::read::read_text;
+use hearth_settings::{Settings, check_gas_limit};
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_gossip::{read_boot_node, read_peer};
 use hearth_ssv_owner::commands::OperatorKeyFile;

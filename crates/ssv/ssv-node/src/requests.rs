@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use hearth_api::secret::Secret;
 use hearth_api::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
-use hearth_cluster::settings::Settings;
 use hearth_home::Installation;
 use hearth_home::folder::cluster_folders;
 use hearth_runtime::{DriverError, absolute};
+use hearth_settings::Settings;
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use hearth_ssv_owner::commands::OperatorKeyFile;
 use hearth_text::text;

@@ -7,12 +7,12 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use hearth_beacon::{ChainEvent, ExecutionClient, NodeUrl, block_on};
-use hearth_cluster::settings::Settings;
 use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::Services;
 use hearth_monitor::inclusion::{ChainListener, ChainNews};
 use hearth_p2p::PortMapping;
 use hearth_runtime::DriverError;
+use hearth_settings::Settings;
 use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
@@ -251,7 +251,7 @@ fn id_of(key: &OperatorPublicKey) -> ClusterId {
 
 /// SSV network on the chain of the beacon nodes. A private one counts on a chain that Hearth does not know, too.
 fn network_of(spec: &ChainSpec, settings: &Settings) -> Option<SsvNetwork> {
-    let networks = settings.verify_options().networks();
+    let networks = settings.networks();
     let known = networks.by_fork_version(spec.forks.forks().first()?.version).map(|network| network.chain_id);
     settings.ssv.network_on(known.or(settings.ssv.network.map(|network| network.chain_id))?)
 }

@@ -5,7 +5,7 @@
 use hearth_api::ssv_operator::OperatorChange;
 use hearth_api::wallet::{DataPart, Transaction};
 use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, NodeUrl};
-use hearth_cluster::settings::Settings;
+use hearth_settings::Settings;
 use hearth_ssv::contract::{
     ContractRefusal, Contracts, FeeLimits, OperatorAction, View, fee_of_yearly, short_ether, yearly,
 };

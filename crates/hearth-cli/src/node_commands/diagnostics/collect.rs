@@ -9,7 +9,7 @@ use hearth_api::commands::{AlertsReply, AlertsRequest, StatusRequest};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::{LogLine, LogsRequest};
 use hearth_api::view::NodeView;
-use hearth_cluster::settings::{Settings, read_text};
+use hearth_settings::{Settings, read_text};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;

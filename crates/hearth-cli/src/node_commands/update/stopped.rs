@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use hearth_api::updates::{UpdateState, UpdatesView};
-use hearth_cluster::settings::Settings;
 use hearth_files::data_format;
 use hearth_node::{Updates, updates_without_node};
+use hearth_settings::Settings;
 use hearth_update::{
     Before, Disk, Input, Manager, Memory, Moment, ProgramFiles, Publisher, Timing, Updater, Worker,
     this_version,

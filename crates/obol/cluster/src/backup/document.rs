@@ -8,6 +8,7 @@ use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::UsableLock;
+use hearth_settings::Settings;
 use hearth_signer::Progress;
 use hearth_signer::folder::{EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError};
 use hearth_signer::identity::{self, IdentityError};
@@ -20,7 +21,6 @@ use super::{BackupError, BackupFacts, Opened, malformed};
 use crate::charon::{file_names, is_open_file, read};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, operator_of};
 use crate::cluster_member::locked_validators;
-use crate::settings::{self, Settings};
 use crate::verify::VerifyOptions;
 
 /// Format version of the document inside.
@@ -97,8 +97,8 @@ pub(super) fn gather(
             files.insert(name, text);
         }
     }
-    let path = folder.join(settings::FILE_NAME);
-    let settings = match settings::read_text(folder) {
+    let path = folder.join(hearth_settings::FILE_NAME);
+    let settings = match hearth_settings::read_text(folder) {
         Ok(text) => Some(text),
         Err(source) if source.kind() == std::io::ErrorKind::NotFound => None,
         Err(source) => return Err(unreadable(&path, source)),
@@ -184,8 +184,8 @@ impl Document {
         if let Some(name) = self.files.keys().find(strange) {
             return Err(malformed(source, format!("it contains an unexpected file {name:?}")));
         }
-        let size = settings::check_size(self.settings.as_deref().unwrap_or_default());
-        size.map_err(|error| malformed(source, format!("{}: {error}", settings::FILE_NAME)))?;
+        let size = hearth_settings::check_size(self.settings.as_deref().unwrap_or_default());
+        size.map_err(|error| malformed(source, format!("{}: {error}", hearth_settings::FILE_NAME)))?;
         let options = &self.described(options);
         let malformed_key = |_| IdentityError::Malformed { path: source.join(identity::FILE_NAME) };
         let identity =

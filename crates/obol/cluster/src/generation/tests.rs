@@ -3,11 +3,12 @@
 use hearth_files::state::{DISCLOSURE, LIFETIME};
 use hearth_home::folder::{cluster_folders, node_above};
 use hearth_obol::change::Change;
+use hearth_settings::Settings;
 use hearth_slashing::{Form, ImportOptions, Interchange, SignedAttestation, SigningHistory};
 use hearth_types::{ForkVersion, Root, ValidatorPubkey};
 
 use super::*;
-use crate::settings::Settings;
+use crate::verify::VerifyOptions;
 use crate::{Creation, Keys, create_cluster, discard_changes, plan_change};
 
 const CHAIN: Root = Root::new([7; 32]);
@@ -25,7 +26,7 @@ fn node() -> Node {
     let place = home.path().join("made");
     let creation = Creation::for_tests(&place, 4, ForkVersion::new([0, 0xde, 0x30, 1]));
     let folders = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders;
-    let options = Settings::load(&folders[0]).unwrap().verify_options();
+    let options = VerifyOptions::of(&Settings::load(&folders[0]).unwrap());
     let (plan, _warnings) = plan_change(&folders[0], &Change::RenewShares, &options).unwrap();
     let me = plan.lock().operators()[0].key;
     let previous = PreviousCluster::of(&plan, LockHash::new([9; 32]), &me, 5);

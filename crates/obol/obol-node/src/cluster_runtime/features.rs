@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use hearth_cluster::settings::Settings;
-use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan};
+use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan, VerifyOptions};
 use hearth_duties::PartialSet;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::Services;
+use hearth_settings::Settings;
 use hearth_ssv_owner::commands::ssv_network;
 use hearth_types::{SsvNetwork, operators_needed};
 use tokio::sync::mpsc;
@@ -210,7 +210,7 @@ impl Features<'_> {
             .spawn(RegistrationWatch { file: registrations.clone(), pause, driver: self.driver.clone() }.run());
         let api = Arc::new(ObolApi {
             settings: self.node.settings.clone(),
-            options: self.settings.verify_options(),
+            options: VerifyOptions::of(self.settings),
             folder: self.folder.path().to_owned(),
             id: member.lock_hash,
             identity: Arc::clone(&member.identity),

@@ -6,8 +6,8 @@ use hearth_beacon::ChainEvent;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_cluster::{ClusterMember, KeyGuard, LONGEST_SWITCH_MS, PreviousCluster, RegistrationFile};
 use hearth_duties::{ConsensusGuard, Input, Workflow};
-use hearth_home::clock;
 use hearth_home::folder::DataFolder;
+use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::Services;
 use hearth_monitor::inclusion::{ChainListener, ChainNews};
 use hearth_monitor::status::{ClusterEvent, OwnChain, PlannedStart, ViewPart};
@@ -19,7 +19,8 @@ use hearth_obol::wire::{
 };
 use hearth_p2p::{HostConfig, Pattern, PeerConfig, Protocol};
 use hearth_runtime::DriverError;
-use hearth_setup::{RelayQuery, SettingsHandle, find_relays};
+use hearth_settings::SettingsHandle;
+use hearth_setup::{RelayQuery, find_relays};
 use hearth_signer_process::{Chain, OpenHistory, Registrations};
 use hearth_types::{ChainSpec, OperatorIndex};
 use tokio::sync::mpsc;
@@ -41,7 +42,6 @@ use crate::ssv_watch::recall_registered;
 use crate::startup_check::{StartupCheckTask, epoch_at};
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
-use hearth_home::RollbackMarkerFile;
 
 /// Parts of the node that only clusters with Obol's protocol use.
 #[derive(Clone)]

@@ -4,12 +4,12 @@ use axum::Router;
 use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use hearth_api::deposit::{PlanDepositsRequest, SignDepositsRequest};
-use hearth_cluster::settings::Settings;
-use hearth_cluster::{ClusterMember, Creation, Keys, create_cluster};
+use hearth_cluster::{ClusterMember, Creation, Keys, VerifyOptions, create_cluster};
 use hearth_duties::{DutyMessage, Partial};
-use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
+use hearth_home::{Installation, RollbackMarkerFile};
 use hearth_obol::cluster::read_collected_registrations;
+use hearth_settings::Settings;
 use hearth_signer::Signer;
 use hearth_slashing::SlashingDb;
 use hearth_types::{
@@ -21,7 +21,6 @@ use tokio::sync::mpsc;
 
 use super::*;
 use crate::signing::{SigningCluster, SigningThread};
-use hearth_home::RollbackMarkerFile;
 
 const GENESIS: ForkVersion = ForkVersion::new([0, 0xde, 0x30, 1]);
 const OTHER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
@@ -145,7 +144,7 @@ impl Operators {
 
 fn operator(folder: PathBuf, obol_api: Option<String>) -> (Arc<ObolApi>, SigningThread) {
     let settings = Settings { obol_api, ..Settings::load(&folder).unwrap() };
-    let options = settings.verify_options();
+    let options = VerifyOptions::of(&settings);
     let installation = Installation::at(folder.join("state"));
     let member = ClusterMember::open(&DataFolder::open(&folder).unwrap(), &options, &installation, |_| {});
     let ClusterMember { identity, cluster, keyring, lock_hash: id, stake: plan, .. } = member.unwrap();

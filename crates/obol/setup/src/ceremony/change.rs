@@ -15,13 +15,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{ChangePlan, ChangedFolder, Participant, Role, join_change, new_numbers};
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_home::Installation;
 use hearth_home::folder::DataFolder;
 use hearth_obol::ceremony::{Ceremony, Release};
 use hearth_p2p::HostConfig;
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_signer::folder::{FOLDER_NAME, is_sealed};
 use hearth_types::Approved;
 use tokio::sync::mpsc;
@@ -35,7 +35,6 @@ use super::{
 };
 use crate::Planned;
 use crate::relay_finder::RelayQuery;
-use crate::settings_handle::SettingsHandle;
 
 /// Configuration of a change.
 #[derive(Clone, Debug)]

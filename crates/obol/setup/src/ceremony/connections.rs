@@ -10,6 +10,7 @@ use hearth_obol::ceremony::sync::{SYNC_FRAME_BYTES, SYNC_PROTOCOL};
 use hearth_obol::ceremony::{Ceremony, Release};
 use hearth_obol::wire::PARTIALS_PROTOCOL;
 use hearth_p2p::{Host, HostConfig, Pattern, PeerConfig, Protocol};
+use hearth_settings::obol_relays;
 use hearth_types::OperatorIndex;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -19,7 +20,6 @@ use tokio_util::task::AbortOnDropHandle;
 use super::broadcasts::{Incoming, Signatory};
 use super::drive::Driver;
 use super::{AGAIN_BYTES, AGAIN_PROTOCOL, CeremonyError, CeremonyOptions, DkgResult, StopSignals};
-use crate::obol_relays;
 use crate::relay_finder::{RelayQuery, find_relays};
 
 /// Connections to the other operators. Several attempts can use them one after another.

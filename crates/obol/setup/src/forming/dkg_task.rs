@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{ChangeSettingsRequest, PeerAddresses};
-use hearth_cluster::SaveError;
-use hearth_cluster::settings::Settings;
+use hearth_cluster::{SaveError, VerifyOptions};
 use hearth_home::folder::LOCK;
 use hearth_obol::ceremony::Split;
 use hearth_obol::cluster::Definition;
 use hearth_runtime::run_blocking;
+use hearth_settings::{Settings, SettingsHandle};
 use hearth_text::text;
 use hearth_types::{Approved, OperatorIndex};
 use tokio::sync::mpsc;
@@ -25,7 +25,6 @@ use crate::ceremony::{
     CeremonyError, CeremonyOptions, ChangeConfig, DkgConfig, DkgProgress, DkgResult, JOURNAL, Release,
     StopSignals, run_ceremony, run_change,
 };
-use crate::settings_handle::SettingsHandle;
 
 /// Time in which the other operators must connect.
 const COMING: Duration = Duration::from_secs(90);
@@ -298,7 +297,7 @@ pub(super) fn options(
     release: Option<Release>,
 ) -> CeremonyOptions {
     CeremonyOptions {
-        verify: resources.settings.in_effect().verify_options(),
+        verify: VerifyOptions::of(&resources.settings.in_effect()),
         listen: local.listen.clone(),
         peers,
         relays: local.relays.clone(),

@@ -6,13 +6,13 @@ use std::path::Path;
 
 use hearth_api::error::UiError;
 use hearth_api::forming::{OwnSeat, PlanClusterRequest};
-use hearth_cluster::settings::Settings;
 use hearth_crypto::k1::NodePublicKey;
 use hearth_home::clock;
 use hearth_home::folder::cluster_folders;
 use hearth_lobby::{ClusterTerms, MAX_OPERATORS, MAX_SPLIT, NAME_BYTES, SplitTerms};
 use hearth_obol::cluster::payee_on;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};
+use hearth_settings::Settings;
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare};
 use hearth_types::{Networks, is_public_address};

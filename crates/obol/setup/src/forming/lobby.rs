@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use change::ChangeTask;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{FormedCluster, OwnSeat};
 use hearth_api::split::FoundHistory;
@@ -30,6 +31,7 @@ use hearth_runtime::run_blocking;
 use hearth_signer::identity;
 use hearth_text::text;
 use hearth_types::{LockHash, Network, Root, UnixMillis};
+use route_search::RouteSearch;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -43,8 +45,6 @@ use super::own_cluster::OwnCluster;
 use super::reach::{Found, KeptPort};
 use super::show::name;
 use crate::planned::words_of;
-use change::ChangeTask;
-use route_search::RouteSearch;
 
 /// Version of this node, as sent to the other operators.
 const VERSION: &str = concat!("hearth/", env!("CARGO_PKG_VERSION"));
@@ -181,7 +181,7 @@ impl Lobby {
         folder: PathBuf,
         (key, side, local): (NodeKey, Side, LocalNode),
     ) -> Option<Self> {
-        let networks = resources.settings.in_effect().verify_options().networks();
+        let networks = resources.settings.in_effect().networks();
         let of_terms = |terms: &ClusterTerms| networks.by_fork_version(terms.network()).cloned();
         let (network, last_ceremony) = match &side {
             Side::Organizer(organizer) => (Some(of_terms(organizer.terms())?), organizer.ceremony()),

@@ -8,8 +8,7 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::PlanChangeRequest;
-use hearth_cluster::settings::Settings;
-use hearth_cluster::{check_key_files, is_being_replaced, read_bounded};
+use hearth_cluster::{VerifyOptions, check_key_files, is_being_replaced, read_bounded};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::state::AGREED_FEES;
 use hearth_home::Installation;
@@ -18,6 +17,7 @@ use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Numbering, Organi
 use hearth_obol::change::{ChangeEffect, Switch};
 use hearth_obol::cluster::{Lock, OVERRIDES_FILE, UsableLock};
 use hearth_runtime::run_blocking;
+use hearth_settings::Settings;
 use hearth_signer::identity;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, LockHash, OperatorIndex, Threshold};
@@ -94,7 +94,7 @@ fn refuse_lost_key_shares(
         // The validator client has them.
         return Ok(());
     }
-    let checked = check_key_files(folder, &settings.verify_options(), installation);
+    let checked = check_key_files(folder, &VerifyOptions::of(settings), installation);
     checked.map_err(|error| UiError {
         remedy: text!("change.lostKeyShares", path = folder.join(LOCK).display()),
         ..unreadable(error)
@@ -154,7 +154,7 @@ impl OwnCluster {
         let path = folder.join(LOCK);
         let json = read_bounded(&path).map_err(unreadable)?;
         let (lock, _told_at_start) =
-            settings.verify_options().usable_lock_in(&json, &path).map_err(unreadable)?;
+            VerifyOptions::of(&settings).usable_lock_in(&json, &path).map_err(unreadable)?;
         let key = identity::load(&folder.join(identity::FILE_NAME)).map_err(unreadable)?;
         let me = lock.operator_of(&key.public()).ok_or_else(|| unreadable(text!("change.notMember")))?;
         if is_being_replaced(&folder, lock.lock_hash()) {

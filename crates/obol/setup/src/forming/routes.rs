@@ -9,10 +9,9 @@ use std::net::SocketAddr;
 use hearth_api::reach::{ReachWay, Reachability};
 use hearth_lobby::MAX_ADDRESSES;
 use hearth_p2p::PortMappingState;
+use hearth_settings::obol_relays::relay_learns;
 use hearth_text::text;
 use hearth_types::is_public_address;
-
-use crate::obol_relays::relay_learns;
 
 /// Most public addresses. They leave room for relays and the home network.
 const MAX_DIRECT: usize = 2;

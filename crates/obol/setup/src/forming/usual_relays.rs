@@ -1,9 +1,8 @@
 //! Relays of the program's publisher, which a node knows without its settings.
 
 use hearth_p2p::check_relay_address;
+use hearth_settings::obol_relays::is_of_obol;
 use hearth_types::typed::items;
-
-use crate::obol_relays::is_of_obol;
 
 /// Variable with the publisher's relays. Read when Hearth is built. A package can also set it for the running
 /// node, which then ignores the earlier value.
@@ -29,8 +28,9 @@ fn listed(text: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_settings::obol_relays::OBOL_RELAYS;
+
     use super::*;
-    use crate::obol_relays::OBOL_RELAYS;
 
     const RELAY: &str = "/ip4/192.0.2.1/tcp/3640/p2p/16Uiu2HAmGdUfvm1RSZCuhoY2oQ8b8VHxxAvkNP5XEqTYpzV4eqmT";
 

@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{
     Change, ClusterOptions, Creation, Keys, VerifyOptions, create_cluster, create_definition, create_identity,
     plan_change, read_definition, read_identity,
@@ -19,6 +18,7 @@ use hearth_cluster::{
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{Definition, DkgAlgorithm};
+use hearth_settings::Settings;
 use hearth_setup::{CeremonyOptions, ChangeConfig, DkgConfig, Planned, Release};
 use hearth_types::{Approved, ForkVersion, Networks, OperatorIndex};
 use tokio::sync::Semaphore;
@@ -110,7 +110,7 @@ pub(crate) fn replacement(place: &Path, validators: u32, ports: &[u16]) -> Vec<C
     let new = create_identity(&folders[1]).unwrap().enr;
     std::fs::copy(gone.join(LOCK), folders[1].join(LOCK)).unwrap();
     let change = Change::ReplaceOperator { old: read_identity(&gone).unwrap().enr, new };
-    let verify = Settings::load(&gone).unwrap().verify_options();
+    let verify = VerifyOptions::of(&Settings::load(&gone).unwrap());
     let configure = |(me, folder): (u8, PathBuf)| {
         let options = options((me, ports), Duration::from_secs(600));
         ChangeConfig {

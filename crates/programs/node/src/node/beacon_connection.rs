@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use hearth_beacon::{BeaconNodes, ChainEvent, NodeUrl, Progress, Proposals, Timeouts};
-use hearth_cluster::settings::Settings;
 use hearth_home::clock;
 use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_settings::Settings;
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 

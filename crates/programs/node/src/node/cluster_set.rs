@@ -10,11 +10,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admission::Admission;
+pub(super) use admission::Claims;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use hearth_api::view::StartStep;
 use hearth_beacon::BeaconNodes;
-use hearth_cluster::settings::Settings;
 use hearth_history::chain_search::ChainSearch;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::inclusion::{ClusterReceivers, ResultReceivers, run_searches};
@@ -22,8 +23,10 @@ use hearth_monitor::metrics::Registered;
 use hearth_monitor::recent_log::CLUSTER_SPAN;
 use hearth_monitor::status::{Followed, StatusEvent, StatusSender};
 use hearth_runtime::DriverError;
+use hearth_settings::Settings;
 use hearth_setup::ClusterImporter;
 use hearth_types::{ChainSpec, ClusterId, OperatorIndex};
+use restart_alone::{Failure, Supervisor};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -35,9 +38,6 @@ use crate::left_out::FailedClusters;
 use crate::run_error::RunError;
 use crate::runner::{Clusters, Duties, Opening, Runner, RunnerFolder, RunnerKind};
 use crate::status_service::StatusService;
-use admission::Admission;
-pub(super) use admission::Claims;
-use restart_alone::{Failure, Supervisor};
 
 /// Reason for the end of running clusters.
 pub(super) enum Ended {
@@ -87,7 +87,7 @@ impl Admitted {
     /// Checks that the beacon nodes follow its network.
     fn check_network(&self, spec: &ChainSpec, settings: &Settings) -> Result<(), RunError> {
         let Clusters::One(_, cluster) = self.runner.clusters() else { return Ok(()) };
-        let networks = settings.verify_options().networks();
+        let networks = settings.networks();
         let name = |version| {
             networks.by_fork_version(version).map_or_else(|| version.to_string(), |it| it.name.clone())
         };

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use hearth_cluster::{
-    Blueprint, ClusterOptions, Creation, Keys, Planned, Testnet, VerifyOptions, create_cluster,
-    create_definition, create_identity, show,
+    Blueprint, ClusterOptions, Creation, Keys, Planned, VerifyOptions, create_cluster, create_definition,
+    create_identity, show,
 };
 use hearth_crypto::bls::PublicKey;
 use hearth_p2p::free_ports;
+use hearth_settings::Testnet;
 use hearth_types::ForkVersion;
 use tokio::process::{Child, Command};
 use tokio::task::spawn_blocking;

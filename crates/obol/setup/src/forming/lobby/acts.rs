@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{AssignSeatRequest, SetDefinitionRequest};
-use hearth_cluster::{DEFINITION, OldHistory};
+use hearth_cluster::{DEFINITION, OldHistory, VerifyOptions};
 use hearth_files::state::LOBBY;
 use hearth_home::clock;
 use hearth_lobby::{Organizer, OrganizerReply};
@@ -128,7 +128,7 @@ impl Lobby {
             return self.keep();
         }
         let source = request.source.trim().to_owned();
-        let options = resources.settings.in_effect().verify_options();
+        let options = VerifyOptions::of(&resources.settings.in_effect());
         let key = self.key.public();
         let (definition, network) = run_blocking(move || examine(&source, &options, &key)).await?;
         self.network = Some(network);

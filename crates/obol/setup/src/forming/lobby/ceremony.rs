@@ -173,19 +173,18 @@ mod tests {
     use std::path::PathBuf;
     use std::sync::Arc;
 
-    use hearth_cluster::OldHistory;
-    use hearth_cluster::settings::Settings;
+    use hearth_cluster::{OldHistory, VerifyOptions};
     use hearth_crypto::SecretKey;
     use hearth_crypto::k1::NodeKey;
     use hearth_home::{Installation, clock};
     use hearth_lobby::{CheckKind, ClusterTerms, Organizer, Participant, SplitTerms};
     use hearth_obol::enr::Enr;
+    use hearth_settings::{Settings, SettingsHandle};
 
     use super::*;
     use crate::cluster_import::ClusterImporter;
     use crate::forming::input::LocalNode;
     use crate::forming::lobby::make_key;
-    use crate::settings_handle::SettingsHandle;
 
     /// A node, its addresses, and the folder for its lobby. All files are in the last folder.
     fn node() -> (LobbyResources, LocalNode, PathBuf, tempfile::TempDir) {
@@ -194,7 +193,7 @@ mod tests {
         let folder = place.path().join("seat");
         let settings = SettingsHandle::new(&home, Settings::default());
         let installation = Arc::new(Installation::at(home.join("state")));
-        let verify = settings.in_effect().verify_options();
+        let verify = VerifyOptions::of(&settings.in_effect());
         let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation));
         let resources = LobbyResources { home, settings, installation, importer };
         let local = LocalNode {

@@ -13,7 +13,6 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{ClusterChangeView, FormedCluster, OwnSeat, PlanChangeRequest};
-use hearth_cluster::settings::Settings;
 use hearth_cluster::{
     ChangePlan, PreviousCluster, RegistrationFile, Role, VerifyOptions, cluster_words, discard_changes,
     is_being_replaced, join_changed_cluster,
@@ -28,6 +27,7 @@ use hearth_obol::change::ChangeEffect;
 use hearth_obol::cluster::OVERRIDES_FILE;
 use hearth_obol::enr::Enr;
 use hearth_runtime::run_blocking;
+use hearth_settings::{Settings, rewrite};
 use hearth_text::text;
 use hearth_types::LockHash;
 
@@ -39,7 +39,6 @@ use super::super::{LobbyResources, show};
 use super::ceremony::store_announcement_in;
 use super::{Lobby, acts, make_key, new_folder, unknown_network};
 use crate::ceremony::{ChangeConfig, ConnectionKeys, DkgResult, Release, peers_after};
-use crate::settings_file::rewrite;
 
 /// Change that a lobby prepares.
 pub(super) struct ChangeTask {
@@ -123,7 +122,7 @@ impl ChangeTask {
 
     /// Checks a change and makes a plan of it.
     async fn check(&self, change: &ClusterChange, options: VerifyOptions) -> Result<ChangePlan, UiError> {
-        let own = self.own.as_ref().map(|own| (own.lock.clone(), own.settings.verify_options()));
+        let own = self.own.as_ref().map(|own| (own.lock.clone(), VerifyOptions::of(&own.settings)));
         let cluster = self.cluster;
         let change = change.clone();
         run_blocking(move || {
@@ -234,7 +233,7 @@ impl Lobby {
             return;
         };
         if task.planned.as_ref().is_none_or(|(change, _)| *change != wanted) {
-            let options = resources.settings.in_effect().verify_options();
+            let options = VerifyOptions::of(&resources.settings.in_effect());
             // The cluster can have signed registrations or votes since the invitation.
             let fits = fits_message(&wanted.lock, wanted.registrations.as_deref(), wanted.fees.as_deref());
             let checked = if matches!(self.side, Side::Organizer(_)) && !fits {

@@ -7,6 +7,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::reach::{Reachability, SetReachRequest};
 use hearth_lobby::{Kind, SeatState};
 use hearth_p2p::{PortMapping, PortMappingState, check_relay_address};
+use hearth_settings::obol_relays::{OBOL_RELAYS, is_of_obol};
 use hearth_text::text;
 use hearth_types::typed::bare;
 use tokio::time::Instant;
@@ -17,7 +18,6 @@ use super::super::lobby_connection::LobbyConnection;
 use super::super::reach::is_found;
 use super::super::routes::{Part, Routes};
 use super::Lobby;
-use crate::obol_relays::{OBOL_RELAYS, is_of_obol};
 
 /// Time in which router, relays and test connections must answer. Routers need up to ten seconds.
 const TIMEOUT: Duration = Duration::from_secs(20);

@@ -4,8 +4,8 @@
 use futures::FutureExt;
 use futures::future::select_all;
 use hearth_api::view::StartStep;
-use hearth_cluster::settings::Settings;
 use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_settings::Settings;
 use hearth_types::ChainSpec;
 use tokio_util::sync::CancellationToken;
 

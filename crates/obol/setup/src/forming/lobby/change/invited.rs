@@ -35,12 +35,12 @@ pub(super) fn check(
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::settings::Settings;
-    use hearth_cluster::{Creation, Keys, create_cluster};
+    use hearth_cluster::{Creation, Keys, VerifyOptions, create_cluster};
     use hearth_crypto::k1::NodeKey;
     use hearth_home::folder;
     use hearth_lobby::ClusterChange;
     use hearth_obol::enr::Enr;
+    use hearth_settings::Settings;
     use hearth_types::{ForkVersion, Threshold};
 
     use super::*;
@@ -53,7 +53,7 @@ mod tests {
         let place = tempfile::tempdir().unwrap();
         let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
         let home = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
-        let options = Settings::load(&home).unwrap().verify_options();
+        let options = VerifyOptions::of(&Settings::load(&home).unwrap());
         let path = home.join(folder::LOCK);
         let (lock, _) = options.usable_lock_in(&std::fs::read(&path).unwrap(), &path).unwrap();
         let others =

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use hearth_cluster::{confirmed_change, stated_lock_hash};
+use hearth_cluster::{VerifyOptions, confirmed_change, stated_lock_hash};
 use hearth_signer::identity;
 use hearth_text::text;
 
@@ -65,7 +65,7 @@ impl Lobby {
         let Some(mut lobby) = Self::of_change(resources, folder, kept).await else { return };
         let Some(task) = &mut lobby.change else { return };
         task.output = output;
-        let options = resources.settings.in_effect().verify_options();
+        let options = VerifyOptions::of(&resources.settings.in_effect());
         let plan = task.check(&change, options).await;
         let completed = match plan {
             Ok(plan) => {
@@ -93,7 +93,6 @@ pub(super) mod tests {
 
     use hearth_api::forming::PlanChangeRequest;
     use hearth_cluster::disclosure::DisclosureSettings;
-    use hearth_cluster::settings::Settings;
     use hearth_cluster::{ChangedFolder, Creation, Keys, create_cluster, previous_clusters, read_identity};
     use hearth_crypto::k1::NodeKey;
     use hearth_home::folder::{CHANGES, CLUSTERS, LOCK};
@@ -101,12 +100,12 @@ pub(super) mod tests {
     use hearth_lobby::{ClusterChange, ClusterTerms, Invite, Organizer, Participant, SeatSecret};
     use hearth_obol::cluster::OVERRIDES_FILE;
     use hearth_obol::enr::Enr;
+    use hearth_settings::{Settings, SettingsHandle};
     use hearth_types::{ForkVersion, LockHash, UnixMillis};
 
     use super::*;
     use crate::cluster_import::ClusterImporter;
     use crate::forming::lobby::{make_key, new_folder};
-    use crate::settings_handle::SettingsHandle;
 
     const CHAIN: [u8; 4] = [0, 0xde, 0x30, 1];
 
@@ -119,7 +118,7 @@ pub(super) mod tests {
         std::fs::create_dir_all(home.join(CLUSTERS)).unwrap();
         let settings = SettingsHandle::new(&home, Settings::load(&folders[0]).unwrap());
         let installation = Arc::new(Installation::at(place.path().join("state")));
-        let verify = settings.in_effect().verify_options();
+        let verify = VerifyOptions::of(&settings.in_effect());
         let importer = ClusterImporter::new(&home, verify, Arc::clone(&installation));
         (folders, LobbyResources { home, settings, installation, importer }, place)
     }

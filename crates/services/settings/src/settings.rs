@@ -19,8 +19,7 @@ use hearth_home::folder::{FolderError, refuse_newer};
 use hearth_text::text;
 use hearth_types::typed::bare;
 use hearth_types::{Builder, Networks, OwnerAddress, ValidatorPubkey};
-pub(crate) use proposals::{PROPOSER_CONFIG, with_gas_limit_of};
-pub use proposals::{builders_at, check_gas_limit};
+pub use proposals::{PROPOSER_CONFIG, builders_at, check_gas_limit, with_gas_limit_of};
 use serde::Deserialize;
 pub use size::{TooLarge, check_size, first_faults};
 pub use ssv::{PrivateSsvNetwork, SsvSettings};
@@ -28,7 +27,6 @@ use thiserror::Error;
 pub use values::line_of;
 
 use crate::testnet::Testnet;
-use crate::verify::VerifyOptions;
 
 /// Name of the file in the data directory.
 pub const FILE_NAME: &str = "settings.toml";
@@ -224,13 +222,9 @@ pub fn testnet_described_in(folder: &Path) -> Option<Testnet> {
 }
 
 impl Settings {
-    /// Options for the checks of the cluster's files.
-    pub fn verify_options(&self) -> VerifyOptions {
-        VerifyOptions {
-            testnet: self.testnet.clone(),
-            execution_client: self.execution_client.clone(),
-            no_verify: self.no_verify,
-        }
+    /// The public networks, and the private one of these settings.
+    pub fn networks(&self) -> Networks {
+        Testnet::networks(self.testnet.as_ref())
     }
 
     /// Loads the settings of a data directory, or the defaults if it has no file.

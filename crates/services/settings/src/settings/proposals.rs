@@ -16,7 +16,7 @@ use super::{Settings, values};
 /// Gas limits that are no typing error.
 const GAS_LIMITS: RangeInclusive<u64> = 10_000_000..=10_000_000_000;
 /// File of Charon with the cluster's gas limit. Source: obol-gloas.md 2.4.
-pub(crate) const PROPOSER_CONFIG: &str = "vc-config/proposer-config.json";
+pub const PROPOSER_CONFIG: &str = "vc-config/proposer-config.json";
 
 /// Reads a list of builders. A host counts once. Errors: what is wrong with the list.
 pub fn builders_at(urls: &[String]) -> Result<Vec<Builder>, String> {
@@ -60,7 +60,7 @@ fn gas_limit_of_charon(folder: &Path) -> Result<Option<u64>, String> {
 }
 
 /// The text of settings for a new folder, with the gas limit that Charon's file in the `old` one has set.
-pub(crate) fn with_gas_limit_of(old: &Path, text: String) -> String {
+pub fn with_gas_limit_of(old: &Path, text: String) -> String {
     let is_set = toml::from_str::<Settings>(&text).is_ok_and(|settings| settings.gas_limit.is_some());
     match gas_limit_of_charon(old) {
         Ok(Some(limit)) if !is_set => format!("gas-limit = {limit}\n{text}"),

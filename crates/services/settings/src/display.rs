@@ -6,12 +6,12 @@ use hearth_api::display::{ChangeDisplayRequest, DisplaySettings, ValidatorLabel}
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::text::plain;
 use hearth_api::web_pages::EXPLORERS;
-use hearth_cluster::settings::Settings;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
 use toml_edit::{DocumentMut, Item, Table, value};
 
-use crate::settings_file::{put, read, rewrite};
+use crate::file::{put, read, rewrite};
+use crate::settings::Settings;
 
 /// Longest name of a validator, in bytes.
 const LABEL_BYTES: usize = 64;
@@ -98,10 +98,10 @@ fn changed_text(text: &str, request: &ChangeDisplayRequest) -> Result<String, Ui
 
 #[cfg(test)]
 mod tests {
-    use hearth_cluster::settings::FILE_NAME;
     use hearth_types::ValidatorPubkey;
 
     use super::*;
+    use crate::settings::FILE_NAME;
 
     fn label(key: u8, label: &str) -> ValidatorLabel {
         ValidatorLabel { pubkey: ValidatorPubkey::new([key; 48]), label: label.into() }

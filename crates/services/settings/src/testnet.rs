@@ -27,8 +27,16 @@ impl Testnet {
         Some(Self { name, fork_version, chain_id, genesis_timestamp: genesis_time_s })
     }
 
+    /// The public networks, and this private one.
+    pub fn networks(testnet: Option<&Self>) -> Networks {
+        match testnet {
+            Some(testnet) => Networks::known().with(testnet.network()),
+            None => Networks::known(),
+        }
+    }
+
     /// Converts to the form of the cluster files.
-    pub(crate) fn network(&self) -> Network {
+    pub fn network(&self) -> Network {
         let Self { name, fork_version, chain_id, genesis_timestamp: genesis_time_s } = self.clone();
         Network { name, fork_version, chain_id, genesis_time_s, capella_fork_version: None }
     }

@@ -17,13 +17,13 @@ pub fn relay_learns() -> String {
 }
 
 /// Whether a relay is one of Obol's.
-pub(crate) fn is_of_obol(relay: &str) -> bool {
+pub fn is_of_obol(relay: &str) -> bool {
     let relay = relay.trim_end_matches('/');
     relay == IN_CEREMONIES || OBOL_RELAYS.contains(&relay)
 }
 
 /// Returns the relays for a key ceremony. An owner who uses a relay of Obol has agreed to all of them.
-pub(crate) fn for_ceremony(relays: &[String]) -> Vec<String> {
+pub fn for_ceremony(relays: &[String]) -> Vec<String> {
     let mut relays = relays.to_vec();
     if relays.iter().any(|relay| is_of_obol(relay)) && !relays.iter().any(|relay| relay == IN_CEREMONIES) {
         relays.push(IN_CEREMONIES.to_owned());

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use hearth_beacon::NodeUrl;
-use hearth_cluster::settings::{FILE_NAME, Settings, SettingsError, first_faults, line_of, read_text};
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address};
 use hearth_types::typed::items;
 use toml::de::{DeTable, DeValue};
 
-use crate::settings_file::MAX_BATTERY_LIMIT;
+use crate::file::MAX_BATTERY_LIMIT;
+use crate::settings::{FILE_NAME, Settings, SettingsError, first_faults, line_of, read_text};
 
 /// Size of the graffiti in a block.
 const GRAFFITI_BYTES: usize = 32;

@@ -6,15 +6,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{ChangeSettingsRequest, NodeSettings, PeerAddresses, SettingsReply};
-use hearth_cluster::disclosure::announcement;
-use hearth_cluster::settings::{FILE_NAME, Settings};
 use hearth_runtime::run_blocking;
 use hearth_text::text;
 use serde_json::{Map, Value};
 use tokio::sync::Notify;
 
+use crate::file::{add_missing, change, read, without_secret};
 use crate::obol_relays::{OBOL_RELAYS, relay_learns};
-use crate::settings_file::{add_missing, change, read, without_secret};
+use crate::settings::{FILE_NAME, Settings};
 
 /// Shows and changes the settings of a node. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -255,17 +254,12 @@ impl Inner {
             // A waiting node applies changes at once.
             restart_needed: !in_effect.wait_for_cluster && !changed.is_empty(),
             command_line: given.into_iter().map(|(name, _)| name).collect(),
-            networks: in_effect
-                .verify_options()
-                .networks()
-                .iter()
-                .map(|network| network.name.clone())
-                .collect(),
+            networks: in_effect.networks().iter().map(|network| network.name.clone()).collect(),
             settings: shown(settings),
             file: self.folder.join(FILE_NAME).display().to_string(),
             obol_relays: OBOL_RELAYS.map(str::to_owned).to_vec(),
             relay_learns: relay_learns(),
-            operators_see: announcement(),
+            operators_see: text!("disclosure.announced"),
         }
     }
 

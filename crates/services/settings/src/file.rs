@@ -7,12 +7,13 @@ use std::sync::{Mutex, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{ChangeSettingsRequest, ExplainDuties, PeerAddresses};
 use hearth_beacon::{InvalidNodeUrl, NodeUrl};
-use hearth_cluster::settings::{FILE_NAME, Settings, read_text};
 use hearth_files::write::replace_private;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address};
 use hearth_text::text;
 use hearth_types::typed::{bare, items};
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, value};
+
+use crate::settings::{FILE_NAME, Settings, read_text};
 
 /// Longest nickname, in bytes. Source: Charon's limit.
 const NICKNAME_BYTES: usize = 32;
@@ -62,7 +63,7 @@ pub(crate) fn add_missing(folder: &Path, values: &toml::Table) -> Result<(Vec<St
 }
 
 /// Replaces the text of the file. `changed` gets the present text and its settings.
-pub(crate) fn rewrite(
+pub fn rewrite(
     folder: &Path,
     changed: impl FnOnce(&str, &Settings) -> Result<String, UiError>,
 ) -> Result<Settings, UiError> {
@@ -191,15 +192,14 @@ fn change_blocks(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Res
         put(file, "builders", value(builders));
     }
     if let Some(urls) = &request.builder_urls {
-        let builders = hearth_cluster::settings::builders_at(&items(urls)).map_err(refused)?;
+        let builders = crate::settings::builders_at(&items(urls)).map_err(refused)?;
         put(file, "builder-urls", value(Array::from_iter(builders.into_iter().map(|builder| builder.url))));
     }
     match request.gas_limit.as_deref().map(|typed| bare(typed).replace([',', '_', ' '], "")).as_deref() {
         None => {}
         Some("") => drop(file.remove("gas-limit")),
         Some(digits) => {
-            let limit =
-                hearth_cluster::settings::check_gas_limit(digits.parse().unwrap_or(0)).map_err(refused)?;
+            let limit = crate::settings::check_gas_limit(digits.parse().unwrap_or(0)).map_err(refused)?;
             put(file, "gas-limit", value(limit.cast_signed()));
         }
     }

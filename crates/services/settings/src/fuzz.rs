@@ -1,0 +1,14 @@
+//! Entry point for `hearth-fuzz`. No released program calls it.
+
+use hearth_api::error::UiError;
+use hearth_api::settings::ChangeSettingsRequest;
+
+use crate::file::changed_text;
+use crate::settings::Settings;
+
+/// Text of `settings.toml` after a change. `None`: the old text is invalid.
+pub fn change_settings(text: &str, change: &ChangeSettingsRequest) -> Option<Result<String, UiError>> {
+    crate::settings::check_size(text).ok()?;
+    let before: Settings = toml::from_str(text).ok()?;
+    Some(changed_text(text, &before, change))
+}

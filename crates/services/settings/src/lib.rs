@@ -1,0 +1,32 @@
+//! Settings of a node, for runners of any protocol: the file `settings.toml`.
+//!
+//! ```text
+//! settings, testnet   the values, and how the file is read
+//! check               checks before a start
+//! file                changes of the file
+//! handle              settings of a running node, shown and changed
+//! display             names of validators and links to an explorer, in the same file
+//! obol_relays         public relays that the settings offer
+//! ```
+//!
+//! Invariants: A change keeps the comments and the other values of the file. No reply contains a secret.
+
+mod check;
+mod display;
+mod file;
+#[doc(hidden)]
+pub mod fuzz;
+mod handle;
+pub mod obol_relays;
+mod settings;
+mod testnet;
+
+pub use check::check_settings;
+pub use display::DisplayHandle;
+pub use file::{rewrite, url_remedy};
+pub use handle::SettingsHandle;
+pub use settings::{
+    FILE_NAME, PROPOSER_CONFIG, PrivateSsvNetwork, Settings, SettingsError, SsvSettings, TooLarge, builders_at,
+    check_gas_limit, check_size, first_faults, line_of, read_text, testnet_described_in, with_gas_limit_of,
+};
+pub use testnet::Testnet;
