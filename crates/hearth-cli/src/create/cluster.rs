@@ -5,13 +5,13 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::Args;
-use hearth_cluster::slashing_data::SlashingDataError;
 use hearth_cluster::{
     Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, OldHistoryError, VerifyOptions,
     create_cluster, history_near, read_definition, read_keys,
 };
 use hearth_home::clock;
 use hearth_signer_process::give_up_network;
+use hearth_slashing_data::SlashingDataError;
 use hearth_types::{Network, ValidatorPubkey};
 
 use super::cluster_options::ClusterOptionArguments;

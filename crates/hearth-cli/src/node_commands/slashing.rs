@@ -14,8 +14,8 @@ use hearth_api::slashing::{
     SlashingImportReply, SlashingImportRequest, SlashingReply, SlashingRequest,
 };
 use hearth_api::slashings::{KnownSlashing, known_slashings};
-use hearth_cluster::{StoppedNode, StoppedNodeError};
 use hearth_node::{operator_folder, stopped_operator};
+use hearth_slashing_data::{StoppedNode, StoppedNodeError};
 use hearth_types::ClusterId;
 
 use super::which::ClusterArguments;
@@ -219,7 +219,7 @@ impl Source {
                 }
                 let cluster = cluster_folder(folder.clone())?;
                 let verify = arguments.verify.for_own(&cluster)?;
-                Ok((Self::Stopped(StoppedNode::open(&cluster, &verify)?), None))
+                Ok((Self::Stopped(hearth_cluster::stopped_cluster(&cluster, &verify)?), None))
             }
             Err(error) => Err(error.into()),
         }

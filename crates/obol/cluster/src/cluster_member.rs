@@ -11,13 +11,14 @@ use hearth_home::{DamagedFile, Installation, find_damaged};
 use hearth_obol::cluster::{Operator, UsableLock, cluster_words, matching_words};
 use hearth_signer::Keyring;
 use hearth_signer::folder::{LoadError, LockedValidator};
+use hearth_slashing_data::ClusterKeys;
 use hearth_text::text;
 use hearth_types::{ForkVersion, LockHash, Networks, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_folder::{ClusterFolder, OpenClusterError};
-use crate::cluster_keys::ClusterKeys;
 use crate::registrations::{RegistrationFile, RegistrationFileError};
+use crate::signing_history::cluster_keys;
 use crate::stake_plan::StakePlan;
 use crate::verify::VerifyOptions;
 
@@ -119,7 +120,7 @@ impl ClusterMember {
             fork_version: lock.fork_version(),
             uuid: lock.lock().definition.uuid.clone(),
             facts: facts(&lock),
-            keys: Arc::new(ClusterKeys::of(&lock, me)),
+            keys: Arc::new(cluster_keys(&lock, me)),
             stake: StakePlan::of(&lock),
         })
     }

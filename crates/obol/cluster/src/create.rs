@@ -15,9 +15,9 @@ use hearth_signer::{folder, identity};
 use hearth_types::{ForkVersion, LockHash, Network, OperatorIndex, Threshold};
 use thiserror::Error;
 
-use crate::cluster_keys::ClusterKeys;
 use crate::old_history::OldHistory;
 use crate::plan::ClusterOptions;
+use crate::signing_history::cluster_keys;
 use crate::verify::{ClusterFileError, VerifyOptions, fork_version};
 
 /// Burn address for test chains.
@@ -242,7 +242,7 @@ pub fn create_cluster(
     let drafts = write_nodes(&draft, cost, &network, &node_keys, &dealt, progress)?;
     if let Some(history) = &creation.history {
         for (operator, node) in OperatorIndex::all(operators).zip(&drafts) {
-            history.under_shares(&ClusterKeys::of(&dealt.lock, operator)).store(node)?;
+            history.under_shares(&cluster_keys(&dealt.lock, operator)).store(node)?;
         }
     }
     let places: Vec<_> = drafts.into_iter().zip(created.folders.iter().cloned()).collect();

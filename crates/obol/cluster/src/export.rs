@@ -15,9 +15,9 @@ use thiserror::Error;
 
 use crate::charon::{HISTORY, copy_open_files};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
-use crate::cluster_keys::ClusterKeys;
 use crate::cluster_member::locked_validators;
 use crate::generation::PreviousCluster;
+use crate::signing_history::cluster_keys;
 use crate::verify::VerifyOptions;
 
 /// Result of [`export_charon`].
@@ -143,7 +143,7 @@ fn write_history(
         ));
     }
     let mut interchange = db.export(Form::Complete)?;
-    interchange.data = ClusterKeys::of(lock, me).under_shares(interchange.data);
+    interchange.data = cluster_keys(lock, me).under_shares(interchange.data);
     let mut json = Vec::new();
     let path = folder.join(HISTORY);
     interchange.write(&mut json).map_err(Unwritable::at(&path))?;

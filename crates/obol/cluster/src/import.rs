@@ -15,17 +15,19 @@ use hearth_signer::folder::{
     EncryptedKeystores, FOLDER_NAME, KeystoreFolder, Passwords, TransferError, is_sealed, transfer,
 };
 use hearth_slashing::{Form, ImportOptions, Interchange, OpenError, SlashingDb, StorageError};
+use hearth_slashing_data::{
+    ClusterKeys, SlashingDataError, check_chain, check_reach, first_in_the_future_of, read_file,
+};
 use hearth_text::text;
 use hearth_types::{LockHash, Network, OperatorIndex};
 use thiserror::Error;
 
 use crate::charon::{HISTORY, copy_open_files};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
-use crate::cluster_keys::ClusterKeys;
 use crate::cluster_member::locked_validators;
 use crate::deposits::{self, DepositsError};
 use crate::key_guard::{KeyGuardError, refuse_if_used};
-use crate::slashing_data::{SlashingDataError, check_chain, check_reach, first_in_the_future_of, read_file};
+use crate::signing_history::{all_share_keys, cluster_keys};
 use crate::stake_plan::credentials_of;
 use crate::verify::VerifyOptions;
 
@@ -255,10 +257,10 @@ fn keys_in_history(
     history: Option<ClientHistory<'_>>,
     options: &VerifyOptions,
 ) -> Result<ClusterKeys, OpenClusterError> {
-    let mut keys = ClusterKeys::of(&cluster.lock, cluster.me);
+    let mut keys = cluster_keys(&cluster.lock, cluster.me);
     for path in history.iter().flat_map(|history| history.earlier_locks) {
         let (earlier, _warnings) = options.usable_lock(path)?;
-        keys.add_earlier(&earlier);
+        keys.add_earlier(all_share_keys(&earlier));
     }
     Ok(keys)
 }

@@ -14,9 +14,8 @@
 //! deposits, stake_plan   checking the deposit files for the launchpad, and the stake on the chain
 //! activation             estimate of a cluster's first duty
 //! import, export         folders of Charon; both use the module charon
-//! slashing_data          import and export of the signing history (EIP-3076)
 //! old_history            signing history of the validator client that had a key before its split
-//! stopped                signing history of a stopped node
+//! signing_history        signing history of a stopped node
 //! formed                 files of a cluster from a key ceremony
 //! change                 files of an operator for a change of its cluster
 //! changed_folder         folder of the changed cluster, with copied_history
@@ -39,7 +38,6 @@ mod changed_folder;
 mod charon;
 mod check;
 mod cluster_folder;
-mod cluster_keys;
 mod cluster_member;
 mod combine;
 mod copied_history;
@@ -63,9 +61,8 @@ mod plan;
 mod registrations;
 mod report;
 mod show;
-pub mod slashing_data;
+mod signing_history;
 mod stake_plan;
-mod stopped;
 mod verify;
 
 pub use activation::{ExpectedStart, QueueState};
@@ -81,7 +78,6 @@ pub use change::{
 pub use changed_folder::ChangedFolder;
 pub use check::{FileCheck, verify_file, verify_folder};
 pub use cluster_folder::OpenClusterError;
-pub use cluster_keys::ClusterKeys;
 pub use cluster_member::{ClusterMember, ClusterMemberError};
 pub use combine::{Combination, CombineError, Combined, combine};
 pub use copied_history::HistoryError;
@@ -112,6 +108,6 @@ pub use registrations::{FileState, RegistrationFile, RegistrationFileError};
 pub use report::read_any as read_any_report;
 pub use report::{ReportError, make_report, missing_notes, verify_report};
 pub use show::{ClusterFacts, OperatorFacts, ValidatorFacts, fee_recipients, show, withdrawals};
+pub use signing_history::stopped_cluster;
 pub use stake_plan::{ChainStake, StakePlan, StakeState};
-pub use stopped::{StoppedNode, StoppedNodeError};
 pub use verify::{ClusterFileError, FileKind, VerifyOptions, read_bounded, read_lock, stated_lock_hash};

@@ -17,16 +17,16 @@ use hearth_files::write::{parent, replace_private};
 use hearth_home::clock;
 use hearth_home::draft::Unwritable;
 use hearth_slashing::{ImportError, Interchange, SignedAttestation, SignedBlock, SigningHistory};
+use hearth_slashing_data::{
+    ClusterKeys, SlashingDataError, check_chain, check_reach, first_in_the_future, first_in_the_future_of,
+    read_file,
+};
 use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, Network, Root, Slot, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::charon::HISTORY;
-use crate::cluster_keys::ClusterKeys;
 use crate::keys::export_needed_for;
-use crate::slashing_data::{
-    self, SlashingDataError, check_chain, check_reach, first_in_the_future, first_in_the_future_of, read_file,
-};
 
 /// Age of the last attestation above which a history may be an old copy.
 const MAX_AGE_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -182,7 +182,7 @@ impl OldHistory {
         if path.try_exists().is_ok_and(|exists| !exists) {
             return Ok(None);
         }
-        let file = match slashing_data::read(&path, keys) {
+        let file = match hearth_slashing_data::read(&path, keys) {
             // The export of a node that has signed nothing is empty.
             Err(SlashingDataError::Strange(_)) => return Ok(None),
             file => file?,

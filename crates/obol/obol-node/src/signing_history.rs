@@ -8,14 +8,13 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
-use hearth_cluster::ClusterKeys;
-use hearth_cluster::slashing_data::{
-    SlashingDataError, first_in_the_future, read_for_chain, rename, summarize, write,
-};
 use hearth_home::clock;
 use hearth_runtime::quiet_time::until_quiet;
 use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
 use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
+use hearth_slashing_data::{
+    ClusterKeys, SlashingDataError, first_in_the_future, read_for_chain, rename, summarize, write,
+};
 use hearth_text::text;
 use hearth_types::ChainSpec;
 use tokio::sync::{Mutex, mpsc, oneshot};

@@ -11,11 +11,12 @@ use hearth_api::keys::{
 };
 use hearth_api::secret::Secret;
 use hearth_cluster::{
-    BackupFacts, BackupNotes, ClusterKeys, VerifyOptions, back_up, checked_deposits, known_backups, test_backup,
+    BackupFacts, BackupNotes, VerifyOptions, back_up, checked_deposits, known_backups, test_backup,
 };
 use hearth_home::{Installation, clock};
 use hearth_runtime::{absolute, run_blocking};
 use hearth_signer::folder::{FOLDER_NAME, is_sealed};
+use hearth_slashing_data::ClusterKeys;
 use hearth_text::text;
 use hearth_types::{LockHash, ValidatorPubkey};
 use tokio::sync::Mutex;

@@ -9,15 +9,14 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
-use hearth_cluster::slashing_data::{
-    SlashingDataError, first_in_the_future, read_for_chain, rename, summarize, write,
-};
-use hearth_cluster::{ClusterKeys, StoppedNode};
 use hearth_home::clock;
 use hearth_home::folder::{SIGNING_HISTORY, cluster_folders};
 use hearth_runtime::quiet_time::until_quiet;
 use hearth_runtime::{absolute, run_blocking};
 use hearth_signer_process::{Export, Import, OPERATOR_KEY, Request, Summarize};
+use hearth_slashing_data::{
+    ClusterKeys, SlashingDataError, StoppedNode, first_in_the_future, read_for_chain, rename, summarize, write,
+};
 use hearth_text::text;
 use hearth_types::{ChainSpec, ValidatorPubkey};
 use tokio::sync::oneshot;

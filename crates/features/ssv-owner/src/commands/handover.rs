@@ -8,13 +8,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_beacon::{REWARDS_FINAL_AFTER, is_finalizing};
-use hearth_cluster::slashing_data::{
-    SlashingDataError, check_chain, check_reach, first_in_the_future, read_file,
-};
 use hearth_cluster::{ClusterFileError, read_lock};
 use hearth_home::clock;
 use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_slashing::Interchange;
+use hearth_slashing_data::{SlashingDataError, check_chain, check_reach, first_in_the_future, read_file};
 use hearth_text::text;
 use hearth_types::{Epoch, SsvNetwork, UnixMillis, ValidatorPubkey};
 use thiserror::Error;

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use hearth_api::error::UiError;
 use hearth_api::split::OldHistoryView;
-use hearth_cluster::slashing_data::SlashingDataError;
 use hearth_cluster::{OldHistory, history_near};
 use hearth_obol::ceremony::Split;
+use hearth_slashing_data::SlashingDataError;
 use hearth_text::text;
 
 use super::super::kept::Side;

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_obol::cluster::UsableLock;
 use hearth_slashing::SigningHistory;
-use hearth_types::{OperatorIndex, ValidatorPubkey};
+use hearth_types::ValidatorPubkey;
 
 /// Keys that may identify a cluster's validators in a file.
 #[derive(Clone, Debug)]
@@ -25,29 +24,21 @@ impl ClusterKeys {
         Self { groups, shares }
     }
 
-    /// Keys of the operator `me` in a lock.
-    pub fn of(lock: &UsableLock, me: OperatorIndex) -> Self {
-        let groups = lock.validators().iter().map(|keys| ValidatorPubkey::new(keys.group.to_bytes()));
-        Self::new(groups.collect(), lock.share_keys(me))
-    }
-
-    /// Also identifies the validators by all key shares of an earlier lock, from before the operators changed.
+    /// Also identifies the validators by key shares from before the operators changed.
     /// The shares of other operators are harmless, because more history only forbids more.
-    pub(crate) fn add_earlier(&mut self, lock: &UsableLock) {
-        let operators = u8::try_from(lock.operators().len()).unwrap_or(u8::MAX);
-        let shares = OperatorIndex::all(operators).flat_map(|operator| lock.share_keys(operator));
+    pub fn add_earlier(&mut self, shares: impl Iterator<Item = ([u8; 48], ValidatorPubkey)>) {
         let ours = shares.filter(|(_, validator)| self.groups.contains(validator));
         self.shares.extend(ours);
     }
 
     /// Number of validators.
-    pub(crate) fn validators(&self) -> usize {
+    pub fn validators(&self) -> usize {
         self.groups.len()
     }
 
     /// Histories under the validators' own keys, and the number of unknown validators. A validator client of a
     /// Charon node identifies each validator by the key of its share.
-    pub(crate) fn ours(&self, data: Vec<SigningHistory>) -> (Vec<SigningHistory>, usize) {
+    pub fn ours(&self, data: Vec<SigningHistory>) -> (Vec<SigningHistory>, usize) {
         let all = data.len();
         let ours = |history: SigningHistory| {
             let group = self.shares.get(history.pubkey.as_bytes()).copied();
@@ -60,7 +51,7 @@ impl ClusterKeys {
     }
 
     /// The same histories under the keys of this operator's key shares.
-    pub(crate) fn under_shares(&self, data: Vec<SigningHistory>) -> Vec<SigningHistory> {
+    pub fn under_shares(&self, data: Vec<SigningHistory>) -> Vec<SigningHistory> {
         let shares: BTreeMap<ValidatorPubkey, ValidatorPubkey> =
             self.shares.iter().map(|(share, group)| (*group, ValidatorPubkey::new(*share))).collect();
         let share =

@@ -8,13 +8,11 @@ use hearth_api::slashing::{
 };
 use hearth_home::folder::{DataFolder, SIGNING_HISTORY};
 use hearth_slashing::{OpenError, SlashingDb};
-use hearth_types::{Epoch, Network, Networks, ValidatorPubkey};
+use hearth_types::{Epoch, Network, ValidatorPubkey};
 use thiserror::Error;
 
-use crate::cluster_folder::{ClusterFolder, OpenClusterError};
 use crate::cluster_keys::ClusterKeys;
-use crate::slashing_data::{self, SlashingDataError, first_in_the_future_of};
-use crate::verify::VerifyOptions;
+use crate::interchange::{self, SlashingDataError, first_in_the_future_of};
 
 /// Signing history of a stopped node.
 #[derive(Debug)]
@@ -42,9 +40,6 @@ enum Kind {
 /// Reason why the signing history of a stopped node is not accessible. Nothing was changed.
 #[derive(Debug, Error)]
 pub enum StoppedNodeError {
-    /// The data directory is not usable, or a node runs on it.
-    #[error(transparent)]
-    Open(#[from] OpenClusterError),
     /// The database cannot be opened.
     #[error(transparent)]
     Closed(#[from] OpenError),
@@ -62,16 +57,9 @@ pub enum StoppedNodeError {
 }
 
 impl StoppedNode {
-    /// Locks and opens the data directory of an operator.
-    pub fn open(folder: &Path, options: &VerifyOptions) -> Result<Self, StoppedNodeError> {
-        let (folder, ClusterFolder { lock, me, .. }) = ClusterFolder::open_stopped(folder, options)?;
-        let network = Networks::known().by_fork_version(lock.fork_version()).cloned();
-        let database = folder.slashing();
-        Ok(Self {
-            database,
-            keys: ClusterKeys::of(&lock, me),
-            kind: Kind::Cluster { _folder: folder, network },
-        })
+    /// Signing history in the locked folder of a cluster.
+    pub fn of_cluster(folder: DataFolder, keys: ClusterKeys, network: Option<Network>) -> Self {
+        Self { database: folder.slashing(), keys, kind: Kind::Cluster { _folder: folder, network } }
     }
 
     /// Signing history in the folder of an operator of SSV Network. `firsts`: the first epoch of each key share.
@@ -90,7 +78,7 @@ impl StoppedNode {
     /// Summarizes the signing history of each validator.
     pub fn slashing(&self) -> Result<SlashingReply, StoppedNodeError> {
         let validators = self.history()?.overview().map_err(SlashingDataError::from)?;
-        Ok(slashing_data::summarize(validators, &self.database))
+        Ok(interchange::summarize(validators, &self.database))
     }
 
     /// Exports the signing history to an interchange file.
@@ -98,9 +86,9 @@ impl StoppedNode {
         &self,
         request: &SlashingExportRequest,
     ) -> Result<SlashingExportReply, StoppedNodeError> {
-        let interchange = slashing_data::export_history(&self.history()?, request.complete)?;
-        let interchange = slashing_data::rename(interchange, &self.keys, request.keys);
-        Ok(slashing_data::write(Path::new(&request.path), &interchange)?)
+        let interchange = interchange::export_history(&self.history()?, request.complete)?;
+        let interchange = interchange::rename(interchange, &self.keys, request.keys);
+        Ok(interchange::write(Path::new(&request.path), &interchange)?)
     }
 
     /// Imports an interchange file. Without confirmation it only returns what the file would add. On known
@@ -112,10 +100,10 @@ impl StoppedNode {
         request: &SlashingImportRequest,
     ) -> Result<SlashingImportReply, StoppedNodeError> {
         let Kind::Cluster { network, .. } = &self.kind else { return Err(StoppedNodeError::OperatorImport) };
-        let foreign = slashing_data::read(Path::new(&request.path), &self.keys)?;
+        let foreign = interchange::read(Path::new(&request.path), &self.keys)?;
         // With the history of another chain the node would not start.
         let expected = network.as_ref().and_then(Network::genesis_validators_root);
-        slashing_data::check_chain(Path::new(&request.path), foreign.chain(), expected)?;
+        interchange::check_chain(Path::new(&request.path), foreign.chain(), expected)?;
         let existing = SlashingDb::open_existing(&self.database)?;
         let mut db = match existing {
             Some(db) => db,

@@ -1,6 +1,4 @@
 //! Summary, export and import (EIP-3076) of the signing history.
-//!
-//! Used for a running node (`signing_history`) and for a stopped one (`StoppedNode`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -257,7 +255,7 @@ pub fn first_in_the_future(spec: &ChainSpec, now: UnixMillis) -> Horizon {
 }
 
 /// The same for a public network without a running node. `None`: the slot time of the network is unknown.
-pub(crate) fn first_in_the_future_of(network: &Network, chain: Root) -> Option<Horizon> {
+pub fn first_in_the_future_of(network: &Network, chain: Root) -> Option<Horizon> {
     network.genesis_validators_root()?;
     let genesis = UnixMillis::new(network.genesis_time_s.saturating_mul(1_000));
     let fork =
