@@ -11,8 +11,8 @@ use hearth_api::client::Client;
 use hearth_api::commands::DutiesRequest;
 use hearth_api::duty::DutyOutcome;
 use hearth_beacon::{BeaconNode, BeaconNodes, BlockId, NodeUrl, Places, connect};
+use hearth_demo::committee;
 use hearth_sim::chain::Chain;
-use hearth_sim::demo::committee;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
 use hearth_tests::client_balances::ClientBalances;
@@ -116,8 +116,8 @@ async fn all_duties_are_on_a_real_chain_despite_a_fault() {
             let verdict = on_lodestar(&forks, fault).await;
             verdicts.0.pop();
             verdicts.0.push(run + &verdict.line);
-            at_once = at_once + verdict.at_once;
-            votes = votes + verdict.votes;
+            at_once += verdict.at_once;
+            votes += verdict.votes;
         }
     }
     // With fewer votes, one late vote would exceed the limit of 1 %.

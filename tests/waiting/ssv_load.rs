@@ -13,18 +13,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use crowd::{Crowd, HISTORY_BLOCKS};
 use hearth_crypto::SecretKey;
+use hearth_demo::committee::{self, Registry};
+use hearth_demo::process::{children, memory_kib, processor_ms};
 use hearth_sim::chain::Chain;
-use hearth_sim::demo::committee::{self, Registry};
 use hearth_sim::http::{Server, SharedChain, now};
-use hearth_sim::process::{children, memory_kib, processor_ms};
 use hearth_ssv_duties::CommitteeId;
 use hearth_ssv_gossip::{Subnets, Verdict};
 use hearth_tests::{Running, free_ports, hearth, new_chain, open_window, wait_for_view};
 use hearth_types::{Slot, ValidatorIndex};
 
 use crate::ssv_operator::{new_key, set, unknown_peer};
-use crowd::{Crowd, HISTORY_BLOCKS};
 
 /// Half of a real slot, so the node has twice the work in each second.
 const SLOT_MS: u64 = 6_000;

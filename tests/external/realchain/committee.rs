@@ -4,9 +4,9 @@ use std::path::Path;
 
 use hearth_crypto::SecretKey;
 use hearth_crypto::k1::NodeKey;
+use hearth_demo::committee::Registry;
 use hearth_home::Installation;
 use hearth_p2p::peer_id_of;
-use hearth_sim::demo::committee::Registry;
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_node::folder::{add_operator, network_key, operator_folder};
 use hearth_tests::free_ports;

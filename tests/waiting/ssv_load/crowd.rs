@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_crypto::{PublicKey, SecretKey};
-use hearth_sim::demo::committee::{OWNER, block};
+use hearth_demo::committee::{OWNER, block};
 use hearth_ssv::contract::SimulatedEvents;
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::wire::{

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context;
 use crossterm::event::{Event, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use futures::StreamExt;
-use hearth_sim::demo::{Demo, OperatorView, SlotView, State, Verdict, View};
+use hearth_demo::{Demo, OperatorView, SlotView, State, Verdict, View};
 use hearth_types::Slot;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout};

@@ -11,8 +11,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context;
 use clap::Args;
+use hearth_demo::{Absence, Attack, Demo, Options, Verdict};
 use hearth_sim::chain::DutyCounts;
-use hearth_sim::demo::{Absence, Attack, Demo, Options, Verdict};
 use hearth_types::{BeaconClients, Slot, UnixMillis, client_name};
 
 use crate::output;

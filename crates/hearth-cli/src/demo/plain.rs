@@ -1,6 +1,6 @@
 //! Demo without a terminal, with one line per slot.
 
-use hearth_sim::demo::{Change, Demo, SlotView, Verdict};
+use hearth_demo::{Change, Demo, SlotView, Verdict};
 use hearth_types::Slot;
 
 use crate::output;

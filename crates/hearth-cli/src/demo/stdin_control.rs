@@ -5,7 +5,7 @@
 
 use std::io::BufRead;
 
-use hearth_sim::demo::{Demo, Verdict};
+use hearth_demo::{Demo, Verdict};
 use tokio::sync::mpsc;
 
 /// Limit of buffered lines.

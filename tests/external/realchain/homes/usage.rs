@@ -1,6 +1,6 @@
 //! Processor time and memory of the nodes, and the load of the whole computer.
 
-use hearth_sim::process::{children, memory_kib, processor_ms};
+use hearth_demo::process::{children, memory_kib, processor_ms};
 
 /// Processor time of these nodes and their signers since their start.
 pub(super) fn nodes_ms(nodes: &[u32]) -> u64 {

@@ -21,7 +21,7 @@ use super::deposits::PendingDeposit;
 pub const DEPOSIT_CONTRACT: ExecutionAddress =
     ExecutionAddress::new(*b"\x00\x00\x00\x00\x21\x9a\xb5\x40\x35\x6c\xbb\x83\x9c\xbe\x05\x30\x3d\x77\x05\xfa");
 /// Id of a chain that imitates no public network.
-pub(crate) const CHAIN_ID: u64 = 3_735_928;
+pub const CHAIN_ID: u64 = 3_735_928;
 pub(super) const PATH: &str = "/execution";
 const GWEI: u128 = 1_000_000_000;
 

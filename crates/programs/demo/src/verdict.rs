@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use hearth_sim::chain::{Chain, DutyCounts, SlashablePair};
 use hearth_types::{Slot, UnixMillis};
 use serde::Serialize;
 
-use super::{Options, SlotView, View, WARM_UP_SLOTS};
-use crate::chain::{Chain, DutyCounts, SlashablePair};
+use crate::{Options, SlotView, View, WARM_UP_SLOTS};
 
 /// Slot with a duty that was not included, and the reason.
 #[derive(Clone, Debug, Serialize)]

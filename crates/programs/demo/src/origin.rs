@@ -16,11 +16,11 @@ use hearth_types::ForkVersion;
 use tokio::process::{Child, Command};
 use tokio::task::spawn_blocking;
 
-use super::operator::node_folder;
-use super::{DemoError, FORK_VERSION, Options, system};
+use crate::operator::node_folder;
+use crate::{DemoError, FORK_VERSION, Options, system};
 
 /// Creates the folder of every operator. Returns the public keys of the validators.
-pub(super) async fn make(options: &Options, progress: &impl Fn(&str)) -> Result<Vec<PublicKey>, DemoError> {
+pub(crate) async fn make(options: &Options, progress: &impl Fn(&str)) -> Result<Vec<PublicKey>, DemoError> {
     let creation = Creation::for_tests(&options.folder, options.operators, ForkVersion::new(FORK_VERSION));
     match creation.blueprint {
         Blueprint::Options { options: cluster_options, .. } if options.ceremony => {
@@ -139,7 +139,7 @@ fn public_key(hex: Option<&str>) -> Option<PublicKey> {
 }
 
 /// Runs blocking work on a thread where it delays no signal.
-pub(super) async fn run_blocking<T: Send + 'static>(
+pub(crate) async fn run_blocking<T: Send + 'static>(
     what: &'static str,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, DemoError> {

@@ -1,30 +1,26 @@
 //! Demo of SSV Network: the operators and validators are in the events of a contract, and there is no cluster lock.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use hearth_crypto::k1::NodeKey;
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_home::Installation;
 use hearth_p2p::peer_id_of;
+use hearth_sim::http::Server;
+use hearth_sim::http::execution::CHAIN_ID;
 use hearth_ssv::contract::SimulatedEvents;
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
 use hearth_ssv_node::folder::{add_operator, network_key, operator_folder};
 use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce};
 
-use super::operator::node_folder;
-use super::{DemoError, system};
-use crate::http::Server;
-use crate::http::execution::CHAIN_ID;
+use crate::operator::node_folder;
+pub use crate::operator::state_folder;
+use crate::{DemoError, system};
 
 const CONTRACT: ExecutionAddress = ExecutionAddress::new([0x55; 20]);
 /// Account that owns the operators and validators.
 pub const OWNER: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
-
-/// State folder of all nodes. The keys of the demo must not depend on the keychain of the user.
-pub fn state_folder(folder: &Path) -> PathBuf {
-    folder.join("state")
-}
 
 fn failed(error: impl ToString) -> DemoError {
     DemoError::Senseless(error.to_string())

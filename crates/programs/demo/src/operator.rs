@@ -5,13 +5,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use hearth_sim::http::Server;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::mpsc;
 
-use super::Options;
-use crate::http::Server;
+use crate::Options;
 use crate::process::{children, memory_kib, processor_ms};
 
 /// Event that an operator printed on its standard output.
@@ -68,7 +68,7 @@ impl Operator {
                 log: folder.join("hearth.log"),
                 program,
                 arguments,
-                state: options.ssv.then(|| super::committee::state_folder(&options.folder)),
+                state: options.ssv.then(|| state_folder(&options.folder)),
                 sender,
                 process: None,
                 instance: 0,
@@ -162,6 +162,11 @@ impl Operator {
     pub(crate) fn pid(&self) -> Option<u32> {
         self.process.as_ref().and_then(Child::id)
     }
+}
+
+/// State folder of all nodes. The keys of the demo must not depend on the keychain of the user.
+pub fn state_folder(folder: &Path) -> PathBuf {
+    folder.join("state")
 }
 
 /// Folder of an operator.

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use hearth_sim::chain::{Chain, DutyCounts};
 use hearth_types::{Slot, Threshold, UnixMillis};
 
-use super::Options;
-use super::operator::OperatorEvent;
-use crate::chain::{Chain, DutyCounts};
+use crate::Options;
+use crate::operator::OperatorEvent;
 
 /// Number of slots that are kept for the verdict.
 const SLOTS_KEPT: usize = 100_000;

@@ -14,7 +14,7 @@ use rand_chacha::ChaCha20Rng;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::operator::node_folder;
+use crate::operator::node_folder;
 
 /// Pause between two messages to each of the others, which share 100 Mbit/s.
 const PAUSE: Duration = Duration::from_millis(5);

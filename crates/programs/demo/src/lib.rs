@@ -8,6 +8,7 @@ mod junk;
 mod operator;
 mod origin;
 mod plan;
+pub mod process;
 mod verdict;
 mod view;
 
@@ -18,21 +19,20 @@ use std::time::Duration;
 use hearth_cluster::CreateError;
 use hearth_obol_node::{describe_clients, tell_everything};
 use hearth_p2p::free_ports;
+use hearth_sim::chain::Chain;
+use hearth_sim::http::{Server, SharedChain, now};
 use hearth_types::{
     BeaconClients, ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, InvalidSpec, Root, ScheduledFork,
     Slot, UnixMillis, ValidatorIndex,
 };
-use rand::SeedableRng;
-use rand_chacha::ChaCha20Rng;
-use thiserror::Error;
-use tokio::sync::mpsc;
-
-use crate::chain::Chain;
-use crate::http::{Server, SharedChain, now};
 pub use junk::Attack;
 use junk::Junk;
 use operator::{Operator, OperatorEvent, node_folder};
 pub use plan::{Absence, Chaos, InvalidAbsence};
+use rand::SeedableRng;
+use rand_chacha::ChaCha20Rng;
+use thiserror::Error;
+use tokio::sync::mpsc;
 use verdict::Usage;
 pub use verdict::{Missed, Times, Verdict};
 pub use view::{OperatorView, SlotView, State, View};
