@@ -23,27 +23,27 @@ mod verdict;
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
-use hearth_crypto::SlotOutcome;
-use hearth_duties::{Alarm, Combination, DutyEvent, Input, Output, SignReply};
-use hearth_obol::wire::DutyGater;
-use hearth_obol_node::startup_check::POLL_MS;
-use hearth_sim::chain::Chain;
-use hearth_types::{ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
-use rand::RngExt;
-use rand_chacha::ChaCha20Rng;
-
-use crate::clients::{Clients, Route};
 use clock::Clock;
 use drills::Drills;
 use faults::Faults;
 pub use faults::{Behaviour, Disturbance};
+use hearth_crypto::SlotOutcome;
+use hearth_duties::{Alarm, Combination, DutyEvent, Input, Output, SignReply};
+use hearth_obol::wire::DutyGater;
+use hearth_obol_node::signing_gate::POLL_MS;
+use hearth_sim::chain::Chain;
+use hearth_types::{ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
 pub use lies::Lie;
 pub use making::Builder;
 use member::Member;
 use memo::Memo;
 use memory::Outside;
+use rand::RngExt;
+use rand_chacha::ChaCha20Rng;
 pub use tally::SignedRoots;
 use tally::Tally;
+
+use crate::clients::{Clients, Route};
 
 /// Slot length of mainnet.
 const SLOT_MS: u64 = 12_000;

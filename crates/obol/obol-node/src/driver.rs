@@ -14,6 +14,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub(crate) use consensus::Consensus;
+use drill::CurrentDrill;
 use hearth_beacon::BeaconNodes;
 use hearth_crypto::{Verified, complete_slot};
 use hearth_duties::{
@@ -34,6 +36,10 @@ use hearth_p2p::Event;
 use hearth_runtime::{DriverError, LoopMonitor, TaskMonitor};
 use hearth_text::text;
 use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex};
+pub(crate) use local_operator::LocalOperator;
+pub(crate) use message_store::MessageStore;
+pub(crate) use network::Network;
+pub(crate) use signing_gate::GateDriver;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -48,12 +54,6 @@ use crate::peer_protocols::{Effect, NodeContext, PeerProtocol, PeerProtocols, Pr
 use crate::signing::SigningThread;
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
-pub(crate) use consensus::Consensus;
-use drill::CurrentDrill;
-pub(crate) use local_operator::LocalOperator;
-pub(crate) use message_store::MessageStore;
-pub(crate) use network::Network;
-pub(crate) use signing_gate::SigningGate;
 
 /// Capacity of a channel for task results. Tasks wait while it is full.
 const RESULTS_WAITING: usize = 256;
@@ -100,7 +100,7 @@ pub(crate) struct Driver {
     pub(crate) replaced: Option<(Instant, Epoch)>,
     pub(crate) peer_protocols: PeerProtocols,
     pub(crate) protocol_events: TaskChannel<ProtocolEvent>,
-    pub(crate) gate: SigningGate,
+    pub(crate) gate: GateDriver,
     pub(crate) drill: Option<CurrentDrill>,
     pub(crate) metrics: Metrics,
     pub(crate) observer: Arc<dyn Observer>,

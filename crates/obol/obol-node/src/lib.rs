@@ -34,6 +34,7 @@ mod registration_watch;
 mod reply_delay;
 mod reported;
 mod signing;
+pub mod signing_gate;
 mod signing_history;
 mod ssv_watch;
 #[cfg(test)]
@@ -41,7 +42,6 @@ mod ssv_watch;
 #[path = "../../../features/ssv-owner/tests/ssv_world/mod.rs"]
 mod ssv_world;
 mod stake_notes;
-pub mod startup_check;
 mod task_result;
 mod validator_api;
 

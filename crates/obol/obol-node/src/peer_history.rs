@@ -1,7 +1,7 @@
 //! Exchange of signing history between operators: proofs stored for peers, replies to their queries, and checks
 //! of their replies.
 //!
-//! Used by nodes and by simulations. [`hearth_slashing::StartupCheck`] decides when signing
+//! Used by nodes and by simulations. [`hearth_slashing::SigningGate`] decides when signing
 //! resumes, by the rules of `docs/internals/slashing-protection.md`.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -12,7 +12,7 @@ use hearth_types::{Epoch, OperatorIndex, UnixMillis, ValidatorPubkey};
 use tokio::sync::{oneshot, watch};
 
 use crate::peer_history::VerifiedReply;
-use crate::startup_check::EpochWatch;
+use crate::signing_gate::EpochWatch;
 
 /// Result of a task outside of the event loop.
 pub(crate) enum TaskResult {

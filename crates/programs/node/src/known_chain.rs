@@ -2,7 +2,7 @@
 //!
 //! After a power cut, a beacon node can repair its database for an hour. With the known chain, this node joins
 //! the other operators meanwhile. They need its reply about their signatures before they sign
-//! ([`hearth_slashing::StartupCheck`]).
+//! ([`hearth_slashing::SigningGate`]).
 
 use std::path::Path;
 

@@ -31,7 +31,7 @@ pub struct CloseGap {
     pub agreed: Vec<Agreements>,
     /// All validators of the cluster.
     pub validators: Vec<ValidatorPubkey>,
-    /// Result of the startup check.
+    /// Result of the signing gate.
     #[serde(default)]
     pub update: FenceUpdate,
 }

@@ -48,8 +48,8 @@ mod records;
 mod rules;
 #[cfg(test)]
 mod search;
+mod signing_gate;
 mod source_bound;
-mod startup_check;
 
 pub use cluster_history::{Agreements, OpenedHistory, RollbackMarker, SLOTS_KEPT};
 pub use database::SlashingDb;
@@ -64,5 +64,5 @@ pub use permit::SigningPermit;
 pub use prune::{EpochStart, RETENTION_EPOCHS};
 pub use records::DecisionRecord;
 pub use rules::{RecordedVote, SigningRefusal};
+pub use signing_gate::{Activity, PeerStatement, SigningGate, SigningReadiness};
 pub use source_bound::ValidatorPast;
-pub use startup_check::{Activity, PeerStatement, SigningReadiness, StartupCheck};

@@ -1,7 +1,7 @@
 //! Model of a whole cluster with operators that lose their history, operators that lie, lost messages, and
-//! reorgs. Uses real signing histories and the real startup check. Signatures are numbers.
+//! reorgs. Uses real signing histories and the real signing gate. Signatures are numbers.
 //!
-//! Invariant: no two signatures of the cluster contradict each other. The same seeds without the startup check
+//! Invariant: no two signatures of the cluster contradict each other. The same seeds without the signing gate
 //! show that the model can find such a pair.
 //!
 //! Longer: `HEARTH_SEEDS=100000 cargo test -p hearth-slashing --release --test forgetful`.
@@ -17,16 +17,15 @@ mod common;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use common::{CHAIN, poll, start, validator, vote};
 use hearth_slashing::{
     Agreements, EpochStart, Form, Gap, HistoryGap, ImportOptions, Interchange, PeerStatement,
-    SignedAttestation, SigningHistory, SlashingDb, StartupCheck, StoredGap,
+    SignedAttestation, SigningGate, SigningHistory, SlashingDb, StoredGap,
 };
 use hearth_testkit::seeds;
 use hearth_types::{Epoch, OperatorIndex, Quorum, Threshold, UnsignedAttestation, faulty_tolerated};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
-
-use common::{CHAIN, poll, start, validator, vote};
 
 /// Usual number of seeds.
 const SEEDS: u64 = 60;
@@ -53,8 +52,8 @@ struct World {
     /// their own history, as Charon does.
     charons: u8,
     loss: Loss,
-    /// Whether the startup check is used.
-    startup_check: bool,
+    /// Whether the signing gate is used.
+    signing_gate: bool,
 }
 
 struct Member {
@@ -69,7 +68,7 @@ struct Member {
     seen: Vec<(u8, UnsignedAttestation)>,
     /// Decisions that this operator knows, because it signed them.
     agreed: Vec<UnsignedAttestation>,
-    check: Option<StartupCheck>,
+    check: Option<SigningGate>,
 }
 
 impl Member {
@@ -176,7 +175,7 @@ impl Simulation {
                 let gap = (self.world.loss == Loss::Traced).then_some(older);
                 let cluster = (self.world.operators, self.threshold());
                 let check = start(&self.members[usize::from(member)].db, cluster, gap, now);
-                self.members[usize::from(member)].check = self.world.startup_check.then_some(check);
+                self.members[usize::from(member)].check = self.world.signing_gate.then_some(check);
             } else if chance < 60 {
                 state.copy.clone_from(&state.signed);
                 state.copied = now;
@@ -296,9 +295,9 @@ fn found(world: World) -> Vec<(u64, String)> {
     seeds(SEEDS).filter_map(|seed| Some((seed, Simulation::new(world, seed).run()?))).collect()
 }
 
-/// Checks that a seed ends with a slashable pair if the startup check is not used.
+/// Checks that a seed ends with a slashable pair if the signing gate is not used.
 fn assert_unsafe_without_check(world: World) {
-    let world = World { startup_check: false, ..world };
+    let world = World { signing_gate: false, ..world };
     let finds = seeds(SEEDS).any(|seed| Simulation::new(world, seed).run().is_some());
     assert!(finds, "{world:?} finds nothing: the test cannot fail");
 }
@@ -308,7 +307,7 @@ fn assert_unsafe_without_check(world: World) {
 fn lost_histories_and_liars_cause_no_slashable_pair() {
     for operators in [4, 5, 7] {
         let liars = faulty_tolerated(operators) as u8;
-        let world = World { operators, liars, charons: 0, loss: Loss::Traced, startup_check: true };
+        let world = World { operators, liars, charons: 0, loss: Loss::Traced, signing_gate: true };
         assert_eq!(found(world), [], "{world:?}");
         assert_unsafe_without_check(world);
     }
@@ -318,7 +317,7 @@ fn lost_histories_and_liars_cause_no_slashable_pair() {
 #[test]
 fn reset_computers_are_safe_while_one_signer_remembers() {
     for (operators, liars) in [(3, 0), (4, 0), (7, 0), (4, 1), (7, 2)] {
-        let world = World { operators, liars, charons: 0, loss: Loss::Traceless, startup_check: true };
+        let world = World { operators, liars, charons: 0, loss: Loss::Traceless, signing_gate: true };
         assert_eq!(found(world), [], "{world:?}");
         assert_unsafe_without_check(world);
     }
@@ -327,7 +326,7 @@ fn reset_computers_are_safe_while_one_signer_remembers() {
 #[test]
 fn liar_among_permissive_programs_causes_no_slashable_pair() {
     for (operators, liars, charons) in [(4, 1, 2), (4, 1, 1), (7, 2, 3)] {
-        let world = World { operators, liars, charons, loss: Loss::Traced, startup_check: true };
+        let world = World { operators, liars, charons, loss: Loss::Traced, signing_gate: true };
         assert_eq!(found(world), [], "{world:?}");
         assert_unsafe_without_check(world);
     }

@@ -9,18 +9,17 @@ mod standing;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use block_reader::BlockReader;
+pub use block_reader::{BlockQuery, BlockVotes};
 use hearth_duties::BeaconResponse;
 use hearth_runtime::DriverError;
 use hearth_signer_process::{
     HexBytes, HistoryAtStart, ReadValidatorPasts, Request, SignAsOperator, SignerHandle,
 };
-use hearth_slashing::StartupCheck;
+use hearth_slashing::SigningGate;
 use hearth_ssv_duties::wire::SignedSsvMessage;
 use hearth_ssv_duties::{Committee, CommitteeId, Input, OperatorConfig, Output, Workflow};
 use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
-
-use block_reader::BlockReader;
-pub use block_reader::{BlockQuery, BlockVotes};
 use history::Decisions;
 pub use resume::ResumeError;
 pub(crate) use standing::Standing;
@@ -55,7 +54,7 @@ pub struct Operator {
     workflow: Workflow,
     signer: SignerHandle,
     standing: Standing,
-    gate: StartupCheck,
+    gate: SigningGate,
     /// Lowest sources that the signer has.
     source_bounds: BTreeMap<ValidatorPubkey, Epoch>,
     /// Validators for which another program has signed.
@@ -81,7 +80,7 @@ impl Operator {
             spec,
             signer,
             standing: Standing::new(opened.history.mark.signed),
-            gate: StartupCheck::for_committees(&opened.history, pasts, in_use, epoch),
+            gate: SigningGate::for_committees(&opened.history, pasts, in_use, epoch),
             source_bounds: BTreeMap::new(),
             stopped: opened.stopped,
             decisions: Decisions::default(),

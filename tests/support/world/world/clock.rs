@@ -1,6 +1,6 @@
 //! Clocks of the operators' computers.
 
-use hearth_obol_node::startup_check::Moment;
+use hearth_obol_node::signing_gate::Moment;
 use hearth_types::UnixMillis;
 
 /// Clock of one computer.

@@ -12,7 +12,7 @@ use hearth_duties::{
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId};
 use hearth_obol::wire::{ConsensusCodec, DutyGater, ObolProtocol, partial};
 use hearth_obol_node::peer_history::{HistoryVerifier, answer, proofs_to_store};
-use hearth_obol_node::startup_check::{Moment, StartupCheckTask};
+use hearth_obol_node::signing_gate::{Moment, SigningGateTask};
 use hearth_qbft::MessageKind;
 use hearth_slashing::SigningReadiness;
 use hearth_types::{
@@ -229,7 +229,7 @@ impl Member {
 
     pub(super) fn step(&mut self, now: UnixMillis, instance: u32, input: Input) -> Vec<Output> {
         if let Input::Chain(response) = &input
-            && let Some(StartupCheckTask { check, .. }) =
+            && let Some(SigningGateTask { check, .. }) =
                 self.memory.task.as_mut().filter(|_| instance == self.instance)
         {
             match response {
@@ -431,7 +431,7 @@ impl Member {
         self.memory.task.as_ref().is_none_or(|task| task.check.may_sign(task.epoch()))
     }
 
-    /// Result of its startup check, as the status shows it.
+    /// Result of its signing gate, as the status shows it.
     pub(super) fn readiness(&self) -> Option<SigningReadiness> {
         self.memory.task.as_ref().map(|task| task.check.readiness(task.epoch()))
     }

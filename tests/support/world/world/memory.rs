@@ -1,10 +1,10 @@
-//! Startup check of a simulated operator. It is that of a real node, whose signer replies at once.
+//! Signing gate of a simulated operator. It is that of a real node, whose signer replies at once.
 
 use std::collections::BTreeMap;
 
 use hearth_duties::Cluster;
 use hearth_obol_node::peer_history::VerifiedReply;
-use hearth_obol_node::startup_check::{EpochWatch, Moment, StartupCheckTask};
+use hearth_obol_node::signing_gate::{EpochWatch, Moment, SigningGateTask};
 use hearth_sim::chain::Chain;
 use hearth_slashing::{Activity, FenceUpdate, PeerStatement, RollbackMarker};
 use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
@@ -36,7 +36,7 @@ pub(super) struct Memory {
     /// Rollback marker, which the computer stores outside of the folder.
     pub(super) mark: Option<RollbackMarker>,
     /// Check since the last start. `None`: the program has none.
-    pub(super) task: Option<StartupCheckTask>,
+    pub(super) task: Option<SigningGateTask>,
     /// Queried operators, with the time limit for their reply.
     asking: BTreeMap<OperatorIndex, u64>,
     /// Report of a slow beacon node, with the time of its arrival.
@@ -78,7 +78,7 @@ impl Memory {
         let history = record.open_history(moment.now, self.mark.as_ref(), epoch);
         let last_agreed = record.db().last_agreed().expect("memory is always readable");
         self.task =
-            self.remembering.then(|| StartupCheckTask::new(cluster, spec, (&history, last_agreed), moment));
+            self.remembering.then(|| SigningGateTask::new(cluster, spec, (&history, last_agreed), moment));
         if !self.remembering {
             record.raise_fence(moment.now, FenceUpdate::default());
         }

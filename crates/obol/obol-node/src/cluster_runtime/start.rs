@@ -30,7 +30,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::OpenCluster;
 use super::features::{Features, RunningHandles, ssv_source};
 use crate::contacts::Contacts;
-use crate::driver::{Consensus, Driver, LocalOperator, MessageStore, Network, SigningGate, TaskChannel};
+use crate::driver::{Consensus, Driver, GateDriver, LocalOperator, MessageStore, Network, TaskChannel};
 use crate::event::{NodeEvent, Observer};
 use crate::evidence::EvidenceFolder;
 use crate::exits::ReceivedExits;
@@ -38,8 +38,8 @@ use crate::infosync::InfosyncHandle;
 use crate::obol_error::ObolError;
 use crate::peer_protocols::{AccountSource, Members, PeerProtocols, PeerProtocolsHandle};
 use crate::signing::SigningCluster;
+use crate::signing_gate::{SigningGateTask, epoch_at};
 use crate::ssv_watch::recall_registered;
-use crate::startup_check::{StartupCheckTask, epoch_at};
 use crate::task_result::TaskResult;
 use crate::validator_api::ClientHandle;
 
@@ -185,7 +185,7 @@ impl OpenCluster {
         &self,
         services: &Services,
         results: &mpsc::Sender<TaskResult>,
-    ) -> Result<SigningGate, ObolError> {
+    ) -> Result<GateDriver, ObolError> {
         let Services { spec, events, .. } = services;
         let cluster = &self.member.cluster;
         let marker = RollbackMarkerFile::of(&self.installation, self.id(), cluster.me.share())?;
@@ -212,8 +212,8 @@ impl OpenCluster {
         if let Some(at) = changed.and_then(|previous| previous.planned_start(epoch_ms)) {
             events.send(ClusterEvent::PlannedStart(PlannedStart { at, longest_ms: LONGEST_SWITCH_MS }));
         }
-        Ok(SigningGate::new(
-            |now| StartupCheckTask::new(cluster, spec, (&record.history, record.last_agreed), now),
+        Ok(GateDriver::new(
+            |now| SigningGateTask::new(cluster, spec, (&record.history, record.last_agreed), now),
             record.stopped.clone(),
         ))
     }

@@ -17,12 +17,12 @@ use tokio_util::task::TaskTracker;
 
 use super::Driver;
 use crate::signing::Work;
-use crate::startup_check::{EpochWatch, Moment, POLL_MS, StartupCheckTask};
+use crate::signing_gate::{EpochWatch, Moment, POLL_MS, SigningGateTask};
 use crate::task_result::{GateEvent, TaskResult};
 
-/// Startup check with its clock.
-pub(crate) struct SigningGate {
-    pub(super) task: StartupCheckTask,
+/// Signing gate with its clock.
+pub(crate) struct GateDriver {
+    pub(super) task: SigningGateTask,
     started: Instant,
     /// Time of the next check.
     due: Instant,
@@ -37,9 +37,9 @@ pub(crate) struct SigningGate {
     warned_in: Option<Epoch>,
 }
 
-impl SigningGate {
+impl GateDriver {
     pub(crate) fn new(
-        task: impl FnOnce(Moment) -> StartupCheckTask,
+        task: impl FnOnce(Moment) -> SigningGateTask,
         stopped: BTreeSet<ValidatorPubkey>,
     ) -> Self {
         let task = task(Moment { now: clock::now(), passed_ms: 0 });
@@ -77,7 +77,7 @@ impl Driver {
         self.gate.task.check.may_sign(self.spec.epoch_of(duty.slot))
     }
 
-    /// Runs the startup check if it is due.
+    /// Runs the signing gate if it is due.
     pub(super) fn check_gate(&mut self, tasks: &TaskTracker) {
         if Instant::now() < self.gate.due {
             return;

@@ -45,7 +45,7 @@ mod tests {
     use super::super::switch::tests::{Home, steps};
     use super::super::*;
     use super::ROUND;
-    use crate::startup_check::epoch_at;
+    use crate::signing_gate::epoch_at;
 
     // Shows: endless-votes
     #[tokio::test]

@@ -31,13 +31,13 @@ use hearth_obol::wire::switch::{
 use hearth_p2p::Reply;
 use hearth_runtime::UnwrittenContent;
 use hearth_types::{ChainSpec, Epoch, LockHash, OperatorIndex, UnixMillis};
+use steps::{Found, StoredSteps};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
 use super::{Effect, NodeContext, PeerProtocol, ProtocolEvent};
-use crate::startup_check::epoch_at;
-use steps::{Found, StoredSteps};
+use crate::signing_gate::epoch_at;
 
 /// Time between two checks of the disk.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);

@@ -22,6 +22,7 @@ use hearth_types::{
     ChainSpec, Duty, DutyKind, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorIndex, ValidatorPubkey,
     operators_needed,
 };
+use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
 
 use super::absence;
 use super::dependencies::DependencyFacts;
@@ -33,7 +34,6 @@ use super::finding::Finding;
 use super::membership::Membership;
 use super::peers::{away, connected, contradicted, describe, ping};
 use super::view_part::ViewPart;
-use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
 
 /// Data of a cluster that its view does not contain.
 pub(super) struct ClusterState {
@@ -41,7 +41,7 @@ pub(super) struct ClusterState {
     pub(super) is_committee: bool,
     duty_log: DutyLog,
     facts: ClusterReply,
-    /// Progress of the startup check, and its time.
+    /// Progress of the signing gate, and its time.
     readiness: Option<(SigningReadiness, UnixMillis)>,
     /// Error of its latest request for past attestations.
     watch_failure: Option<String>,

@@ -105,9 +105,9 @@ pub struct Followed {
 pub enum ClusterEvent {
     /// Error that stops this node from signing. `None`: it has ended.
     Obstacle(SigningObstacle, Option<String>),
-    /// Progress of the startup check.
+    /// Progress of the signing gate.
     SigningReadiness(SigningReadiness),
-    /// Error of the latest request for past attestations, which the startup check needs. `None`: it has succeeded.
+    /// Error of the latest request for past attestations, which the signing gate needs. `None`: it has succeeded.
     WatchFailure(Option<String>),
     /// The operators switch to new key shares.
     PlannedStart(PlannedStart),

@@ -10,7 +10,7 @@
 use std::path::{Path, PathBuf};
 
 use hearth_slashing::{
-    EpochStart, OpenedHistory, RollbackMarker, SigningRefusal, SlashingDb, StartupCheck, StoredGap,
+    EpochStart, OpenedHistory, RollbackMarker, SigningGate, SigningRefusal, SlashingDb, StoredGap,
 };
 use hearth_testkit::chain_spec;
 use hearth_types::{Epoch, ForkName, Root, SigningRoot, Slot, Threshold, UnsignedAttestation, ValidatorPubkey};
@@ -71,21 +71,21 @@ pub fn start_of(epoch: u64) -> EpochStart {
     EpochStart::of(&chain_spec(ForkName::Fulu, 32), Epoch::new(epoch))
 }
 
-/// Begins the startup check of a cluster whose validator has no other program, for a history with this gap.
+/// Begins the signing gate of a cluster whose validator has no other program, for a history with this gap.
 pub fn start(
     db: &SlashingDb,
     (operators, threshold): (u8, Threshold),
     gap: Option<StoredGap>,
     now: Epoch,
-) -> StartupCheck {
+) -> SigningGate {
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: db.newest_target() };
-    let mut check = StartupCheck::new(operators, threshold, &OpenedHistory { gap, slashed: 0, mark }, now);
+    let mut check = SigningGate::new(operators, threshold, &OpenedHistory { gap, slashed: 0, mark }, now);
     check.see_decision(Epoch::FAR_FUTURE);
     check
 }
 
 /// Stores the fence of validator 1 as the check decides it. Returns whether signing is allowed.
-pub fn poll(check: &mut StartupCheck, db: &mut SlashingDb, now: Epoch) -> bool {
+pub fn poll(check: &mut SigningGate, db: &mut SlashingDb, now: Epoch) -> bool {
     if let Some(update) = check.update(now, true) {
         db.raise_fence(&[validator(1)], update, start_of(update.fence.epoch.get())).unwrap();
         check.confirm_stored(update, now);

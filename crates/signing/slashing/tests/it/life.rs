@@ -6,7 +6,7 @@ use std::fs;
 
 use hearth_slashing::{
     Agreements, Form, ImportOptions, Interchange, PeerStatement, RollbackMarker, SignedAttestation,
-    SignedBlock, SigningHistory, SlashingDb, StartupCheck,
+    SignedBlock, SigningGate, SigningHistory, SlashingDb,
 };
 use hearth_types::{Epoch, OperatorIndex, Slot, Threshold, UnsignedAttestation};
 use proptest::collection::vec;
@@ -63,8 +63,8 @@ struct Lifecycle {
     mark: Option<RollbackMarker>,
     copy: Option<(Vec<u8>, Option<RollbackMarker>)>,
     now: u64,
-    /// Startup check that blocks signing.
-    check: Option<StartupCheck>,
+    /// Signing gate that blocks signing.
+    check: Option<SigningGate>,
     votes: Vec<UnsignedAttestation>,
     blocks: Vec<(u64, u8)>,
 }

@@ -1,9 +1,9 @@
-//! First votes of an operator without a signing history, as the startup check allows them.
+//! First votes of an operator without a signing history, as the signing gate allows them.
 #![allow(clippy::unwrap_used, reason = "it is a test")]
 
 use hearth_slashing::{
-    Form, Gap, HistoryGap, ImportOptions, Interchange, PeerStatement, SignedAttestation, SigningHistory,
-    SigningRefusal, SlashingDb, StartupCheck, StoredGap,
+    Form, Gap, HistoryGap, ImportOptions, Interchange, PeerStatement, SignedAttestation, SigningGate,
+    SigningHistory, SigningRefusal, SlashingDb, StoredGap,
 };
 use hearth_testkit::operator;
 use hearth_types::{Epoch, Threshold};
@@ -13,13 +13,13 @@ use crate::common::{self, CHAIN, ask, database, poll, validator, vote};
 const FOUR: (u8, Threshold) = (4, Threshold::default_for(4));
 
 /// One of four operators, which starts without a history in this epoch.
-fn start(epoch: u64) -> StartupCheck {
+fn start(epoch: u64) -> SigningGate {
     let gap = Gap::new(HistoryGap::New, Epoch::new(epoch));
     common::start(&SlashingDb::in_memory(CHAIN).unwrap(), FOUR, Some(StoredGap::Open(gap)), gap.since)
 }
 
 /// Whether the operator may cast this vote in the epoch of its target.
-fn may_vote(check: &StartupCheck, source: u64, target: u64) -> bool {
+fn may_vote(check: &SigningGate, source: u64, target: u64) -> bool {
     let mut db = SlashingDb::in_memory(CHAIN).unwrap();
     poll(&mut check.clone(), &mut db, Epoch::new(target))
         && ask(&mut db, validator(1), vote(source, target, 1)).is_ok()

@@ -1,11 +1,11 @@
-//! Connects the signing gate with the signer. [`hearth_slashing::StartupCheck`] has the rules.
+//! Connects the signing gate with the signer. [`hearth_slashing::SigningGate`] has the rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::Signable;
 use hearth_runtime::DriverError;
 use hearth_signer_process::{CloseGap, DutyMessages, Message, SetSourceBounds, Sign, StoreGap};
-use hearth_slashing::{RecordedVote, SigningReadiness, StartupCheck};
+use hearth_slashing::{RecordedVote, SigningGate, SigningReadiness};
 use hearth_ssv_duties::{CommitteeId, Job};
 use hearth_text::text;
 use hearth_types::{AttestationData, Epoch, SignatureBytes, ValidatorPubkey};
@@ -22,7 +22,7 @@ impl Operator {
     }
 
     /// The signing gate, for the readiness of single validators.
-    pub const fn gate(&self) -> &StartupCheck {
+    pub const fn gate(&self) -> &SigningGate {
         &self.gate
     }
 

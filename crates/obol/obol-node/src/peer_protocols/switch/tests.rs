@@ -6,7 +6,7 @@ use hearth_files::state::SWITCH_STEPS;
 use hearth_home::folder::{CHANGES, CLUSTERS};
 use hearth_obol::enr::Enr;
 use hearth_p2p::Event;
-use hearth_slashing::{OpenedHistory, RollbackMarker, SigningReadiness, StartupCheck};
+use hearth_slashing::{OpenedHistory, RollbackMarker, SigningGate, SigningReadiness};
 use hearth_testkit::operator;
 use hearth_types::Threshold;
 use tokio::sync::mpsc;
@@ -366,7 +366,7 @@ async fn new_key_shares_wait_for_the_steps_of_the_others() {
     let signs = |book: &SwitchBook, epoch: Epoch| {
         let mark = RollbackMarker { line: String::new(), starts: 1, signed: now };
         let history = OpenedHistory { gap: None, slashed: 0, mark };
-        let mut check = StartupCheck::new(4, Threshold::default_for(4), &history, now);
+        let mut check = SigningGate::new(4, Threshold::default_for(4), &history, now);
         check.follow_earlier(book.first_epoch(home.node.context().spec));
         check.update(epoch, true).into_iter().for_each(|update| check.confirm_stored(update, epoch));
         !matches!(check.readiness(epoch), SigningReadiness::Waiting { .. })

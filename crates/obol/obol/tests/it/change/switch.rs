@@ -427,7 +427,7 @@ fn no_epoch_has_signatures_by_old_and_new_key_shares() {
         let mut world = World::seeded(seed, Rule::Agreed, false);
         world.run();
         assert_eq!(world.contradictions(), BTreeSet::new(), "seed {seed}");
-        // So no vote can surround an earlier one: see the tests of the startup check in `hearth-slashing`.
+        // So no vote can surround an earlier one: see the tests of the signing gate in `hearth-slashing`.
         assert!(world.pause().is_none_or(|epochs| epochs >= 2), "seed {seed}: {:?}", world.signed);
     }
 }

@@ -23,7 +23,7 @@ impl Metrics {
         }
     }
 
-    /// Sets the progress of the startup check.
+    /// Sets the progress of the signing gate.
     pub fn readiness(&self, readiness: &SigningReadiness) {
         self.may_sign.set((*readiness == SigningReadiness::Ready).into());
         self.readiness.set(match readiness {

@@ -33,7 +33,7 @@ impl Operator {
         let signed = disk.rows.iter().rfind(|row| row.1 == Origin::SignedHere).map(|row| epoch(row.0.target));
         let fence = disk.watermark.map(|watermark| watermark.target.next()).unwrap_or_default();
         let pasts = [(VALIDATOR, ValidatorPast { signed, fence })].into();
-        let mut check = StartupCheck::for_committees(&history, pasts, epoch(self.in_use), epoch(now));
+        let mut check = SigningGate::for_committees(&history, pasts, epoch(self.in_use), epoch(now));
 
         let first = epoch(*self.first.get_or_insert(now + 1));
         check.set_validators([(VALIDATOR, first)]);

@@ -7,18 +7,18 @@ const FIRST: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
 const SECOND: ValidatorPubkey = ValidatorPubkey::new([2; 48]);
 
 /// Start in an epoch with a history in which both have signed until another one.
-fn start(gap: Option<StoredGap>, signed: u64, now: u64) -> StartupCheck {
+fn start(gap: Option<StoredGap>, signed: u64, now: u64) -> SigningGate {
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: Epoch::new(now) };
     let past = ValidatorPast { signed: Some(Epoch::new(signed)), fence: Epoch::new(2) };
     let history = OpenedHistory { gap, slashed: 0, mark };
     let pasts = [(FIRST, past), (SECOND, past)].into();
-    let mut check = StartupCheck::for_committees(&history, pasts, Epoch::new(0), Epoch::new(now));
+    let mut check = SigningGate::for_committees(&history, pasts, Epoch::new(0), Epoch::new(now));
     check.set_validators([(FIRST, Epoch::new(2)), (SECOND, Epoch::new(2))]);
     check
 }
 
 /// Runs with peers from this epoch on. Returns the first one in which it may sign.
-fn wait_from(check: &mut StartupCheck, from: u64) -> u64 {
+fn wait_from(check: &mut SigningGate, from: u64) -> u64 {
     let signs = |now: &Epoch| {
         check.listen(*now, true);
         if let Some(update) = check.update(*now, true) {
@@ -29,7 +29,7 @@ fn wait_from(check: &mut StartupCheck, from: u64) -> u64 {
     (from..from + 9).map(Epoch::new).find(signs).unwrap().get()
 }
 
-fn bounds(check: &StartupCheck) -> Vec<u64> {
+fn bounds(check: &SigningGate) -> Vec<u64> {
     check.source_bounds().map(|(_, bound)| bound.get()).collect()
 }
 

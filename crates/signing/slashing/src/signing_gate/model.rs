@@ -1,6 +1,6 @@
 //! Complete search over the starts of a cluster: three honest operators, a dishonest one, and one validator.
 //!
-//! The honest ones use the real [`StartupCheck`] and the real rules of the history, with a list in place of its
+//! The honest ones use the real [`SigningGate`] and the real rules of the history, with a list in place of its
 //! tables. The dishonest one has no script: it supports and signs every attestation, answers whatever it can prove or
 //! nothing, and chooses what is proposed, who learns of a decision, and whether an attestation reaches the chain.
 //! Each step below can happen at any time.
@@ -152,7 +152,7 @@ struct Node {
     /// Whether the computer remembers a history.
     has_marker: bool,
     /// `None`: the node does not run.
-    check: Option<StartupCheck>,
+    check: Option<SigningGate>,
     /// All that its key share has ever signed. The dishonest operator can prove it.
     signed: Vec<Vote>,
 }
@@ -184,7 +184,7 @@ impl Node {
 
     fn start(&mut self, now: u8) {
         let history = self.open_history(now);
-        let mut check = StartupCheck::new(4, Threshold::default_for(4), &history, epoch(now));
+        let mut check = SigningGate::new(4, Threshold::default_for(4), &history, epoch(now));
         check.decided = self.disk.decisions.last().map(|vote| epoch(vote.target));
         self.check = Some(check);
     }
@@ -361,7 +361,7 @@ impl World {
         // Answers that have changed nothing are the same as answers that come later, and the search has those too.
         check.ask_again();
         // They bring their votes again. And no duty of the model outlasts its epoch.
-        node.check = Some(StartupCheck { voted: None, decided_before: None, ..check });
+        node.check = Some(SigningGate { voted: None, decided_before: None, ..check });
         node
     }
 

@@ -1,4 +1,4 @@
-//! Timing of one node's startup check.
+//! Timing of one node's signing gate.
 
 use hearth_slashing::{Gap, HistoryGap, RollbackMarker, StoredGap};
 use hearth_testkit::{chain_spec, operator};
@@ -18,18 +18,18 @@ fn start_of(epoch: u64) -> UnixMillis {
 }
 
 /// Check of a node that starts in an epoch, and has a decision of it.
-fn started(epoch: u64, reason: Option<HistoryGap>) -> StartupCheckTask {
+fn started(epoch: u64, reason: Option<HistoryGap>) -> SigningGateTask {
     let threshold = Threshold::default_for(4);
     let epoch_now = Epoch::new(epoch);
     let cluster = Cluster { me: operator(0), operators: 4, threshold, validators: BTreeMap::new() };
     let gap = reason.map(|reason| StoredGap::Open(Gap::new(reason, epoch_now)));
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: epoch_now };
     let history = (&OpenedHistory { gap, slashed: 0, mark }, Some(spec().first_slot(epoch_now)));
-    StartupCheckTask::new(&cluster, &spec(), history, Moment { now: start_of(epoch), passed_ms: 0 })
+    SigningGateTask::new(&cluster, &spec(), history, Moment { now: start_of(epoch), passed_ms: 0 })
 }
 
 /// The same after all peers have answered.
-fn signing(epoch: u64) -> StartupCheckTask {
+fn signing(epoch: u64) -> SigningGateTask {
     let mut task = started(epoch, None);
     task.answer(None);
     task.pass(0);
@@ -37,7 +37,7 @@ fn signing(epoch: u64) -> StartupCheckTask {
     task
 }
 
-impl StartupCheckTask {
+impl SigningGateTask {
     /// Checks after some time, with a clock that others confirm. Returns whether it has jumped.
     fn pass(&mut self, ms: u64) -> bool {
         let now = self.polled.now.saturating_add(ms);
@@ -236,7 +236,7 @@ fn signing_copy_found_before_the_end_extends_the_wait() {
 #[test]
 fn idle_cluster_asks_its_beacon_node_once_an_epoch_and_shows_only_a_late_report() {
     let mut task = signing(9);
-    let report = |task: &mut StartupCheckTask| {
+    let report = |task: &mut SigningGateTask| {
         let asked = std::iter::from_fn(|| {
             let watch = task.begin_watch()?;
             task.end_watch(watch, Some(Activity::Silent));

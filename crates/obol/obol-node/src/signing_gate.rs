@@ -1,7 +1,7 @@
-//! Timing of the startup check: when peers and beacon nodes are asked, and when the fence is stored. Time is an
+//! Timing of the signing gate: when peers and beacon nodes are asked, and when the fence is stored. Time is an
 //! argument, so nodes and simulations share this code.
 //!
-//! [`StartupCheck`] has the rules.
+//! [`SigningGate`] has the rules.
 
 #[cfg(test)]
 mod tests;
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_duties::Cluster;
 use hearth_runtime::quiet_time::is_quiet;
 use hearth_slashing::{
-    Activity, Agreements, FenceUpdate, OpenedHistory, PeerStatement, SigningReadiness, StartupCheck,
+    Activity, Agreements, FenceUpdate, OpenedHistory, PeerStatement, SigningGate, SigningReadiness,
 };
 use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis};
 
@@ -60,11 +60,11 @@ pub struct Moment {
     pub passed_ms: u64,
 }
 
-/// Startup check of one run of a cluster.
+/// Signing gate of one run of a cluster.
 #[derive(Debug)]
-pub struct StartupCheckTask {
+pub struct SigningGateTask {
     /// The rules.
-    pub check: StartupCheck,
+    pub check: SigningGate,
     spec: ChainSpec,
     peers: Vec<OperatorIndex>,
     /// Slot after which the history may lack something.
@@ -98,7 +98,7 @@ pub struct StartupCheckTask {
     shown: Option<SigningReadiness>,
 }
 
-impl StartupCheckTask {
+impl SigningGateTask {
     /// Begins the check of a start. `last_agreed`: slot of the last decision in the history.
     pub fn new(
         cluster: &Cluster,
@@ -107,7 +107,7 @@ impl StartupCheckTask {
         moment: Moment,
     ) -> Self {
         let slot = spec.slot_at(moment.now).unwrap_or_default();
-        let mut check = StartupCheck::new(cluster.operators, cluster.threshold, history, spec.epoch_of(slot));
+        let mut check = SigningGate::new(cluster.operators, cluster.threshold, history, spec.epoch_of(slot));
         last_agreed.into_iter().for_each(|slot| check.see_signed_decision(spec.epoch_of(slot)));
         // The last decision may be on a block whose attestations came later.
         let complete_until = last_agreed.filter(|_| history.gap.is_none()).unwrap_or_default();

@@ -6,11 +6,11 @@ use super::*;
 use crate::RollbackMarker;
 
 /// Start in an epoch of a history that has signed until another one, in a cluster that always has a recent decision.
-fn start_of(operators: u8, threshold: u64, gap: Option<StoredGap>, (signed, now): (u64, u64)) -> StartupCheck {
+fn start_of(operators: u8, threshold: u64, gap: Option<StoredGap>, (signed, now): (u64, u64)) -> SigningGate {
     let mark = RollbackMarker { line: String::new(), starts: 1, signed: Epoch::new(signed) };
     let history = OpenedHistory { gap, slashed: 0, mark };
     let threshold = Threshold::new(threshold, operators).unwrap();
-    let mut check = StartupCheck::new(operators, threshold, &history, Epoch::new(now));
+    let mut check = SigningGate::new(operators, threshold, &history, Epoch::new(now));
     check.see_decision(Epoch::FAR_FUTURE);
     check
 }
@@ -20,24 +20,24 @@ fn gap(reason: HistoryGap, since: u64) -> Gap {
 }
 
 /// Start of one of four operators in epoch 9.
-fn start(reason: Option<HistoryGap>) -> StartupCheck {
+fn start(reason: Option<HistoryGap>) -> SigningGate {
     start_of(4, 3, reason.map(|reason| StoredGap::Open(gap(reason, 9))), (9, 9))
 }
 
 /// Stores what is due in an epoch, and returns the readiness.
-fn poll(check: &mut StartupCheck, now: u64) -> SigningReadiness {
+fn poll(check: &mut SigningGate, now: u64) -> SigningReadiness {
     if let Some(update) = check.update(Epoch::new(now), true) {
         check.confirm_stored(update, Epoch::new(now));
     }
     check.readiness(Epoch::new(now))
 }
 
-fn ready(check: &StartupCheck, now: u64) -> bool {
+fn ready(check: &SigningGate, now: u64) -> bool {
     poll(&mut check.clone(), now) == SigningReadiness::Ready
 }
 
 /// Whether the node signs a decision of an epoch.
-fn signs(check: &StartupCheck, epoch: u64) -> bool {
+fn signs(check: &SigningGate, epoch: u64) -> bool {
     let mut check = check.clone();
     check.see_decision(Epoch::new(epoch));
     check.may_sign(Epoch::new(epoch))
@@ -47,24 +47,24 @@ fn waiting(gap: HistoryGap, last: u64) -> SigningReadiness {
     SigningReadiness::Waiting { gap, last: Epoch::new(last) }
 }
 
-fn answer(check: &mut StartupCheck, from: impl IntoIterator<Item = u8>, certain: bool) {
+fn answer(check: &mut SigningGate, from: impl IntoIterator<Item = u8>, certain: bool) {
     let statement = PeerStatement { watching: Epoch::new(0), certain, forgotten: None };
     from.into_iter().for_each(|from| check.receive(operator(from), statement, Epoch::new(9)));
 }
 
-fn prove_signature(check: &mut StartupCheck, signed: u64, now: u64) {
+fn prove_signature(check: &mut SigningGate, signed: u64, now: u64) {
     let statement =
         PeerStatement { watching: Epoch::new(0), certain: true, forgotten: Some(Epoch::new(signed)) };
     check.receive(operator(1), statement, Epoch::new(now));
 }
 
 /// First epoch, and the provisional bound on sources.
-fn limits(check: &StartupCheck) -> (u64, Option<u64>) {
+fn limits(check: &SigningGate) -> (u64, Option<u64>) {
     (check.stored.fence.epoch.get(), check.stored.fenced.map(|gap| gap.lowest_source().get()))
 }
 
 /// Answers the questions of an epoch as a beacon node with these reports.
-fn watch(check: &mut StartupCheck, now: u64, chain: impl Fn(u64) -> Activity) -> SigningReadiness {
+fn watch(check: &mut SigningGate, now: u64, chain: impl Fn(u64) -> Activity) -> SigningReadiness {
     for _ in 0..3 {
         if let Some(past) = check.wanted_epoch(Epoch::new(now)) {
             check.see_activity(past, Epoch::new(now), chain(past.get()));
@@ -167,7 +167,7 @@ fn without_answers_a_restart_closes_its_epoch_and_a_pause_one_more() {
 }
 
 /// The chain does not justify, an operator restarts after a pause, and the fourth one is offline.
-fn unconfirmed() -> StartupCheck {
+fn unconfirmed() -> SigningGate {
     let mut check = start_of(4, 3, None, (5, 9));
     answer(&mut check, 1..3, true);
     check.see_source(Epoch::new(2));
@@ -210,8 +210,8 @@ fn after_a_pause_as_many_answers_are_needed_as_when_new() {
 }
 
 /// Start in epoch 9 with all answers, whose latest decision is of this epoch.
-fn answered(decided: Option<u64>) -> StartupCheck {
-    let mut check = StartupCheck { decided: decided.map(Epoch::new), ..start_of(4, 3, None, (0, 9)) };
+fn answered(decided: Option<u64>) -> SigningGate {
+    let mut check = SigningGate { decided: decided.map(Epoch::new), ..start_of(4, 3, None, (0, 9)) };
     answer(&mut check, 1..4, false);
     check
 }
@@ -444,7 +444,7 @@ fn answer_without_two_epochs_of_signatures_does_not_count() {
 }
 
 /// All others answer. They store signatures since an epoch, and prove a vote of the cluster.
-fn answer_all(check: &mut StartupCheck, watching: u64, voted: Option<u64>) {
+fn answer_all(check: &mut SigningGate, watching: u64, voted: Option<u64>) {
     let statement = PeerStatement { watching: Epoch::new(watching), certain: true, forgotten: None };
     (1..4).for_each(|from| check.receive(operator(from), statement, Epoch::new(9)));
     voted.into_iter().for_each(|target| check.see_vote(Epoch::new(target)));
@@ -452,7 +452,7 @@ fn answer_all(check: &mut StartupCheck, watching: u64, voted: Option<u64>) {
 
 /// Start in epoch 20 after a pause, with the bound of a history that was lost in epoch 9. The wait passes without
 /// answers.
-fn merged() -> StartupCheck {
+fn merged() -> SigningGate {
     let mut check = start_of(4, 3, Some(StoredGap::Fenced(gap(HistoryGap::Gone, 9))), (10, 20));
     assert_eq!((poll(&mut check, 22), limits(&check)), (SigningReadiness::Ready, (22, Some(20))));
     check
@@ -512,7 +512,7 @@ fn restart_before_the_first_vote_needs_no_wait_and_keeps_the_bound() {
 // Shows: split-bound
 #[test]
 fn bound_rises_to_the_last_vote_of_a_program_that_stopped_late() {
-    let mut check = StartupCheck { decided: None, ..start(Some(HistoryGap::New)) };
+    let mut check = SigningGate { decided: None, ..start(Some(HistoryGap::New)) };
     let until_20 = |epoch| if epoch <= 20 { Activity::Attested } else { Activity::Silent };
     assert_eq!(watch(&mut check, 11, until_20), SigningReadiness::Watching { attested: true });
     for past in [22, 21] {
@@ -531,7 +531,7 @@ fn bound_stays_through_a_watched_silence_and_rises_after_a_break() {
     for (name, unwatched, attested, bound) in
         [("unbroken", 0..0, 0, 9), ("no reports", 14..18, 0, 15), ("another program", 0..0, 15, 15)]
     {
-        let mut check = StartupCheck { decided: None, ..start(Some(HistoryGap::New)) };
+        let mut check = SigningGate { decided: None, ..start(Some(HistoryGap::New)) };
         let chain = |epoch| if epoch == attested { Activity::Attested } else { Activity::Silent };
         for now in (9..30).filter(|now| !unwatched.contains(now)) {
             watch(&mut check, now, chain);

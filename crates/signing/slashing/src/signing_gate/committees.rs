@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use hearth_types::{Epoch, ValidatorPubkey};
 
-use super::{Scope, SigningReadiness, StartupCheck};
+use super::{Scope, SigningGate, SigningReadiness};
 use crate::source_bound::ValidatorBound;
 use crate::{Gap, HistoryGap, OpenedHistory, RETENTION_EPOCHS, RecordedVote, StoredGap, ValidatorPast};
 
@@ -40,7 +40,7 @@ struct ValidatorEvidence {
     refused_source: Option<Epoch>,
 }
 
-impl StartupCheck {
+impl SigningGate {
     /// Begins the check of an operator's start in epoch `now`. `in_use`: the latest epoch in which it is known to have
     /// run with peers and without a wait.
     pub fn for_committees(

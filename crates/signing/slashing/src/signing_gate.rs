@@ -23,10 +23,10 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use committees::CommitteeEvidence;
 use hearth_types::{Epoch, OperatorIndex, Threshold, faulty_tolerated};
 
 use crate::{Fence, FenceUpdate, Gap, HistoryGap, OpenedHistory, StoredGap};
-use committees::CommitteeEvidence;
 
 /// Epochs for which an operator must have stored signatures before its answer counts.
 const WATCHED: u64 = 2;
@@ -47,7 +47,7 @@ enum Scope {
 
 /// All that a node knows about earlier signatures of its validators.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub struct StartupCheck {
+pub struct SigningGate {
     scope: Scope,
     /// Empty in a cluster.
     committees: CommitteeEvidence,
@@ -157,7 +157,7 @@ impl SigningReadiness {
     }
 }
 
-impl StartupCheck {
+impl SigningGate {
     /// Begins the check of a cluster's start in epoch `now`.
     pub fn new(operators: u8, threshold: Threshold, history: &OpenedHistory, now: Epoch) -> Self {
         let mut check = Self::with_scope(Scope::Cluster { operators, threshold }, history);
