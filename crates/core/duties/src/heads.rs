@@ -16,21 +16,27 @@ const MARGIN_PARTS: u64 = 12;
 /// Latest heads of our beacon nodes.
 #[derive(Debug, Default)]
 pub(crate) struct Heads {
-    /// Root of each head, and whether it arrived early enough to get the votes of its slot.
-    seen: BTreeMap<Slot, (Root, bool)>,
+    seen: BTreeMap<Slot, Head>,
     /// Our head at the last decision, if the operators decided on one that our beacon nodes lack.
     left_behind: Option<Root>,
+}
+
+#[derive(Debug)]
+struct Head {
+    root: Root,
+    /// Whether it arrived early enough to get the votes of its slot.
+    is_early: bool,
 }
 
 impl Heads {
     /// Adds a head that arrived at `now`. Ignores one of a slot that has not begun.
     pub(crate) fn add(&mut self, spec: &ChainSpec, now: UnixMillis, slot: Slot, root: Root) {
-        let is_known = self.seen.get(&slot).is_some_and(|(known, _)| *known == root);
+        let is_known = self.seen.get(&slot).is_some_and(|head| head.root == root);
         if is_known || spec.slot_at(now).is_none_or(|current| slot > current.next()) {
             return;
         }
         let is_early = now.saturating_add(spec.slot_ms() / MARGIN_PARTS) < spec.attestation_due(slot);
-        self.seen.insert(slot, (root, is_early));
+        self.seen.insert(slot, Head { root, is_early });
         if self.seen.len() > KEPT {
             self.seen.pop_first();
         }
@@ -45,7 +51,7 @@ impl Heads {
         let slot = self.slot_of(root)?;
         let later: Vec<_> = self.seen.range(slot..).skip(1).take_while(|(slot, _)| **slot < end).collect();
         match later.as_slice() {
-            [] | [(_, (_, false))] => None,
+            [] | [(_, Head { is_early: false, .. })] => None,
             [.., (newest, _)] => Some(**newest),
         }
     }
@@ -64,6 +70,6 @@ impl Heads {
     }
 
     fn slot_of(&self, root: Root) -> Option<Slot> {
-        self.seen.iter().rev().find(|(_, (known, _))| *known == root).map(|(slot, _)| *slot)
+        self.seen.iter().rev().find(|(_, head)| head.root == root).map(|(slot, _)| *slot)
     }
 }

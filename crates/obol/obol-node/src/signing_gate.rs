@@ -70,7 +70,9 @@ pub struct SigningGateTask {
     /// Slot after which the history may lack something.
     complete_until: Slot,
     /// Slot in which this node started, or began the check again. The signing history has all later signatures.
-    began: (Slot, u64),
+    began_slot: Slot,
+    /// Elapsed time at that moment.
+    began_ms: u64,
     /// The latest check.
     polled: Moment,
     asking: BTreeSet<OperatorIndex>,
@@ -87,15 +89,36 @@ pub struct SigningGateTask {
     /// Latest decisions that each peer proved. They are stored with the fence, because the duties of their
     /// validators are unknown at first.
     agreed: BTreeMap<OperatorIndex, Agreements>,
-    /// Time of the next comparison while the node signs, its epoch, and the peers that it still has to query.
-    compared: (Option<u64>, Epoch, BTreeSet<OperatorIndex>),
-    /// Update that is being stored, and the earliest time of the next one.
-    storing: (Option<FenceUpdate>, u64),
+    comparison: Comparison,
+    storing: Storing,
     /// Earliest time of the next request to the beacon nodes. `None`: one is pending.
     watch_from: Option<u64>,
     /// Latest time that a beacon node or a peer has shown.
     shown_elsewhere: UnixMillis,
     shown: Option<SigningReadiness>,
+}
+
+/// Comparison of the history with the peers while the node signs.
+#[derive(Debug)]
+struct Comparison {
+    /// Time of the first one after a wait.
+    next_ms: Option<u64>,
+    /// Epoch of the latest one.
+    last: Epoch,
+    /// Peers that it still has to query.
+    missing: BTreeSet<OperatorIndex>,
+}
+
+/// State of the writes of the fence.
+#[derive(Clone, Copy, Debug)]
+enum Storing {
+    Idle,
+    /// The signer writes this update.
+    Pending(FenceUpdate),
+    /// The latest write has failed.
+    Failed {
+        retry_at_ms: u64,
+    },
 }
 
 impl SigningGateTask {
@@ -116,7 +139,8 @@ impl SigningGateTask {
             spec: spec.clone(),
             peers: cluster.peers().collect(),
             complete_until: complete_until.saturating_sub(spec.slots_per_epoch()),
-            began: (slot, moment.passed_ms),
+            began_slot: slot,
+            began_ms: moment.passed_ms,
             polled: moment,
             asking: BTreeSet::new(),
             asked: BTreeMap::new(),
@@ -125,8 +149,8 @@ impl SigningGateTask {
             answered: BTreeMap::new(),
             recovering: BTreeMap::new(),
             agreed: BTreeMap::new(),
-            compared: (None, spec.epoch_of(slot), BTreeSet::new()),
-            storing: (None, 0),
+            comparison: Comparison { next_ms: None, last: spec.epoch_of(slot), missing: BTreeSet::new() },
+            storing: Storing::Idle,
             watch_from: Some(0),
             shown_elsewhere: UnixMillis::default(),
             shown: None,
@@ -141,7 +165,7 @@ impl SigningGateTask {
         // Compares only two successive checks, because the clocks drift apart over weeks. The clock was set, the
         // computer slept, or this is a copy of a running machine.
         let is_ahead = passed > JUMP_MS || moment.now.millis_since(before.now) > passed.saturating_add(JUMP_MS);
-        let was_ahead = self.spec.epoch_of(self.began.0) > self.epoch().next();
+        let was_ahead = self.spec.epoch_of(self.began_slot) > self.epoch().next();
         if is_ahead || was_ahead {
             self.begin_again(epoch_at(&self.spec, before.now));
         }
@@ -159,7 +183,8 @@ impl SigningGateTask {
 
     /// Repeats the check of a start. `before`: last epoch in which the history was in use.
     pub fn begin_again(&mut self, before: Epoch) {
-        self.began = (self.slot(), self.polled.passed_ms);
+        self.began_slot = self.slot();
+        self.began_ms = self.polled.passed_ms;
         self.asked.clear();
         self.asked_again = None;
         self.check.begin_again(before, self.epoch());
@@ -209,8 +234,12 @@ impl SigningGateTask {
 
     /// Returns once what the history must store, with the decisions to close. [`Self::end_storing`] must follow.
     pub fn begin_storing(&mut self) -> Option<(FenceUpdate, Vec<Agreements>)> {
-        let is_free = self.storing.0.is_none() && self.polled.passed_ms >= self.storing.1;
-        let waited = self.polled.passed_ms.saturating_sub(self.began.1) >= self.spec.slot_ms() / 2;
+        let is_free = match self.storing {
+            Storing::Idle => true,
+            Storing::Pending(_) => false,
+            Storing::Failed { retry_at_ms } => self.polled.passed_ms >= retry_at_ms,
+        };
+        let waited = self.polled.passed_ms.saturating_sub(self.began_ms) >= self.spec.slot_ms() / 2;
         let update =
             self.check.update(self.epoch(), waited).filter(|_| is_free && self.recovering.is_empty())?;
         if update.fence.epoch > self.check.fence_epoch() && self.check.open_gap().is_some() {
@@ -218,28 +247,32 @@ impl SigningGateTask {
                 return None;
             }
             // A copy of this node may have signed until now.
-            self.began.0 = self.began.0.max(self.slot().saturating_sub(1));
+            self.began_slot = self.began_slot.max(self.slot().saturating_sub(1));
         }
-        self.storing.0 = Some(update);
+        self.storing = Storing::Pending(update);
         let until = self.unrecorded_until(update.fence.epoch);
         Some((update, self.agreed.values().map(|agreed| agreed.clone().until(until)).collect()))
     }
 
     /// Records whether the history has stored the update. Otherwise the disk may be full.
     pub fn end_storing(&mut self, is_stored: bool) {
-        match self.storing.0.take() {
-            Some(update) if is_stored => {
+        match self.storing {
+            Storing::Pending(update) if is_stored => {
+                self.storing = Storing::Idle;
                 self.check.confirm_stored(update, self.epoch());
                 self.agreed.clear();
             }
-            _ => self.storing.1 = self.polled.passed_ms.saturating_add(TRY_AGAIN_MS),
+            _ => {
+                self.storing =
+                    Storing::Failed { retry_at_ms: self.polled.passed_ms.saturating_add(TRY_AGAIN_MS) }
+            }
         }
     }
 
     /// Last slot in which our key shares may have signed without a trace in the signing history: that of the start,
     /// or the last one below the fence, because a copy of this node may have signed during the wait.
     fn unrecorded_until(&self, fence: Epoch) -> Slot {
-        self.began.0.max(self.spec.first_slot(fence).saturating_sub(1))
+        self.began_slot.max(self.spec.first_slot(fence).saturating_sub(1))
     }
 
     /// Returns the queries that are due, with their peers.
@@ -249,7 +282,7 @@ impl SigningGateTask {
     pub fn queries(&mut self) -> Vec<(OperatorIndex, Vec<u8>)> {
         let now = self.epoch();
         let passed_ms = self.polled.passed_ms;
-        let (next_ms, last, missing) = &mut self.compared;
+        let Comparison { next_ms, last, missing } = &mut self.comparison;
         if self.check.is_certain(now) {
             // Only between duties, because the signer stores the replies.
             if !is_quiet(&self.spec, self.polled.now) {
@@ -279,7 +312,8 @@ impl SigningGateTask {
         let rest = |times| if times < OFTEN { REST_MS } else { LONG_REST_MS };
         let rested = self.asked.get(&peer).is_none_or(|(last, times)| now.saturating_sub(*last) > rest(*times));
         let is_wanted = self.check.wants(peer);
-        let is_due = rested && (is_wanted || self.compared.2.contains(&peer)) && !self.unable.contains(&peer);
+        let is_due =
+            rested && (is_wanted || self.comparison.missing.contains(&peer)) && !self.unable.contains(&peer);
         if !is_due || !self.asking.insert(peer) {
             return None;
         }
@@ -295,11 +329,14 @@ impl SigningGateTask {
     pub fn begin_reply(&mut self, from: OperatorIndex, agreed: Agreements) -> Option<Agreements> {
         self.recovering.insert(from, agreed.last_target(self.unrecorded_until(self.check.fence_epoch())));
         agreed.last_slot().into_iter().for_each(|slot| self.check.see_decision(self.spec.epoch_of(slot)));
-        if self.check.open_gap().is_some() && self.storing.0.is_none() {
+        if self.check.open_gap().is_some() && !matches!(self.storing, Storing::Pending(_)) {
             self.agreed.insert(from, agreed);
             return None;
         }
-        let fence = self.storing.0.map_or(self.check.fence_epoch(), |update| update.fence.epoch);
+        let fence = match self.storing {
+            Storing::Pending(update) => update.fence.epoch,
+            Storing::Idle | Storing::Failed { .. } => self.check.fence_epoch(),
+        };
         Some(agreed.until(self.unrecorded_until(fence))).filter(|agreed| agreed.last_slot().is_some())
     }
 
@@ -308,7 +345,7 @@ impl SigningGateTask {
         self.asking.remove(&peer);
         let voted = self.recovering.remove(&peer).flatten().filter(|_| statement.is_some());
         voted.into_iter().for_each(|target| self.check.see_vote(target));
-        self.compared.2.remove(&peer);
+        self.comparison.missing.remove(&peer);
         let now = self.epoch();
         statement.into_iter().for_each(|statement| self.check.receive(peer, statement, now));
     }

@@ -11,16 +11,15 @@ mod splits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use answers::ChainView;
+use branch::Branch;
+pub use branch::BranchId;
 use hearth_crypto::{PublicKey, Signature};
 use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, Checkpoint, CommitteeIndex, Epoch, ForkSchedule, Root,
     SignatureBytes, SigningRoot, SingleAttestation, Slot, ValidatorIndex, ValidatorPubkey,
 };
 use serde::Serialize;
-
-pub use answers::ChainView;
-use branch::Branch;
-pub use branch::BranchId;
 pub use service::DutyCounts;
 pub(crate) use service::bytes_of;
 pub use slashing_detector::SlashableMessage;
@@ -119,8 +118,8 @@ pub struct Chain {
     proven: BTreeSet<(ValidatorIndex, SigningRoot, SignatureBytes)>,
     /// Validator whose full key another program has, and the slot from which that program votes.
     stolen_key: Option<(ValidatorIndex, Slot)>,
-    /// First slot in which that program does not vote.
-    other_program_ends: Slot,
+    /// First slot in which that program does not vote. `None`: it has not stopped.
+    other_program_ends: Option<Slot>,
     network: network::Network,
     service: service::Service,
     slashed: slashed::Slashed,
@@ -149,7 +148,7 @@ impl Chain {
             detector: SlashingDetector::default(),
             proven: BTreeSet::new(),
             stolen_key: None,
-            other_program_ends: Slot::new(u64::MAX),
+            other_program_ends: None,
             network: network::Network::default(),
             service: service::Service::default(),
             slashed: slashed::Slashed::default(),
@@ -166,7 +165,7 @@ impl Chain {
 
     /// Stops the program of [`Self::with_stolen_key`] after the newest block.
     pub const fn stop_other_program(&mut self) {
-        self.other_program_ends = self.head;
+        self.other_program_ends = Some(self.head);
     }
 
     /// Parameters of the chain.
@@ -196,7 +195,7 @@ impl Chain {
             self.branch.grow(slot);
             if let Some((stolen, from)) = self.stolen_key
                 && (from..slot).contains(&self.head)
-                && self.head < self.other_program_ends
+                && self.other_program_ends.is_none_or(|end| self.head < end)
                 && self.committee(self.head).contains(&stolen)
             {
                 self.branch.included.insert((self.head, stolen), slot);
@@ -267,10 +266,9 @@ impl Chain {
 
     /// Attestation data of a validator for `slot`, as the blocks have it.
     pub(crate) fn vote_in_block(&self, slot: Slot, of: ValidatorIndex) -> Option<AttestationData> {
-        if self
-            .stolen_key
-            .is_some_and(|(stolen, from)| stolen == of && (from..self.other_program_ends).contains(&slot))
-        {
+        if self.stolen_key.is_some_and(|(stolen, from)| {
+            stolen == of && slot >= from && self.other_program_ends.is_none_or(|end| slot < end)
+        }) {
             let beacon_block_root = self.root_at(slot.saturating_sub(1));
             return Some(AttestationData { beacon_block_root, ..self.attestation_data(slot)? });
         }

@@ -45,7 +45,7 @@ enum Scope {
     Committees,
 }
 
-/// All that a node knows about earlier signatures of its validators.
+/// Decides when a node may sign, from all that it knows about earlier signatures of its validators.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct SigningGate {
     scope: Scope,
@@ -55,8 +55,8 @@ pub struct SigningGate {
     open: Option<Gap>,
     /// Content of the history.
     stored: FenceUpdate,
-    /// For each operator that has answered: the epoch since which it stores signatures, and whether it is certain.
-    answers: BTreeMap<OperatorIndex, (Epoch, bool)>,
+    /// Latest answer of each operator.
+    answers: BTreeMap<OperatorIndex, Answer>,
     /// Source of the attestations that our own beacon node proposes.
     source: Option<Epoch>,
     /// Highest source that the history has refused, because a recorded attestation has a later one.
@@ -91,6 +91,20 @@ pub struct PeerStatement {
     pub certain: bool,
     /// Latest epoch of our signatures that it had and our history lacked, if there were any.
     pub forgotten: Option<Epoch>,
+}
+
+/// Part of a [`PeerStatement`] that still matters after it is recorded.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+struct Answer {
+    watching: Epoch,
+    certain: bool,
+}
+
+/// Numbers of the answers that cover a gap.
+struct AnswerCount {
+    all: usize,
+    /// Those of operators whose own history has no gap.
+    certain: usize,
 }
 
 /// Report of a synced beacon node about the validators in a past epoch.
@@ -208,7 +222,7 @@ impl SigningGate {
             return SigningReadiness::Waiting { gap: gap.reason, last: gap.first_epoch().saturating_sub(1) };
         }
         if let Some(gap) = self.open {
-            let heard = self.answered(StoredGap::Open(gap)).1;
+            let heard = self.answered(StoredGap::Open(gap)).certain;
             let last = gap.first_epoch().saturating_sub(1);
             return SigningReadiness::Asking { heard, needed: self.needed(gap), last };
         }
@@ -312,7 +326,7 @@ impl SigningGate {
 
     /// Whether an answer of this operator is still needed, or needed again.
     pub fn wants(&self, of: OperatorIndex) -> bool {
-        self.answers.get(&of).is_none_or(|(_, certain)| !certain)
+        self.answers.get(&of).is_none_or(|answer| !answer.certain)
     }
 
     /// Records the answer of an operator in epoch `now`.
@@ -325,7 +339,7 @@ impl SigningGate {
             let new = Gap::new(reason, now.max(signed));
             self.open = Some(StoredGap::with(self.open.map(StoredGap::Open), new).gap());
         }
-        self.answers.insert(from, (statement.watching, statement.certain));
+        self.answers.insert(from, Answer { watching: statement.watching, certain: statement.certain });
     }
 
     /// Sets the first epoch that these key shares may sign for. `None`: earlier ones of the same validators may
@@ -477,12 +491,12 @@ impl SigningGate {
 
     /// Whether this many operators without a gap have answered, or all operators.
     fn is_confirmed(&self, gap: StoredGap, needed: usize) -> bool {
-        let (all, certain) = self.answered(gap);
+        let AnswerCount { all, certain } = self.answered(gap);
         certain >= needed || all >= self.scope.others()
     }
 
-    /// Returns the number of answers that cover a gap, and of those from operators without one of their own.
-    fn answered(&self, stored: StoredGap) -> (usize, usize) {
+    /// Counts the answers that cover a gap.
+    fn answered(&self, stored: StoredGap) -> AnswerCount {
         let gap = stored.gap();
         // Until the cluster has attested, the latest votes are those of another program, which no operator has seen.
         let is_own_past = matches!(stored, StoredGap::Open(_)) && gap.reason != HistoryGap::New;
@@ -496,8 +510,8 @@ impl SigningGate {
         let covers = |watching: Epoch| {
             is_from_genesis(watching) || (is_witnessed && watching.saturating_add(WATCHED) <= missing)
         };
-        let answers = self.answers.values().filter(|(watching, _)| covers(*watching));
-        (answers.clone().count(), answers.filter(|(_, certain)| *certain).count())
+        let answers = self.answers.values().filter(|answer| covers(answer.watching));
+        AnswerCount { all: answers.clone().count(), certain: answers.filter(|answer| answer.certain).count() }
     }
 
     /// If a history was in use until the start, only a dishonest operator can report a gap in it. For

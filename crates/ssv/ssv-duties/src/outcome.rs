@@ -18,8 +18,10 @@ pub(crate) struct Outcome {
     /// Whether a block still waits for its RANDAO reveal.
     pub(crate) lacks_reveal: bool,
     pub(crate) fetched_ms: Option<u64>,
-    /// Number of objects that the beacon nodes have accepted, and the time of the last one.
-    accepted: (usize, Option<u64>),
+    /// Number of objects that the beacon nodes have accepted.
+    accepted: usize,
+    /// Time of the last one.
+    accepted_after_ms: Option<u64>,
     is_reported: bool,
 }
 
@@ -42,19 +44,20 @@ impl Outcome {
 
     /// Records objects that the beacon nodes have accepted.
     pub(crate) fn accept(&mut self, count: usize, after_ms: u64) {
-        self.accepted = (self.accepted.0 + count, Some(after_ms));
+        self.accepted += count;
+        self.accepted_after_ms = Some(after_ms);
     }
 
     fn failure(&self) -> Option<Failure> {
         let (code, usual) = match self.stage {
-            _ if self.accepted.0 >= self.validators.len() => return None,
+            _ if self.accepted >= self.validators.len() => return None,
             Stage::Fetch if self.lacks_reveal => {
                 ("proposer_insufficient_randaos", "too few operators signed the RANDAO reveal")
             }
             Stage::Fetch => ("fetch_bn_error", "the beacon node has not answered"),
             Stage::Agree => ("no_consensus", "the operators did not agree in time"),
             Stage::Sign => ("no_local_vc_signature", "our signer has not answered"),
-            Stage::Submit if self.error.is_some() || self.accepted.0 == 0 => {
+            Stage::Submit if self.error.is_some() || self.accepted == 0 => {
                 ("broadcast_bn_error", "the beacon node has not answered")
             }
             // Some validators have a quorum, and others have none.
@@ -92,7 +95,8 @@ impl Outcomes {
             signers: BTreeSet::new(),
             lacks_reveal: false,
             fetched_ms: None,
-            accepted: (0, None),
+            accepted: 0,
+            accepted_after_ms: None,
             is_reported: false,
         });
         outcome.validators.extend(validators);
@@ -120,7 +124,7 @@ impl Outcomes {
                 failure: outcome.failure(),
                 signers: outcome.signers.iter().copied().collect(),
                 fetched_ms: outcome.fetched_ms,
-                after_ms: outcome.accepted.1,
+                after_ms: outcome.accepted_after_ms,
                 other_chain: false,
             }
         });

@@ -23,7 +23,7 @@ use crate::output::{Job, Output, RunId};
 use crate::seats::Committee;
 use crate::task::{Item, Task, Who};
 use crate::timing::round_end;
-use crate::value::Agreed;
+use crate::value::{Agreed, TargetCheck};
 use crate::wire::{Partial, Partials};
 
 /// Most preferences of an operator for one proposal that peers relay.
@@ -76,10 +76,19 @@ pub(crate) struct Run {
     unreported: Option<Arc<[u8]>>,
     /// Preferences that this operator has signed.
     preferred: Vec<ProposerPreferences>,
-    /// Signed payload, and whether a beacon node has its block.
-    payload: (Option<SignedDuty>, bool),
+    publication: Publication,
     /// Whether its result is reported.
     is_expected: bool,
+}
+
+/// Progress of a block and its payload. Beacon nodes accept a payload only once they have its block.
+#[derive(Debug)]
+enum Publication {
+    /// No beacon node has accepted the block. A signed payload waits for that.
+    BlockPending {
+        payload: Option<SignedDuty>,
+    },
+    BlockAccepted,
 }
 
 impl Run {
@@ -109,7 +118,7 @@ impl Run {
             agreed: None,
             unreported: None,
             preferred: Vec::new(),
-            payload: (None, false),
+            publication: Publication::BlockPending { payload: None },
             is_expected: false,
         };
         if matches!(id.role, Role::Committee | Role::Proposer | Role::Preferences) {
@@ -164,8 +173,8 @@ impl Run {
         match (&message.body, message.author()) {
             (Body::Consensus(..), _) => self.agree(|consensus| consensus.receive(seats, message), context),
             (Body::Partials(Partials { kind, items, .. }), Some(from)) if *kind != BUILDER_REQUEST => {
-                let most = if self.id.role == Role::Preferences { MAX_PREFERENCES } else { 1 };
-                self.collection(*kind).add(from, items, most);
+                let max_count = if self.id.role == Role::Preferences { MAX_PREFERENCES } else { 1 };
+                self.collection(*kind).add(from, items, max_count);
                 self.combine(*kind, context);
             }
             (Body::Partials(_), _) => {}
@@ -269,9 +278,9 @@ impl Run {
     }
 
     /// The value check. Errors: the objection.
-    fn check_value(&self, spec: &ChainSpec, value: &[u8], is_strict: bool) -> Result<Agreed, String> {
+    fn check_value(&self, spec: &ChainSpec, value: &[u8], target: TargetCheck) -> Result<Agreed, String> {
         let agreed = Agreed::read(spec, self.id.slot, &self.task, value)?;
-        self.own.as_ref().and_then(|own| agreed.contradicts(own, is_strict)).map_or(Ok(agreed), Err)
+        self.own.as_ref().and_then(|own| agreed.contradicts(own, target)).map_or(Ok(agreed), Err)
     }
 
     fn answer_proposal(&mut self, context: &mut Context<'_>) -> Option<Step> {
@@ -280,7 +289,8 @@ impl Run {
         let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
         // A false target would cost the attestations. Later rounds accept it, because beacon nodes differ after a late block.
         let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
-        let objection = self.check_value(context.spec, &value, is_first).err();
+        let target = if is_first { TargetCheck::EpochAndRoot } else { TargetCheck::EpochOnly };
+        let objection = self.check_value(context.spec, &value, target).err();
         if let Some(((duty, _), reason)) =
             self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
         {
@@ -294,7 +304,7 @@ impl Run {
         self.fetch_at = None;
         let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
         self.expect(context);
-        let checked = self.check_value(context.spec, value, false);
+        let checked = self.check_value(context.spec, value, TargetCheck::EpochOnly);
         for (duty, _) in self.task.duties(self.id.slot) {
             let Some(outcome) = context.outcomes.get(duty) else { continue };
             outcome.reach(Stage::Sign, checked.as_ref().err().cloned());

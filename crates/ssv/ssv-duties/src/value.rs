@@ -30,6 +30,15 @@ pub enum Agreed {
     Contributions(Vec<Arc<ContributionAndProof>>),
 }
 
+/// Parts of a proposed target that must be those of our own beacon node.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum TargetCheck {
+    /// The whole checkpoint.
+    EpochAndRoot,
+    /// Its root may differ.
+    EpochOnly,
+}
+
 impl Agreed {
     /// Encodes the value of a task. A block loses its payload. `None`: peers would refuse it.
     pub fn write(&self, spec: &ChainSpec, slot: Slot, task: &Task) -> Option<Vec<u8>> {
@@ -126,10 +135,11 @@ impl Agreed {
         messages.into_iter().filter_map(|message| Some((task.who()?, message))).collect()
     }
 
-    /// Reason why a value contradicts that of our own beacon node. Heads may differ, and the target's root unless `is_strict`.
-    pub fn contradicts(&self, own: &Self, is_strict: bool) -> Option<String> {
+    /// Reason why a value contradicts that of our own beacon node. Heads may differ.
+    pub fn contradicts(&self, own: &Self, target: TargetCheck) -> Option<String> {
         let (Self::Vote(proposed), Self::Vote(own)) = (self, own) else { return None };
-        if is_strict && (proposed.source, proposed.target) != (own.source, own.target) {
+        if target == TargetCheck::EpochAndRoot && (proposed.source, proposed.target) != (own.source, own.target)
+        {
             return Some("our beacon node has another source or target".into());
         }
         if proposed.source.epoch == own.source.epoch && proposed.source.root != own.source.root {

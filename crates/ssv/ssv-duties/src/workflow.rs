@@ -14,7 +14,6 @@ use crate::run::OperatorConfig;
 use crate::seats::Committee;
 use crate::wire::Encode;
 
-const NEVER: Slot = Slot::new(u64::MAX);
 /// Slots for which a message with this operator's signature can show another program.
 const COPY_SLOTS: u64 = 3;
 
@@ -27,6 +26,8 @@ pub enum Input {
     Committees(Vec<Committee>),
     /// Duties may begin from this slot on. Until the first such input, none does.
     SendsFrom(Slot),
+    /// No duty may begin until the next [`Input::SendsFrom`].
+    Pause,
     /// Message from the network.
     Received(VerifiedMessage),
     /// Answer to [`Output::Send`].
@@ -52,7 +53,8 @@ pub struct Workflow {
     slot: Slot,
     /// Last slot in which an earlier run of this program may have sent messages.
     started: Slot,
-    sends_from: Slot,
+    /// First slot whose duties may begin. `None`: sending is paused.
+    sends_from: Option<Slot>,
     committees: BTreeMap<CommitteeId, CommitteeWork>,
     of_validator: BTreeMap<ValidatorPubkey, CommitteeId>,
     /// Slots and hashes of the latest messages of this operator.
@@ -64,7 +66,7 @@ impl Workflow {
     pub fn new(spec: Arc<ChainSpec>, config: OperatorConfig, now: UnixMillis) -> Self {
         let slot = spec.slot_at(now).unwrap_or_default();
         let (committees, of_validator, sent) = Default::default();
-        Self { spec, config, slot, started: slot, sends_from: NEVER, committees, of_validator, sent }
+        Self { spec, config, slot, started: slot, sends_from: None, committees, of_validator, sent }
     }
 
     /// Time at which it needs [`Input::Tick`].
@@ -97,12 +99,15 @@ impl Workflow {
                 .values_mut()
                 .for_each(|work| *work = CommitteeWork::new(work.committee.clone(), slot));
         }
-        if let Input::SendsFrom(from) = input {
-            self.sends_from = from;
+        match input {
+            Input::SendsFrom(from) => self.sends_from = Some(from),
+            Input::Pause => self.sends_from = None,
+            _ => {}
         }
         let has_begun = slot > self.slot;
         self.slot = self.slot.max(slot);
-        let may_send = slot == self.slot && slot > self.started && slot >= self.sends_from;
+        let may_send =
+            slot == self.slot && slot > self.started && self.sends_from.is_some_and(|from| slot >= from);
         let moment = Moment { spec: &spec, config: self.config, now, slot: self.slot, may_send };
         if has_begun {
             self.sent.retain(|(of, _)| of.saturating_add(COPY_SLOTS) >= slot);
@@ -111,11 +116,11 @@ impl Workflow {
         match input {
             Input::Tick => self.each(&mut all, |work, out| work.tick(moment, out)),
             Input::Committees(committees) => self.replace(committees, moment, &mut all),
-            Input::SendsFrom(_) => {}
+            Input::SendsFrom(_) | Input::Pause => {}
             Input::Received(message) => match self.committee_of(&message) {
                 Some(id) if self.is_of_copy(id, &message) => {
                     // Its messages may contradict ours in any duty that has begun.
-                    self.sends_from = NEVER;
+                    self.sends_from = None;
                     self.started = self.slot;
                     self.committees.values_mut().for_each(CommitteeWork::stop);
                     all.push((id, Output::Copy));

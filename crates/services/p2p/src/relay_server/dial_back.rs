@@ -30,9 +30,15 @@ struct Tested {
     /// Latest report, without addresses whose test failed. An address is tested again if it was missing in
     /// between.
     reported: BTreeSet<Multiaddr>,
-    /// All tests so far, each with its address. Also whether the host has reported that address since,
-    /// because its router may have opened the port during the test.
-    tests: HashMap<ConnectionId, (Multiaddr, bool)>,
+    /// All tests so far.
+    tests: HashMap<ConnectionId, AddressTest>,
+}
+
+#[derive(Clone, Debug)]
+struct AddressTest {
+    address: Multiaddr,
+    /// Whether the host has reported the address since. Its router may have opened the port during the test.
+    is_repeated: bool,
 }
 
 impl DialBacks {
@@ -67,7 +73,7 @@ impl DialBacks {
         };
         let there: BTreeSet<Multiaddr> = addresses.into_iter().filter(is_there).take(TESTS).collect();
         let tested = self.hosts.entry(host).or_default();
-        for (address, is_repeated) in tested.tests.values_mut() {
+        for AddressTest { address, is_repeated } in tested.tests.values_mut() {
             *is_repeated |= there.contains(address);
         }
         let due: Vec<Multiaddr> = there.difference(&tested.reported).cloned().collect();
@@ -78,7 +84,7 @@ impl DialBacks {
     /// Handles a failed test. Returns the next one if the host has reported the address in the meantime.
     pub(super) fn failed(&mut self, host: PeerId, connection: ConnectionId) -> Option<DialOpts> {
         let tested = self.hosts.get_mut(&host)?;
-        let (address, is_repeated) = tested.tests.get(&connection)?.clone();
+        let AddressTest { address, is_repeated } = tested.tests.get(&connection)?.clone();
         if is_repeated {
             return tested.test(host, address);
         }
@@ -99,7 +105,7 @@ impl Tested {
             .condition(PeerCondition::Always)
             .allocate_new_port()
             .build();
-        self.tests.insert(dial.connection_id(), (address, false));
+        self.tests.insert(dial.connection_id(), AddressTest { address, is_repeated: false });
         Some(dial)
     }
 }

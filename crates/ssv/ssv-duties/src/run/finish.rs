@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, Stage};
 use hearth_types::{Duty, DutyKind, Proposal, SignatureBytes, SignedObject, is_aggregator, is_sync_aggregator};
 
-use super::{Context, Run};
+use super::{Context, Publication, Run};
 use crate::address::AFTER_DECISION;
 use crate::collection::Combined;
 use crate::output::Output;
@@ -37,9 +37,9 @@ impl Run {
                     self.submit(*duty, SignedDuty::Block(block, *signature), context);
                 }
                 DutyMessage::Payload { .. } => {
-                    self.payload.0 =
-                        self.own_block().map(|own| SignedDuty::Payload(Arc::clone(own), *signature));
-                    self.publish_payload(context);
+                    if let Some(own) = self.own_block() {
+                        self.publish_payload(SignedDuty::Payload(Arc::clone(own), *signature), context);
+                    }
                 }
                 DutyMessage::Registration(message) => {
                     let signed = vec![SignedObject { message: *message, signature: *signature }];
@@ -104,10 +104,11 @@ impl Run {
         self.ask(BeaconRequest::Submit { duty, finished }, SUBMISSION_SLOTS, context);
     }
 
-    /// Beacon nodes accept a payload once they have its block.
-    fn publish_payload(&mut self, context: &mut Context<'_>) {
-        let has_block = self.payload.1;
-        if let Some(payload) = self.payload.0.take_if(|_| has_block) {
+    /// Submits a payload, or keeps it until its block is accepted.
+    fn publish_payload(&mut self, payload: SignedDuty, context: &mut Context<'_>) {
+        if let Publication::BlockPending { payload: waiting } = &mut self.publication {
+            *waiting = Some(payload);
+        } else {
             let duty = Duty { slot: self.id.slot, kind: DutyKind::Payload };
             let outcome = context.outcomes.expect(
                 context.spec,
@@ -147,8 +148,10 @@ impl Run {
                     after_ms
                 });
                 context.out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
-                self.payload.1 = true;
-                self.publish_payload(context);
+                let before = std::mem::replace(&mut self.publication, Publication::BlockAccepted);
+                if let Publication::BlockPending { payload: Some(payload) } = before {
+                    self.publish_payload(payload, context);
+                }
             }
         }
     }

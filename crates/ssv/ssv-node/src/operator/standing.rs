@@ -208,7 +208,7 @@ impl Operator {
 
         let may_send = is_read && !self.standing.is_waiting && self.standing.is_held();
         // Before any other input, which would begin the duties of this slot.
-        self.run(Input::SendsFrom(if may_send { slot } else { Slot::new(u64::MAX) }), env)?;
+        self.run(if may_send { Input::SendsFrom(slot) } else { Input::Pause }, env)?;
         if let Some(committees) = committees {
             env.set_committees(&committees);
             self.run(Input::Committees(committees), env)?;
