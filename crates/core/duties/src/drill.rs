@@ -106,7 +106,8 @@ mod tests {
 
     /// Result of an attestation duty with these signers.
     fn duty(signers: &[u8]) -> DutyEvent {
-        let failure = Failure { stage: Stage::Agree, code: "no_consensus", detail: String::new() };
+        let failure =
+            Failure { stage: Stage::Agree, code: crate::FailureCode::NoConsensus, detail: String::new() };
         DutyEvent::Finished {
             duty: Duty::attester(Slot::new(1)),
             validators: Vec::new(),

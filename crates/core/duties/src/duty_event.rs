@@ -4,7 +4,7 @@ use hearth_qbft::Round;
 use hearth_types::{Duty, OperatorIndex, ShareIndex, ValidatorIndex, ValidatorPubkey};
 use serde::Serialize;
 
-use crate::{BeaconFailure, Equivocation};
+use crate::{BeaconFailure, Equivocation, FailureCode};
 
 /// Stage of a duty, in order.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize)]
@@ -27,8 +27,8 @@ pub enum Stage {
 pub struct Failure {
     /// The stage that failed.
     pub stage: Stage,
-    /// Short code, as Charon's tracker names it.
-    pub code: &'static str,
+    /// The cause.
+    pub code: FailureCode,
     /// Details for the operator.
     pub detail: String,
 }

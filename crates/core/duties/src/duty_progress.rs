@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hearth_types::{Duty, ShareIndex, Threshold};
 
 use crate::collect::SignatureCount;
-use crate::{DutyEvent, Failure, Round, Stage};
+use crate::{DutyEvent, Failure, FailureCode, Round, Stage};
 
 /// Failure codes that depend on the type of duty.
 #[derive(Clone, Copy, Debug)]
@@ -13,15 +13,15 @@ pub(crate) struct Codes {
     /// The last round, for duties with consensus.
     round: Option<Round>,
     /// Code for partial signatures of different messages.
-    mixed: &'static str,
+    mixed: FailureCode,
 }
 
 impl Codes {
     /// For duties without consensus. Operators whose beacon nodes see different heads sign different messages.
-    pub(crate) const NOT_AGREED: Self = Self { round: None, mixed: "par_sig_db_inconsistent_sync" };
+    pub(crate) const NOT_AGREED: Self = Self { round: None, mixed: FailureCode::ParSigDbInconsistentSync };
 
     pub(crate) const fn agreed(round: Round) -> Self {
-        Self { round: Some(round), mixed: "bug_par_sig_db_inconsistent" }
+        Self { round: Some(round), mixed: FailureCode::BugParSigDbInconsistent }
     }
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct DutyProgress {
     /// When the beacon node answered with this data.
     pub(crate) fetched_after_ms: Option<u64>,
     /// The failure code and its details.
-    pub(crate) fetch_error: Option<(&'static str, String)>,
+    pub(crate) fetch_error: Option<(FailureCode, String)>,
     /// Why the signer would refuse the attestation data of our own beacon node.
     pub(crate) objection: Option<String>,
     pub(crate) decided: bool,
@@ -84,40 +84,44 @@ impl DutyProgress {
         let fail = |stage, code, detail| Some(Failure { stage, code, detail });
         if self.complete > self.accepted {
             let detail = self.submit_error.clone().unwrap_or_else(|| "the beacon node has not answered".into());
-            return fail(Stage::Submit, "broadcast_bn_error", detail);
+            return fail(Stage::Submit, FailureCode::BroadcastBnError, detail);
         }
         if let Some(error) = &self.decide_error {
-            return fail(Stage::Agree, "bug_duty_db_error", error.clone());
+            return fail(Stage::Agree, FailureCode::BugDutyDbError, error.clone());
         }
         if !self.decided {
             if let Some(objection) = &self.objection {
-                return fail(Stage::Sign, "no_local_vc_signature", objection.clone());
+                return fail(Stage::Sign, FailureCode::NoLocalVcSignature, objection.clone());
             }
             if let Some((code, error)) = &self.fetch_error {
-                return fail(Stage::Fetch, code, error.clone());
+                return fail(Stage::Fetch, *code, error.clone());
             }
             let Some(round) = codes.round else {
-                return fail(Stage::Fetch, "fetch_bn_error", "the beacon node has not answered".into());
+                return fail(
+                    Stage::Fetch,
+                    FailureCode::FetchBnError,
+                    "the beacon node has not answered".into(),
+                );
             };
             let detail = format!("the operators did not agree in time; this one reached round {}", round.get());
-            return fail(Stage::Agree, "no_consensus", detail);
+            return fail(Stage::Agree, FailureCode::NoConsensus, detail);
         }
         if let Some(error) = &self.combine_error {
-            return fail(Stage::Collect, "bug_sig_agg", error.clone());
+            return fail(Stage::Collect, FailureCode::BugSigAgg, error.clone());
         }
         if !least.own {
             let detail = self.sign_error.clone().unwrap_or_else(|| "our signer has not answered".into());
-            return fail(Stage::Sign, "no_local_vc_signature", detail);
+            return fail(Stage::Sign, FailureCode::NoLocalVcSignature, detail);
         }
         let SignatureCount { of_one_message, of_any, .. } = least;
         let (code, among) = match of_any {
-            0 | 1 => ("no_peer_signatures", String::new()),
+            0 | 1 => (FailureCode::NoPeerSignatures, String::new()),
             _ if of_one_message < of_any => (codes.mixed, format!(", and {of_any} in all, of different votes")),
             // The last one arrived just before the deadline.
             _ if of_one_message >= threshold.count() => {
-                ("insufficient_peer_signatures", ", but too late".to_owned())
+                (FailureCode::InsufficientPeerSignatures, ", but too late".to_owned())
             }
-            _ => ("insufficient_peer_signatures", String::new()),
+            _ => (FailureCode::InsufficientPeerSignatures, String::new()),
         };
         fail(
             Stage::Collect,

@@ -17,6 +17,7 @@ mod drill;
 mod duty_event;
 mod duty_progress;
 mod equivocation;
+mod failure_code;
 mod heads;
 mod inbox;
 mod message;
@@ -40,6 +41,7 @@ pub use consensus_guard::{CheckedDraft, ConsensusGuard, SendDenied};
 pub use drill::{DRILL_MS, Drill, DrillEnd};
 pub use duty_event::{DutyEvent, ExitStage, Failure, Stage};
 pub use equivocation::{Equivocation, SignedData};
+pub use failure_code::FailureCode;
 pub use heads::STALLED_SLOTS;
 pub use hearth_qbft::{Arming, Round, Timer};
 pub use message::{

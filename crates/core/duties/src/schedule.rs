@@ -6,7 +6,7 @@ use hearth_types::{
     AttesterDuty, ChainSpec, Epoch, ProposerDuty, PtcDuty, Slot, SyncDuty, ValidatorIndex, ValidatorPubkey,
 };
 
-use crate::{BeaconRequest, ValidatorRecord};
+use crate::{BeaconRequest, BeaconResponse, ValidatorRecord};
 
 /// Attesters of one slot, by group public key.
 pub(crate) type Definitions = BTreeMap<ValidatorPubkey, AttesterDuty>;
@@ -115,9 +115,28 @@ impl Schedule {
         self.missing(spec, epoch, &Part::ALL)
     }
 
+    /// Stores the duties in a response of the beacon nodes, if it has any.
+    pub fn store_duties(&mut self, spec: &ChainSpec, response: &BeaconResponse) {
+        match response {
+            BeaconResponse::AttesterDuties { epoch, duties: Ok(duties) } => {
+                self.update_attesters(spec, *epoch, duties)
+            }
+            BeaconResponse::SyncDuties { epoch, duties: Ok(duties) } => {
+                self.update_members(*epoch, duties.clone())
+            }
+            BeaconResponse::ProposerDuties { epoch, duties: Ok(duties) } => {
+                self.update_proposers(spec, *epoch, duties)
+            }
+            BeaconResponse::PayloadDuties { epoch, duties: Ok(duties) } => {
+                self.update_payload_duties(spec, *epoch, duties)
+            }
+            _ => {}
+        }
+    }
+
     /// Stores the attesters of an epoch. Ignores unknown validators and other epochs. A validator keeps a duty
     /// that is already known: a replacement could make it attest twice.
-    pub fn update_attesters(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[AttesterDuty]) {
+    fn update_attesters(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[AttesterDuty]) {
         let of_epoch = spec.first_slot(epoch)..spec.first_slot(epoch.next());
         let mut settled: BTreeSet<ValidatorPubkey> =
             self.attesters.range(of_epoch.clone()).flat_map(|(_, of_slot)| of_slot.keys()).copied().collect();
@@ -139,7 +158,7 @@ impl Schedule {
     }
 
     /// Stores the members of an epoch's sync committee. Ignores unknown validators.
-    pub fn update_members(&mut self, epoch: Epoch, duties: Vec<SyncDuty>) {
+    fn update_members(&mut self, epoch: Epoch, duties: Vec<SyncDuty>) {
         let ours =
             duties.into_iter().filter(|duty| self.known.get(&duty.pubkey) == Some(&duty.validator_index));
         let members = ours.map(|duty| (duty.pubkey, duty)).collect();
@@ -148,7 +167,7 @@ impl Schedule {
     }
 
     /// Replaces the proposers of an epoch. Ignores unknown validators and other epochs.
-    pub fn update_proposers(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[ProposerDuty]) {
+    fn update_proposers(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[ProposerDuty]) {
         self.proposers.retain(|slot, _| spec.epoch_of(*slot) != epoch);
         let ours = duties.iter().filter(|duty| {
             self.known.get(&duty.pubkey) == Some(&duty.validator_index) && spec.epoch_of(duty.slot) == epoch
@@ -168,7 +187,7 @@ impl Schedule {
     }
 
     /// Stores the payload attestation duties of an epoch. Ignores unknown validators and other epochs.
-    pub fn update_payload_duties(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[PtcDuty]) {
+    fn update_payload_duties(&mut self, spec: &ChainSpec, epoch: Epoch, duties: &[PtcDuty]) {
         self.payloads.retain(|slot, _| spec.epoch_of(*slot) != epoch);
         for PtcDuty { pubkey, validator_index, slot } in duties {
             if self.known.get(pubkey) == Some(validator_index) && spec.epoch_of(*slot) == epoch {

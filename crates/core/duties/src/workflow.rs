@@ -18,18 +18,17 @@ mod sync_vote;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use active_duty::ActiveDuty;
+use exits::Exits;
 use hearth_crypto::{SlotJob, SlotOutcome, Verified};
 use hearth_qbft::Round;
 use hearth_types::{
     ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, Root, SignatureBytes, SignedObject,
     Slot, UnixMillis, ValidatorIndex, ValidatorPubkey, ValidatorRegistration,
 };
-use serde::Deserialize;
-
-use active_duty::ActiveDuty;
-use exits::Exits;
 use preferences::Preferred;
 pub use preferences::ProposalTerms;
+use serde::Deserialize;
 
 use crate::heads::Heads;
 use crate::inbox::Inbox;
@@ -572,6 +571,8 @@ impl<D: DutyProtocol> Workflow<D> {
 
     fn receive_response(&mut self, now: UnixMillis, reply: BeaconResponse, out: &mut Vec<Output>) {
         let error_event = |about, failure| Output::Report(DutyEvent::ChainTrouble { about, failure });
+        self.schedule.store_duties(&self.spec, &reply);
+
         match reply {
             BeaconResponse::Validators(Ok(records)) => {
                 let epoch = self.spec.epoch_of(self.now);
@@ -583,23 +584,17 @@ impl<D: DutyProtocol> Workflow<D> {
                 self.announce_fee_recipients(out);
                 self.follow_exits(&records, out);
             }
-            BeaconResponse::AttesterDuties { epoch, duties: Ok(duties) } => {
-                self.schedule.update_attesters(&self.spec, epoch, &duties);
+            BeaconResponse::AttesterDuties { epoch, duties: Ok(_) } => {
                 self.plan(now, out);
                 self.select(now, epoch, DutyKind::PrepareAggregator, out);
             }
             BeaconResponse::SyncDuties { epoch, duties: Ok(duties) } => {
                 self.announce_members(epoch, &duties, out);
-                self.schedule.update_members(epoch, duties);
                 self.plan(now, out);
                 self.select(now, epoch, DutyKind::PrepareSyncContribution, out);
             }
-            BeaconResponse::ProposerDuties { epoch, duties: Ok(duties) } => {
-                self.schedule.update_proposers(&self.spec, epoch, &duties);
-                self.plan(now, out);
-            }
-            BeaconResponse::PayloadDuties { epoch, duties: Ok(duties) } => {
-                self.schedule.update_payload_duties(&self.spec, epoch, &duties);
+            BeaconResponse::ProposerDuties { duties: Ok(_), .. }
+            | BeaconResponse::PayloadDuties { duties: Ok(_), .. } => {
                 self.plan(now, out);
             }
             BeaconResponse::PayloadStatus { slot, status } => {

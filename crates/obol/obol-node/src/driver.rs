@@ -614,7 +614,7 @@ fn log(report: &DutyEvent) {
         }
         DutyEvent::Finished { duty, validators, failure: Some(failure), .. } => {
             let validators = validators.len();
-            tracing::warn!(%duty, validators, code = failure.code, reason = failure.detail, "duty missed");
+            tracing::warn!(%duty, validators, code = failure.code.name(), reason = failure.detail, "duty missed");
         }
         DutyEvent::Finished { duty, signers, .. } => {
             tracing::debug!(%duty, signers = signers.len(), "duty done")

@@ -245,7 +245,7 @@ mod tests {
             permits.iter().all(Result::is_ok)
         }
 
-        /// Clears the gap, as after a successful signing gate.
+        /// Clears the gap, as after the signing gate has opened.
         fn close_gap(&self) {
             let start = EpochStart::of(&chain_spec(ForkName::Fulu, 32), Epoch::new(0));
             let mut record = SlashingDb::open(&self.path(), CHAIN).unwrap();

@@ -182,7 +182,7 @@ pub struct Fence {
     pub epoch: Epoch,
 }
 
-/// Result of a signing gate, to store before anything is signed.
+/// Decision of the signing gate, to store before anything is signed.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Hash, PartialEq, Serialize)]
 pub struct FenceUpdate {
     /// Fence of all validators.

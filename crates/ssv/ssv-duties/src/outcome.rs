@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::{DutyEvent, Failure, Stage};
+use hearth_duties::{DutyEvent, Failure, FailureCode, Stage};
 use hearth_types::{ChainSpec, Duty, ShareIndex, UnixMillis, ValidatorIndex};
 
 /// Progress of a duty.
@@ -52,19 +52,23 @@ impl Outcome {
         let (code, usual) = match self.stage {
             _ if self.accepted >= self.validators.len() => return None,
             Stage::Fetch if self.lacks_reveal => {
-                ("proposer_insufficient_randaos", "too few operators signed the RANDAO reveal")
+                (FailureCode::ProposerInsufficientRandaos, "too few operators signed the RANDAO reveal")
             }
-            Stage::Fetch => ("fetch_bn_error", "the beacon node has not answered"),
-            Stage::Agree => ("no_consensus", "the operators did not agree in time"),
-            Stage::Sign => ("no_local_vc_signature", "our signer has not answered"),
+            Stage::Fetch => (FailureCode::FetchBnError, "the beacon node has not answered"),
+            Stage::Agree => (FailureCode::NoConsensus, "the operators did not agree in time"),
+            Stage::Sign => (FailureCode::NoLocalVcSignature, "our signer has not answered"),
             Stage::Submit if self.error.is_some() || self.accepted == 0 => {
-                ("broadcast_bn_error", "the beacon node has not answered")
+                (FailureCode::BroadcastBnError, "the beacon node has not answered")
             }
             // Some validators have a quorum, and others have none.
             Stage::Collect | Stage::Submit => {
                 let detail =
                     format!("too few partial signatures arrived, from {} operators", self.signers.len());
-                return Some(Failure { stage: Stage::Collect, code: "insufficient_peer_signatures", detail });
+                return Some(Failure {
+                    stage: Stage::Collect,
+                    code: FailureCode::InsufficientPeerSignatures,
+                    detail,
+                });
             }
         };
         Some(Failure {

@@ -65,8 +65,16 @@ impl Workflow {
     /// Workflow of an operator that starts at `now`. It sits out the duties of this slot.
     pub fn new(spec: Arc<ChainSpec>, config: OperatorConfig, now: UnixMillis) -> Self {
         let slot = spec.slot_at(now).unwrap_or_default();
-        let (committees, of_validator, sent) = Default::default();
-        Self { spec, config, slot, started: slot, sends_from: None, committees, of_validator, sent }
+        Self {
+            spec,
+            config,
+            slot,
+            started: slot,
+            sends_from: None,
+            committees: BTreeMap::new(),
+            of_validator: BTreeMap::new(),
+            sent: Default::default(),
+        }
     }
 
     /// Time at which it needs [`Input::Tick`].

@@ -16,7 +16,7 @@ use crate::message::DutyMember;
 use crate::sign::PaymentRules;
 use crate::{
     AgreedAttestation, AgreedValue, Announcement, Arming, BeaconFailure, BeaconRequest, ClusterValidator,
-    Deadlined, DutyEvent, DutyMessage, DutyProtocol, Round, Timer, sign,
+    Deadlined, DutyEvent, DutyMessage, DutyProtocol, FailureCode, Round, Timer, sign,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -208,7 +208,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
         let Some(data) = voted else {
             let reason = "the operators did not agree on the attestations of this slot".to_owned();
-            active.progress.fetch_error = Some(("missing_aggregator_attestation", reason));
+            active.progress.fetch_error = Some((FailureCode::MissingAggregatorAttestation, reason));
             return;
         };
         active.progress.fetching = true;
@@ -262,7 +262,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let Some(active) = self.active_duties.get_mut(&duty) else { return };
         let Some(beacon_block_root) = head else {
             let reason = "too few operators signed the same head in this slot".to_owned();
-            active.progress.fetch_error = Some(("sync_contribution_no_sync_msg", reason));
+            active.progress.fetch_error = Some((FailureCode::SyncContributionNoSyncMsg, reason));
             return;
         };
         active.progress.fetching = true;
@@ -304,7 +304,7 @@ impl<D: DutyProtocol> Workflow<D> {
         out: &mut Vec<Output>,
     ) {
         if let Some(active) = self.active_duties.get_mut(&duty) {
-            active.progress.fetch_error = Some(("fetch_bn_error", failure.to_string()));
+            active.progress.fetch_error = Some((FailureCode::FetchBnError, failure.to_string()));
         }
         out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
     }

@@ -12,7 +12,8 @@ use super::{LeaderMismatchPolicy, Output, Workflow};
 use crate::collect::{GroupSignature, SignatureCount};
 use crate::duty_progress::Codes;
 use crate::{
-    BeaconFailure, BeaconRequest, Deadlined, DutyEvent, DutyMessage, DutyProtocol, Failure, SignedDuty, Stage,
+    BeaconFailure, BeaconRequest, Deadlined, DutyEvent, DutyMessage, DutyProtocol, Failure, FailureCode,
+    SignedDuty, Stage,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -108,34 +109,34 @@ impl<D: DutyProtocol> Workflow<D> {
     }
 
     /// Reason why a duty could not begin that needs a group signature first.
-    fn preparation_failure(&self, preparation: Duty) -> Option<(&'static str, String)> {
+    fn preparation_failure(&self, preparation: Duty) -> Option<(FailureCode, String)> {
         let active = self.active_duties.get(&preparation)?;
         let least = active.collection.least(active.members.keys(), self.cluster.me.share());
         let ([none, only_own, too_few, other], purpose) = match preparation.kind {
             DutyKind::Randao => (
                 [
-                    "proposer_zero_randaos",
-                    "proposer_no_external_randaos",
-                    "proposer_insufficient_randaos",
-                    "failed_proposer_randao",
+                    FailureCode::ProposerZeroRandaos,
+                    FailureCode::ProposerNoExternalRandaos,
+                    FailureCode::ProposerInsufficientRandaos,
+                    FailureCode::FailedProposerRandao,
                 ],
                 "of the RANDAO reveal",
             ),
             DutyKind::PrepareAggregator => (
                 [
-                    "zero_aggregator_prepares",
-                    "no_aggregator_selections",
-                    "insufficient_aggregator_selections",
-                    "failed_aggregator_selection",
+                    FailureCode::ZeroAggregatorPrepares,
+                    FailureCode::NoAggregatorSelections,
+                    FailureCode::InsufficientAggregatorSelections,
+                    FailureCode::FailedAggregatorSelection,
                 ],
                 "of the selection proof",
             ),
             _ => (
                 [
-                    "sync_contribution_zero_prepares",
-                    "sync_contribution_no_external_prepares",
-                    "sync_contribution_few_prepares",
-                    "sync_contribution_failed_prepare",
+                    FailureCode::SyncContributionZeroPrepares,
+                    FailureCode::SyncContributionNoExternalPrepares,
+                    FailureCode::SyncContributionFewPrepares,
+                    FailureCode::SyncContributionFailedPrepare,
                 ],
                 "of the sync committee selection proof",
             ),

@@ -93,7 +93,7 @@ fn undecodable_decision_fails_only_this_duty() {
     let again = operator.decide(SLOT, &value(SLOT, 1, 1));
     assert!(again.iter().all(is_equivocation), "nothing is decided twice: {again:?}");
     let failure = operator.verdict(SLOT).0.unwrap();
-    assert_eq!(failure.code, "bug_duty_db_error");
+    assert_eq!(failure.code.name(), "bug_duty_db_error");
 }
 
 // Shows: invalid-proposal

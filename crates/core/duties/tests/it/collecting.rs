@@ -232,7 +232,7 @@ fn uncombinable_partials_are_not_combined_forever() {
     assert!(misbehaved(&outputs).is_empty(), "no operator misbehaved");
     assert!(submissions(&outputs).is_empty());
     assert!(jobs(&operator.step(partials(4, &[0], data(SLOT, 1)))).is_empty());
-    assert_eq!(operator.verdict(SLOT).0.unwrap().code, "bug_sig_agg");
+    assert_eq!(operator.verdict(SLOT).0.unwrap().code.name(), "bug_sig_agg");
 }
 
 #[test]

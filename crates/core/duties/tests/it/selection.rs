@@ -126,7 +126,7 @@ fn contribution_is_missed_if_selection_proofs_arrive_after_its_deadline() {
         let reported = operator.fire(Alarm::Verdict(SELECTION));
         let failure = reported.iter().find_map(|output| match output {
             Output::Report(DutyEvent::Finished { duty, validators, failure, .. }) => {
-                Some((*duty, validators.clone(), failure.as_ref()?.code))
+                Some((*duty, validators.clone(), failure.as_ref()?.code.name()))
             }
             _ => None,
         });

@@ -154,7 +154,7 @@ fn missing_randao_reveal_is_reported_and_gives_no_block() {
         let [Output::Report(DutyEvent::Finished { failure: Some(failure), .. })] = &outputs[..] else {
             panic!("{outputs:?}")
         };
-        assert_eq!(failure.code, code, "{}", failure.detail);
+        assert_eq!(failure.code.name(), code, "{}", failure.detail);
     }
 }
 
@@ -484,7 +484,7 @@ fn missing_attestation_data_fails_the_aggregation() {
     let [Output::Report(DutyEvent::Finished { failure: Some(failure), .. })] = &outputs[..] else {
         panic!("{outputs:?}")
     };
-    assert_eq!(failure.code, "missing_aggregator_attestation");
+    assert_eq!(failure.code.name(), "missing_aggregator_attestation");
     assert!(failure.detail.contains("did not agree"), "{}", failure.detail);
 }
 
@@ -521,7 +521,7 @@ fn missing_selection_proofs_are_reported() {
         let failure = outputs.iter().find_map(|output| match output {
             Output::Report(DutyEvent::Finished { duty, failure, .. }) => {
                 assert_eq!(duty.kind, DutyKind::Aggregator, "{name}");
-                failure.as_ref().map(|failure| failure.code)
+                failure.as_ref().map(|failure| failure.code.name())
             }
             _ => None,
         });

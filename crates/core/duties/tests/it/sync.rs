@@ -119,7 +119,7 @@ fn verdict(operator: &mut Operator, number: u64) -> (Option<&'static str>, Vec<S
     let outputs = operator.fire(Alarm::Expired(Duty::sync_message(slot(number))));
     match &outputs[..] {
         [Output::Report(DutyEvent::Finished { failure, signers, .. })] => {
-            (failure.as_ref().map(|failure| failure.code), signers.clone())
+            (failure.as_ref().map(|failure| failure.code.name()), signers.clone())
         }
         other => panic!("{other:?}"),
     }

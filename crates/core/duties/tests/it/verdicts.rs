@@ -153,7 +153,7 @@ fn last_stage_and_its_error_determine_the_code() {
         match (operator.verdict(SLOT).0, expected) {
             (None, None) => {}
             (Some(Failure { stage, code, detail }), Some((at, named, about))) => {
-                assert_eq!((stage, code), (at, named), "{name}: {detail}");
+                assert_eq!((stage, code.name()), (at, named), "{name}: {detail}");
                 assert!(detail.contains(about), "{name}: {detail}");
             }
             (other, _) => panic!("{name}: {other:?}"),
@@ -191,7 +191,7 @@ fn begun_duty_is_reported_exactly_once() {
 #[test]
 fn late_success_is_submitted_and_reported() {
     let mut operator = Operator::on_duty(SLOT, 1);
-    assert_eq!(operator.verdict(SLOT).0.unwrap().code, "no_consensus");
+    assert_eq!(operator.verdict(SLOT).0.unwrap().code.name(), "no_consensus");
     let mut outputs = operator.decide_and_sign(SLOT, &value(SLOT, 1, 1));
     for from in [2, 3] {
         outputs.extend(operator.step(partials(from, &[0], data(SLOT, 1))));
@@ -215,7 +215,11 @@ fn result_has_the_time_at_which_the_beacon_node_answered() {
 
 #[test]
 fn events_are_serialized_with_readable_names() {
-    let failure = Failure { stage: Stage::Collect, code: "no_peer_signatures", detail: "1 of 3".into() };
+    let failure = Failure {
+        stage: Stage::Collect,
+        code: hearth_duties::FailureCode::NoPeerSignatures,
+        detail: "1 of 3".into(),
+    };
     let signers: Vec<ShareIndex> = vec![share(1)];
     let both = vec![ValidatorIndex::new(7), ValidatorIndex::new(8)];
     let report = DutyEvent::Finished {

@@ -34,7 +34,11 @@ async fn registered() -> Registered {
     let cluster = registered.cluster(ClusterId::new([1; 32]), "home");
     let duty = Duty::attester(Slot::new(5));
     let leader = operator(0);
-    let failure = Failure { stage: Stage::Submit, code: "broadcast_bn_error", detail: String::new() };
+    let failure = Failure {
+        stage: Stage::Submit,
+        code: hearth_duties::FailureCode::BroadcastBnError,
+        detail: String::new(),
+    };
     cluster.ping(leader, Duration::from_millis(1));
     cluster.duty(&DutyEvent::Decided { duty, round: Round::FIRST, leader, after_ms: 100 });
     cluster.duty(&DutyEvent::Submitted { duty, validators: 1, after_ms: 200 });

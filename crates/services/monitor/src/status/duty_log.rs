@@ -121,7 +121,7 @@ impl DutyLog {
                     None => DutyOutcome::Sent,
                     Some(failure) => Miss {
                         stage: stage(failure.stage),
-                        code: if is_planned { PLANNED_PAUSE } else { failure.code },
+                        code: if is_planned { PLANNED_PAUSE } else { failure.code.name() },
                         detail: &failure.detail,
                         needed,
                         arrived: u8::try_from(signers.len()).unwrap_or(u8::MAX),

@@ -71,7 +71,7 @@ pub fn start_of(epoch: u64) -> EpochStart {
     EpochStart::of(&chain_spec(ForkName::Fulu, 32), Epoch::new(epoch))
 }
 
-/// Begins the signing gate of a cluster whose validator has no other program, for a history with this gap.
+/// Signing gate of a cluster whose validator has no other program, for a history with this gap.
 pub fn start(
     db: &SlashingDb,
     (operators, threshold): (u8, Threshold),

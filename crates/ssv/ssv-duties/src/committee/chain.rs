@@ -35,6 +35,8 @@ impl CommitteeWork {
     /// Stores an answer about the validators or their duties.
     pub(super) fn learn(&mut self, response: BeaconResponse, moment: Moment<'_>, out: &mut Vec<Output>) {
         let spec = moment.spec;
+        self.schedule.store_duties(spec, &response);
+
         let validators = &self.committee.validators;
         let mut announcements = Vec::new();
         let learned = match response {
@@ -60,8 +62,7 @@ impl CommitteeWork {
                 announcements.extend((!signed.is_empty()).then_some(Announcement::Registrations(signed)));
                 out.push(Output::Validators(records));
             }),
-            BeaconResponse::AttesterDuties { epoch, duties } => duties.map(|duties| {
-                self.schedule.update_attesters(spec, epoch, &duties);
+            BeaconResponse::AttesterDuties { duties, .. } => duties.map(|duties| {
                 // Selection proofs come too late for a subscription, so each attester subscribes as an aggregator.
                 let coming: Vec<_> = duties
                     .into_iter()
@@ -71,17 +72,12 @@ impl CommitteeWork {
                 announcements.extend((!coming.is_empty()).then_some(Announcement::Attesters(coming)));
             }),
             BeaconResponse::SyncDuties { epoch, duties } => duties.map(|members| {
-                self.schedule.update_members(epoch, members.clone());
                 announcements.extend(
                     (!members.is_empty()).then(|| Announcement::SyncMembers { until: epoch.next(), members }),
                 );
             }),
-            BeaconResponse::ProposerDuties { epoch, duties } => {
-                duties.map(|duties| self.schedule.update_proposers(spec, epoch, &duties))
-            }
-            BeaconResponse::PayloadDuties { epoch, duties } => {
-                duties.map(|duties| self.schedule.update_payload_duties(spec, epoch, &duties))
-            }
+            BeaconResponse::ProposerDuties { duties, .. } => duties.map(drop),
+            BeaconResponse::PayloadDuties { duties, .. } => duties.map(drop),
             BeaconResponse::Announced(outcome) => outcome,
             _ => Ok(()),
         };

@@ -108,7 +108,6 @@ impl Operator {
         beacon: impl FnMut(BeaconRequest) -> (BeaconResponse, u64),
     ) -> Effects {
         let Self { spec, marker, contested, is_alone, frozen_head, committees, real, .. } = self;
-        let (asked, effects) = Default::default();
         let mut env = TestEnvironment {
             spec,
             now,
@@ -118,8 +117,8 @@ impl Operator {
             is_alone: *is_alone,
             frozen_head: *frozen_head,
             committees,
-            asked,
-            effects,
+            asked: Default::default(),
+            effects: Default::default(),
         };
         match news {
             News::Input(input) => real.step(input, &mut env),

@@ -90,7 +90,11 @@ mod tests {
     #[test]
     fn proposal_succeeds_once_its_block_is_on_the_chain() {
         let included = |settled, delay| OnChain { delays: vec![delay], best: Some(0), settled, network: None };
-        let refused = Failure { stage: Stage::Submit, code: "broadcast_bn_error", detail: String::new() };
+        let refused = Failure {
+            stage: Stage::Submit,
+            code: hearth_duties::FailureCode::BroadcastBnError,
+            detail: String::new(),
+        };
         // Response of the beacon node, result on the chain, number of successes, reason of a failure.
         for (failure, found, successes, reason) in [
             (None, included(true, Some(0)), 1, None),

@@ -7,7 +7,7 @@ use hearth_types::{ChainSpec, Epoch, UnixMillis};
 
 use super::{ClusterState, PlannedStart, SigningObstacle};
 
-/// Time of the signing gate before the view shows that the node waits for its peers.
+/// Time that the signing gate may wait before the view shows that the node waits for its peers.
 const GRACE_MS: u64 = 20_000;
 /// Time by which a planned pause can take longer, because a node can restart shortly before the epoch in which its
 /// old key shares stop.

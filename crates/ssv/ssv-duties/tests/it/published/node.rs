@@ -133,7 +133,6 @@ impl Node {
         };
         let due = spec.slot_start(slot).saturating_add(after_ms);
         let workflow = Workflow::new(Arc::clone(&spec), CONFIG, now);
-        let (has_begun, has_refused, has_continued, sent, submitted) = Default::default();
         let mut node = Self {
             setup,
             spec,
@@ -141,11 +140,11 @@ impl Node {
             message_validator,
             workflow,
             history: None,
-            has_begun,
-            has_refused,
-            has_continued,
-            sent,
-            submitted,
+            has_begun: false,
+            has_refused: false,
+            has_continued: false,
+            sent: Default::default(),
+            submitted: Default::default(),
         };
         inputs.into_iter().for_each(|input| node.step(input));
         node.run_until(due);

@@ -1,7 +1,7 @@
 //! Cases about duties and the values that a committee agrees on.
 
 use hearth_ssv_duties::wire::{Decode, DutyValue, Encode, ValidatorDuty, bounded_list};
-use hearth_ssv_duties::{Agreed, Task};
+use hearth_ssv_duties::{Agreed, TargetCheck, Task};
 use hearth_testkit::bytes;
 use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, CommitteeIndex, Epoch, ExecutionAddress, ForkName, ForkSchedule,
@@ -184,5 +184,6 @@ fn judges_vote(case: &Value) -> bool {
     let slot = Slot::new(number(&case["DutySlot"]));
     let own = Agreed::Vote(vote(slot, &case["ExpectedSource"], &case["ExpectedTarget"]));
     let read = Agreed::read(&chain(8), slot, &Task::Votes(Vec::new(), Vec::new()), &base64(&case["Input"]));
-    read.is_ok_and(|read| read.contradicts(&own, true).is_none()) == (case["ExpectedErrorCode"] == 0)
+    read.is_ok_and(|read| read.contradicts(&own, TargetCheck::EpochAndRoot).is_none())
+        == (case["ExpectedErrorCode"] == 0)
 }
