@@ -84,6 +84,14 @@ struct Cause {
     explained_by: &'static [&'static str],
 }
 
+/// Whether an alert is about the disk or the battery of the computer that runs the test. The harness simulates
+/// neither, so such an alert can be true without any of its events.
+fn is_about_the_real_computer(title: &str) -> bool {
+    title.ends_with(" MiB are free on the disk")
+        || title.starts_with("The disk is full in about ")
+        || title.starts_with("On battery")
+}
+
 fn must_if(there: bool) -> Expected {
     if there { Expected::Must } else { Expected::No }
 }
@@ -414,6 +422,9 @@ impl Alerts {
             return;
         }
         let title = message.title.trim_start_matches("Hearth: ").trim_start_matches("resolved: ");
+        if is_about_the_real_computer(title) {
+            return;
+        }
         let is_about = |cause: &Cause, name: &&str| (cause.is_titled)(title, name);
         let found = CAUSES.iter().enumerate().find_map(|(number, cause)| {
             let about = NAMES.iter().position(|name| is_about(cause, name))?;
