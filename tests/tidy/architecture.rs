@@ -6,243 +6,13 @@ use std::process::Command;
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
 
-/// Hearth crates that each Hearth crate may use in shipped code. A crate that is missing here fails the test.
-const MAY_KNOW: &[(&str, &[&str])] = &[
-    ("hearth-types", &[]),
-    ("hearth-files", &[]),
-    ("hearth-text", &[]),
-    // Changes programs, so it knows neither keys nor duties.
-    ("hearth-update", &["files", "text"]),
-    ("hearth-crypto", &["types"]),
-    ("hearth-qbft", &["types"]),
-    ("hearth-duties", &["types", "crypto", "qbft"]),
-    ("hearth-slashing", &["types", "text", "crypto", "files"]),
-    ("hearth-keystore", &["crypto", "files"]),
-    ("hearth-signer", &["crypto", "files", "keystore", "slashing", "types"]),
-    // The signer uses it.
-    ("hearth-home", &["types", "text", "files", "slashing", "signer"]),
-    ("hearth-runtime", &["api", "files", "home", "text", "types"]),
-    // No network and no messages of other operators.
-    ("hearth-signer-process", &["crypto", "home", "signer", "slashing", "ssv", "text", "types"]),
-    ("hearth-dkg", &["types", "crypto"]),
-    ("hearth-obol", &["types", "text", "crypto", "qbft", "dkg", "duties"]),
-    ("hearth-lobby", &["types", "text", "crypto", "obol"]),
-    ("hearth-p2p", &["types"]),
-    ("hearth-beacon", &["types", "duties"]),
-    ("hearth-api", &["types", "text"]),
-    ("hearth-status", &["types", "api", "text"]),
-    ("hearth-channels", &["api", "text"]),
-    // Has no key. The command and the app use it, and the node never does.
-    ("hearth-wallet", &["api", "text", "types"]),
-    // Starts other programs, so it knows neither keys nor clusters.
-    ("hearth-clients", &["api", "files", "status", "text", "types", "update"]),
-    // Has neither a wallet nor a key.
-    ("hearth-stake", &["api", "beacon", "cluster", "crypto", "files", "home", "runtime", "text", "types"]),
-    ("hearth-history", &["types", "text", "beacon", "api", "status"]),
-    // Operators keep their keys in the format of keystores. Their key ceremonies have the deals of Pedersen.
-    ("hearth-ssv", &["crypto", "dkg", "files", "keystore", "types"]),
-    ("hearth-ssv-client", &["types", "ssv"]),
-    ("hearth-ssv-duties", &["crypto", "duties", "qbft", "ssv", "types"]),
-    // Unknown peers connect to it, so it knows neither keys nor duties.
-    ("hearth-ssv-gossip", &[]),
-    (
-        "hearth-ssv-node",
-        &[
-            "api",
-            "beacon",
-            "cluster",
-            "duties",
-            "files",
-            "home",
-            "keystore",
-            "monitor",
-            "p2p",
-            "runtime",
-            "signer-process",
-            "slashing",
-            "ssv",
-            "ssv-duties",
-            "ssv-gossip",
-            "ssv-owner",
-            "text",
-            "types",
-        ],
-    ),
-    (
-        "hearth-cluster",
-        &[
-            "api", "beacon", "crypto", "duties", "files", "home", "obol", "signer", "slashing", "ssv", "text",
-            "types",
-        ],
-    ),
-    (
-        "hearth-setup",
-        &[
-            "types", "text", "files", "crypto", "signer", "obol", "lobby", "p2p", "beacon", "api", "home",
-            "runtime", "cluster",
-        ],
-    ),
-    // Knows no protocol.
-    (
-        "hearth-monitor",
-        &[
-            "api", "beacon", "channels", "crypto", "duties", "files", "history", "home", "runtime", "slashing",
-            "status", "text", "types",
-        ],
-    ),
-    (
-        "hearth-ssv-owner",
-        &[
-            "api",
-            "beacon",
-            "cluster",
-            "crypto",
-            "duties",
-            "files",
-            "home",
-            "monitor",
-            "obol",
-            "p2p",
-            "runtime",
-            "setup",
-            "signer",
-            "signer-process",
-            "slashing",
-            "ssv",
-            "ssv-client",
-            "status",
-            "text",
-            "types",
-        ],
-    ),
-    (
-        "hearth-obol-node",
-        &[
-            "api",
-            "beacon",
-            "channels",
-            "cluster",
-            "crypto",
-            "duties",
-            "files",
-            "history",
-            "home",
-            "monitor",
-            "obol",
-            "p2p",
-            "runtime",
-            "setup",
-            "signer",
-            "signer-process",
-            "slashing",
-            "ssv",
-            "ssv-owner",
-            "status",
-            "text",
-            "types",
-        ],
-    ),
-    (
-        "hearth-node",
-        &[
-            "api",
-            "beacon",
-            "clients",
-            "cluster",
-            "duties",
-            "files",
-            "history",
-            "home",
-            "monitor",
-            "obol",
-            "obol-node",
-            "p2p",
-            "runtime",
-            "setup",
-            "signer",
-            "signer-process",
-            "ssv-node",
-            "ssv-owner",
-            "stake",
-            "status",
-            "text",
-            "types",
-            "update",
-        ],
-    ),
-    (
-        "hearth-sim",
-        &[
-            "cluster",
-            "crypto",
-            "duties",
-            "home",
-            "obol",
-            "obol-node",
-            "p2p",
-            "signer",
-            "ssv",
-            "ssv-node",
-            "types",
-        ],
-    ),
-    (
-        "hearth-cli",
-        &[
-            "api",
-            "clients",
-            "cluster",
-            "files",
-            "home",
-            "monitor",
-            "node",
-            "obol-node",
-            "setup",
-            "signer-process",
-            "sim",
-            "ssv-client",
-            "stake",
-            "ssv-owner",
-            "text",
-            "types",
-            "update",
-            "wallet",
-        ],
-    ),
-    // The app uses the node only through its socket, so that no process has both keys and a web engine.
-    ("hearth-app", &["types", "api", "text", "wallet"]),
-    // Only for tests.
-    ("hearth-testkit", &["types", "api"]),
-    ("hearth-soak", &[]),
-    ("hearth-world", &["crypto", "duties", "obol", "obol-node", "qbft", "signer", "sim", "slashing", "types"]),
-    (
-        "hearth-fuzz",
-        &[
-            "api",
-            "beacon",
-            "channels",
-            "cluster",
-            "crypto",
-            "dkg",
-            "duties",
-            "files",
-            "lobby",
-            "monitor",
-            "obol-node",
-            "obol",
-            "p2p",
-            "setup",
-            "signer-process",
-            "signer",
-            "slashing",
-            "ssv",
-            "ssv-duties",
-            "ssv-gossip",
-            "types",
-            "update",
-        ],
-    ),
-];
+/// Folders of `crates/`, from the lowest layer to the highest. Folders of one layer never use each other.
+const LAYERS: &[&[&str]] =
+    &[&["core"], &["signing"], &["services"], &["obol", "ssv"], &["features"], &["programs"]];
+/// Programs outside of `crates/programs`.
+const OTHER_PROGRAMS: [&str; 2] = ["hearth-cli", "hearth-app"];
+/// The one use of a higher layer: the signer has the key of an operator of SSV Network.
+const EXCEPTION: (&str, &str) = ("hearth-signer-process", "hearth-ssv");
 
 /// External libraries, and the only crates that may depend on them directly in shipped code.
 const HOMES: &[(&str, &[&str])] = &[
@@ -261,7 +31,7 @@ const HOMES: &[(&str, &[&str])] = &[
     ("self_update", &["hearth-update"]),
     ("tough", &["hearth-update"]),
     ("lettre", &["hearth-channels"]),
-    ("rusqlite", &["hearth-slashing", "hearth-history", "hearth-ssv-node", "hearth-cluster"]),
+    ("rusqlite", &["hearth-slashing", "hearth-history", "hearth-ssv-registry", "hearth-cluster"]),
     ("landlock", &["hearth-clients", "hearth-signer-process"]),
     ("seccompiler", &["hearth-clients", "hearth-signer-process"]),
     ("clap", &["hearth-cli", "xtask", "xtask-tools"]),
@@ -300,6 +70,8 @@ const NOTES: &[&str] =
 /// Ways to the workflow and to the signer.
 const TO_SIGN: &[&str] =
     &["TaskResult::Input", "Effect::Input", "Effect::Prove", "Effect::Restart", "SignRequest"];
+/// Crates that can hold a secret key.
+const KEYS: &[&str] = &["hearth-crypto", "hearth-keystore"];
 /// Async runtimes, and clients and servers for a network.
 const NETWORK: &[&str] = &["tokio", "futures", "libp2p", "reqwest", "axum", "hyper"];
 const IMPURE: &[&str] = &["tokio", "futures", "rusqlite", "libp2p", "reqwest", "axum", "hyper", "getrandom"];
@@ -325,48 +97,85 @@ fn shipped(package: &Package) -> BTreeSet<String> {
     normal.map(|dependency| dependency.name.clone()).collect()
 }
 
+/// Folder of each shipped package, by its name.
+fn folders() -> BTreeMap<String, String> {
+    let workspace = workspace();
+    let crates = workspace.workspace_root.join("crates");
+    let folder_of = |package: &Package| {
+        if OTHER_PROGRAMS.contains(&package.name.as_str()) {
+            return Some("programs".to_owned());
+        }
+        Some(package.manifest_path.strip_prefix(&crates).ok()?.iter().next()?.to_owned())
+    };
+    workspace
+        .packages
+        .iter()
+        .filter_map(|package| Some((package.name.to_string(), folder_of(package)?)))
+        .collect()
+}
+
+fn may_use(folder: &str, used: &str) -> bool {
+    let layer = |folder| LAYERS.iter().position(|layer| layer.contains(&folder)).expect("a folder of LAYERS");
+    folder == used || layer(used) < layer(folder)
+}
+
 #[test]
-fn crates_use_only_allowed_hearth_crates() {
-    let allowed: BTreeMap<&str, &[&str]> = MAY_KNOW.iter().copied().collect();
-    for package in workspace().workspace_packages() {
-        let name = package.name.as_str();
-        if name.starts_with("xtask") || name == "hearth-tests" {
-            continue;
-        }
-        let may_know = allowed.get(name).unwrap_or_else(|| panic!("{name} has no row in the dependency table"));
-        for dependency in shipped(package) {
-            if let Some(short) = dependency.strip_prefix("hearth-") {
-                assert!(may_know.contains(&short), "{name} must not use hearth-{short}");
-            }
-        }
+fn rule_forbids_higher_folders_and_the_other_protocol() {
+    for (folder, used, is_allowed) in [
+        ("ssv", "ssv", true),
+        ("ssv", "core", true),
+        ("features", "obol", true),
+        ("services", "obol", false),
+        ("ssv", "obol", false),
+        ("obol", "ssv", false),
+    ] {
+        assert_eq!(may_use(folder, used), is_allowed, "{folder} uses {used}");
     }
 }
 
-/// Arrows of the drawing in ARCHITECTURE.md, by the names of their crates.
-fn drawn() -> BTreeMap<String, BTreeSet<String>> {
-    let drawing = include_str!("../../ARCHITECTURE.md").split("```").find(|block| block.contains("cli ──►"));
-    let groups = drawing.expect("a drawing of the crates").lines().flat_map(|line| line.split("  "));
-    let name = |short: &str| format!("hearth-{}", short.trim());
-    let arrows = groups.filter_map(|group| group.split_once("──►"));
-    arrows.map(|(from, to)| (name(from), to.split(',').map(name).collect())).collect()
+#[test]
+fn crates_use_only_their_own_folder_and_lower_ones() {
+    let folders = folders();
+    let mut forbidden = Vec::new();
+    for package in workspace().workspace_packages() {
+        let name = package.name.as_str();
+        let Some(folder) = folders.get(name) else { continue };
+        for used in shipped(package).iter().filter(|used| used.starts_with("hearth-")) {
+            // Packages for tests have no folder.
+            let is_allowed = folders.get(used).is_some_and(|of_used| may_use(folder, of_used));
+            if !is_allowed && (name, used.as_str()) != EXCEPTION {
+                forbidden.push(format!("{name} uses {used}"));
+            }
+        }
+    }
+    assert!(forbidden.is_empty(), "{forbidden:#?}");
 }
 
 #[test]
-fn drawing_has_only_real_dependencies_and_a_path_for_each() {
-    let workspace = workspace();
-    let drawn = drawn();
-    let of_tests = ["hearth-tests", "hearth-testkit", "hearth-soak", "hearth-fuzz", "hearth-world"];
-    let is_drawn = |name: &String| name.starts_with("hearth-") && !of_tests.contains(&name.as_str());
-    for package in workspace.workspace_packages().into_iter().filter(|package| is_drawn(&package.name)) {
-        let real: BTreeSet<String> = shipped(package).into_iter().filter(is_drawn).collect();
-        let mut reached = drawn.get(package.name.as_str()).cloned().unwrap_or_default();
-        assert!(reached.is_subset(&real), "{}: {reached:?}", package.name);
-        for _ in 0..drawn.len() {
-            reached.extend(
-                reached.iter().filter_map(|name| drawn.get(name)).flatten().cloned().collect::<Vec<_>>(),
-            );
-        }
-        assert!(real.is_subset(&reached), "{}: {:?}", package.name, real.difference(&reached));
+fn runners_reach_no_crate_of_the_other_protocol_except_for_the_operator_key() {
+    let folders = folders();
+    let reached = |runner: &str, folder: &str| {
+        Vec::from_iter(
+            closure(runner).into_iter().filter(|name| folders.get(name).is_some_and(|of| of == folder)),
+        )
+    };
+    assert_eq!(reached("hearth-ssv-node", "obol"), [""; 0]);
+    assert_eq!(reached("hearth-obol-node", "ssv"), ["hearth-ssv"]);
+}
+
+#[test]
+fn drawing_has_each_crate_in_its_folder() {
+    let page = include_str!("../../ARCHITECTURE.md");
+    let drawing =
+        page.split("```").find(|block| block.contains(" programs/ ")).expect("a drawing of the crates");
+    let mut drawn = BTreeMap::new();
+    for (folder, names) in drawing.split(['\n', '│']).filter_map(|cell| cell.trim().split_once("/ ")) {
+        drawn.extend(names.split_whitespace().map(|name| (format!("hearth-{name}"), folder.to_owned())));
+    }
+
+    assert_eq!(drawn, folders());
+    for name in drawn.keys() {
+        assert!(page.contains(&format!("| `{name}`")), "{name} has no row in the table");
     }
 }
 
@@ -467,8 +276,19 @@ fn forbidden_packages_are_not_reached_through_others() {
     let neutral =
         ["hearth-monitor", "hearth-runtime"].map(|name| (name, [of_obol, &["hearth-ssv", "libp2p"]].concat()));
     let others = [
-        ("hearth-app", vec!["hearth-crypto", "hearth-keystore"]),
-        ("hearth-cli", vec!["hearth-world", "hearth-testkit"]),
+        // No process has both keys and a web engine.
+        ("hearth-app", KEYS.to_vec()),
+        // These replace or start programs, serve a browser, or meet unknown peers.
+        ("hearth-update", KEYS.to_vec()),
+        ("hearth-clients", KEYS.to_vec()),
+        ("hearth-wallet", KEYS.to_vec()),
+        ("hearth-channels", KEYS.to_vec()),
+        ("hearth-p2p", KEYS.to_vec()),
+        ("hearth-ssv-gossip", KEYS.to_vec()),
+        ("hearth-qbft", KEYS.to_vec()),
+        ("hearth-node", vec!["hearth-wallet", "hearth-sim"]),
+        // Tests of pure crates use it.
+        ("hearth-sim", vec!["hearth-obol", "hearth-ssv"]),
     ];
     for (name, forbidden) in pure.chain(blocking).chain(signing).chain(neutral).chain(others) {
         let closure = closure(name);
