@@ -2,9 +2,10 @@ use std::collections::BTreeMap;
 
 use hearth_api::controller::{ControllerKind as Kind, StakeAddressReply};
 use hearth_beacon::LogFilter;
+use hearth_cluster::Deposit;
 use hearth_crypto::k1::keccak256;
 use hearth_types::typed::checksum_address;
-use hearth_types::{BlockHash, BlockRef, ContractLog, LogTopic, Root};
+use hearth_types::{BlockHash, BlockRef, ContractLog, Gwei, LogTopic, Root};
 use sha2::{Digest, Sha256};
 
 use super::manager::{CREATED, ROLES_UPDATED, created};
@@ -13,7 +14,7 @@ use super::*;
 use crate::check::Refusal;
 use crate::explain::{Explanation, explain_blind};
 use crate::testing::{key, withdraw};
-use crate::transaction::{Action, Checked};
+use crate::transaction::{Action, Call, Checked};
 
 const HOODI: u64 = 560_048;
 const ADDRESS: ExecutionAddress = account(0xa1);
@@ -308,6 +309,33 @@ fn request_for_a_manager_calls_its_function_and_names_the_role() {
         assert_eq!((sent.from, sent.to), (None, checksum_address(&manager_address())));
         assert_eq!((sent.value_wei.as_str(), sent.fee_unread), ("1000000000", false));
     }
+}
+
+/// Source of the file: an encoder that is independent of `alloy-sol-types`.
+#[test]
+fn every_transaction_has_its_recorded_parts() {
+    let deposit = Deposit {
+        public_key: vec![0xab; 48],
+        withdrawal_credentials: vec![0x02; 32],
+        amount: Gwei::new(32_000_000_000),
+        signature: vec![0xef; 96],
+    };
+    let call = Call::deposit(ADDRESS, &deposit).unwrap();
+    let deposit = Checked { action: Action::Deposit(deposit.amount), call, ..request(Action::Compound) };
+    let mut all = vec![(Form::Direct, deposit)];
+    for action in [withdraw(1_500_000_000), Action::ForceExit, Action::Compound, Action::Move(key(0xcd))] {
+        all.extend([Form::Direct, Form::Manager(manager_address())].map(|form| (form, request(action))));
+    }
+
+    let mut lines = Vec::new();
+    for (form, checked) in all {
+        let sent = form.transaction(&checked, String::new(), Some(7_000_000_000));
+        lines.push(format!("{:?}: {} wei to {}", checked.action.kind(), sent.value_wei, sent.to));
+        lines.extend(sent.parts.iter().map(|part| format!("  {} {}", part.digits, part.meaning)));
+    }
+
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/vectors/transactions.txt");
+    assert_eq!(lines, Vec::from_iter(std::fs::read_to_string(path).unwrap().lines()));
 }
 
 #[test]

@@ -8,6 +8,7 @@
     reason = "a test may fail"
 )]
 
+mod abi;
 mod common;
 mod contract;
 mod follower;
