@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use alloy_primitives::U256;
 use hearth_beacon::{ExecutionClient, LogFilter};
 use hearth_types::{ChainSpec, ExecutionAddress};
 
@@ -46,8 +47,7 @@ impl Contracts {
     /// Fee of a request, in wei.
     pub(crate) async fn fee(&self, contract: &ExecutionAddress) -> Option<u128> {
         let word = tokio::time::timeout(TIME, self.client.call(contract, &[])).await.ok()?.ok()?;
-        let (high, low) = word.split_last_chunk().filter(|_| word.len() == 32)?;
-        Some(if high.iter().all(|byte| *byte == 0) { u128::from_be_bytes(*low) } else { u128::MAX })
+        Some(U256::from_be_bytes::<32>(word.try_into().ok()?).saturating_to())
     }
 
     /// Searches for a request from this block on. Returns it, and the block for the next search.

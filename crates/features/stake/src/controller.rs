@@ -8,13 +8,16 @@ mod manager;
 mod reader;
 mod words;
 
+use alloy_primitives::{Address, U256};
 use hearth_api::lido::Lido;
 use hearth_types::ExecutionAddress;
 
 pub(crate) use form::Form;
 use manager::Manager;
 pub(crate) use reader::Reader;
-use reader::{Code, address_in, number_word, view};
+use reader::{Code, view};
+
+use crate::abi;
 
 /// Owners of a Safe that are listed. One with more is an unknown contract.
 const MAX_OWNERS: usize = 100;
@@ -97,14 +100,18 @@ impl Controller {
 
 /// Source: safe-smart-account, `SafeProxy.sol`, `OwnerManager.sol` and `ModuleManager.sol`.
 async fn safe(proxy: ExecutionAddress, reader: &impl Reader) -> Option<Controller> {
-    let singleton = address_in(&reader.first_slot(proxy).await?)?;
+    let singleton = abi::address_in(&reader.first_slot(proxy).await?)?;
     let Code::Hash(hash) = reader.code(singleton).await? else { return None };
     known::has(&known::SAFE_SINGLETONS, hash).then_some(())?;
-    let owners = view(reader, proxy, "getOwners()", &[]).await?.addresses()?;
-    let threshold = view(reader, proxy, "getThreshold()", &[]).await?.number(0)?;
+
+    let accounts = |addresses: Vec<Address>| Vec::from_iter(addresses.into_iter().map(abi::from_address));
+    let owners = accounts(view(reader, proxy, abi::getOwnersCall {}).await?);
+    let threshold = usize::try_from(view(reader, proxy, abi::getThresholdCall {}).await?).ok()?;
     // The list of modules starts at the address 1.
-    let page = [number_word(1), number_word(MAX_MODULES)];
-    let modules = view(reader, proxy, "getModulesPaginated(address,uint256)", &page).await?.addresses()?;
+    let page =
+        abi::getModulesPaginatedCall { start: Address::with_last_byte(1), pageSize: U256::from(MAX_MODULES) };
+    let modules = accounts(view(reader, proxy, page).await?.modules);
+
     let is_set_up = (1..=owners.len()).contains(&threshold) && owners.len() <= MAX_OWNERS;
     is_set_up.then_some(Controller::Safe { owners, threshold, modules })
 }

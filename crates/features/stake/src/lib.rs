@@ -7,6 +7,7 @@
 //!         rules           requests that the beacon chain ignores
 //!         check           an order becomes a transaction, or a refusal
 //!         transaction     its data
+//!         abi             functions and events of contracts
 //!         explain         its effects, for people
 //!         follow, book    its progress
 //!         watch           requests that no operator has announced
@@ -24,6 +25,7 @@
 //! - A consolidation stays with one withdrawal address, and a partial withdrawal is never 0.
 //! - A transaction is stored before the owner gets it, and blocks another one of its kind until it is final.
 
+mod abi;
 mod book;
 mod check;
 mod contracts;

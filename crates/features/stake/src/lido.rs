@@ -4,21 +4,20 @@
 
 use std::collections::BTreeSet;
 
+use alloy_sol_types::SolEvent;
 use hearth_api::alerts::Severity;
 use hearth_api::lido::Lido;
 use hearth_api::stake::UnannouncedRequest;
 use hearth_beacon::{ChainValidator, LogFilter};
-use hearth_crypto::k1::keccak256;
 use hearth_text::text;
-use hearth_types::{LogTopic, ValidatorPubkey};
+use hearth_types::ValidatorPubkey;
 
+use crate::abi::{self, ValidatorExitRequest};
 use crate::check::OwnValidator;
 use crate::contracts::{BLOCKS, UNSETTLED};
 use crate::controller::Reader;
 use crate::state::ChainState;
 
-/// Module, operator and index are topics. The data has the public key after three words.
-const EVENT: &str = "ValidatorExitRequest(uint256,uint256,uint256,bytes,uint256)";
 /// Blocks that are searched after a start: two weeks. Lido has forced the exit after an older request.
 const PAST: u64 = 14 * 7_200;
 /// Failed searches in a row that raise the alert. There is one in each epoch.
@@ -68,12 +67,11 @@ impl ExitWatch {
         self.next = self.next.clamp(head.saturating_sub(PAST), head.saturating_sub(UNSETTLED));
         loop {
             let from = self.next;
-            let topics = vec![LogTopic::new(keccak256(EVENT.as_bytes()))];
+            let topics = vec![abi::event_topic::<ValidatorExitRequest>()];
             let to = head.min(from.saturating_add(BLOCKS - 1));
             let filter = LogFilter { contract, topics, first_values: Vec::new(), from, to };
             let Some(logs) = reader.logs(filter).await else { return };
-            let keys =
-                logs.iter().filter_map(|log| Some(ValidatorPubkey::new(*log.data.get(96..)?.first_chunk()?)));
+            let keys = logs.iter().filter_map(|log| requested_key(&log.data));
             self.asked.extend(keys.filter(|key| self.watched.contains(key)));
             self.next = to.saturating_add(1);
             if to == head {
@@ -96,6 +94,13 @@ impl ExitWatch {
     }
 }
 
+/// Validator in the data of an event.
+fn requested_key(data: &[u8]) -> Option<ValidatorPubkey> {
+    let (key, _time) =
+        ValidatorExitRequest::abi_decode_data_with_config(data, abi::decoder_config(data)).ok()?;
+    key.first_chunk().copied().map(ValidatorPubkey::new)
+}
+
 #[cfg(test)]
 mod tests {
     use hearth_api::lido::LIDO;
@@ -111,7 +116,8 @@ mod tests {
             index: 0,
             contract: LIDO[0].exit_bus.parse().unwrap(),
             topics: Vec::new(),
-            data: [&[0; 96][..], &[*validator; 48], &[0; 16]].concat(),
+            // Offset of the key, time, length of the key.
+            data: [&[0; 31][..], &[64], &[0; 32], &[0; 31], &[48], &[*validator; 48], &[0; 16]].concat(),
         };
         let mut script = Script::default();
         script.logs = all.iter().map(log).collect();
@@ -122,7 +128,7 @@ mod tests {
     /// Source: the topic of this event on Mainnet.
     #[test]
     fn event_is_that_of_the_exit_bus() {
-        assert!(LogTopic::new(keccak256(EVENT.as_bytes())).to_string().starts_with("0x96395f55"));
+        assert!(abi::event_topic::<ValidatorExitRequest>().to_string().starts_with("0x96395f55"));
     }
 
     #[test]

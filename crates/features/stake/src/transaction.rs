@@ -4,6 +4,7 @@
 
 use std::num::NonZeroU64;
 
+use alloy_sol_types::SolCall;
 use hearth_api::stake::{CONSOLIDATION_CONTRACT, StakeKind, WITHDRAWAL_CONTRACT};
 use hearth_api::wallet::{DataPart, MAX_REQUEST_WEI, MIN_REQUEST_WEI, Transaction};
 use hearth_cluster::Deposit;
@@ -13,8 +14,10 @@ use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-/// Selector of `deposit(bytes,bytes,bytes,bytes32)`.
-const DEPOSIT: [u8; 4] = [0x22, 0x89, 0x51, 0x18];
+use crate::abi;
+
+/// Size of a word in the arguments of a call.
+pub(crate) const WORD_BYTES: usize = 32;
 const WEI_PER_GWEI: u128 = 1_000_000_000;
 
 /// Change of a validator's stake.
@@ -87,21 +90,46 @@ impl Call {
     /// `None`: a field of the deposit is too long.
     pub(crate) fn deposit(to: ExecutionAddress, deposit: &Deposit) -> Option<Self> {
         let root = deposit.data_root().ok()?;
-        let words = |numbers: &[u16]| {
-            Vec::from_iter(numbers.iter().flat_map(|it| [&[0; 30][..], &it.to_be_bytes()].concat()))
+        let call = abi::depositCall {
+            pubkey: deposit.public_key.clone().into(),
+            withdrawal_credentials: deposit.withdrawal_credentials.clone().into(),
+            signature: deposit.signature.clone().into(),
+            deposit_data_root: root.as_bytes().into(),
         };
-        let layout = |bytes: Vec<u8>| (bytes, text!("stake.part.layout"));
-        let parts = vec![
-            (DEPOSIT.to_vec(), text!("stake.part.deposit")),
-            layout(words(&[128, 224, 288])),
-            (root.as_bytes().to_vec(), text!("stake.part.root")),
-            layout(words(&[48])),
-            (deposit.public_key.clone(), text!("stake.part.key")),
-            layout([vec![0; 16], words(&[32])].concat()),
-            (deposit.withdrawal_credentials.clone(), text!("stake.part.credentials")),
-            layout(words(&[96])),
-            (deposit.signature.clone(), text!("stake.part.signature")),
+        let values = [
+            (3 * WORD_BYTES, (root.as_bytes().to_vec(), text!("stake.part.root"))),
+            (5 * WORD_BYTES, (deposit.public_key.clone(), text!("stake.part.key"))),
+            (8 * WORD_BYTES, (deposit.withdrawal_credentials.clone(), text!("stake.part.credentials"))),
+            (10 * WORD_BYTES, (deposit.signature.clone(), text!("stake.part.signature"))),
         ];
+        Self::annotated(to, &call, text!("stake.part.deposit"), values)
+    }
+
+    /// Encodes a call, and divides its data into the function, the values and the layout around them.
+    ///
+    /// `values`: parts with their offsets in the arguments, in ascending order. `None`: one is not at its offset.
+    pub(crate) fn annotated<C: SolCall>(
+        to: ExecutionAddress,
+        call: &C,
+        function: String,
+        values: impl IntoIterator<Item = (usize, (Vec<u8>, String))>,
+    ) -> Option<Self> {
+        let mut arguments = Vec::new();
+        call.abi_encode_raw(&mut arguments);
+
+        let layout = |bytes: &[u8]| (!bytes.is_empty()).then(|| (bytes.to_vec(), text!("stake.part.layout")));
+        let mut parts = vec![(C::SELECTOR.to_vec(), function)];
+        let mut end = 0;
+        for (offset, (value, meaning)) in values {
+            if !arguments.get(offset..)?.starts_with(&value) {
+                return None;
+            }
+            parts.extend(layout(arguments.get(end..offset)?));
+            end = offset + value.len();
+            parts.push((value, meaning));
+        }
+        parts.extend(layout(arguments.get(end..)?));
+
         Some(Self { to, parts })
     }
 

@@ -1,212 +1,141 @@
-//! Encoding of the contract's calls, results and events.
-//!
-//! Values are words of 32 bytes. A value of variable length has its offset in its place, and its content after
-//! all words.
-//!
-//! Source: Solidity contract ABI specification.
+//! Functions, events and errors of the contracts.
 
-use hearth_crypto::k1::keccak256;
-use hearth_types::ExecutionAddress;
+use alloy_primitives::Address;
+use alloy_sol_types::abi::AbiDecoderConfig;
+use alloy_sol_types::{SolCall, SolEvent, SolValue, TopicList, sol};
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic};
 
-const WORD_BYTES: usize = 32;
+sol! {
+    struct Cluster {
+        uint32 validatorCount;
+        uint64 networkFeeIndex;
+        uint64 index;
+        bool active;
+        uint256 balance;
+    }
 
-/// Value of fixed length.
-pub(crate) type Word = [u8; WORD_BYTES];
+    // Transactions of an owner. Source: ssv-keyshares.md 5.1.
+    function registerValidator(bytes publicKey, uint64[] operatorIds, bytes sharesData, Cluster cluster);
+    function bulkRegisterValidator(bytes[] publicKeys, uint64[] operatorIds, bytes[] sharesData, Cluster cluster);
+    function exitValidator(bytes publicKey, uint64[] operatorIds);
+    function bulkExitValidator(bytes[] publicKeys, uint64[] operatorIds);
+    function removeValidator(bytes publicKey, uint64[] operatorIds, Cluster cluster);
+    function bulkRemoveValidator(bytes[] publicKeys, uint64[] operatorIds, Cluster cluster);
+    function deposit(address owner, uint64[] operatorIds, Cluster cluster);
+    function withdraw(uint64[] operatorIds, uint256 amount, Cluster cluster);
+    function reactivate(uint64[] operatorIds, Cluster cluster);
+    function migrateClusterToETH(uint64[] operatorIds, Cluster cluster);
+    function setFeeRecipientAddress(address recipient);
 
-/// Fields of a cluster in signatures.
-const CLUSTER: &str = "(uint32,uint64,uint64,bool,uint256)";
+    // Transactions of the owner of an operator. Source: ssv-network.md 14.
+    function registerOperator(bytes publicKey, uint256 fee, bool isPrivate);
+    function setOperatorsWhitelists(uint64[] operatorIds, address[] accounts);
+    function removeOperatorsWhitelists(uint64[] operatorIds, address[] accounts);
+    function reduceOperatorFee(uint64 operatorId, uint256 fee);
+    function declareOperatorFee(uint64 operatorId, uint256 fee);
+    function executeOperatorFee(uint64 operatorId);
+    function withdrawAllVersionOperatorEarnings(uint64 operatorId);
 
-/// Hash of a function, an event or an error, which identifies it. The type `cluster` stands for its fields.
-pub(crate) fn hash(signature: &str) -> Word {
-    keccak256(signature.replace("cluster", CLUSTER).as_bytes())
+    // Views. Each single number is read as a `uint256`, which covers the narrower types of any release.
+    // Source: ssv-keyshares.md 5.2, ssv-network.md 14.
+    function getVersion() returns (string);
+    function getValidator(address owner, bytes publicKey) returns (bool);
+    function getOperatorById(uint64 operatorId)
+        returns (address owner, uint256 fee, uint64 validatorCount, address allowlist, bool isPrivate, bool active);
+    function getOperatorDeclaredFee(uint64 operatorId)
+        returns (bool isDeclared, uint256 fee, uint64 begin, uint64 end);
+    function getOperatorEarnings(uint64 operatorId) returns (uint256);
+    function getMinimumOperatorEthFee() returns (uint256);
+    function getMaximumOperatorFee() returns (uint256);
+    function getNetworkFee() returns (uint256);
+    function getMinimumLiquidationCollateral() returns (uint256);
+    function getMinimumLiquidationCollateralSSV() returns (uint256);
+    function getLiquidationThresholdPeriod() returns (uint256);
+    function getLiquidationThresholdPeriodSSV() returns (uint256);
+    function getBalance(address owner, uint64[] operatorIds, Cluster cluster) returns (uint256);
+    function getBalanceSSV(address owner, uint64[] operatorIds, Cluster cluster) returns (uint256);
+    function getBurnRate(address owner, uint64[] operatorIds, Cluster cluster) returns (uint256);
+    function getBurnRateSSV(address owner, uint64[] operatorIds, Cluster cluster) returns (uint256);
+    function getEffectiveBalance(address owner, uint64[] operatorIds, Cluster cluster) returns (uint256);
+
+    // Source: ssv-network.md 2.1, ssv-keyshares.md 5.4.
+    event OperatorAdded(uint64 indexed operatorId, address indexed owner, bytes publicKey, uint256 fee);
+    event OperatorRemoved(uint64 indexed operatorId);
+    event ValidatorAdded(address indexed owner, uint64[] operatorIds, bytes publicKey, bytes shares, Cluster cluster);
+    event ValidatorRemoved(address indexed owner, uint64[] operatorIds, bytes publicKey, Cluster cluster);
+    event ValidatorExited(address indexed owner, uint64[] operatorIds, bytes publicKey);
+    event FeeRecipientAddressUpdated(address indexed owner, address recipient);
+    event ClusterLiquidated(address indexed owner, uint64[] operatorIds, Cluster cluster);
+    event ClusterReactivated(address indexed owner, uint64[] operatorIds, Cluster cluster);
+    event ClusterDeposited(address indexed owner, uint64[] operatorIds, uint256 value, Cluster cluster);
+    event ClusterWithdrawn(address indexed owner, uint64[] operatorIds, uint256 value, Cluster cluster);
+    event ClusterBalanceUpdated(
+        address indexed owner, uint64[] operatorIds, uint64 indexed blockNum, uint32 effectiveBalance, Cluster cluster
+    );
+    event ClusterMigratedToETH(
+        address indexed owner,
+        uint64[] operatorIds,
+        uint256 ethDeposited,
+        uint256 ssvRefunded,
+        uint32 effectiveBalance,
+        Cluster cluster
+    );
+
+    // Source: ssv-keyshares.md 5.3.
+    error IncorrectClusterState();
+    error IncorrectClusterVersion();
+    error InsufficientBalance();
+    error ClusterIsLiquidated();
+    error ClusterDoesNotExist();
+    error OperatorDoesNotExist();
+    error CallerNotWhitelistedWithData(uint64 operatorId);
+    error ExceedValidatorLimitWithData(uint64 operatorId);
+    error ValidatorAlreadyExistsWithData(bytes publicKey);
+    error ValidatorAlreadyRegistered(bytes publicKey, address owner);
 }
 
-/// First bytes of the hash, which identify a function or an error.
-pub(crate) fn selector(signature: &str) -> [u8; 4] {
-    let [a, b, c, d, ..] = hash(signature);
-    [a, b, c, d]
-}
-
-/// Encoded values. Positions outside of them and numbers that do not fit are `None`.
-#[derive(Clone, Copy)]
-pub(crate) struct Encoded<'a>(pub(crate) &'a [u8]);
-
-impl<'a> Encoded<'a> {
-    /// Word at this position.
-    pub(crate) fn word(self, at: usize) -> Option<&'a Word> {
-        self.0.as_chunks::<WORD_BYTES>().0.get(at)
-    }
-
-    /// Number at this position.
-    pub(crate) fn number(self, at: usize) -> Option<u64> {
-        number(self.word(at)?)
-    }
-
-    /// Amount at this position. No real one needs more than 128 bits.
-    pub(crate) fn amount(self, at: usize) -> Option<u128> {
-        let (zeros, last) = self.word(at)?.split_last_chunk::<16>()?;
-        zeros.iter().all(|byte| *byte == 0).then(|| u128::from_be_bytes(*last))
-    }
-
-    /// Truth value at this position.
-    pub(crate) fn flag(self, at: usize) -> Option<bool> {
-        match self.number(at)? {
-            0 => Some(false),
-            1 => Some(true),
-            _ => None,
-        }
-    }
-
-    /// Bytes of variable length whose offset is at this position.
-    pub(crate) fn bytes(self, at: usize) -> Option<&'a [u8]> {
-        let (length, content) = self.variable(at)?;
-        content.get(..length)
-    }
-
-    /// List of numbers whose offset is at this position.
-    pub(crate) fn numbers(self, at: usize) -> Option<Vec<u64>> {
-        let (count, content) = self.variable(at)?;
-        content.as_chunks::<WORD_BYTES>().0.get(..count)?.iter().map(number).collect()
-    }
-
-    /// Text whose offset is at this position.
-    pub(crate) fn text(self, at: usize) -> Option<&'a str> {
-        std::str::from_utf8(self.bytes(at)?).ok()
-    }
-
-    /// Stated length of a value, and all bytes from its content on.
-    fn variable(self, at: usize) -> Option<(usize, &'a [u8])> {
-        let offset = usize::try_from(self.number(at)?).ok()?;
-        let (length, content) = self.0.get(offset..)?.split_first_chunk::<WORD_BYTES>()?;
-        Some((usize::try_from(number(length)?).ok()?, content))
-    }
-}
-
-/// Number in a word.
-pub(crate) fn number(word: &Word) -> Option<u64> {
-    let (zeros, last) = word.split_last_chunk::<8>()?;
-    zeros.iter().all(|byte| *byte == 0).then(|| u64::from_be_bytes(*last))
-}
-
-/// Address in a word.
-pub(crate) fn address(word: &Word) -> Option<ExecutionAddress> {
-    let (zeros, last) = word.split_last_chunk::<20>()?;
-    zeros.iter().all(|byte| *byte == 0).then(|| ExecutionAddress::new(*last))
-}
-
-/// Value to encode.
-pub(crate) enum Value {
-    /// Word in its place.
-    Fixed(Word),
-    /// Length and content.
-    Variable(Vec<u8>),
-}
-
-impl Value {
-    /// Number or amount.
-    pub(crate) fn amount(amount: u128) -> Self {
-        Self::Fixed(word(&amount.to_be_bytes()))
-    }
-
-    /// Truth value.
-    pub(crate) fn flag(flag: bool) -> Self {
-        Self::amount(flag.into())
-    }
-
-    /// Account or contract.
-    pub(crate) fn address(address: &ExecutionAddress) -> Self {
-        Self::Fixed(word(address.as_bytes()))
-    }
-
-    /// Bytes of variable length.
-    pub(crate) fn bytes(bytes: &[u8]) -> Self {
-        let padding = bytes.len().next_multiple_of(WORD_BYTES) - bytes.len();
-        Self::Variable([&length(bytes.len())[..], bytes, &vec![0; padding]].concat())
-    }
-
-    /// List of numbers.
-    pub(crate) fn numbers(numbers: impl ExactSizeIterator<Item = u64>) -> Self {
-        let mut list = length(numbers.len()).to_vec();
-        numbers.for_each(|number| list.extend_from_slice(&word(&number.to_be_bytes())));
-        Self::Variable(list)
-    }
-
-    /// List of accounts.
-    pub(crate) fn addresses(addresses: &[ExecutionAddress]) -> Self {
-        let words = addresses.iter().flat_map(|address| word(address.as_bytes()));
-        Self::Variable(length(addresses.len()).into_iter().chain(words).collect())
-    }
-
-    /// List of bytes of variable length.
-    pub(crate) fn list<'a>(items: impl Iterator<Item = &'a [u8]>) -> Self {
-        let items: Vec<_> = items.map(Self::bytes).collect();
-        Self::Variable([&length(items.len())[..], &encode(&items)].concat())
+/// Views that an earlier release answers in another form.
+pub(crate) mod earlier {
+    alloy_sol_types::sol! {
+        function getOperatorDeclaredFee(uint64 operatorId) returns (uint256 fee, uint64 begin, uint64 end);
     }
 }
 
-/// Encodes values in their order.
-pub(crate) fn encode(values: &[Value]) -> Vec<u8> {
-    let mut words = Vec::new();
-    let mut contents = Vec::new();
-    for value in values {
-        match value {
-            Value::Fixed(word) => words.extend_from_slice(word),
-            Value::Variable(content) => {
-                words.extend_from_slice(&length(values.len() * WORD_BYTES + contents.len()));
-                contents.extend_from_slice(content);
-            }
-        }
-    }
-    words.append(&mut contents);
-    words
+/// Result of a call. Further values are ignored.
+pub(crate) fn decode_returns<C: SolCall>(data: &[u8]) -> Option<C::Return> {
+    C::abi_decode_returns_with_config(data, decoder_config(data)).ok()
 }
 
-fn length(length: usize) -> Word {
-    word(&length.to_be_bytes())
+/// Event in a log. Further values are ignored.
+pub(crate) fn decode_log<E: SolEvent>(log: &ContractLog) -> Option<E> {
+    let topics = log.topics.iter().take(E::TopicList::COUNT).map(|topic| *topic.as_bytes());
+    E::decode_raw_log_with_config(topics, &log.data, decoder_config(&log.data)).ok()
 }
 
-/// Word that ends with these bytes.
-pub(crate) fn word(bytes: &[u8]) -> Word {
-    let mut word = [0; WORD_BYTES];
-    word.iter_mut().rev().zip(bytes.iter().rev()).for_each(|(to, from)| *to = *from);
-    word
+/// Text in the encoding of one string.
+pub(crate) fn decode_string(data: &[u8]) -> Option<String> {
+    String::abi_decode_with_config(data, decoder_config(data)).ok()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Refuses values that do not fit their types, and values that are larger together than their encoding.
+pub(crate) const fn decoder_config(data: &[u8]) -> AbiDecoderConfig {
+    AbiDecoderConfig::new().validate(true).memory_limit(data.len())
+}
 
-    /// Source: examples of the specification, without the types that this module lacks.
-    #[test]
-    fn values_have_the_encoding_of_the_specification() {
-        let word = |last: &str| format!("{last:0>64}");
-        let numbers = Value::numbers([0x456, 0x789].into_iter());
-        let encoded = encode(&[Value::amount(0x123), numbers, Value::bytes(b"Hello, world!")]);
-        let hello = format!("{:0<64}", hex::encode(b"Hello, world!"));
-        let expected =
-            [word("123"), word("60"), word("c0"), word("2"), word("456"), word("789"), word("d"), hello];
-        assert_eq!(hex::encode(&encoded), expected.concat());
-        let read = Encoded(&encoded);
-        assert_eq!((read.amount(0), read.numbers(1)), (Some(0x123), Some(vec![0x456, 0x789])));
-        assert_eq!((read.bytes(2), read.text(2)), (Some(&b"Hello, world!"[..]), Some("Hello, world!")));
+pub(crate) fn to_address(account: &ExecutionAddress) -> Address {
+    Address::new(*account.as_bytes())
+}
 
-        let list = encode(&[Value::list([&b"one"[..], b"two"].into_iter())]);
-        let text = |text: &str| format!("{:0<64}", hex::encode(text));
-        let expected =
-            [word("20"), word("2"), word("40"), word("80"), word("3"), text("one"), word("3"), text("two")];
-        assert_eq!(hex::encode(list), expected.concat());
-    }
+pub(crate) fn from_address(address: Address) -> ExecutionAddress {
+    ExecutionAddress::new(address.into_array())
+}
 
-    #[test]
-    fn damaged_values_are_not_read() {
-        let far =
-            encode(&[Value::amount(u128::MAX), Value::amount(1 << 64), Value::amount(2), Value::amount(96)]);
-        let read = Encoded(&far);
-        assert_eq!((read.amount(0), read.number(0), read.number(1)), (Some(u128::MAX), None, None));
-        assert_eq!((read.flag(2), read.word(4), read.bytes(0), read.bytes(2)), (None, None, None, None));
-        // The offset names the word that contains it, so the length is 96.
-        assert_eq!((read.bytes(3), read.numbers(3)), (None, None));
-        assert_eq!((address(&[0xff; 32]), Encoded(&[0xff; 64]).amount(0)), (None, None));
-        assert_eq!((Encoded(&[]).bytes(0), Encoded(&far[..31]).number(0)), (None, None));
-    }
+/// First topic of an event.
+pub(crate) const fn event_topic<E: SolEvent>() -> LogTopic {
+    LogTopic::new(E::SIGNATURE_HASH.0)
+}
+
+/// Account as an indexed value of an event.
+pub(crate) fn topic(account: &ExecutionAddress) -> LogTopic {
+    LogTopic::new(to_address(account).into_word().0)
 }

@@ -8,6 +8,7 @@
 //! keyshares      splitting validator keys, and the file keyshares.json
 //! ceremony       creating a validator key that exists only as key shares
 //! contract       the network's contract: events, state, questions and transactions
+//! abi            its functions, events and errors, in Solidity
 //! ```
 //!
 //! A staker splits a validator key for 4, 7, 10 or 13 operators, or lets them create one. The staker then

@@ -6,15 +6,15 @@ use std::hash::{Hash, Hasher};
 use std::str::FromStr;
 use std::sync::Arc;
 
+use alloy_sol_types::SolValue;
 use hearth_crypto::SecretKey;
 use hearth_types::typed::bare;
 use rand::CryptoRng;
 use thiserror::Error;
 use zeroize::Zeroizing;
 
-use crate::abi::{Encoded, Value, encode};
 use crate::shares_data::EncryptedShare;
-use crate::{pem, rsa_key};
+use crate::{abi, pem, rsa_key};
 
 /// Label of the PEM text. The content is a `SubjectPublicKeyInfo`, although this label promises PKCS#1.
 const LABEL: &str = "RSA PUBLIC KEY";
@@ -62,12 +62,12 @@ impl OperatorPublicKey {
 
     /// Decodes the bytes in the contract: the encoding of one string, which is the text.
     pub fn from_contract(bytes: &[u8]) -> Result<Self, InvalidOperatorKey> {
-        Encoded(bytes).text(0).ok_or(InvalidOperatorKey::Text)?.parse()
+        abi::decode_string(bytes).ok_or(InvalidOperatorKey::Text)?.parse()
     }
 
     /// Encodes the key for the contract.
     pub fn to_contract(&self) -> Vec<u8> {
-        encode(&[Value::bytes(self.as_str().as_bytes())])
+        self.as_str().abi_encode()
     }
 
     /// Text of the key: base64 of the PEM text.

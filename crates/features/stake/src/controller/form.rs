@@ -3,6 +3,8 @@
 //! Invariant: the answers of an execution client change neither the contract nor the request. They neither refuse a
 //! forced exit nor change its hash.
 
+use alloy_primitives::{Bytes, U256};
+use alloy_sol_types::SolValue;
 use hearth_api::stake::WITHDRAWAL_CONTRACT;
 use hearth_api::wallet::{MIN_REQUEST_WEI, Transaction};
 use hearth_text::text;
@@ -12,11 +14,11 @@ use sha2::{Digest, Sha256};
 
 use super::Controller;
 use super::manager::{CONSOLIDATION, WITHDRAWAL};
-use super::reader::{address_word, number_word, selector};
 use super::words::role_names;
+use crate::abi;
 use crate::check::Refusal;
 use crate::explain::Explanation;
-use crate::transaction::{Action, Call, Checked};
+use crate::transaction::{Action, Call, Checked, WORD_BYTES};
 
 /// Way in which the sender sends a transaction.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -95,40 +97,34 @@ impl Form {
 }
 
 /// Call that makes a manager send this request. It keeps the unused part of the value. `None`: it is no request.
-///
-/// Source: obol-splits at fd5ff50, `IObolValidatorManager.sol`.
 fn through(manager: ExecutionAddress, request: &Call, wei: u128) -> Option<Call> {
     let [key, last] = request.parts.as_slice() else { return None };
-    // Zeros that fill the word of a key or of an amount, around some whole words.
-    let layout = |before: usize, numbers: &[u128], after: usize| {
-        let words = Vec::from_iter(numbers.iter().copied().flat_map(number_word));
-        ([vec![0; before], words, vec![0; after]].concat(), text!("stake.part.layout"))
-    };
-    let fee = (number_word(wei).to_vec(), text!("controller.part.fee", wei));
-    let refund = (address_word(manager).to_vec(), text!("controller.part.refund"));
-    let parts = if request.to == WITHDRAWAL_CONTRACT {
-        vec![
-            (selector("withdraw(bytes[],uint64[],uint256,address)"), text!("controller.part.withdraw")),
-            layout(0, &[128, 288], 0),
-            fee,
-            refund,
-            layout(0, &[1, 32, 48], 0),
-            key.clone(),
-            layout(16, &[1], 24),
-            last.clone(),
-        ]
+    let keys = vec![Bytes::copy_from_slice(&key.0)];
+    let max_fee = U256::from(wei);
+    let recipient = abi::to_address(&manager);
+    let fee = (max_fee.abi_encode(), text!("controller.part.fee", wei));
+    let refund = (recipient.abi_encode(), text!("controller.part.refund"));
+
+    if request.to == WITHDRAWAL_CONTRACT {
+        let amounts = vec![u64::from_be_bytes(last.0.as_slice().try_into().ok()?)];
+        let call = abi::withdrawCall { pubkeys: keys, amounts, maxFee: max_fee, excessFeeRecipient: recipient };
+        let values = [
+            (2 * WORD_BYTES, fee),
+            (3 * WORD_BYTES, refund),
+            (7 * WORD_BYTES, key.clone()),
+            (11 * WORD_BYTES - size_of::<u64>(), last.clone()),
+        ];
+        Call::annotated(manager, &call, text!("controller.part.withdraw"), values)
     } else {
-        vec![
-            (selector("consolidate((bytes[],bytes)[],uint256,address)"), text!("controller.part.consolidate")),
-            layout(0, &[96], 0),
-            fee,
-            refund,
-            layout(0, &[1, 32, 64, 224, 1, 32, 48], 0),
-            key.clone(),
-            layout(16, &[48], 0),
-            last.clone(),
-            layout(16, &[], 0),
-        ]
-    };
-    Some(Call { to: manager, parts })
+        let requests =
+            vec![abi::ConsolidationRequest { sources: keys, target: Bytes::copy_from_slice(&last.0) }];
+        let call = abi::consolidateCall { requests, maxFee: max_fee, excessFeeRecipient: recipient };
+        let values = [
+            (WORD_BYTES, fee),
+            (2 * WORD_BYTES, refund),
+            (10 * WORD_BYTES, key.clone()),
+            (13 * WORD_BYTES, last.clone()),
+        ];
+        Call::annotated(manager, &call, text!("controller.part.consolidate"), values)
+    }
 }

@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use hearth_beacon::LogFilter;
 use hearth_crypto::k1::keccak256;
-use hearth_types::{ContractLog, ExecutionAddress, LogTopic};
+use hearth_types::{ContractLog, ExecutionAddress};
 use tokio::time::timeout;
 
-use super::reader::{Code, Reader, address_in, address_word, owner, view};
+use super::reader::{Code, Reader, owner, view};
+use crate::abi;
 
 pub(super) const WITHDRAWAL: u8 = 0x01;
 pub(super) const CONSOLIDATION: u8 = 0x02;
@@ -23,9 +24,6 @@ pub(super) const DEPOSIT: u8 = 0x20;
 /// every payout below its threshold.
 pub(super) const TAKING: u8 = CONSOLIDATION | BENEFICIARY | REWARD;
 const ALL_ROLES: u8 = TAKING | WITHDRAWAL | RECOVERY | DEPOSIT;
-
-pub(super) const CREATED: &str = "CreateObolValidatorManager(address,address,address,address,uint64)";
-pub(super) const ROLES_UPDATED: &str = "RolesUpdated(address,uint256)";
 
 /// Time for the search of the roles.
 const SEARCH: Duration = Duration::from_secs(10);
@@ -79,8 +77,8 @@ impl Manager {
             }
             Some(Self::Read {
                 owner: owner(reader, address).await?,
-                beneficiary: view(reader, address, "principalRecipient()", &[]).await?.address()?,
-                rewards: view(reader, address, "rewardRecipient()", &[]).await?.address()?,
+                beneficiary: abi::from_address(view(reader, address, abi::principalRecipientCall {}).await?),
+                rewards: abi::from_address(view(reader, address, abi::rewardRecipientCall {}).await?),
                 roles: timeout(SEARCH, roles(factory, address, reader)).await.ok().flatten(),
             })
         };
@@ -95,7 +93,9 @@ async fn roles(
 ) -> Option<Vec<(ExecutionAddress, u8)>> {
     let mut all = Vec::new();
     for holder in holders(factory, manager, reader).await? {
-        let [.., roles] = *view(reader, manager, "rolesOf(address)", &[address_word(holder)]).await?.word(0)?;
+        let roles = view(reader, manager, abi::rolesOfCall { user: abi::to_address(&holder) })
+            .await?
+            .wrapping_to::<u8>();
         all.extend((roles & ALL_ROLES != 0).then_some((holder, roles & ALL_ROLES)));
     }
     Some(all)
@@ -108,8 +108,8 @@ async fn holders(
     manager: ExecutionAddress,
     reader: &impl Reader,
 ) -> Option<BTreeSet<ExecutionAddress>> {
-    let topic = |event: &str| LogTopic::new(keccak256(event.as_bytes()));
-    let creation = [topic(CREATED), LogTopic::new(address_word(manager))];
+    let created = abi::event_topic::<abi::CreateObolValidatorManager>();
+    let creation = [created, abi::topic(&manager)];
     let is_creation = |log: &ContractLog| log.contract == factory && log.topics.starts_with(&creation);
     let mut holders = BTreeSet::new();
     let mut to = reader.head();
@@ -117,16 +117,16 @@ async fn holders(
         loop {
             let from = to.saturating_sub(span - 1);
             let events = |contract, event, first_values| {
-                reader.logs(LogFilter { contract, topics: vec![topic(event)], first_values, from, to })
+                reader.logs(LogFilter { contract, topics: vec![event], first_values, from, to })
             };
             let (Some(updates), Some(creations)) = tokio::join!(
-                events(manager, ROLES_UPDATED, Vec::new()),
-                events(factory, CREATED, vec![LogTopic::new(address_word(manager))]),
+                events(manager, abi::event_topic::<abi::RolesUpdated>(), Vec::new()),
+                events(factory, created, vec![abi::topic(&manager)]),
             ) else {
                 break;
             };
             for update in &updates {
-                holders.insert(address_in(update.topics.get(1)?.as_bytes())?);
+                holders.insert(abi::address_in(update.topics.get(1)?.as_bytes())?);
             }
             if holders.len() > MAX_HOLDERS {
                 return None;

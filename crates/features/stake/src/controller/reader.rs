@@ -1,14 +1,14 @@
-//! Questions to an execution client about a contract, and their encoding.
+//! Questions to an execution client about a contract.
 //!
-//! Source: Solidity's manual, "Contract ABI Specification"; EIP-7702.
+//! Source: EIP-7702.
 
+use alloy_sol_types::SolCall;
 use hearth_beacon::{CallOutcome, LogFilter};
 use hearth_crypto::k1::keccak256;
 use hearth_types::{ContractCall, ContractLog, ExecutionAddress, Root};
 
+use crate::abi;
 use crate::contracts::Contracts;
-
-pub(super) type Word = [u8; 32];
 
 /// Code of an address.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -65,65 +65,18 @@ impl Reader for Contracts {
     }
 }
 
-/// Result of a call.
-pub(super) struct Returned(Vec<u8>);
-
-impl Returned {
-    /// The word that starts at this byte.
-    pub(super) fn word(&self, at: usize) -> Option<&Word> {
-        self.0.get(at..)?.first_chunk()
-    }
-
-    pub(super) fn number(&self, at: usize) -> Option<usize> {
-        let number = self.word(at)?.strip_prefix(&[0; 28])?.try_into().ok()?;
-        u32::from_be_bytes(number).try_into().ok()
-    }
-
-    pub(super) fn address(&self) -> Option<ExecutionAddress> {
-        address_in(self.word(0)?)
-    }
-
-    /// The first value, which is a list of addresses.
-    pub(super) fn addresses(&self) -> Option<Vec<ExecutionAddress>> {
-        let start = self.number(0)?;
-        let item = |place: usize| address_in(self.word(start.checked_add(place.checked_mul(32)?)?)?);
-        (1..=self.number(start)?).map(item).collect()
-    }
-}
-
-pub(super) async fn view(
+/// Result of a call. `None`: there is none, or it has other types.
+pub(super) async fn view<C: SolCall>(
     reader: &impl Reader,
     contract: ExecutionAddress,
-    function: &str,
-    values: &[Word],
-) -> Option<Returned> {
-    reader.call(contract, [selector(function), values.concat()].concat()).await.map(Returned)
+    call: C,
+) -> Option<C::Return> {
+    let returned = reader.call(contract, call.abi_encode()).await?;
+    C::abi_decode_returns_with_config(&returned, abi::decoder_config(&returned)).ok()
 }
 
 /// Owner of a contract. The inner `None`: it has none.
 pub(super) async fn owner(reader: &impl Reader, of: ExecutionAddress) -> Option<Option<ExecutionAddress>> {
-    let owner = view(reader, of, "owner()", &[]).await?.address()?;
-    Some((*owner.as_bytes() != [0; 20]).then_some(owner))
-}
-
-pub(super) fn selector(function: &str) -> Vec<u8> {
-    keccak256(function.as_bytes()).into_iter().take(4).collect()
-}
-
-pub(super) fn number_word(number: u128) -> Word {
-    padded(&number.to_be_bytes())
-}
-
-pub(super) fn address_word(address: ExecutionAddress) -> Word {
-    padded(address.as_bytes())
-}
-
-pub(super) fn address_in(word: &Word) -> Option<ExecutionAddress> {
-    word.strip_prefix(&[0; 12])?.try_into().ok().map(ExecutionAddress::new)
-}
-
-fn padded(bytes: &[u8]) -> Word {
-    let mut word = [0; 32];
-    word.iter_mut().rev().zip(bytes.iter().rev()).for_each(|(place, byte)| *place = *byte);
-    word
+    let owner = view(reader, of, abi::ownerCall {}).await?;
+    Some((!owner.is_zero()).then(|| abi::from_address(owner)))
 }

@@ -8,8 +8,7 @@ use hearth_types::typed::checksum_address;
 use hearth_types::{BlockHash, BlockRef, ContractLog, Gwei, LogTopic, Root};
 use sha2::{Digest, Sha256};
 
-use super::manager::{CREATED, ROLES_UPDATED, created};
-use super::reader::{Word, address_word, selector};
+use super::manager::created;
 use super::*;
 use crate::check::Refusal;
 use crate::explain::{Explanation, explain_blind};
@@ -22,6 +21,22 @@ const NO_ONE: ExecutionAddress = account(0);
 pub(crate) const HEAD: u64 = 300_000;
 /// Block in which the manager was created.
 const CREATION: u64 = 1_234;
+const CREATED: &str = "CreateObolValidatorManager(address,address,address,address,uint64)";
+const ROLES_UPDATED: &str = "RolesUpdated(address,uint256)";
+
+type Word = [u8; 32];
+
+fn selector(function: &str) -> Vec<u8> {
+    keccak256(function.as_bytes())[..4].to_vec()
+}
+
+fn number_word(number: u128) -> Word {
+    [[0; 16], number.to_be_bytes()].concat().try_into().unwrap()
+}
+
+fn address_word(address: ExecutionAddress) -> Word {
+    [&[0; 12][..], address.as_bytes()].concat().try_into().unwrap()
+}
 
 const fn account(number: u8) -> ExecutionAddress {
     ExecutionAddress::new([number; 20])
@@ -171,12 +186,15 @@ async fn safe_shows_its_owners_and_warns_of_a_module_or_of_needing_all_keys() {
 async fn contract_that_only_answers_like_a_safe_is_unknown() {
     let mut endless = safe(3, &[]);
     endless.answer("getOwners()", &[], &[32, u32::MAX.into()].map(number_word));
+    let mut no_address = safe(1, &[]);
+    no_address.answer("getOwners()", &[], &[number_word(32), number_word(1), [1; 32]]);
     for fake in [
         safe(3, &[]).with_code(ADDRESS, &other_code()),
         safe(3, &[]).with_code(account(0x51), &other_code()),
         safe(0, &[]),
         safe(5, &[]),
         endless,
+        no_address,
     ] {
         let shown = fake.by_code().await;
         assert_eq!((shown.kind, shown.warning), (Kind::UnknownContract, true));

@@ -4,33 +4,25 @@
 //!
 //! Source: obol-cluster.md 4.5; EIP-1271.
 
+use alloy_sol_types::{SolCall, sol};
 use hearth_types::ContractSignature;
 
+sol! {
+    function isValidSignature(bytes32 hash, bytes signature) returns (bytes4);
+}
+
 /// Function selector of the call, and the start of a positive answer.
-const MAGIC: [u8; 4] = [0x16, 0x26, 0xba, 0x7e];
-/// Bytes of a word in the contract ABI.
-const WORD: usize = 32;
+const MAGIC: [u8; 4] = isValidSignatureCall::SELECTOR;
 
 /// Data of the call `isValidSignature(bytes32, bytes)` to the account.
 pub fn signature_call(question: &ContractSignature) -> Vec<u8> {
-    let word = |number: usize| {
-        let mut word = [0; WORD];
-        word.iter_mut().rev().zip(number.to_le_bytes()).for_each(|(to, from)| *to = from);
-        word
-    };
-    let mut data = MAGIC.to_vec();
-    data.extend_from_slice(&question.digest);
-    // The bytes start after the two words of the head.
-    data.extend_from_slice(&word(2 * WORD));
-    data.extend_from_slice(&word(question.signature.len()));
-    data.extend_from_slice(&question.signature);
-    data.resize(data.len() + question.signature.len().next_multiple_of(WORD) - question.signature.len(), 0);
-    data
+    isValidSignatureCall { hash: question.digest.into(), signature: question.signature.clone().into() }
+        .abi_encode()
 }
 
 /// Whether the returned data means that the account accepts the signature. A reverted call returns nothing.
 pub fn is_signature_accepted(returned: &[u8]) -> bool {
-    returned.len() >= WORD && returned.starts_with(&MAGIC)
+    isValidSignatureCall::abi_decode_returns(returned).is_ok_and(|answer| answer == MAGIC)
 }
 
 #[cfg(test)]

@@ -2,11 +2,13 @@
 //!
 //! Source: ssv-keyshares.md 5.1.
 
+use alloy_primitives::{Bytes, U256};
+use alloy_sol_types::SolCall;
 use hearth_types::{ContractCall, ExecutionAddress, ValidatorPubkey};
 
-use super::cluster::{ClusterSnapshot, SsvClusterId};
+use super::cluster::{ClusterSnapshot, SsvClusterId, operator_ids};
 use super::contracts::Contracts;
-use crate::abi::{Value, encode, selector};
+use crate::abi;
 use crate::keyshares::KeyShares;
 
 /// Action of an owner.
@@ -38,55 +40,58 @@ impl Contracts {
         (cluster, snapshot): (&SsvClusterId, &ClusterSnapshot),
         value_wei: u128,
     ) -> ContractCall {
-        let (signature, mut values) = arguments(action, cluster);
-        if signature.ends_with("cluster)") {
-            values.extend(snapshot.values());
-        }
         ContractCall {
             from: Some(*cluster.owner.account()),
             to: self.contract,
             value_wei,
-            data: [&selector(signature)[..], &encode(&values)].concat(),
+            data: calldata(action, cluster, snapshot),
         }
     }
 }
 
-/// Signature of the function, and its arguments without the state of the cluster.
-fn arguments(action: OwnerAction<'_>, cluster: &SsvClusterId) -> (&'static str, Vec<Value>) {
-    let ids = cluster.ids();
+fn calldata(action: OwnerAction<'_>, id: &SsvClusterId, snapshot: &ClusterSnapshot) -> Vec<u8> {
+    let owner = abi::to_address(id.owner.account());
+    let ids = operator_ids(&id.operators);
+    let cluster = snapshot.to_abi();
+    let key = |validator: &ValidatorPubkey| Bytes::copy_from_slice(validator.as_bytes());
+    let keys = |validators: &[ValidatorPubkey]| Vec::from_iter(validators.iter().map(key));
+    let payload = |shares: &KeyShares| Bytes::from(shares.data().to_bytes());
+
     match action {
-        OwnerAction::Register([one]) => {
-            let validator = one.validator();
-            let shares = one.data().to_bytes();
-            let values = vec![Value::bytes(validator.as_bytes()), ids, Value::bytes(&shares)];
-            ("registerValidator(bytes,uint64[],bytes,cluster)", values)
+        OwnerAction::Register([one]) => abi::registerValidatorCall {
+            publicKey: key(&one.validator()),
+            operatorIds: ids,
+            sharesData: payload(one),
+            cluster,
         }
-        OwnerAction::Register(several) => {
-            let validators: Vec<_> = several.iter().map(KeyShares::validator).collect();
-            let shares: Vec<_> = several.iter().map(|shares| shares.data().to_bytes()).collect();
-            let values = vec![keys(&validators), ids, Value::list(shares.iter().map(Vec::as_slice))];
-            ("bulkRegisterValidator(bytes[],uint64[],bytes[],cluster)", values)
+        .abi_encode(),
+        OwnerAction::Register(several) => abi::bulkRegisterValidatorCall {
+            publicKeys: several.iter().map(|shares| key(&shares.validator())).collect(),
+            operatorIds: ids,
+            sharesData: several.iter().map(payload).collect(),
+            cluster,
         }
-        OwnerAction::Exit([one]) => ("exitValidator(bytes,uint64[])", vec![Value::bytes(one.as_bytes()), ids]),
-        OwnerAction::Exit(several) => ("bulkExitValidator(bytes[],uint64[])", vec![keys(several), ids]),
+        .abi_encode(),
+        OwnerAction::Exit([one]) => {
+            abi::exitValidatorCall { publicKey: key(one), operatorIds: ids }.abi_encode()
+        }
+        OwnerAction::Exit(several) => {
+            abi::bulkExitValidatorCall { publicKeys: keys(several), operatorIds: ids }.abi_encode()
+        }
         OwnerAction::Remove([one]) => {
-            ("removeValidator(bytes,uint64[],cluster)", vec![Value::bytes(one.as_bytes()), ids])
+            abi::removeValidatorCall { publicKey: key(one), operatorIds: ids, cluster }.abi_encode()
         }
         OwnerAction::Remove(several) => {
-            ("bulkRemoveValidator(bytes[],uint64[],cluster)", vec![keys(several), ids])
+            abi::bulkRemoveValidatorCall { publicKeys: keys(several), operatorIds: ids, cluster }.abi_encode()
         }
-        OwnerAction::Deposit => {
-            ("deposit(address,uint64[],cluster)", vec![Value::address(cluster.owner.account()), ids])
+        OwnerAction::Deposit => abi::depositCall { owner, operatorIds: ids, cluster }.abi_encode(),
+        OwnerAction::Withdraw(wei) => {
+            abi::withdrawCall { operatorIds: ids, amount: U256::from(wei), cluster }.abi_encode()
         }
-        OwnerAction::Withdraw(wei) => ("withdraw(uint64[],uint256,cluster)", vec![ids, Value::amount(wei)]),
-        OwnerAction::Reactivate => ("reactivate(uint64[],cluster)", vec![ids]),
-        OwnerAction::Migrate => ("migrateClusterToETH(uint64[],cluster)", vec![ids]),
+        OwnerAction::Reactivate => abi::reactivateCall { operatorIds: ids, cluster }.abi_encode(),
+        OwnerAction::Migrate => abi::migrateClusterToETHCall { operatorIds: ids, cluster }.abi_encode(),
         OwnerAction::SetFeeRecipient(recipient) => {
-            ("setFeeRecipientAddress(address)", vec![Value::address(&recipient)])
+            abi::setFeeRecipientAddressCall { recipient: abi::to_address(&recipient) }.abi_encode()
         }
     }
-}
-
-fn keys(validators: &[ValidatorPubkey]) -> Value {
-    Value::list(validators.iter().map(|validator| &validator.as_bytes()[..]))
 }

@@ -1,9 +1,10 @@
 //! Account of an owner's validators with the same operators.
 
+use alloy_primitives::U256;
 use hearth_types::OwnerAddress;
 use serde::{Deserialize, Serialize};
 
-use crate::abi::{Encoded, Value};
+use crate::abi;
 use crate::operators::{OperatorId, OperatorSet};
 
 /// Validators of one owner with the same operators. The contract calls them a cluster, and pays their operators
@@ -22,11 +23,11 @@ impl SsvClusterId {
         let ids = operators.iter().map(|id| OperatorId::new(*id)).collect::<Option<_>>()?;
         Some(Self { owner, operators: OperatorSet::new(ids).ok()? })
     }
+}
 
-    /// Ids of the operators, to encode.
-    pub(super) fn ids(&self) -> Value {
-        Value::numbers(self.operators.ids().iter().map(|id| id.get()))
-    }
+/// Ids of operators, as the contract takes them.
+pub(super) fn operator_ids(operators: &OperatorSet) -> Vec<u64> {
+    operators.ids().iter().map(|id| id.get()).collect()
 }
 
 /// State of a cluster after its latest event. The contract stores only its hash, so each call must repeat it
@@ -51,25 +52,24 @@ impl ClusterSnapshot {
     /// State before the first validator.
     pub const NEW: Self = Self { validators: 0, network_fee_index: 0, index: 0, is_active: true, balance: 0 };
 
-    /// State whose first field is at this position.
-    pub(super) fn decode(data: Encoded<'_>, at: usize) -> Option<Self> {
+    /// `None`: the balance needs more than 128 bits, which no real one does.
+    pub(super) fn from_abi(cluster: &abi::Cluster) -> Option<Self> {
         Some(Self {
-            validators: u32::try_from(data.number(at)?).ok()?,
-            network_fee_index: data.number(at + 1)?,
-            index: data.number(at + 2)?,
-            is_active: data.flag(at + 3)?,
-            balance: data.amount(at + 4)?,
+            validators: cluster.validatorCount,
+            network_fee_index: cluster.networkFeeIndex,
+            index: cluster.index,
+            is_active: cluster.active,
+            balance: cluster.balance.try_into().ok()?,
         })
     }
 
-    /// The fields, to encode.
-    pub(super) fn values(&self) -> [Value; 5] {
-        [
-            Value::amount(self.validators.into()),
-            Value::amount(self.network_fee_index.into()),
-            Value::amount(self.index.into()),
-            Value::flag(self.is_active),
-            Value::amount(self.balance),
-        ]
+    pub(super) fn to_abi(self) -> abi::Cluster {
+        abi::Cluster {
+            validatorCount: self.validators,
+            networkFeeIndex: self.network_fee_index,
+            index: self.index,
+            active: self.is_active,
+            balance: U256::from(self.balance),
+        }
     }
 }

@@ -2,12 +2,12 @@
 //!
 //! Source: ssv-network.md 2.1, ssv-keyshares.md 5.4.
 
-use std::sync::LazyLock;
-
+use alloy_primitives::{Address, B256};
+use alloy_sol_types::SolEvent;
 use hearth_types::{ContractLog, ExecutionAddress, LogTopic, OwnerAddress};
 
 use super::cluster::ClusterSnapshot;
-use crate::abi::{self, Encoded, Word};
+use crate::abi;
 use crate::operators::OperatorId;
 
 /// Event of a cluster, with the state after it.
@@ -84,51 +84,20 @@ pub(super) enum Subject {
     Cluster,
 }
 
-/// Values of an event.
-#[derive(Clone, Copy)]
-enum Layout {
-    OperatorAdded,
-    OperatorRemoved,
-    ValidatorAdded,
-    ValidatorRemoved,
-    ValidatorExited,
-    FeeRecipientChanged,
-    /// The state of the cluster is at this position.
-    ClusterChanged(usize),
-}
-
-pub(super) const OPERATOR_ADDED: &str = "OperatorAdded(uint64,address,bytes,uint256)";
-pub(super) const VALIDATOR_ADDED: &str = "ValidatorAdded(address,uint64[],bytes,bytes,cluster)";
-pub(super) const CLUSTER_LIQUIDATED: &str = "ClusterLiquidated(address,uint64[],cluster)";
-pub(super) const CLUSTER_REACTIVATED: &str = "ClusterReactivated(address,uint64[],cluster)";
-pub(super) const VALIDATOR_REMOVED: &str = "ValidatorRemoved(address,uint64[],bytes,cluster)";
-const EVENTS: [(&str, Layout); 12] = [
-    (OPERATOR_ADDED, Layout::OperatorAdded),
-    ("OperatorRemoved(uint64)", Layout::OperatorRemoved),
-    (VALIDATOR_ADDED, Layout::ValidatorAdded),
-    (VALIDATOR_REMOVED, Layout::ValidatorRemoved),
-    ("ValidatorExited(address,uint64[],bytes)", Layout::ValidatorExited),
-    ("FeeRecipientAddressUpdated(address,address)", Layout::FeeRecipientChanged),
-    (CLUSTER_LIQUIDATED, Layout::ClusterChanged(1)),
-    (CLUSTER_REACTIVATED, Layout::ClusterChanged(1)),
-    ("ClusterDeposited(address,uint64[],uint256,cluster)", Layout::ClusterChanged(2)),
-    ("ClusterWithdrawn(address,uint64[],uint256,cluster)", Layout::ClusterChanged(2)),
-    ("ClusterBalanceUpdated(address,uint64[],uint64,uint32,cluster)", Layout::ClusterChanged(2)),
-    ("ClusterMigratedToETH(address,uint64[],uint256,uint256,uint32,cluster)", Layout::ClusterChanged(4)),
+const TOPICS: [(LogTopic, Subject); 12] = [
+    (abi::event_topic::<abi::OperatorAdded>(), Subject::Operator),
+    (abi::event_topic::<abi::OperatorRemoved>(), Subject::Operator),
+    (abi::event_topic::<abi::ValidatorAdded>(), Subject::Registration),
+    (abi::event_topic::<abi::ValidatorRemoved>(), Subject::Registration),
+    (abi::event_topic::<abi::ValidatorExited>(), Subject::Cluster),
+    (abi::event_topic::<abi::FeeRecipientAddressUpdated>(), Subject::Cluster),
+    (abi::event_topic::<abi::ClusterLiquidated>(), Subject::Cluster),
+    (abi::event_topic::<abi::ClusterReactivated>(), Subject::Cluster),
+    (abi::event_topic::<abi::ClusterDeposited>(), Subject::Cluster),
+    (abi::event_topic::<abi::ClusterWithdrawn>(), Subject::Cluster),
+    (abi::event_topic::<abi::ClusterBalanceUpdated>(), Subject::Cluster),
+    (abi::event_topic::<abi::ClusterMigratedToETH>(), Subject::Cluster),
 ];
-
-static TOPICS: LazyLock<[(LogTopic, Layout); 12]> =
-    LazyLock::new(|| EVENTS.map(|(signature, layout)| (LogTopic::new(abi::hash(signature)), layout)));
-
-impl Layout {
-    const fn subject(self) -> Subject {
-        match self {
-            Self::OperatorAdded | Self::OperatorRemoved => Subject::Operator,
-            Self::ValidatorAdded | Self::ValidatorRemoved => Subject::Registration,
-            Self::ValidatorExited | Self::FeeRecipientChanged | Self::ClusterChanged(_) => Subject::Cluster,
-        }
-    }
-}
 
 impl Event {
     /// Topics of all events that [`Event::decode`] knows.
@@ -138,57 +107,92 @@ impl Event {
 
     /// Topics of the events about these subjects.
     pub(super) fn topics_about(subjects: &[Subject]) -> Vec<LogTopic> {
-        let wanted = TOPICS.iter().filter(|(_, layout)| subjects.contains(&layout.subject()));
+        let wanted = TOPICS.iter().filter(|(_, subject)| subjects.contains(subject));
         wanted.map(|(topic, _)| *topic).collect()
     }
 
     /// Decodes a log. `None`: it is another event, or damaged.
     pub fn decode(log: &ContractLog) -> Option<Self> {
-        let (name, indexed) = log.topics.split_first()?;
-        let (_, layout) = TOPICS.iter().find(|(topic, _)| topic == name)?;
-        let first = indexed.first()?.as_bytes();
-        let data = Encoded(&log.data);
-        Some(match layout {
-            Layout::OperatorAdded => Self::OperatorAdded {
-                operator: OperatorId::new(abi::number(first)?)?,
-                owner: abi::address(indexed.get(1)?.as_bytes())?,
-                // The contract accepts any bytes, and counts the operator.
-                key: Encoded(data.bytes(0)?).text(0).unwrap_or_default().to_owned(),
-                fee: data.amount(1)?,
-            },
-            Layout::OperatorRemoved => Self::OperatorRemoved(OperatorId::new(abi::number(first)?)?),
-            Layout::ValidatorAdded => Self::ValidatorAdded {
-                cluster: ClusterEvent::decode(first, data, 3)?,
-                validator: data.bytes(1)?.to_vec(),
-                shares: data.bytes(2)?.to_vec(),
-            },
-            Layout::ValidatorRemoved => Self::ValidatorRemoved {
-                cluster: ClusterEvent::decode(first, data, 2)?,
-                validator: data.bytes(1)?.to_vec(),
-            },
-            Layout::ValidatorExited => Self::ValidatorExited {
-                owner: owner(first)?,
-                operators: data.numbers(0)?,
-                validator: data.bytes(1)?.to_vec(),
-            },
-            Layout::FeeRecipientChanged => {
-                Self::FeeRecipientChanged { owner: owner(first)?, recipient: abi::address(data.word(0)?)? }
+        Some(match B256::new(*log.topics.first()?.as_bytes()) {
+            abi::OperatorAdded::SIGNATURE_HASH => {
+                let event: abi::OperatorAdded = abi::decode_log(log)?;
+                Self::OperatorAdded {
+                    operator: OperatorId::new(event.operatorId)?,
+                    owner: abi::from_address(event.owner),
+                    // The contract accepts any bytes, and counts the operator.
+                    key: abi::decode_string(&event.publicKey).unwrap_or_default(),
+                    fee: event.fee.try_into().ok()?,
+                }
             }
-            Layout::ClusterChanged(at) => Self::ClusterChanged(ClusterEvent::decode(first, data, *at)?),
+            abi::OperatorRemoved::SIGNATURE_HASH => {
+                let event: abi::OperatorRemoved = abi::decode_log(log)?;
+                Self::OperatorRemoved(OperatorId::new(event.operatorId)?)
+            }
+            abi::ValidatorAdded::SIGNATURE_HASH => {
+                let event: abi::ValidatorAdded = abi::decode_log(log)?;
+                Self::ValidatorAdded {
+                    cluster: ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?,
+                    validator: event.publicKey.into(),
+                    shares: event.shares.into(),
+                }
+            }
+            abi::ValidatorRemoved::SIGNATURE_HASH => {
+                let event: abi::ValidatorRemoved = abi::decode_log(log)?;
+                Self::ValidatorRemoved {
+                    cluster: ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?,
+                    validator: event.publicKey.into(),
+                }
+            }
+            abi::ValidatorExited::SIGNATURE_HASH => {
+                let event: abi::ValidatorExited = abi::decode_log(log)?;
+                Self::ValidatorExited {
+                    owner: owner(event.owner)?,
+                    operators: event.operatorIds,
+                    validator: event.publicKey.into(),
+                }
+            }
+            abi::FeeRecipientAddressUpdated::SIGNATURE_HASH => {
+                let event: abi::FeeRecipientAddressUpdated = abi::decode_log(log)?;
+                Self::FeeRecipientChanged {
+                    owner: owner(event.owner)?,
+                    recipient: abi::from_address(event.recipient),
+                }
+            }
+            abi::ClusterLiquidated::SIGNATURE_HASH => {
+                let event: abi::ClusterLiquidated = abi::decode_log(log)?;
+                Self::ClusterChanged(ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?)
+            }
+            abi::ClusterReactivated::SIGNATURE_HASH => {
+                let event: abi::ClusterReactivated = abi::decode_log(log)?;
+                Self::ClusterChanged(ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?)
+            }
+            abi::ClusterDeposited::SIGNATURE_HASH => {
+                let event: abi::ClusterDeposited = abi::decode_log(log)?;
+                Self::ClusterChanged(ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?)
+            }
+            abi::ClusterWithdrawn::SIGNATURE_HASH => {
+                let event: abi::ClusterWithdrawn = abi::decode_log(log)?;
+                Self::ClusterChanged(ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?)
+            }
+            abi::ClusterBalanceUpdated::SIGNATURE_HASH => {
+                let event: abi::ClusterBalanceUpdated = abi::decode_log(log)?;
+                Self::ClusterChanged(ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?)
+            }
+            abi::ClusterMigratedToETH::SIGNATURE_HASH => {
+                let event: abi::ClusterMigratedToETH = abi::decode_log(log)?;
+                Self::ClusterChanged(ClusterEvent::new(event.owner, event.operatorIds, &event.cluster)?)
+            }
+            _ => return None,
         })
     }
 }
 
 impl ClusterEvent {
-    fn decode(first: &Word, data: Encoded<'_>, snapshot_at: usize) -> Option<Self> {
-        Some(Self {
-            owner: owner(first)?,
-            operators: data.numbers(0)?,
-            snapshot: ClusterSnapshot::decode(data, snapshot_at)?,
-        })
+    fn new(account: Address, operators: Vec<u64>, cluster: &abi::Cluster) -> Option<Self> {
+        Some(Self { owner: owner(account)?, operators, snapshot: ClusterSnapshot::from_abi(cluster)? })
     }
 }
 
-fn owner(word: &Word) -> Option<OwnerAddress> {
-    OwnerAddress::new(abi::address(word)?)
+fn owner(account: Address) -> Option<OwnerAddress> {
+    OwnerAddress::new(abi::from_address(account))
 }

@@ -2,12 +2,14 @@
 //!
 //! Source: ssv-network.md 14.
 
+use alloy_primitives::U256;
+use alloy_sol_types::SolCall;
 use hearth_types::{ContractCall, ExecutionAddress};
 
 use super::contracts::Contracts;
 use super::funding::yearly;
 use super::view::View;
-use crate::abi::{Value, encode, selector};
+use crate::abi;
 use crate::operator_key::OperatorPublicKey;
 use crate::operators::OperatorId;
 
@@ -57,44 +59,47 @@ pub fn fee_of_yearly(wei: u128) -> u128 {
 impl Contracts {
     /// Transaction for an action, from the account that owns the operator.
     pub fn operator_transaction(&self, owner: ExecutionAddress, action: OperatorAction<'_>) -> ContractCall {
-        let number = |operator: OperatorId| Value::amount(operator.get().into());
-        let listed = |operator: OperatorId, accounts| {
-            vec![Value::numbers([operator.get()].into_iter()), Value::addresses(accounts)]
-        };
-        let (signature, values) = match action {
-            OperatorAction::Register { key, fee, is_private } => (
-                "registerOperator(bytes,uint256,bool)",
-                vec![Value::bytes(&key.to_contract()), Value::amount(fee), Value::flag(is_private)],
-            ),
-            OperatorAction::Admit(id, accounts) => {
-                ("setOperatorsWhitelists(uint64[],address[])", listed(id, accounts))
+        let data = match action {
+            OperatorAction::Register { key, fee, is_private } => abi::registerOperatorCall {
+                publicKey: key.to_contract().into(),
+                fee: U256::from(fee),
+                isPrivate: is_private,
             }
-            OperatorAction::Dismiss(id, accounts) => {
-                ("removeOperatorsWhitelists(uint64[],address[])", listed(id, accounts))
+            .abi_encode(),
+            OperatorAction::Admit(id, accounts) => abi::setOperatorsWhitelistsCall {
+                operatorIds: vec![id.get()],
+                accounts: accounts.iter().map(abi::to_address).collect(),
             }
+            .abi_encode(),
+            OperatorAction::Dismiss(id, accounts) => abi::removeOperatorsWhitelistsCall {
+                operatorIds: vec![id.get()],
+                accounts: accounts.iter().map(abi::to_address).collect(),
+            }
+            .abi_encode(),
             OperatorAction::LowerFee(id, fee) => {
-                ("reduceOperatorFee(uint64,uint256)", vec![number(id), Value::amount(fee)])
+                abi::reduceOperatorFeeCall { operatorId: id.get(), fee: U256::from(fee) }.abi_encode()
             }
             OperatorAction::AnnounceFee(id, fee) => {
-                ("declareOperatorFee(uint64,uint256)", vec![number(id), Value::amount(fee)])
+                abi::declareOperatorFeeCall { operatorId: id.get(), fee: U256::from(fee) }.abi_encode()
             }
-            OperatorAction::ConfirmFee(id) => ("executeOperatorFee(uint64)", vec![number(id)]),
-            OperatorAction::Withdraw(id) => ("withdrawAllVersionOperatorEarnings(uint64)", vec![number(id)]),
+            OperatorAction::ConfirmFee(id) => abi::executeOperatorFeeCall { operatorId: id.get() }.abi_encode(),
+            OperatorAction::Withdraw(id) => {
+                abi::withdrawAllVersionOperatorEarningsCall { operatorId: id.get() }.abi_encode()
+            }
         };
-        let data = [&selector(signature)[..], &encode(&values)].concat();
         ContractCall { from: Some(owner), to: self.contract, value_wei: 0, data }
     }
 
     /// Ether that the owner of an operator can withdraw, in wei.
     pub fn earnings(&self, operator: OperatorId) -> View<u128> {
-        self.amount("getOperatorEarnings(uint64)", &[Value::amount(operator.get().into())])
+        self.number(&abi::getOperatorEarningsCall { operatorId: operator.get() })
     }
 
     /// Fees that the contract allows.
     pub fn fee_limits(&self) -> FeeLimits {
         FeeLimits {
-            least: self.amount("getMinimumOperatorEthFee()", &[]),
-            most: self.amount("getMaximumOperatorFee()", &[]),
+            least: self.number(&abi::getMinimumOperatorEthFeeCall {}),
+            most: self.number(&abi::getMaximumOperatorFeeCall {}),
         }
     }
 }

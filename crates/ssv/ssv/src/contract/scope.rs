@@ -40,7 +40,7 @@ impl Scope {
                 vec![all(Event::topics_about(&[Subject::Operator, Subject::Registration]))]
             }
             Self::Owners(owners) => {
-                let owner = |owner: &OwnerAddress| LogTopic::new(abi::word(owner.account().as_bytes()));
+                let owner = |owner: &OwnerAddress| abi::topic(owner.account());
                 let topics = Event::topics_about(&[Subject::Registration, Subject::Cluster]);
                 let of_owners = EventFilter { topics, owners: owners.iter().map(owner).collect() };
                 vec![all(Event::topics_about(&[Subject::Operator])), of_owners]

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use alloy_primitives::{Address, Bytes, U256};
+use alloy_sol_types::{SolEvent, SolValue};
 use hearth_types::{BlockRef, ContractLog, ExecutionAddress, LogTopic, ValidatorPubkey};
 
-use super::cluster::ClusterSnapshot;
-use super::event::{
-    CLUSTER_LIQUIDATED, CLUSTER_REACTIVATED, OPERATOR_ADDED, VALIDATOR_ADDED, VALIDATOR_REMOVED,
-};
-use crate::abi::{Value, Word, encode, hash, word};
+use super::cluster::{ClusterSnapshot, operator_ids};
+use crate::abi;
 use crate::operators::{OperatorId, OperatorSet};
 
 /// Writes the events in which accounts register operators and validators.
@@ -19,25 +18,29 @@ pub struct SimulatedEvents {
     /// Events so far.
     pub logs: Vec<ContractLog>,
     contract: ExecutionAddress,
-    owner: Word,
-    validators: BTreeMap<(Word, OperatorSet), u32>,
+    owner: Address,
+    validators: BTreeMap<(Address, OperatorSet), u32>,
 }
 
 impl SimulatedEvents {
     /// Contract without events.
     pub fn new(contract: ExecutionAddress, account: &ExecutionAddress, block: BlockRef) -> Self {
-        Self { block, logs: Vec::new(), contract, owner: word(account.as_bytes()), validators: BTreeMap::new() }
+        Self { block, logs: Vec::new(), contract, owner: abi::to_address(account), validators: BTreeMap::new() }
     }
 
     /// Sets the account that sends the next transactions.
     pub fn set_account(&mut self, account: &ExecutionAddress) {
-        self.owner = word(account.as_bytes());
+        self.owner = abi::to_address(account);
     }
 
     /// Registers an operator with the text of its key.
     pub fn add_operator(&mut self, id: OperatorId, key: &str) {
-        let values = [Value::bytes(&encode(&[Value::bytes(key.as_bytes())])), Value::amount(0)];
-        self.emit(&[hash(OPERATOR_ADDED), word(&id.get().to_be_bytes()), self.owner], &values);
+        self.emit(&abi::OperatorAdded {
+            operatorId: id.get(),
+            owner: self.owner,
+            publicKey: key.abi_encode().into(),
+            fee: U256::ZERO,
+        });
     }
 
     /// Registers a validator with the payload of its key shares.
@@ -47,10 +50,13 @@ impl SimulatedEvents {
             .entry((self.owner, operators.clone()))
             .and_modify(|count| *count += 1)
             .or_insert(1);
-        let mut values = vec![Value::numbers(operators.ids().iter().map(|id| id.get()))];
-        values.extend([Value::bytes(validator.as_bytes()), Value::bytes(shares)]);
-        values.extend(ClusterSnapshot { validators, ..ClusterSnapshot::NEW }.values());
-        self.emit(&[hash(VALIDATOR_ADDED), self.owner], &values);
+        self.emit(&abi::ValidatorAdded {
+            owner: self.owner,
+            operatorIds: operator_ids(operators),
+            publicKey: Bytes::copy_from_slice(validator.as_bytes()),
+            shares: Bytes::copy_from_slice(shares),
+            cluster: ClusterSnapshot { validators, ..ClusterSnapshot::NEW }.to_abi(),
+        });
     }
 
     /// Removes a validator.
@@ -58,30 +64,42 @@ impl SimulatedEvents {
         let count = self.validators.entry((self.owner, operators.clone())).or_default();
         *count = count.saturating_sub(1);
         let snapshot = ClusterSnapshot { validators: *count, ..ClusterSnapshot::NEW };
-        let mut values = vec![Value::numbers(operators.ids().iter().map(|id| id.get()))];
-        values.push(Value::bytes(validator.as_bytes()));
-        values.extend(snapshot.values());
-        self.emit(&[hash(VALIDATOR_REMOVED), self.owner], &values);
+        self.emit(&abi::ValidatorRemoved {
+            owner: self.owner,
+            operatorIds: operator_ids(operators),
+            publicKey: Bytes::copy_from_slice(validator.as_bytes()),
+            cluster: snapshot.to_abi(),
+        });
     }
 
     /// Liquidates the validators of the account with these operators, or reactivates them.
     pub fn set_active(&mut self, operators: &OperatorSet, is_active: bool) {
         let validators = self.validators.get(&(self.owner, operators.clone())).copied().unwrap_or_default();
-        let mut values = vec![Value::numbers(operators.ids().iter().map(|id| id.get()))];
-        values.extend(ClusterSnapshot { validators, is_active, ..ClusterSnapshot::NEW }.values());
-        let event = if is_active { CLUSTER_REACTIVATED } else { CLUSTER_LIQUIDATED };
-        self.emit(&[hash(event), self.owner], &values);
+        let cluster = ClusterSnapshot { validators, is_active, ..ClusterSnapshot::NEW }.to_abi();
+        if is_active {
+            self.emit(&abi::ClusterReactivated {
+                owner: self.owner,
+                operatorIds: operator_ids(operators),
+                cluster,
+            });
+        } else {
+            self.emit(&abi::ClusterLiquidated {
+                owner: self.owner,
+                operatorIds: operator_ids(operators),
+                cluster,
+            });
+        }
     }
 
-    fn emit(&mut self, topics: &[Word], values: &[Value]) {
-        let topics = topics.iter().copied().map(LogTopic::new).collect();
+    fn emit(&mut self, event: &impl SolEvent) {
+        let topics = event.encode_topics().into_iter().map(|topic| LogTopic::new(topic.into())).collect();
         let index = self.logs.len() as u64;
         self.logs.push(ContractLog {
             block: self.block,
             index,
             contract: self.contract,
             topics,
-            data: encode(values),
+            data: event.encode_data(),
         });
     }
 }

@@ -2,12 +2,14 @@
 //!
 //! Source: ssv-keyshares.md 5.2, 5.3.
 
+use alloy_primitives::{Address, Bytes, U256};
+use alloy_sol_types::{SolCall, SolError, SolValue};
 use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
-use super::cluster::{ClusterSnapshot, SsvClusterId};
+use super::cluster::{ClusterSnapshot, SsvClusterId, operator_ids};
 use super::contracts::Contracts;
-use crate::abi::{Encoded, Value, address, encode, selector};
+use crate::abi;
 use crate::operators::OperatorId;
 
 /// Question to a contract, with the type of the answer.
@@ -15,13 +17,13 @@ use crate::operators::OperatorId;
 pub struct View<T> {
     /// Call to send.
     pub call: ContractCall,
-    decode: fn(Encoded<'_>) -> Option<T>,
+    decode: fn(&[u8]) -> Option<T>,
 }
 
 impl<T> View<T> {
     /// Answer in the returned bytes. `None`: they are none.
     pub fn read(&self, returned: &[u8]) -> Option<T> {
-        (self.decode)(Encoded(returned))
+        (self.decode)(returned)
     }
 }
 
@@ -39,14 +41,6 @@ impl Currency {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Eth => "ETH",
-            Self::Ssv => "SSV",
-        }
-    }
-
-    /// End of the names of functions for it.
-    const fn suffix(self) -> &'static str {
-        match self {
-            Self::Eth => "",
             Self::Ssv => "SSV",
         }
     }
@@ -77,20 +71,20 @@ pub struct AnnouncedFee {
 impl Contracts {
     /// Version of the contract, such as `v2.0.0`.
     pub fn version(&self) -> View<String> {
-        let call = view(self.contract, "getVersion()", &[]);
-        View { call, decode: |data| data.text(0).map(str::to_owned) }
+        let call = view(self.contract, &abi::getVersionCall {});
+        View { call, decode: abi::decode_returns::<abi::getVersionCall> }
     }
 
     /// Fee of an operator, and whether it accepts new validators.
     pub fn operator(&self, operator: OperatorId) -> View<OperatorFacts> {
-        let call = view(self.views, "getOperatorById(uint64)", &[Value::amount(operator.get().into())]);
-        let decode = |data: Encoded<'_>| {
+        let call = view(self.views, &abi::getOperatorByIdCall { operatorId: operator.get() });
+        let decode = |data: &[u8]| {
+            let operator = abi::decode_returns::<abi::getOperatorByIdCall>(data)?;
             Some(OperatorFacts {
-                owner: address(data.word(0)?)?,
-                fee: data.amount(1)?,
-                // Between them are the number of validators, and a contract that admits accounts.
-                is_private: data.flag(4)?,
-                is_active: data.flag(5)?,
+                owner: abi::from_address(operator.owner),
+                fee: operator.fee.try_into().ok()?,
+                is_private: operator.isPrivate,
+                is_active: operator.active,
             })
         };
         View { call, decode }
@@ -98,9 +92,9 @@ impl Contracts {
 
     /// Number of validators that pay an operator. `None`: the operator has never registered.
     pub fn validators_of(&self, operator: OperatorId) -> View<Option<u64>> {
-        let decode = |data: Encoded<'_>| {
-            let exists = data.word(0)?.iter().any(|byte| *byte != 0);
-            Some(exists.then_some(data.number(2)?))
+        let decode = |data: &[u8]| {
+            let operator = abi::decode_returns::<abi::getOperatorByIdCall>(data)?;
+            Some((!operator.owner.is_zero()).then_some(operator.validatorCount))
         };
         View { call: self.operator(operator).call, decode }
     }
@@ -109,77 +103,97 @@ impl Contracts {
     ///
     /// Releases of the contract differ. Most return a flag before the fee and its two times.
     pub fn announced_fee(&self, operator: OperatorId) -> View<Option<AnnouncedFee>> {
-        let values = [Value::amount(operator.get().into())];
-        let decode = |data: Encoded<'_>| {
-            let flags = usize::from(data.word(3).is_some());
-            if flags == 1 && !data.flag(0)? {
-                return Some(None);
-            }
-            let fee = data.amount(flags)?;
-            // The operator can confirm it between these times, in seconds.
-            let from = data.number(flags + 1)?;
-            let until = data.number(flags + 2)?;
-            match until {
-                0 => Some(None),
-                // The values have another meaning.
-                _ if from > until => None,
-                _ => Some(Some(AnnouncedFee { fee, expires: UnixMillis::new(until.checked_mul(1_000)?) })),
+        let decode = |data: &[u8]| {
+            let has_flag = data.len() >= 4 * U256::BYTES;
+            if has_flag {
+                let declared = abi::decode_returns::<abi::getOperatorDeclaredFeeCall>(data)?;
+                if declared.isDeclared {
+                    announcement(declared.fee, declared.begin, declared.end)
+                } else {
+                    Some(None)
+                }
+            } else {
+                let declared = abi::decode_returns::<abi::earlier::getOperatorDeclaredFeeCall>(data)?;
+                announcement(declared.fee, declared.begin, declared.end)
             }
         };
-        View { call: view(self.views, "getOperatorDeclaredFee(uint64)", &values), decode }
+        View { call: view(self.views, &abi::getOperatorDeclaredFeeCall { operatorId: operator.get() }), decode }
     }
 
     /// Whether the owner has registered the validator and not removed it. The key shares may be invalid.
     pub fn is_registered(&self, owner: &OwnerAddress, validator: &ValidatorPubkey) -> View<bool> {
-        let values = [Value::address(owner.account()), Value::bytes(validator.as_bytes())];
-        View { call: view(self.views, "getValidator(address,bytes)", &values), decode: |data| data.flag(0) }
+        let call = abi::getValidatorCall {
+            owner: abi::to_address(owner.account()),
+            publicKey: Bytes::copy_from_slice(validator.as_bytes()),
+        };
+        View { call: view(self.views, &call), decode: abi::decode_returns::<abi::getValidatorCall> }
     }
 
     /// Fee of the network for each block and each 32 ETH of stake.
     pub fn network_fee(&self) -> View<u128> {
-        self.amount("getNetworkFee()", &[])
+        self.number(&abi::getNetworkFeeCall {})
     }
 
     /// Smallest balance that a cluster may have.
     pub fn minimum_collateral(&self, currency: Currency) -> View<u128> {
-        self.amount(&format!("getMinimumLiquidationCollateral{}()", currency.suffix()), &[])
+        match currency {
+            Currency::Eth => self.number(&abi::getMinimumLiquidationCollateralCall {}),
+            Currency::Ssv => self.number(&abi::getMinimumLiquidationCollateralSSVCall {}),
+        }
     }
 
     /// Number of blocks for which the balance of a cluster must last.
     pub fn threshold_blocks(&self, currency: Currency) -> View<u64> {
-        let signature = format!("getLiquidationThresholdPeriod{}()", currency.suffix());
-        View { call: view(self.views, &signature, &[]), decode: |data| data.number(0) }
+        match currency {
+            Currency::Eth => self.number(&abi::getLiquidationThresholdPeriodCall {}),
+            Currency::Ssv => self.number(&abi::getLiquidationThresholdPeriodSSVCall {}),
+        }
     }
 
     /// Balance of an active cluster. The contract refuses the call for a cluster with another currency.
     pub fn balance(&self, cluster: (&SsvClusterId, &ClusterSnapshot), currency: Currency) -> View<u128> {
-        self.of_cluster(&format!("getBalance{}", currency.suffix()), cluster)
+        match currency {
+            Currency::Eth => self.number(&abi::getBalanceCall::new(arguments(cluster))),
+            Currency::Ssv => self.number(&abi::getBalanceSSVCall::new(arguments(cluster))),
+        }
     }
 
     /// Fees of all validators of a cluster for one block.
     pub fn burn_rate(&self, cluster: (&SsvClusterId, &ClusterSnapshot), currency: Currency) -> View<u128> {
-        self.of_cluster(&format!("getBurnRate{}", currency.suffix()), cluster)
+        match currency {
+            Currency::Eth => self.number(&abi::getBurnRateCall::new(arguments(cluster))),
+            Currency::Ssv => self.number(&abi::getBurnRateSSVCall::new(arguments(cluster))),
+        }
     }
 
     /// Stake of all validators of a cluster, in ETH.
     pub fn effective_balance(&self, cluster: (&SsvClusterId, &ClusterSnapshot)) -> View<u128> {
-        self.of_cluster("getEffectiveBalance", cluster)
+        self.number(&abi::getEffectiveBalanceCall::new(arguments(cluster)))
     }
 
-    fn of_cluster(&self, function: &str, (id, snapshot): (&SsvClusterId, &ClusterSnapshot)) -> View<u128> {
-        let mut values = vec![Value::address(id.owner.account()), id.ids()];
-        values.extend(snapshot.values());
-        self.amount(&format!("{function}(address,uint64[],cluster)"), &values)
-    }
-
-    pub(super) fn amount(&self, signature: &str, values: &[Value]) -> View<u128> {
-        View { call: view(self.views, signature, values), decode: |data| data.amount(0) }
+    /// View of one number. An answer that does not fit into `T` is none.
+    pub(super) fn number<C: SolCall<Return = U256>, T: TryFrom<U256>>(&self, call: &C) -> View<T> {
+        View { call: view(self.views, call), decode: |data| T::try_from(abi::decode_returns::<C>(data)?).ok() }
     }
 }
 
-fn view(to: ExecutionAddress, signature: &str, values: &[Value]) -> ContractCall {
-    let data = [&selector(signature)[..], &encode(values)].concat();
-    ContractCall { from: None, to, value_wei: 0, data }
+fn view(to: ExecutionAddress, call: &impl SolCall) -> ContractCall {
+    ContractCall { from: None, to, value_wei: 0, data: call.abi_encode() }
+}
+
+/// Arguments of each view of a cluster.
+fn arguments((id, snapshot): (&SsvClusterId, &ClusterSnapshot)) -> (Address, Vec<u64>, abi::Cluster) {
+    (abi::to_address(id.owner.account()), operator_ids(&id.operators), snapshot.to_abi())
+}
+
+/// Fee that the operator can confirm between these times. The outer `None`: the values have another meaning.
+fn announcement(fee: U256, begin_seconds: u64, end_seconds: u64) -> Option<Option<AnnouncedFee>> {
+    let fee = fee.try_into().ok()?;
+    match end_seconds {
+        0 => Some(None),
+        _ if begin_seconds > end_seconds => None,
+        _ => Some(Some(AnnouncedFee { fee, expires: UnixMillis::new(end_seconds.checked_mul(1_000)?) })),
+    }
 }
 
 /// Reason why the contract refuses a call.
@@ -228,20 +242,21 @@ impl ContractRefusal {
     /// Reads the bytes that the contract returned with a revert.
     pub fn read(reason: &[u8]) -> Self {
         let (error, values) = reason.split_first_chunk::<4>().unwrap_or((&[0; 4], &[]));
-        let operator = Encoded(values).number(0).and_then(OperatorId::new);
-        let known = [
-            ("IncorrectClusterState()", Self::ClusterChanged),
-            ("IncorrectClusterVersion()", Self::PaysWithTokens),
-            ("InsufficientBalance()", Self::BalanceTooLow),
-            ("ClusterIsLiquidated()", Self::Liquidated),
-            ("OperatorDoesNotExist()", Self::OperatorLeft),
-            ("CallerNotWhitelistedWithData(uint64)", Self::PrivateOperator(operator)),
-            ("ExceedValidatorLimitWithData(uint64)", Self::OperatorFull(operator)),
-            ("ValidatorAlreadyExistsWithData(bytes)", Self::AlreadyRegistered),
-            ("ValidatorAlreadyRegistered(bytes,address)", Self::AlreadyRegistered),
-            ("ClusterDoesNotExist()", Self::NoSuchCluster),
-        ];
-        let found = known.into_iter().find(|(signature, _)| selector(signature) == *error);
-        found.map_or(Self::Other(*error), |(_, refusal)| refusal)
+        let operator =
+            u64::abi_decode_with_config(values, abi::decoder_config(values)).ok().and_then(OperatorId::new);
+
+        match *error {
+            abi::IncorrectClusterState::SELECTOR => Self::ClusterChanged,
+            abi::IncorrectClusterVersion::SELECTOR => Self::PaysWithTokens,
+            abi::InsufficientBalance::SELECTOR => Self::BalanceTooLow,
+            abi::ClusterIsLiquidated::SELECTOR => Self::Liquidated,
+            abi::OperatorDoesNotExist::SELECTOR => Self::OperatorLeft,
+            abi::CallerNotWhitelistedWithData::SELECTOR => Self::PrivateOperator(operator),
+            abi::ExceedValidatorLimitWithData::SELECTOR => Self::OperatorFull(operator),
+            abi::ValidatorAlreadyExistsWithData::SELECTOR => Self::AlreadyRegistered,
+            abi::ValidatorAlreadyRegistered::SELECTOR => Self::AlreadyRegistered,
+            abi::ClusterDoesNotExist::SELECTOR => Self::NoSuchCluster,
+            other => Self::Other(other),
+        }
     }
 }

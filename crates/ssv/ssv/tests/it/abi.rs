@@ -119,6 +119,14 @@ fn values_out_of_range_are_refused() {
 }
 
 #[test]
+fn overlapping_values_take_no_more_memory_than_their_event() {
+    let mut log = registration();
+    // The key gets the offset of the key shares.
+    log.data.copy_within(64..96, 32);
+    assert_eq!(Event::decode(&log), None);
+}
+
+#[test]
 fn further_values_of_an_event_are_ignored() {
     let mut log = registration();
     let expected = Event::decode(&log).unwrap();
