@@ -8,6 +8,7 @@ mod away;
 mod budget;
 mod clients;
 mod computer;
+mod definition;
 mod duties;
 mod engine;
 mod findings;
@@ -18,25 +19,14 @@ mod rejections;
 mod signatures;
 mod ssv;
 mod stake;
+mod table;
 mod track;
 mod upgrades;
 mod why;
-mod words;
-
-use hearth_api::alerts::AlertKind;
 
 pub use away::Absence;
+pub(crate) use definition::{Definition, Steps, Waiting};
 pub use engine::AlertEngine;
 pub use ssv::{SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus};
+pub(crate) use table::definition;
 pub use track::Transition;
-
-/// Suggested action against an alert of this kind, if there is one.
-pub(crate) fn action(kind: &AlertKind) -> Option<String> {
-    words::of(kind).2
-}
-
-/// Title and description of an alert of this kind.
-pub(crate) fn description(kind: &AlertKind) -> (String, String) {
-    let (title, text, _) = words::of(kind);
-    (title, text)
-}

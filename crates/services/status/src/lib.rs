@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! health.rs    computes the health of clusters and of the node
-//! alerts.rs    decides when alerts start and end; alerts/ has their rules and texts
+//! alerts.rs    decides when alerts start and end; alerts/table.rs defines each kind
 //! checks.rs    grades the measurements of the node's surroundings
 //! runbook.rs   steps against each kind of alert; runbook/ has their commands and the handbook
 //! duty.rs      explains missed duties

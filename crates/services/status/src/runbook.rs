@@ -12,7 +12,6 @@ mod offline;
 use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::BeaconState;
 use hearth_api::checks::{Grade, Measured};
-use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::DutyStage;
 use hearth_api::runbook::{RunbookStep, StepAction, StepPlace};
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
@@ -20,7 +19,7 @@ use hearth_text::text;
 use hearth_types::ClockAccuracy;
 use hearth_types::system::System;
 
-use crate::alerts::action;
+use crate::alerts::{Definition, Steps, Waiting, definition};
 use crate::checks::{DISK_LOW_MIB, beacon_remedy};
 #[cfg(test)]
 pub(crate) use examples::examples;
@@ -43,65 +42,21 @@ pub struct Situation<'a> {
 }
 
 /// Steps against an alert of this kind, at most [`hearth_api::alerts::MAX_STEPS`].
-///
-/// A new kind needs an arm here. Kinds without steps of their own have their action as the only one.
 pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
-    let mut steps = match kind {
-        AlertKind::NotSigning { reason: Some(reason), .. } => now.refuses(reason),
-        AlertKind::NotSigning { needed, missing, .. } => now.too_few(*needed, missing),
-        AlertKind::DutiesMissed { .. } => now.duties_missed(),
-        AlertKind::OperatorOffline { seat, name, .. } => now.operator_offline(*seat, name),
-        AlertKind::NoBeaconNode { outdated, state, .. } => now.no_beacon_node(*outdated > 0, *state),
-        AlertKind::ClockOff { .. } => now.clock_off(),
-        AlertKind::DiskLow { .. } => now.disk_low(),
-        AlertKind::ClientFails { .. } => clients::steps(ClientsTopic::Program),
-        AlertKind::ClientsDisk { .. } => clients::steps(ClientsTopic::Disk),
-        AlertKind::CheckpointUnconfirmed { .. } => clients::steps(ClientsTopic::Checkpoint),
-        AlertKind::ClientVersion { .. } => clients::steps(ClientsTopic::Version),
-        AlertKind::OtherChain => now.other_chain(),
-        AlertKind::Slashed { .. } | AlertKind::SignedElsewhere { .. } => now.signed_twice(),
-        AlertKind::OperatorEquivocated { name, .. } => now.equivocated(name),
-        AlertKind::BudgetUsed { .. }
-        | AlertKind::OperatorNotSigning { .. }
-        | AlertKind::NodeAway { .. }
-        | AlertKind::BeaconNodeDown { .. }
-        | AlertKind::BeaconNodeSlow { .. }
-        | AlertKind::PeerSlow { .. }
-        | AlertKind::OnBattery { .. }
-        | AlertKind::ChannelFails { .. }
-        | AlertKind::LeftOut { .. }
-        | AlertKind::IncompatibleVersion { .. }
-        | AlertKind::OtherWithdrawalAddress { .. }
-        | AlertKind::Leaving { .. }
-        | AlertKind::LidoExit { .. }
-        | AlertKind::UnannouncedRequest { .. }
-        | AlertKind::FeesWanted { .. }
-        | AlertKind::ChangeRequested { .. }
-        | AlertKind::NewRules { .. }
-        | AlertKind::OperatorsNotReady { .. }
-        | AlertKind::RelayOnly { .. }
-        | AlertKind::NodeExited { .. }
-        | AlertKind::NodeKeepsExiting { .. }
-        | AlertKind::NoBuilders { .. }
-        | AlertKind::AlertsNotSent { .. }
-        | AlertKind::LocalSocketFailed { .. }
-        | AlertKind::SignerInNode { .. }
-        | AlertKind::SlowStart { .. }
-        | AlertKind::ConnectionFlood { .. }
-        | AlertKind::SsvBalanceLow { .. }
-        | AlertKind::SsvLiquidated { .. }
-        | AlertKind::SsvRemoved { .. }
-        | AlertKind::SsvOperatorLeft { .. }
-        | AlertKind::SsvFeeAnnounced { .. }
-        | AlertKind::SsvCopied { .. }
-        | AlertKind::SsvIgnored { .. }
-        | AlertKind::SsvRegistry { .. }
-        | AlertKind::SsvLeftOut { .. }
-        | AlertKind::SsvUnknown { .. }
-        | AlertKind::SsvUnread
-        | AlertKind::UpdateUndone { .. } => {
-            vec![step(action(kind).unwrap_or_else(|| text!("runbook.nothing")), None, None)]
-        }
+    let Definition { steps, action, .. } = definition(kind);
+    let mut steps = match steps {
+        Steps::Action => vec![step(action.unwrap_or_else(|| text!("runbook.nothing")), None, None)],
+        Steps::Refuses { reason } => now.refuses(reason),
+        Steps::TooFew { needed, missing } => now.too_few(needed, missing),
+        Steps::DutiesMissed => now.duties_missed(),
+        Steps::OperatorOffline { seat, name } => now.operator_offline(seat, name),
+        Steps::NoBeaconNode { is_outdated, state } => now.no_beacon_node(is_outdated, state),
+        Steps::ClockOff => now.clock_off(),
+        Steps::DiskLow => now.disk_low(),
+        Steps::Clients(topic) => clients::steps(topic),
+        Steps::OtherChain => now.other_chain(),
+        Steps::SignedTwice => now.signed_twice(),
+        Steps::Equivocated { name } => now.equivocated(name),
     };
     if let Some(last) = steps.last_mut() {
         last.done = Some(now.over);
@@ -111,61 +66,13 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
 
 /// Cost of waiting with the steps, as a sentence.
 pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
-    match kind {
-        AlertKind::Slashed { .. }
-        | AlertKind::SignedElsewhere { .. }
-        | AlertKind::SsvCopied { acute: true, .. } => text!("runbook.wait.slashing"),
-        AlertKind::NotSigning { .. }
-        | AlertKind::DutiesMissed { .. }
-        | AlertKind::BudgetUsed { .. }
-        | AlertKind::NoBeaconNode { .. }
-        | AlertKind::ClockOff { .. }
-        | AlertKind::LeftOut { .. }
-        | AlertKind::OtherChain
-        | AlertKind::NodeKeepsExiting { .. }
-        | AlertKind::SlowStart { .. }
-        | AlertKind::SsvIgnored { .. }
-        | AlertKind::SsvRegistry { .. }
-        | AlertKind::SsvLiquidated { .. } => now.cost_of_misses(),
-        AlertKind::OperatorOffline { .. }
-        | AlertKind::OperatorNotSigning { .. }
-        | AlertKind::OperatorEquivocated { .. }
-        | AlertKind::IncompatibleVersion { .. }
-        | AlertKind::BeaconNodeDown { .. }
-        | AlertKind::BeaconNodeSlow { .. }
-        | AlertKind::DiskLow { .. }
-        | AlertKind::ClientFails { .. }
-        | AlertKind::ClientsDisk { .. }
-        | AlertKind::CheckpointUnconfirmed { .. }
-        | AlertKind::ClientVersion { .. }
-        | AlertKind::OnBattery { .. }
-        | AlertKind::NewRules { .. }
-        | AlertKind::OperatorsNotReady { .. }
-        | AlertKind::RelayOnly { .. }
-        | AlertKind::PeerSlow { .. }
-        | AlertKind::SsvBalanceLow { .. }
-        | AlertKind::SsvOperatorLeft { .. } => text!("runbook.wait.spare"),
-        AlertKind::NodeAway { .. }
-        | AlertKind::NoBuilders { .. }
-        | AlertKind::ChannelFails { .. }
-        | AlertKind::OtherWithdrawalAddress { .. }
-        | AlertKind::Leaving { .. }
-        | AlertKind::LidoExit { .. }
-        | AlertKind::UnannouncedRequest { .. }
-        | AlertKind::FeesWanted { .. }
-        | AlertKind::ChangeRequested { .. }
-        | AlertKind::NodeExited { .. }
-        | AlertKind::AlertsNotSent { .. }
-        | AlertKind::LocalSocketFailed { .. }
-        | AlertKind::SignerInNode { .. }
-        | AlertKind::ConnectionFlood { .. }
-        | AlertKind::SsvRemoved { .. }
-        | AlertKind::SsvFeeAnnounced { .. }
-        | AlertKind::SsvCopied { acute: false, .. }
-        | AlertKind::SsvUnknown { .. }
-        | AlertKind::UpdateUndone { .. } => text!("runbook.wait.nothing"),
-        AlertKind::SsvLeftOut { .. } => text!("runbook.wait.leftOut"),
-        AlertKind::SsvUnread => text!("runbook.wait.unread"),
+    match definition(kind).waiting {
+        Waiting::Misses => now.cost_of_misses(),
+        Waiting::Slashing => text!("runbook.wait.slashing"),
+        Waiting::Spare => text!("runbook.wait.spare"),
+        Waiting::Nothing => text!("runbook.wait.nothing"),
+        Waiting::LeftOut => text!("runbook.wait.leftOut"),
+        Waiting::Unread => text!("runbook.wait.unread"),
     }
 }
 

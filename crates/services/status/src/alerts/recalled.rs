@@ -3,15 +3,16 @@
 //! A node that has just started sees no problems yet. So each alert stays until the node knows its subject, and
 //! then has had the time to see the problem again.
 
-use hearth_api::alerts::{Alert, AlertKind};
+use hearth_api::alerts::Alert;
 use hearth_api::view::{ClusterView, NodeState, NodeView};
 use hearth_types::ClusterId;
 
 use super::AlertEngine;
+use super::definition::Recall;
 use super::engine::{Cause, Finding, MINUTE};
 use super::ssv::SsvReports;
+use super::table::definition;
 use super::track::Track;
-use crate::checks::DISK_LOW_MIB;
 
 /// Time in which a running node connects and measures.
 const SETTLING_MS: u64 = 2 * MINUTE;
@@ -72,58 +73,23 @@ pub(super) fn is_hidden(alert: &Alert, view: &NodeView, ssv: &SsvReports) -> boo
     let is_left_out = |cluster: ClusterId| {
         !view.left_out.is_empty() && !view.clusters.iter().any(|known| known.id == cluster)
     };
-    let is_about_ssv = matches!(
-        alert.kind,
-        AlertKind::SsvBalanceLow { .. }
-            | AlertKind::SsvLiquidated { .. }
-            | AlertKind::SsvRemoved { .. }
-            | AlertKind::SsvIgnored { .. }
-            | AlertKind::SsvOperatorLeft { .. }
-            | AlertKind::SsvFeeAnnounced { .. }
-    );
-    view.node.state != NodeState::Running
-        || alert.cluster.is_some_and(is_left_out)
-        || (is_about_ssv && !ssv.is_known())
-        || (matches!(alert.kind, AlertKind::SsvCopied { .. }) && !ssv.knows_copies())
+    let is_unread = match definition(&alert.kind).recall {
+        Recall::SsvAccounts => !ssv.is_known(),
+        Recall::SsvCopies => !ssv.knows_copies(),
+        Recall::Settled | Recall::Measured | Recall::Duties | Recall::Forecast => false,
+    };
+    view.node.state != NodeState::Running || alert.cluster.is_some_and(is_left_out) || is_unread
 }
 
 /// Time in which a running node sees the problem of an alert again, if it still exists. `has_subject`: the subject
 /// of the alert still exists.
 pub(super) fn seen_within_ms(alert: &Alert, has_subject: bool) -> u64 {
-    // Their state is unknown until the node has connected, measured or started.
-    let is_measured = matches!(
-        alert.kind,
-        AlertKind::OperatorOffline { .. }
-            | AlertKind::OperatorNotSigning { .. }
-            | AlertKind::PeerSlow { .. }
-            | AlertKind::RelayOnly { .. }
-            | AlertKind::NoBeaconNode { .. }
-            | AlertKind::BeaconNodeDown { .. }
-            | AlertKind::BeaconNodeSlow { .. }
-            | AlertKind::ClockOff { .. }
-            | AlertKind::SlowStart { .. }
-    );
-    match alert.kind {
-        _ if has_subject && is_measured => 0,
+    match definition(&alert.kind).recall {
+        Recall::Measured if has_subject => 0,
         // The cluster is gone or has exited.
         _ if !has_subject && alert.cluster.is_some() => SETTLING_MS,
-        AlertKind::DiskLow { free_mib: DISK_LOW_MIB.., full_in_days: Some(_) } => WITH_FORECAST_MS,
-        AlertKind::NotSigning { .. }
-        | AlertKind::DutiesMissed { .. }
-        | AlertKind::BudgetUsed { .. }
-        | AlertKind::OtherChain
-        | AlertKind::NewRules { .. }
-        | AlertKind::OperatorsNotReady { .. }
-        | AlertKind::ChannelFails { .. }
-        | AlertKind::SsvBalanceLow { .. }
-        | AlertKind::SsvLiquidated { .. }
-        | AlertKind::SsvRemoved { .. }
-        | AlertKind::SsvOperatorLeft { .. }
-        | AlertKind::SsvFeeAnnounced { .. }
-        | AlertKind::SsvIgnored { .. }
-        | AlertKind::SsvRegistry { .. }
-        | AlertKind::SsvLeftOut { .. }
-        | AlertKind::SsvUnknown { .. } => WITH_DUTIES_MS,
-        _ => SETTLING_MS,
+        Recall::Forecast => WITH_FORECAST_MS,
+        Recall::Duties | Recall::SsvAccounts => WITH_DUTIES_MS,
+        Recall::Settled | Recall::Measured | Recall::SsvCopies => SETTLING_MS,
     }
 }

@@ -10,7 +10,7 @@ use super::engine::{Cause, Finding, MINUTE, Verdict};
 use super::recalled::{is_hidden, seen_within_ms};
 use super::ssv::SsvReports;
 use super::why::why;
-use super::words;
+use super::{Definition, definition};
 
 /// A problem with its third alert within this time is recurring.
 const FLAPPING_MS: u64 = 60 * MINUTE;
@@ -217,7 +217,7 @@ impl Track {
 
     fn worded(&self, finding: Finding, since_ms: u64) -> Alert {
         let Finding { kind, cluster, severity, delays, .. } = finding;
-        let (title, mut text, action) = words::of(&kind);
+        let Definition { title, mut text, action, .. } = definition(&kind);
         if self.flapping {
             text = text!("alert.recurring", text);
         }

@@ -10,7 +10,7 @@ use hearth_types::system::System;
 
 use super::examples::examples;
 use super::{Situation, runbook, waiting};
-use crate::alerts::description;
+use crate::alerts::{Definition, definition};
 use crate::checks::{Machine, checks};
 
 /// All runbooks as Markdown, with the commands of this system.
@@ -23,7 +23,7 @@ pub fn handbook(system: System) -> String {
     let mut page = format!("# {}\n\n{}\n", text!("handbook.title"), text!("handbook.text"));
     let mut told = BTreeSet::new();
     for kind in examples() {
-        let (title, text) = description(&kind);
+        let Definition { title, text, .. } = definition(&kind);
         page += &format!("\n## {title}\n\n");
         // Two runbooks can belong to one kind.
         if told.insert(kind.code()) {

@@ -1,0 +1,645 @@
+//! The table of alerts: one row defines each kind. A kind that stands for two problems has a row for each.
+
+use hearth_api::alerts::AlertKind;
+use hearth_api::beacons::BeaconState;
+use hearth_api::clients::ClientsTopic;
+use hearth_text::{capitalized, text};
+use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
+
+use super::away::{AWAY_MINUTES, AWAY_MISSES};
+use super::budget::BUDGET_VOTES;
+use super::definition::{Definition, End, Recall, Rule, Steps, Waiting};
+use super::findings::OTHER_CHAIN_DUTIES;
+use super::node::KEEPS_EXITING;
+use super::rejections::FLOOD;
+use super::upgrades::{NEW_RULES_CRITICAL_DAYS, date, new_rules_action, not_ready_text};
+use crate::checks::{BATTERY_LOW_MINUTES, DISK_DAYS, DISK_FULL_MIB, DISK_LOW_MIB, beacon_remedy, beacon_state};
+
+/// Row of this kind, with its values filled in.
+pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
+    match kind {
+        AlertKind::NotSigning { reason: Some(reason), .. } => Definition {
+            title: text!("alert.refuses.title"),
+            text: text!("alert.refuses.text", reason),
+            action: Some(text!("alert.refuses.action")),
+            rule: Rule::when(text!("condition.refuses")).ends(End::AfterDuties),
+            steps: Steps::Refuses { reason },
+            waiting: Waiting::Misses,
+            recall: Recall::Duties,
+        },
+        AlertKind::NotSigning { here, needed, missing, .. } => Definition {
+            title: text!("alert.tooFew.title"),
+            text: text!("alert.tooFew.text", here, needed, names = missing.join(", "), cost = cost_of_misses()),
+            // If this node sees no other operator, the cause is probably on this side.
+            action: (*here <= 1).then(|| text!("alert.tooFew.action")),
+            rule: Rule::when(text!("condition.tooFew")).ends(End::AfterDuties),
+            steps: Steps::TooFew { needed: *needed, missing },
+            waiting: Waiting::Misses,
+            recall: Recall::Duties,
+        },
+        AlertKind::DutiesMissed { missed } => Definition {
+            title: text!("alert.dutiesMissed.title"),
+            text: text!("alert.dutiesMissed.text", n = missed, cost = cost_of_misses()),
+            action: Some(text!("alert.dutiesMissed.action")),
+            rule: Rule::when(text!("condition.dutiesMissed"))
+                .ends(End::Stated(text!("rule.endsAfterDutiesInARow")))
+                .critical(text!("rule.criticalAfterEpochs")),
+            steps: Steps::DutiesMissed,
+            waiting: Waiting::Misses,
+            recall: Recall::Duties,
+        },
+        AlertKind::BudgetUsed { used, allowed } => Definition {
+            title: text!("alert.budgetUsed.title"),
+            text: text!("alert.budgetUsed.text", used, allowed, cost = cost_of_misses()),
+            action: Some(text!("alert.budgetUsed.action")),
+            rule: Rule::when(text!("condition.budgetUsed", votes = BUDGET_VOTES)),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::Duties,
+        },
+        AlertKind::OperatorOffline { seat, name, here, needed } => Definition {
+            title: text!("alert.operatorOffline.title", name = subject(*seat, name)),
+            text: text!("alert.operatorOffline.text", here, needed, outlook = outlook(*here, *needed)),
+            action: None,
+            rule: Rule::when(text!("condition.operatorOffline")).critical(text!("rule.criticalWithoutSpare")),
+            steps: Steps::OperatorOffline { seat: *seat, name },
+            waiting: Waiting::Spare,
+            recall: Recall::Measured,
+        },
+        AlertKind::OperatorNotSigning { seat, name, here, needed } => Definition {
+            title: text!("alert.operatorNotSigning.title", name = subject(*seat, name)),
+            text: text!("alert.operatorNotSigning.text", name, here, needed, outlook = outlook(*here, *needed)),
+            action: Some(text!("alert.operatorNotSigning.action", name)),
+            rule: Rule::when(text!("condition.operatorNotSigning"))
+                .critical(text!("rule.criticalWithoutSpare")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Measured,
+        },
+        AlertKind::NodeAway { minutes, asleep, missed, unknown } => {
+            let time = match (minutes / 60, minutes % 60) {
+                (0, minutes) => text!("time.minutes", minutes),
+                (hours, minutes) => text!("time.hours", hours, minutes),
+            };
+            let result = match (missed, unknown) {
+                (0, 0) => text!("alert.nodeAway.allDone"),
+                (missed, 0) => text!("alert.nodeAway.missed", missed),
+                (0, unknown) => text!("alert.nodeAway.unknown", unknown),
+                (missed, unknown) => text!("alert.nodeAway.missedAndUnknown", missed, unknown),
+            };
+            let (title, action) = if *asleep {
+                (text!("alert.nodeAway.slept", time), text!("alert.nodeAway.sleptAction"))
+            } else {
+                (text!("alert.nodeAway.off", time), text!("alert.nodeAway.offAction"))
+            };
+            Definition {
+                title,
+                text: text!("alert.nodeAway.text", result),
+                action: Some(action),
+                rule: Rule::when(text!("condition.nodeAway", minutes = AWAY_MINUTES, missed = AWAY_MISSES))
+                    .ends(End::Stated(text!("rule.endsAfterDayPresent"))),
+                steps: Steps::Action,
+                waiting: Waiting::Nothing,
+                recall: Recall::Settled,
+            }
+        }
+        AlertKind::NoBeaconNode { outdated, state, .. } => Definition {
+            title: text!("alert.noBeaconNode.title"),
+            text: match state {
+                _ if *outdated > 0 => text!("alert.noBeaconNode.outdated"),
+                BeaconState::Unknown | BeaconState::Silent => text!("alert.noBeaconNode.text"),
+                _ => text!("alert.noBeaconNode.state", state = beacon_state(*state)),
+            },
+            action: Some(match state {
+                _ if *outdated > 0 => text!("alert.noBeaconNode.outdatedAction"),
+                BeaconState::Unknown | BeaconState::Silent => text!("alert.noBeaconNode.action"),
+                _ => beacon_remedy(*state),
+            }),
+            rule: Rule::when(text!("condition.noBeaconNode")),
+            steps: Steps::NoBeaconNode { is_outdated: *outdated > 0, state: *state },
+            waiting: Waiting::Misses,
+            recall: Recall::Measured,
+        },
+        AlertKind::BeaconNodeDown { url, outdated: true, .. } => Definition {
+            title: text!("alert.beaconNodeOutdated.title"),
+            text: text!("alert.beaconNodeOutdated.text", url),
+            action: Some(text!("alert.beaconNodeOutdated.action")),
+            rule: Rule::when(text!("condition.beaconNodeDown")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Measured,
+        },
+        AlertKind::BeaconNodeDown { url, state, .. } => {
+            let state = if *state == BeaconState::Unknown { BeaconState::Silent } else { *state };
+            Definition {
+                title: text!("alert.beaconNodeDown.title"),
+                text: text!("alert.beaconNodeDown.text", url, state = beacon_state(state)),
+                action: Some(beacon_remedy(state)),
+                rule: Rule::when(text!("condition.beaconNodeDown")),
+                steps: Steps::Action,
+                waiting: Waiting::Spare,
+                recall: Recall::Measured,
+            }
+        }
+        AlertKind::BeaconNodeSlow { url, limit_ms } => Definition {
+            title: text!("alert.beaconNodeSlow.title"),
+            text: text!("alert.beaconNodeSlow.text", url, limit_ms),
+            action: None,
+            rule: Rule::when(text!("condition.beaconNodeSlow", limit_ms)),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Measured,
+        },
+        AlertKind::PeerSlow { name, limit_ms, .. } => Definition {
+            title: text!("alert.peerSlow.title", name),
+            text: text!("alert.peerSlow.text", name, limit_ms),
+            action: None,
+            rule: Rule::when(text!("condition.peerSlow", limit_ms)),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Measured,
+        },
+        AlertKind::ClockOff { offset_ms } => Definition {
+            title: text!("alert.clockOff.title", offset_ms = offset_ms.unsigned_abs()),
+            text: text!("alert.clockOff.text"),
+            action: Some(text!("alert.clockOff.action")),
+            rule: Rule::when(text!("condition.clockOff", limit_ms = ClockAccuracy::ACCEPTABLE_MS)),
+            steps: Steps::ClockOff,
+            waiting: Waiting::Misses,
+            recall: Recall::Measured,
+        },
+        AlertKind::DiskLow { free_mib, full_in_days } => Definition {
+            title: match full_in_days {
+                Some(days) => text!("alert.diskLow.fullSoon", days),
+                None => text!("alert.diskLow.title", free_mib),
+            },
+            text: text!("alert.diskLow.text"),
+            action: Some(text!("alert.diskLow.action")),
+            rule: Rule::when(text!("condition.diskLow", mib = DISK_LOW_MIB, days = DISK_DAYS))
+                .critical(text!("rule.criticalFreeSpace", mib = DISK_FULL_MIB)),
+            steps: Steps::DiskLow,
+            waiting: Waiting::Spare,
+            recall: if *free_mib >= DISK_LOW_MIB && full_in_days.is_some() {
+                Recall::Forecast
+            } else {
+                Recall::Settled
+            },
+        },
+        AlertKind::OnBattery { minutes_left } => Definition {
+            title: match minutes_left {
+                Some(minutes) => text!("alert.onBattery.minutes", minutes),
+                None => text!("alert.onBattery.title"),
+            },
+            text: text!("alert.onBattery.text"),
+            action: Some(text!("alert.onBattery.action")),
+            rule: Rule::when(text!("condition.onBattery"))
+                .critical(text!("rule.criticalMinutes", minutes = BATTERY_LOW_MINUTES)),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::ChannelFails { kind, goes_to, .. } => Definition {
+            title: text!("alert.channelFails.title", channel = kind.word()),
+            text: text!("alert.channelFails.text", goes_to),
+            action: Some(text!("alert.channelFails.action")),
+            rule: Rule::when(text!("condition.channelFails")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Duties,
+        },
+        AlertKind::LeftOut { folder, reason } => Definition {
+            title: text!("alert.clusterFailed.title", folder),
+            text: text!("alert.clusterFailed.text", reason = capitalized(reason)),
+            action: Some(text!("alert.clusterFailed.action")),
+            rule: Rule::when(text!("condition.clusterFailed")),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::Settled,
+        },
+        AlertKind::OperatorEquivocated { seat, name } => Definition {
+            title: text!("alert.equivocated.title", name = subject(*seat, name)),
+            text: text!("alert.equivocated.text", name = subject(*seat, name)),
+            action: Some(text!("alert.equivocated.action", name)),
+            rule: Rule::when(text!("condition.equivocated")).ends(End::Stated(text!("rule.endsAfterDay"))),
+            steps: Steps::Equivocated { name },
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::IncompatibleVersion { seat, name, reason } => Definition {
+            title: text!("alert.incompatibleVersion.title", name = subject(*seat, name)),
+            text: text!("alert.incompatibleVersion.text", reason),
+            action: Some(text!("alert.incompatibleVersion.action", name)),
+            rule: Rule::when(text!("condition.incompatibleVersion")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::Slashed { validators } => Definition {
+            title: text!("alert.slashed.title", n = validators),
+            text: text!("alert.slashed.text"),
+            action: Some(text!("alert.slashed.action")),
+            rule: Rule::when(text!("condition.slashed")),
+            steps: Steps::SignedTwice,
+            waiting: Waiting::Slashing,
+            recall: Recall::Settled,
+        },
+        AlertKind::OtherWithdrawalAddress { validators, found, planned } => Definition {
+            title: text!("alert.otherWithdrawalAddress.title"),
+            text: text!("alert.otherWithdrawalAddress.text", n = validators, found, planned),
+            action: Some(text!("alert.otherWithdrawalAddress.action")),
+            rule: Rule::when(text!("condition.otherWithdrawalAddress")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::OtherChain => Definition {
+            title: text!("alert.chainSplit.title"),
+            text: text!("alert.chainSplit.text"),
+            action: Some(text!("alert.chainSplit.action")),
+            rule: Rule::when(text!("condition.chainSplit", duties = OTHER_CHAIN_DUTIES)),
+            steps: Steps::OtherChain,
+            waiting: Waiting::Misses,
+            recall: Recall::Duties,
+        },
+        AlertKind::Leaving { validators, days, unsigned } => {
+            let time = match days {
+                0 => text!("alert.exiting.today"),
+                days => text!("alert.exiting.days", n = days),
+            };
+            let (text, action) = match unsigned {
+                0 => (text!("alert.exiting.text"), text!("alert.exiting.action")),
+                n => (text!("alert.exiting.unsigned", n), text!("alert.exiting.findRequester")),
+            };
+            Definition {
+                title: text!("alert.exiting.title", n = validators, time),
+                text,
+                action: Some(action),
+                rule: Rule::when(text!("condition.exiting")),
+                steps: Steps::Action,
+                waiting: Waiting::Nothing,
+                recall: Recall::Settled,
+            }
+        }
+        AlertKind::ChangeRequested { name, .. } => Definition {
+            title: text!("alert.changeRequested.title", name),
+            text: text!("alert.changeRequested.text"),
+            action: Some(text!("alert.changeRequested.action")),
+            rule: Rule::when(text!("condition.changeRequested")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::FeesWanted { fee_recipient, names, needed } => Definition {
+            title: text!("alert.feeRecipientProposed.title"),
+            text: text!("alert.feeRecipientProposed.text", names = names.join(", "), fee_recipient, needed),
+            action: Some(text!("alert.feeRecipientProposed.action", fee_recipient)),
+            rule: Rule::when(text!("condition.feeRecipientProposed")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::SignedElsewhere { validators } => Definition {
+            title: text!("alert.signedElsewhere.title", n = validators),
+            text: text!("alert.signedElsewhere.text"),
+            action: Some(text!("alert.signedElsewhere.action")),
+            rule: Rule::when(text!("condition.signedElsewhere")),
+            steps: Steps::SignedTwice,
+            waiting: Waiting::Slashing,
+            recall: Recall::Settled,
+        },
+        AlertKind::NewRules { days, from_ms, release, checked } => Definition {
+            title: match days {
+                0 => text!("alert.networkUpgrade.today"),
+                days => text!("alert.networkUpgrade.days", n = days),
+            },
+            text: text!("alert.networkUpgrade.text", date = date(*from_ms)),
+            action: Some(new_rules_action(release.as_deref(), *checked)),
+            rule: Rule::when(text!("condition.networkUpgrade"))
+                .critical(text!("rule.criticalDays", days = NEW_RULES_CRITICAL_DAYS)),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Duties,
+        },
+        AlertKind::OperatorsNotReady { from_ms, outdated, other_blocks, attests, proposes } => Definition {
+            title: text!("alert.notReady.title", date = date(*from_ms)),
+            text: not_ready_text(outdated, other_blocks, *attests, *proposes),
+            action: Some(text!("alert.notReady.action")),
+            rule: Rule::when(text!("condition.notReady")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Duties,
+        },
+        AlertKind::NoBuilders { from_ms } => Definition {
+            title: text!("alert.noBuilders.title"),
+            text: text!("alert.noBuilders.text", date = date(*from_ms)),
+            action: Some(text!("alert.noBuilders.action")),
+            rule: Rule::when(text!("condition.noBuilders")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::RelayOnly { seat, name } => {
+            let name = subject(*seat, name);
+            Definition {
+                title: text!("alert.relayOnly.title", name),
+                text: text!("alert.relayOnly.text"),
+                action: None,
+                rule: Rule::when(text!("condition.relayOnly")),
+                steps: Steps::Action,
+                waiting: Waiting::Spare,
+                recall: Recall::Measured,
+            }
+        }
+        AlertKind::NodeExited { at, reason } => Definition {
+            title: text!("alert.nodeExited.title"),
+            text: match reason {
+                Some(reason) => text!("alert.nodeExited.reason", at, reason),
+                None => text!("alert.nodeExited.text", at),
+            },
+            action: None,
+            rule: Rule::when(text!("condition.nodeExited")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::NodeKeepsExiting { times, latest, reason } => Definition {
+            title: text!("alert.nodeKeepsExiting.title"),
+            text: match reason {
+                Some(reason) => text!("alert.nodeKeepsExiting.reason", times, latest, reason),
+                None => text!("alert.nodeKeepsExiting.text", times, latest),
+            },
+            action: Some(text!("alert.nodeKeepsExiting.action")),
+            rule: Rule::when(text!("condition.nodeKeepsExiting", times = KEEPS_EXITING)),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::Settled,
+        },
+        AlertKind::AlertsNotSent { reason } => Definition {
+            title: text!("alert.alertsNotSent.title"),
+            text: text!("alert.alertsNotSent.text", reason),
+            action: Some(text!("alert.alertsNotSent.action")),
+            rule: Rule::when(text!("condition.alertsNotSent")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::LocalSocketFailed { reason } => Definition {
+            title: text!("alert.localSocketFailed.title"),
+            text: text!("alert.localSocketFailed.text", reason),
+            action: Some(text!("alert.localSocketFailed.action")),
+            rule: Rule::when(text!("condition.localSocketFailed")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::SignerInNode { reason } => Definition {
+            title: text!("alert.signerInNode.title"),
+            text: text!("alert.signerInNode.text", reason),
+            action: Some(text!("alert.signerInNode.action")),
+            rule: Rule::when(text!("condition.signerInNode")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::ClientFails { reason } => Definition {
+            title: text!("alert.clientFails.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.clientFails.action")),
+            rule: Rule::when(text!("condition.clientFails")),
+            steps: Steps::Clients(ClientsTopic::Program),
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::LidoExit { reason } => Definition {
+            title: text!("alert.lidoExit.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.lidoExit.action")),
+            rule: Rule::when(text!("condition.lidoExit")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::UnannouncedRequest { reason } => Definition {
+            title: text!("alert.unannouncedRequest.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.unannouncedRequest.action")),
+            rule: Rule::when(text!("condition.unannouncedRequest")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::ClientsDisk { reason } => Definition {
+            title: text!("alert.clientsDisk.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.clientsDisk.action")),
+            rule: Rule::when(text!("condition.clientsDisk")),
+            steps: Steps::Clients(ClientsTopic::Disk),
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::CheckpointUnconfirmed { reason } => Definition {
+            title: text!("alert.checkpointUnconfirmed.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.checkpointUnconfirmed.action")),
+            rule: Rule::when(text!("condition.checkpointUnconfirmed")),
+            steps: Steps::Clients(ClientsTopic::Checkpoint),
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::ClientVersion { reason } => Definition {
+            title: text!("alert.clientVersion.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.clientVersion.action")),
+            rule: Rule::when(text!("condition.clientVersion")),
+            steps: Steps::Clients(ClientsTopic::Version),
+            waiting: Waiting::Spare,
+            recall: Recall::Settled,
+        },
+        AlertKind::SlowStart { waiting_for } => Definition {
+            title: text!("alert.slowStart.title"),
+            text: text!("alert.slowStart.text", waiting_for),
+            action: Some(text!("alert.slowStart.action")),
+            rule: Rule::when(text!("condition.slowStart")),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::Measured,
+        },
+        AlertKind::ConnectionFlood { address } => Definition {
+            title: text!("alert.connectionFlood.title"),
+            text: match address {
+                Some(address) => text!("alert.connectionFlood.address", address),
+                None => text!("alert.connectionFlood.text"),
+            },
+            action: Some(text!("alert.connectionFlood.action")),
+            rule: Rule::when(text!("condition.connectionFlood", connections = FLOOD)),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::SsvBalanceLow { owner, operators, days } => Definition {
+            title: match days {
+                0 => text!("alert.ssvBalanceLow.today"),
+                days => text!("alert.ssvBalanceLow.days", n = days),
+            },
+            text: text!("alert.ssvBalanceLow.text", owner, operators),
+            action: Some(text!("alert.ssvBalanceLow.action")),
+            rule: Rule::when(text!("condition.ssvBalanceLow", days = SSV_LOW_DAYS))
+                .critical(text!("rule.criticalDays", days = SSV_URGENT_DAYS)),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::SsvAccounts,
+        },
+        AlertKind::SsvLiquidated { owner, operators, validators } => Definition {
+            title: text!("alert.ssvLiquidated.title", n = validators),
+            text: text!("alert.ssvLiquidated.text", owner, operators),
+            action: Some(text!("alert.ssvLiquidated.action")),
+            rule: Rule::when(text!("condition.ssvLiquidated")),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::SsvAccounts,
+        },
+        AlertKind::SsvRemoved { owner, operators, validators } => Definition {
+            title: text!("alert.ssvRemoved.title", n = validators),
+            text: text!("alert.ssvRemoved.text", owner, operators),
+            action: Some(text!("alert.ssvRemoved.action")),
+            rule: Rule::when(text!("condition.ssvRemoved")).ends(End::Stated(text!("rule.shownForDay"))),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::SsvAccounts,
+        },
+        AlertKind::SsvOperatorLeft { operator, too_few } => Definition {
+            title: text!("alert.ssvOperatorLeft.title", operator),
+            text: if *too_few {
+                text!("alert.ssvOperatorLeft.tooFew")
+            } else {
+                text!("alert.ssvOperatorLeft.text")
+            },
+            action: Some(text!("alert.ssvOperatorLeft.action")),
+            rule: Rule::when(text!("condition.ssvOperatorLeft")).critical(text!("rule.criticalTooFewLeft")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::SsvAccounts,
+        },
+        AlertKind::SsvFeeAnnounced { operator, current, announced } => Definition {
+            title: text!("alert.ssvFeeAnnounced.title", operator),
+            text: text!("alert.ssvFeeAnnounced.text", current, announced),
+            action: Some(text!("alert.ssvFeeAnnounced.action")),
+            rule: Rule::when(text!("condition.ssvFeeAnnounced")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::SsvAccounts,
+        },
+        AlertKind::SsvCopied { validators, validator, acute: true } => Definition {
+            title: text!("alert.ssvCopied.title", n = validators),
+            text: text!("alert.ssvCopied.acute", validator),
+            action: Some(text!("alert.ssvCopied.exit")),
+            rule: Rule::when(text!("condition.ssvCopied")),
+            steps: Steps::Action,
+            waiting: Waiting::Slashing,
+            recall: Recall::SsvCopies,
+        },
+        AlertKind::SsvCopied { validators, validator, acute: false } => Definition {
+            title: text!("alert.ssvCopied.title", n = validators),
+            text: text!("alert.ssvCopied.text", validator),
+            action: Some(text!("alert.ssvCopied.keep")),
+            rule: Rule::when(text!("condition.ssvCopied")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::SsvCopies,
+        },
+        AlertKind::SsvIgnored { owner, validators, reason } => Definition {
+            title: text!("alert.ssvIgnored.title", n = validators),
+            text: text!("alert.ssvIgnored.text", owner, reason),
+            action: Some(text!("alert.ssvIgnored.action")),
+            rule: Rule::when(text!("condition.ssvIgnored")),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::SsvAccounts,
+        },
+        AlertKind::SsvRegistry { reason } => Definition {
+            title: text!("alert.ssvRegistry.title"),
+            text: text!("alert.ssvRegistry.text", reason),
+            action: Some(text!("alert.ssvRegistry.action")),
+            rule: Rule::when(text!("condition.ssvRegistry")),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::Duties,
+        },
+        AlertKind::SsvLeftOut { validators } => Definition {
+            title: text!("alert.ssvLeftOut.title", n = validators),
+            text: text!("alert.ssvLeftOut.text"),
+            action: Some(text!("alert.ssvLeftOut.action")),
+            rule: Rule::when(text!("condition.ssvLeftOut")),
+            steps: Steps::Action,
+            waiting: Waiting::LeftOut,
+            recall: Recall::Duties,
+        },
+        AlertKind::SsvUnknown { reason } => Definition {
+            title: text!("alert.ssvUnknown.title"),
+            text: text!("alert.ssvUnknown.text", reason),
+            action: Some(text!("alert.ssvUnknown.action")),
+            rule: Rule::when(text!("condition.ssvUnknown")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Duties,
+        },
+        AlertKind::SsvUnread => Definition {
+            title: text!("alert.ssvUnread.title"),
+            text: text!("alert.ssvUnread.text"),
+            action: Some(text!("alert.ssvUnread.action")),
+            rule: Rule::when(text!("condition.ssvUnread")),
+            steps: Steps::Action,
+            waiting: Waiting::Unread,
+            recall: Recall::Settled,
+        },
+        AlertKind::UpdateUndone { version, reason } => Definition {
+            title: text!("alert.updateUndone.title", version),
+            text: text!("alert.updateUndone.text", reason),
+            action: Some(text!("alert.updateUndone.action")),
+            rule: Rule::when(text!("condition.updateUndone")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+    }
+}
+
+/// Effect of the next operator that goes offline.
+fn outlook(here: u8, needed: u8) -> String {
+    match here.saturating_sub(needed) {
+        0 => text!("alert.outlook.none"),
+        spare => text!("alert.outlook.spare", n = spare),
+    }
+}
+
+/// Name of an operator at the start of a sentence. A name that the operator chose stays as it is.
+fn subject(seat: u8, name: &str) -> String {
+    let is_number = name == text!("operator.number", number = seat);
+    if is_number { capitalized(name) } else { name.to_owned() }
+}
+
+/// Cost of missed duties. The same sentence follows an alert as the cost of waiting, and is shown only once.
+fn cost_of_misses() -> String {
+    text!("runbook.wait.misses")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_start_with_a_capital_letter_unless_an_operator_chose_the_name() {
+        let relay_only = |name: &str| AlertKind::RelayOnly { seat: 2, name: name.into() };
+        let offline =
+            |name: &str| AlertKind::OperatorOffline { seat: 2, name: name.into(), here: 3, needed: 3 };
+        for (kind, title) in [
+            (offline("operator 2"), "Operator 2 is offline"),
+            (relay_only("operator 2"), "Operator 2 is connected only through a relay"),
+            (offline("maya"), "maya is offline"),
+        ] {
+            assert_eq!(definition(&kind).title, title);
+        }
+        let failed = AlertKind::LeftOut { folder: "office".into(), reason: "its lock is damaged".into() };
+        assert!(definition(&failed).text.starts_with("Its lock is damaged."));
+    }
+}
