@@ -7,7 +7,7 @@ use clap::builder::{PathBufValueParser, StringValueParser, TypedValueParser};
 use clap::error::ErrorKind;
 use clap::{Arg, Command, Error};
 use hearth_home::resolve_path;
-use hearth_types::typed::{AddressError, PayeeAddress};
+use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 
 use crate::output;
 
@@ -27,9 +27,9 @@ pub(crate) fn path() -> impl TypedValueParser<Value = PathBuf> {
 }
 
 /// Parses an address that will receive money.
-pub(crate) fn payee(text: &str) -> Result<PayeeAddress, AddressError> {
-    let payee: PayeeAddress = text.parse()?;
-    payee.owned().map(|_| payee)
+pub(crate) fn payee(text: &str) -> Result<Prefixed<PayeeAddress>, AddressError> {
+    let payee: Prefixed<PayeeAddress> = text.parse()?;
+    payee.for_lookup().owned().map(|_| payee)
 }
 
 /// Parses a text that may begin with a hyphen, such as the number of a Telegram group. Needs

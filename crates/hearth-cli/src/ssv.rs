@@ -18,6 +18,7 @@ use hearth_ssv_owner::commands::{
     KeysharesFile, OperatorKeyFile, OperatorPrivateKey, Operators, Registration, TypedOperators, check_output,
     check_own_shares, parse_operators, read_keyshares,
 };
+use hearth_types::typed::Prefixed;
 use hearth_types::{OwnerAddress, OwnerNonce};
 
 use self::chain::ChainArguments;
@@ -96,7 +97,7 @@ pub(crate) struct SplitArguments {
     operators_from: Option<PathBuf>,
     /// Account that will register the validators.
     #[arg(long, value_name = "ADDRESS")]
-    owner_address: OwnerAddress,
+    owner_address: Prefixed<OwnerAddress>,
     /// Number of validators that this account has registered so far. Removed ones count. Default: as on the
     /// chain.
     ///
@@ -143,7 +144,7 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
 }
 
 fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
-    let SplitArguments { keys_dir, owner_address, output_file, handover, chain, .. } = arguments;
+    let SplitArguments { keys_dir, output_file, handover, chain, .. } = arguments;
     warn_after_sudo(output_file);
     check_output(output_file)?;
     let registration = registration(arguments)?;
@@ -162,11 +163,12 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
          2. Compare the file with the chain, immediately before you register it:\n     \
          hearth ssv check {file} --execution-client-rpc-endpoint URL\n  \
          3. Register the validators with hearth ssv register, or in the web app of SSV Network. Use this account:\n     \
-         {owner_address}\n     \
+         {owner}\n     \
          If it registers another validator first, this file is no longer valid. Then make a new one.\n\n\
          The operators keep their key shares. If you choose other operators later, enough of these can still\n\
          sign.",
         file = output::argument(output_file),
+        owner = registration.owner,
     ));
     handover.advise();
     Ok(ExitCode::SUCCESS)
@@ -174,12 +176,20 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
 
 /// Operators and nonce from the options, and the rest from the chain.
 fn registration(arguments: &SplitArguments) -> anyhow::Result<Registration> {
-    let SplitArguments { operators, operators_from, owner_address, owner_nonce, chain, .. } = arguments;
+    let SplitArguments { operators, operators_from, owner_address, owner_nonce, handover, chain, .. } =
+        arguments;
+    let owner = match owner_address.on_network(handover.network.as_deref()) {
+        Err(_) if handover.network.is_none() => {
+            anyhow::bail!("the owner's address has the prefix of a chain. To compare it, add --network NETWORK")
+        }
+        owner => owner?,
+    };
+
     let earlier = operators_from.as_deref().map(read_keyshares).transpose()?;
     let TypedOperators { complete: mut listed, numbers } = parse_operators(operators, chain.is_given())?;
     let mut nonce = owner_nonce.map(OwnerNonce::after);
     if nonce.is_none() || !numbers.is_empty() {
-        let (known, next) = chain.look_up(&numbers, owner_address)?;
+        let (known, next) = chain.look_up(&numbers, &owner)?;
         listed.extend(known);
         nonce = nonce.or(Some(next));
     }
@@ -187,7 +197,7 @@ fn registration(arguments: &SplitArguments) -> anyhow::Result<Registration> {
         Some(first) => first.operators().clone(),
         None => Operators::sorted(listed)?,
     };
-    Ok(Registration { operators, owner: *owner_address, first_nonce: nonce.unwrap_or(OwnerNonce::after(0)) })
+    Ok(Registration { operators, owner, first_nonce: nonce.unwrap_or(OwnerNonce::after(0)) })
 }
 
 fn check(arguments: &CheckArguments) -> anyhow::Result<ExitCode> {

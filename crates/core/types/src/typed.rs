@@ -5,9 +5,11 @@
 mod message;
 mod path;
 mod payee;
+mod prefix;
 mod text;
 
 pub use message::Message;
 pub use path::parse_path;
 pub use payee::{AddressError, PayeeAddress, checksum_address, lacks_checksum};
+pub use prefix::{Prefixed, without_prefix};
 pub use text::{bare, items, parse_socket};

@@ -8,7 +8,7 @@ use hearth_api::cluster::ClusterRequest;
 use hearth_api::commands::StatusRequest;
 use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientRequest};
 use hearth_api::view::{ClusterView, OperatorStatus};
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{PayeeAddress, Prefixed};
 
 use super::which::ClusterArguments;
 use super::{NodeArguments, agreed, asking, print_json};
@@ -20,7 +20,7 @@ use crate::output;
 pub(crate) struct Arguments {
     /// New fee recipient, exactly as the wallet shows it. Without it, the command shows the current one.
     #[arg(value_name = "ADDRESS", value_parser = payee)]
-    address: Option<PayeeAddress>,
+    address: Option<Prefixed<PayeeAddress>>,
     /// Withdraw your proposal. This works until enough operators have proposed the same address.
     #[arg(long, conflicts_with = "address")]
     withdraw: bool,
@@ -68,11 +68,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             }
             return Ok(ExitCode::SUCCESS);
         };
+        let address = address.on_network(facts.network.as_deref())?;
         if !arguments.node.json {
             output::line(format!(
                 "{} once {} of the {} operators propose that. Nodes that use builders then notify them, and request no blocks from \
                  them until they know it.",
-                change(&current, address),
+                change(&current, &address),
                 facts.needed,
                 facts.operators.len()
             ));

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use hearth_api::commands::ResumeRequest;
 use hearth_types::ExecutionAddress;
+use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 
 use super::which::ClusterArguments;
 use super::{NodeArguments, agreed, asking, print_json};
@@ -18,7 +19,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     which: ClusterArguments,
     /// For an operator of SSV Network: resume the validators of this account. Needed if those of several wait.
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", value_parser = account)]
     owner: Option<ExecutionAddress>,
     /// Do not ask for confirmation.
     #[arg(long)]
@@ -53,4 +54,24 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// The account only selects validators, so it needs no checksum.
+fn account(text: &str) -> Result<ExecutionAddress, AddressError> {
+    let typed = || text.parse::<Prefixed<PayeeAddress>>().map(|address| address.for_lookup().account());
+    text.parse::<ExecutionAddress>().or_else(|_| typed())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn owner_needs_no_checksum_and_may_have_a_prefix() {
+        let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+        for text in [address.to_lowercase(), address.replace('E', "e"), format!("eth:{address}")] {
+            assert_eq!(account(&text), Ok(address.parse().unwrap()), "{text}");
+        }
+        assert!(account("0x5aAe").is_err());
+    }
 }

@@ -34,7 +34,7 @@ pub(super) struct HandoverArguments {
     beacon_nodes: Vec<String>,
     /// Network of the validators: mainnet or hoodi.
     #[arg(long, value_parser = ["mainnet", "hoodi"])]
-    network: Option<String>,
+    pub(super) network: Option<String>,
     /// Slashing protection file (EIP-3076) of the program that ran the validators.
     ///
     /// Stop the program permanently before you export it. Validators that have no duties yet need no file.

@@ -11,7 +11,7 @@ use hearth_ssv_owner::commands::{
     NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, parse_server, read_servers,
     save_ceremony,
 };
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 use hearth_types::{Networks, OwnerAddress, OwnerNonce};
 
 use super::chain::ChainArguments;
@@ -40,7 +40,7 @@ pub(super) struct RegistrationArguments {
     operators_file: Option<PathBuf>,
     /// Account that will register the validators.
     #[arg(long, value_name = "ADDRESS")]
-    owner_address: OwnerAddress,
+    owner_address: Prefixed<OwnerAddress>,
     /// Number of validators that this account has registered so far. Removed ones count.
     ///
     /// SSV Network calls it the nonce. With a wrong one, the registration costs its fee, and the operators
@@ -49,7 +49,7 @@ pub(super) struct RegistrationArguments {
     owner_nonce: u64,
     /// Address that gets stake and rewards, exactly as your wallet shows it. A deposit fixes it forever.
     #[arg(long, value_name = "ADDRESS", value_parser = payee)]
-    withdrawal_address: PayeeAddress,
+    withdrawal_address: Prefixed<PayeeAddress>,
     /// Let the rewards compound (withdrawal credentials 0x02).
     #[arg(long)]
     compounding: bool,
@@ -78,15 +78,14 @@ impl RegistrationArguments {
 
     /// Compares the operators of the new key shares and the nonce with the chain, if there is an execution client.
     pub(super) fn check_terms(&self, operators: &Operators) -> anyhow::Result<()> {
-        let owner = self.owner_address;
+        let owner = self.owner()?;
         let first_nonce = OwnerNonce::after(self.owner_nonce);
         self.chain.check_terms(&Registration { operators: operators.clone(), owner, first_nonce }, &[])
     }
 
     /// Warns if key shares of these validators appear under another key, if there is an execution client.
     pub(super) fn warn_of_copies(&self, proofs: &[Proofs]) -> anyhow::Result<()> {
-        self.chain
-            .warn_of_copies(&Vec::from_iter(proofs.iter().filter_map(Proofs::validator)), self.owner_address)
+        self.chain.warn_of_copies(&Vec::from_iter(proofs.iter().filter_map(Proofs::validator)), self.owner()?)
     }
 
     /// Content that the operators sign for each of `count` validators.
@@ -94,13 +93,14 @@ impl RegistrationArguments {
         let networks = Networks::known();
         let network = networks.by_name(&self.network).context("the network is unknown")?;
         let deposit = NewDeposit {
-            withdrawal_address: self.withdrawal_address.owned()?,
+            withdrawal_address: self.withdrawal_address.on_chain(network.chain_id)?.owned()?,
             compounding: self.compounding,
             amount_eth: self.deposit_amount,
             network: network.fork_version,
         };
         let first = OwnerNonce::after(self.owner_nonce);
-        let terms = (0..count).map(|number| deposit.terms(self.owner_address, first.plus(number)));
+        let owner = self.owner()?;
+        let terms = (0..count).map(|number| deposit.terms(owner, first.plus(number)));
         Ok(terms.collect::<Result<_, _>>()?)
     }
 
@@ -122,13 +122,17 @@ impl RegistrationArguments {
              If it registers another validator first, the operators ignore this file. Then run: hearth ssv change",
             output::counted(validators.len(), "validator"),
             folder.display(),
-            self.owner_address,
+            self.owner()?,
         ));
         for one in finished {
             // The copies are for the operators alone.
             let _refused = connections.inform(one, clock::now()).await;
         }
         Ok(())
+    }
+
+    fn owner(&self) -> Result<OwnerAddress, AddressError> {
+        self.owner_address.on_network(Some(&self.network))
     }
 
     /// Nonce after this number of further validators.

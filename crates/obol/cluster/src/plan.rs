@@ -59,12 +59,16 @@ impl ClusterOptions {
         let named =
             [("withdrawal address", &self.withdrawal_addresses), ("fee recipient", &self.fee_recipients)];
         let has_zero =
-            |texts: &Vec<String>| texts.iter().any(|text| text.parse().is_ok_and(PayeeAddress::is_zero));
+            |texts: &Vec<String>| texts.iter().any(|text| self.payee(text).is_ok_and(PayeeAddress::is_zero));
         let warn = |(what, _)| {
             format!("the {what} is the zero address, which has no owner: all money sent there is lost")
         };
         let zero = named.into_iter().filter(|(_, texts)| has_zero(texts)).map(warn);
         real_money.map(str::to_owned).into_iter().chain(zero).collect()
+    }
+
+    fn payee(&self, text: &str) -> Result<PayeeAddress, AddressError> {
+        PayeeAddress::on_chain(text, self.network.chain_id)
     }
 
     /// Creates a plan with the current time. `registered_at_s` is the field of [`Plan`].
@@ -73,8 +77,8 @@ impl ClusterOptions {
         let written = |payee: Result<PayeeAddress, AddressError>, text: &String| {
             payee.map_or_else(|_| text.clone(), |payee| payee.to_string())
         };
-        let withdrawal = |text: &String| written(text.parse().and_then(PayeeAddress::checked), text);
-        let fee_recipient = |text: &String| written(text.parse(), text);
+        let withdrawal = |text: &String| written(self.payee(text).and_then(PayeeAddress::checked), text);
+        let fee_recipient = |text: &String| written(self.payee(text), text);
         let gwei = |eth: &u64| Gwei::new(eth.saturating_mul(GWEI_PER_ETH));
         Plan {
             name: self.name.clone(),

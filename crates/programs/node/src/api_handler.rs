@@ -670,15 +670,15 @@ impl Handler for ApiHandler {
             handles.obol_api.allow_withdrawal()?;
             return handles.peer_protocols.set_fee_recipient(None).await;
         }
-        let validators = self.cluster(ClusterRequest { cluster: request.cluster }).await?.validators;
-        let mut addresses = validators.iter().filter_map(|it| it.withdrawal_address.parse().ok());
+        let cluster = self.cluster(ClusterRequest { cluster: request.cluster }).await?;
+        let address = typed_fee_recipient(&request.fee_recipient, cluster.network.as_deref())?;
+        let mut addresses = cluster.validators.iter().filter_map(|it| it.withdrawal_address.parse().ok());
         if let Some(lido) = addresses
             .find_map(Lido::of_vault)
-            .filter(|it| !it.fee_recipient.eq_ignore_ascii_case(request.fee_recipient.trim()))
+            .filter(|it| !it.fee_recipient.eq_ignore_ascii_case(&address.to_string()))
         {
             return Err(UiError::value_refused(text!("lido.feeRecipient", address = lido.fee_recipient)));
         }
-        let address = typed_fee_recipient(&request.fee_recipient)?;
         let reply = handles.peer_protocols.set_fee_recipient(Some(address)).await?;
         handles.obol_api.propose_fee_recipient(address).await?;
         Ok(reply)

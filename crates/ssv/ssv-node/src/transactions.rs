@@ -12,8 +12,8 @@ use hearth_ssv::contract::{
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_owner::commands::ChainError;
 use hearth_text::text;
-use hearth_types::typed::checksum_address;
-use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, SsvNetwork};
+use hearth_types::typed::{PayeeAddress, checksum_address};
+use hearth_types::{ContractCall, ExecutionAddress, SsvNetwork};
 
 use crate::error::{OperatorError, refused};
 
@@ -47,7 +47,7 @@ pub(crate) async fn prepare(
     let contract = Contract { client, network };
     let (title, call) = match (change, number) {
         (OperatorChange::Register { owner, yearly_fee, is_public }, None) => {
-            let owner = account(owner)?;
+            let owner = account(owner, network.chain_id)?;
             let fee = contract.fee(yearly_fee.get()).await?;
             if *is_public && fee == 0 {
                 return Err(refused(text!("ssvOperator.change.publicForNothing")));
@@ -98,7 +98,7 @@ impl Contract {
         let accounts;
         let (title, action) = match change {
             OperatorChange::Admit { account: text } | OperatorChange::Dismiss { account: text } => {
-                accounts = [account(text)?];
+                accounts = [account(text, self.network.chain_id)?];
                 let account = checksum_address(&accounts[0]);
                 match change {
                     OperatorChange::Admit { .. } => {
@@ -167,8 +167,8 @@ impl Contract {
     }
 }
 
-fn account(text: &str) -> Result<ExecutionAddress, OperatorError> {
-    text.parse::<OwnerAddress>().map(|owner| *owner.account()).map_err(refused)
+fn account(text: &str, chain_id: u64) -> Result<ExecutionAddress, OperatorError> {
+    PayeeAddress::on_chain(text, chain_id).and_then(PayeeAddress::owned).map_err(refused)
 }
 
 fn shown(fee: u128) -> String {

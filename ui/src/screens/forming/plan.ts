@@ -39,8 +39,11 @@ export function mayInvite(text: string): boolean {
   return whole.includes(INVITATION) || /https:\/\/.*#\d+\./.test(whole);
 }
 
-/** Address in a pasted text; `null` for none or several. The node validates it. */
+/** Labels that people write before an address. Any other word there may name a chain. */
+const LABEL = /^(?:[a-z-]*address|account|owner|wallet|withdrawal):/i;
+
+/** Address in a pasted text, with the prefix of its chain; `null` for none or several. The node validates both. */
 export function addressIn(text: string): string | null {
-  const found = text.match(/(?<![0-9a-z])0x[0-9a-f]{40}(?![0-9a-z])/gi) ?? [];
-  return found.length === 1 ? (found[0] ?? null) : null;
+  const found = text.match(/(?<![0-9a-z])(?:[0-9a-z-]{1,32}:)?0x[0-9a-f]{40}(?![0-9a-z])/gi) ?? [];
+  return found.length === 1 ? (found[0]?.replace(LABEL, "") ?? null) : null;
 }

@@ -27,6 +27,12 @@ pub enum AddressError {
          address from the wallet again"
     )]
     Checksum(String),
+    /// The prefix names this chain, and the address is needed on another one.
+    #[error(
+        "the prefix shows that this address is on another chain: {0}. A Safe exists only on its own chain, so \
+         do not just delete the prefix: the money could be lost. Enter an address of this network"
+    )]
+    OtherChain(String),
     /// The zero address, which has no owner.
     #[error(
         "this is the zero address. It has no owner, so money sent there is lost. Enter the address of a wallet"
@@ -38,6 +44,8 @@ impl FromStr for PayeeAddress {
     type Err = AddressError;
 
     /// Parses an address. Mixed case must match the checksum. A single case has no checksum.
+    ///
+    /// Rejects the prefix of a chain. Typed addresses need [`Self::on_chain`].
     fn from_str(text: &str) -> Result<Self, AddressError> {
         let text = bare(text);
         let form = || AddressError::Form(text.chars().take(64).collect());

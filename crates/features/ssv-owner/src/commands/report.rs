@@ -10,7 +10,7 @@ use hearth_ssv::contract::{
 };
 use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey};
 use hearth_text::text;
-use hearth_types::typed::{AddressError, bare};
+use hearth_types::typed::{AddressError, Prefixed, bare};
 use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
@@ -52,7 +52,7 @@ impl FromStr for Subject {
         let digits = digits.strip_prefix("0x").unwrap_or(&digits);
         match format!("0x{digits}").parse::<ValidatorPubkey>() {
             Ok(validator) => Ok(Self::Validator(validator)),
-            Err(_) => text.parse::<OwnerAddress>().map(Self::Owner),
+            Err(_) => text.parse().map(Prefixed::for_lookup).map(Self::Owner),
         }
     }
 }

@@ -13,7 +13,7 @@ use hearth_runtime::{absolute, sentence};
 use hearth_ssv::OperatorId;
 use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};
 use hearth_text::text;
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{PayeeAddress, without_prefix};
 use hearth_types::{Networks, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::failure::Failure;
@@ -113,7 +113,7 @@ impl Worker {
 
     /// Operators, owner and nonce. The chain has what the owner did not enter.
     fn registration(&self, terms: &SsvTerms) -> Result<Registration, Failure> {
-        let owner: OwnerAddress = terms.owner.parse()?;
+        let owner: OwnerAddress = without_prefix(&terms.owner, self.network.chain_id)?.parse()?;
         let client = self.client()?;
         let typed = parse_operators(&terms.operators, client.is_some())?;
         let mut operators = typed.complete;
@@ -137,7 +137,8 @@ impl Worker {
 
     fn deposit(&self, ceremony: &SsvCeremony) -> Result<NewDeposit, Failure> {
         let SsvCeremony { withdrawal_address, compounding, amount_eth, .. } = ceremony;
-        let withdrawal_address = withdrawal_address.parse::<PayeeAddress>()?.checked()?.owned()?;
+        let withdrawal_address =
+            PayeeAddress::on_chain(withdrawal_address, self.network.chain_id)?.checked()?.owned()?;
         let networks = Networks::known();
         let network = networks.by_name(self.network.name);
         let network = network.ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))?.fork_version;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::error::UiError;
 use hearth_types::ExecutionAddress;
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 use tokio::time::timeout;
 
 use super::{Host, StakeService};
@@ -21,13 +21,14 @@ impl<H: Host> StakeService<H> {
     ///
     /// Errors: it is no address.
     pub async fn address(&self, request: StakeAddressRequest) -> Result<StakeAddressReply, UiError> {
-        let address = request.address.parse().and_then(PayeeAddress::owned);
-        let address = address.map_err(|error| UiError::value_refused(format!("{error}.")))?;
+        let refused = |error: AddressError| UiError::value_refused(format!("{error}."));
+        let typed: Prefixed<PayeeAddress> = request.address.parse().map_err(refused)?;
         let chain_id = match request.network {
             Some(name) => self.id_of(&name),
             None => self.chain_id(self.host.clusters().await.first()),
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
+        let address = typed.on_chain(chain_id).and_then(PayeeAddress::owned).map_err(refused)?;
         let known = Controller::by_address(address, chain_id).await;
         let url = self.host.execution_client();
         let gap = if url.is_some() { Gap::Answer } else { Gap::Client };

@@ -5,6 +5,7 @@ use hearth_api::split::OpenKeystoresReply;
 use hearth_beacon::ValidatorName;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
+use hearth_types::typed::without_prefix;
 
 use super::{Host, StakeService};
 use crate::read::{Wanted, of_each, of_first};
@@ -52,6 +53,7 @@ impl<H: Host> StakeService<H> {
             return Err(UiError::value_refused(text!("split.unchecked", reason)));
         }
         let is_followed = self.chain_id(None).is_none_or(|own| Some(own) == self.id_of(network));
+        let address = self.id_of(network).and_then(|id| without_prefix(address, id).ok()).unwrap_or(address);
         match withdrawal_address {
             Some(found) if is_followed && found.eq_ignore_ascii_case(address.trim()) => Ok(()),
             _ => Err(UiError::value_refused(text!("split.otherPlan"))),

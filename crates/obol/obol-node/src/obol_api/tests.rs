@@ -223,7 +223,7 @@ async fn fee_recipient_changes_once_enough_operators_signed_it() {
         assert_eq!(paid(position), None);
         operators
             .api(position)
-            .propose_fee_recipient(crate::peer_protocols::typed_fee_recipient(OTHER).unwrap())
+            .propose_fee_recipient(crate::peer_protocols::typed_fee_recipient(OTHER, None).unwrap())
             .await
             .unwrap();
     }
@@ -268,7 +268,7 @@ async fn nothing_is_sent_while_the_service_is_off() {
     let refused = api.sign_deposits(SignDepositsRequest::default()).await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::NotReady);
     assert_eq!(api.fetch_deposits().await.unwrap_err(), refused);
-    api.propose_fee_recipient(crate::peer_protocols::typed_fee_recipient(OTHER).unwrap()).await.unwrap();
+    api.propose_fee_recipient(crate::peer_protocols::typed_fee_recipient(OTHER, None).unwrap()).await.unwrap();
     assert!(api.fetch_fee_recipients().await.unwrap());
 }
 

@@ -19,7 +19,7 @@ use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::Reply;
 use hearth_runtime::{StoredFile, not_stored, sentence};
 use hearth_text::text;
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{PayeeAddress, Prefixed};
 use hearth_types::{Approved, ExecutionAddress, OperatorIndex, UnixMillis};
 use tokio::sync::oneshot;
 
@@ -37,9 +37,10 @@ pub(crate) enum FeeRecipientEvent {
     Stored(io::Result<(Option<ExecutionAddress>, UnixMillis)>, ProposalReply),
 }
 
-/// Address that the owner has typed.
-pub fn typed_fee_recipient(text: &str) -> Result<Approved<ExecutionAddress>, UiError> {
-    let address = text.parse::<PayeeAddress>().and_then(PayeeAddress::owned);
+/// Address that the owner has typed. `network`: that of the cluster, if it is public.
+pub fn typed_fee_recipient(text: &str, network: Option<&str>) -> Result<Approved<ExecutionAddress>, UiError> {
+    let typed = text.parse::<Prefixed<PayeeAddress>>();
+    let address = typed.and_then(|typed| typed.on_network(network)).and_then(PayeeAddress::owned);
     address.map(Approved::stated).map_err(|error| UiError::value_refused(sentence(&error.to_string())))
 }
 
@@ -463,7 +464,7 @@ mod tests {
         for (wrong, reason) in
             [(good.replace("BeAed", "BeAeb"), "checksum"), (zero, "lost"), ("maya.eth".into(), "hex")]
         {
-            let refused = typed_fee_recipient(&wrong).unwrap_err();
+            let refused = typed_fee_recipient(&wrong, None).unwrap_err();
             assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
             assert!(refused.remedy.contains(reason), "{wrong}: {}", refused.remedy);
         }
@@ -477,7 +478,7 @@ mod tests {
                 }
             };
             let (_unanswered, taken) =
-                tokio::join!(handle.set_fee_recipient(Some(typed_fee_recipient(form).unwrap())), taken);
+                tokio::join!(handle.set_fee_recipient(Some(typed_fee_recipient(form, None).unwrap())), taken);
             assert_eq!(taken, Some(good.to_lowercase()), "{form:?}");
         }
     }

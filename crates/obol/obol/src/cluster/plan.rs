@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 pub use hearth_types::typed::AddressError;
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{PayeeAddress, without_prefix};
 use hearth_types::{ExecutionAddress, Gwei, Network, Quorum, Threshold, ThresholdOutOfRange, UnixMillis};
 use rand::CryptoRng;
 use thiserror::Error;
@@ -328,9 +328,19 @@ pub(crate) fn new_addresses(
 ) -> Result<Vec<Addresses>, PlanError> {
     let withdrawals = one_each("withdrawal addresses", withdrawal_addresses, validators)?;
     let fee_recipients = one_each("fee recipients", fee_recipients, validators)?;
-    let pairs = withdrawals.into_iter().zip(fee_recipients);
-    let pairs: Vec<Addresses> =
-        pairs.map(|(withdrawal, fee_recipient)| Addresses { fee_recipient, withdrawal }).collect();
+
+    let plain = |what, text: &str| {
+        without_prefix(text, network.chain_id)
+            .map(str::to_owned)
+            .map_err(|error| PlanError::Address { what, error })
+    };
+    let mut pairs = Vec::new();
+    for (withdrawal, fee_recipient) in withdrawals.iter().zip(&fee_recipients) {
+        let withdrawal = plain("withdrawal address", withdrawal)?;
+        let fee_recipient = plain("fee recipient", fee_recipient)?;
+        pairs.push(Addresses { fee_recipient, withdrawal });
+    }
+
     for addresses in &pairs {
         check_addresses(addresses, network)?;
         check_fee_recipient(&addresses.fee_recipient, network)?;

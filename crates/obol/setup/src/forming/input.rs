@@ -14,7 +14,7 @@ use hearth_obol::cluster::payee_on;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};
 use hearth_settings::Settings;
 use hearth_text::text;
-use hearth_types::typed::{AddressError, PayeeAddress, bare};
+use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
 use hearth_types::{Networks, is_public_address};
 
 use super::reach::KeptPort;
@@ -44,7 +44,7 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
     }
     let usual = (u16::from(request.operators) * 2).div_ceil(3);
     let threshold = request.threshold.unwrap_or(u8::try_from(usual).unwrap_or(u8::MAX));
-    let payee = |text: &str| payee_on(text, network.holds_real_money());
+    let payee = |text: &str| payee_on(without_prefix(text, network.chain_id)?, network.holds_real_money());
     let bytes = |payee: Result<PayeeAddress, AddressError>| payee.map(|payee| *payee.account().as_bytes());
     let withdrawal = payee(&request.withdrawal_address).and_then(PayeeAddress::checked);
     let withdrawal =

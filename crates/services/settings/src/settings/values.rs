@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
 use hearth_api::secret::Secret;
-use hearth_types::typed::{bare, items};
+use hearth_types::typed::{AddressError, Prefixed, bare, items};
 use hearth_types::{OwnerAddress, ValidatorPubkey};
 use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};
 use toml::de::DeTable;
@@ -76,8 +76,13 @@ pub(super) fn labels<'de, D: Deserializer<'de>>(
 /// Reads accounts in SSV Network.
 pub(super) fn owners<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeSet<OwnerAddress>, D::Error> {
     let List(texts) = List::deserialize(from)?;
-    let wrong = |_| Error::custom("an account is 0x and 40 hex digits. Copy it from the wallet");
-    let read = texts.iter().map(|text| text.parse::<OwnerAddress>().map_err(wrong));
+    let wrong = |error| match error {
+        AddressError::OtherChain(_) => Error::custom(error),
+        _ => Error::custom("an account is 0x and 40 hex digits. Copy it from the wallet"),
+    };
+    let read = texts
+        .iter()
+        .map(|text| text.parse::<Prefixed<OwnerAddress>>().map(Prefixed::for_lookup).map_err(wrong));
     let owners: BTreeSet<OwnerAddress> = read.collect::<Result<_, D::Error>>()?;
     if owners.len() > MAX_OWNERS {
         return Err(Error::custom(format!("the node watches at most {MAX_OWNERS} accounts")));

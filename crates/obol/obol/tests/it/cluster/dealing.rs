@@ -156,6 +156,7 @@ fn impossible_or_unsafe_options_are_rejected() {
     };
     assert!(matches!(withdrawal(&ADDRESS.to_lowercase(), "hoodi"), AddressError::Checksum { .. }));
     assert!(matches!(withdrawal(&ADDRESS.replace('E', "e"), "hoodi"), AddressError::Checksum { .. }));
+    assert_eq!(withdrawal(&format!("eth:{ADDRESS}"), "hoodi"), AddressError::OtherChain("mainnet".into()));
     assert!(matches!(withdrawal("", "hoodi"), AddressError::Form(_)));
     assert!(matches!(withdrawal(&ADDRESS[2..], "hoodi"), AddressError::Form(_)));
     assert_eq!(withdrawal("0x0000000000000000000000000000000000000000", "mainnet"), AddressError::Zero);
@@ -174,6 +175,8 @@ fn impossible_or_unsafe_options_are_rejected() {
     let zero = "0x0000000000000000000000000000000000000000";
     assert_eq!(fees(&ADDRESS.to_lowercase(), "mainnet"), None, "without a checksum");
     assert!(matches!(fees(&ADDRESS.replace('E', "e"), "hoodi"), Some(AddressError::Checksum(_))));
+    assert_eq!(fees(&format!("hoe:{ADDRESS}"), "hoodi"), None);
+    assert_eq!(fees(&format!("arb1:{ADDRESS}"), "hoodi"), Some(AddressError::OtherChain("arb1".into())));
     assert_eq!((fees(zero, "mainnet"), fees(zero, "hoodi")), (Some(AddressError::Zero), None));
 
     let mut duplicate_keys = node_keys(3);

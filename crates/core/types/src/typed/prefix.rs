@@ -1,0 +1,142 @@
+//! Addresses with the short name of a chain before them, as Safe's app copies them: `eth:0x…`.
+//!
+//! A contract such as a Safe exists on that chain only. On another one, its address may have no owner.
+//!
+//! Source: ERC-3770.
+
+use std::str::FromStr;
+
+use super::payee::{AddressError, PayeeAddress};
+use super::text::bare;
+use crate::Network;
+
+/// Short names of the public networks. Source: `shortName` in ethereum-lists/chains.
+const SHORT_NAMES: [(&str, &str); 6] = [
+    ("eth", "mainnet"),
+    ("hoe", "hoodi"),
+    ("sep", "sepolia"),
+    ("gno", "gnosis"),
+    ("chi", "chiado"),
+    ("gor", "goerli"),
+];
+
+/// Typed address whose prefix, if it has one, was not yet compared with a network.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Prefixed<T> {
+    /// Name of the network of the prefix.
+    network: Option<&'static str>,
+    address: T,
+}
+
+impl<T: FromStr<Err = AddressError>> FromStr for Prefixed<T> {
+    type Err = AddressError;
+
+    fn from_str(text: &str) -> Result<Self, AddressError> {
+        let Prefixed { network, address } = split(text)?;
+        Ok(Self { network, address: address.parse()? })
+    }
+}
+
+impl<T> Prefixed<T> {
+    /// The address, unless its prefix names another chain.
+    pub fn on_chain(self, chain_id: u64) -> Result<T, AddressError> {
+        let network = Network::public().find(|network| network.chain_id == chain_id);
+        self.on_network(network.as_ref().map(|network| network.name.as_str()))
+    }
+
+    /// The address, unless its prefix names another network. No prefix matches `None`, a private or unknown one.
+    pub fn on_network(self, name: Option<&str>) -> Result<T, AddressError> {
+        match self.network {
+            Some(own) if Some(own) != name => Err(AddressError::OtherChain(own.to_owned())),
+            _ => Ok(self.address),
+        }
+    }
+
+    /// The address with any prefix. Only for showing or finding an account, never for giving it money or rights.
+    pub fn for_lookup(self) -> T {
+        self.address
+    }
+}
+
+impl PayeeAddress {
+    /// Parses an address that a person entered for this chain, with or without its prefix.
+    pub fn on_chain(text: &str, chain_id: u64) -> Result<Self, AddressError> {
+        without_prefix(text, chain_id)?.parse()
+    }
+}
+
+/// Text of an address that a person entered for this chain. Only its prefix is checked.
+pub fn without_prefix(text: &str, chain_id: u64) -> Result<&str, AddressError> {
+    split(text)?.on_chain(chain_id)
+}
+
+fn split(text: &str) -> Result<Prefixed<&str>, AddressError> {
+    let is_name = |name: &str| {
+        (1..=32).contains(&name.len()) && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+    };
+    let parts = bare(text).split_once(':').filter(|(name, rest)| is_name(name) && rest.starts_with('0'));
+    let Some((prefix, address)) = parts else { return Ok(Prefixed { network: None, address: text }) };
+
+    let prefix = prefix.to_ascii_lowercase();
+    // The scheme in the QR code of a wallet names no chain (ERC-681).
+    if prefix == "ethereum" {
+        return Ok(Prefixed { network: None, address });
+    }
+
+    let known = SHORT_NAMES.into_iter().find(|(short, name)| prefix == *short || prefix == *name);
+    let (_, network) = known.ok_or(AddressError::OtherChain(prefix))?;
+    Ok(Prefixed { network: Some(network), address })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+
+    #[test]
+    fn prefix_must_name_the_chain_of_the_address() {
+        for (prefix, chain_id, other) in [
+            ("", 1, None),
+            ("", 1337, None),
+            ("eth:", 1, None),
+            (" Eth:", 1, None),
+            ("sep:", 11_155_111, None),
+            ("hoe:", 560_048, None),
+            ("hoodi:", 560_048, None),
+            ("gno:", 100, None),
+            ("ethereum:", 100, None),
+            ("eth:", 100, Some("mainnet")),
+            ("eth:", 1337, Some("mainnet")),
+            ("sep:", 1, Some("sepolia")),
+            ("arb1:", 1, Some("arb1")),
+            ("arb-nova:", 1, Some("arb-nova")),
+        ] {
+            let text = format!("{prefix}{ADDRESS}");
+            let expected = other.map_or(ADDRESS.parse(), |name| Err(AddressError::OtherChain(name.into())));
+            assert_eq!(PayeeAddress::on_chain(&text, chain_id), expected, "{text} on {chain_id}");
+
+            let later = text.parse::<Prefixed<PayeeAddress>>().and_then(|typed| typed.on_chain(chain_id));
+            assert_eq!(later, expected, "{text} on {chain_id}");
+        }
+    }
+
+    #[test]
+    fn prefix_excuses_no_other_mistake() {
+        let mistyped = ADDRESS.replace('3', "4");
+        for text in [
+            format!("eth:{mistyped}"),
+            format!("eth:arb1:{ADDRESS}"),
+            format!(":{ADDRESS}"),
+            format!("ethereum:{ADDRESS}@42161"),
+        ] {
+            assert!(PayeeAddress::on_chain(&text, 1).is_err(), "{text}");
+        }
+        assert!(format!("eth:{ADDRESS}").parse::<PayeeAddress>().is_err(), "no chain was compared");
+    }
+
+    #[test]
+    fn each_public_network_has_a_short_name() {
+        assert!(Network::public().map(|network| network.name).eq(SHORT_NAMES.map(|(_, name)| name)));
+    }
+}
