@@ -193,7 +193,7 @@ fn split(
     let mut progress = |done, total| send(reports, &Report::Progress(done, total)).is_ok();
     let opened = read_keys_with(password.as_ref(), keystores, KeyOrder::Any, &mut progress);
     let opened = opened.map_err(|error| match error {
-        KeysError::NoPassword { .. } | KeysError::None(_) => SplitterError::Missing(error.to_string()),
+        KeysError::NoPassword { .. } | KeysError::None { .. } => SplitterError::Missing(error.to_string()),
         _ => SplitterError::Keystores(error.to_string()),
     })?;
     let facts = OpenedKeystores { validators: opened.validators(), left_out: opened.left_out };

@@ -1,23 +1,24 @@
 //! Reads keystores of existing validators, to split their keys.
 
+mod client_settings;
+mod distinct;
 mod encrypted;
 mod found;
 mod passwords;
 mod places;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use hearth_api::secret::Secret;
-use hearth_crypto::{PublicKey, SecretKey};
+use hearth_crypto::SecretKey;
 use hearth_signer::keystore::KeystoreError;
 use hearth_types::ValidatorPubkey;
 use rayon::prelude::*;
 use thiserror::Error;
 
-use encrypted::Encrypted;
-use found::{File, Found};
+use distinct::{Opened, distinct_keys, stated_twice};
+use found::{Found, KeyFile};
 use passwords::Passwords;
 pub(crate) use places::export_needed_for;
 pub use places::{history_near, keystore_places};
@@ -39,8 +40,21 @@ pub enum KeysError {
         source: std::io::Error,
     },
     /// There is no keystore.
-    #[error("{} contains no keystore (a .json file, with its password in a .txt file next to it)", .0.display())]
-    None(PathBuf),
+    #[error("{} contains no keystore (a .json file, with its password in a .txt file next to it){reasons}", folder.display())]
+    None {
+        /// The folder.
+        folder: PathBuf,
+        /// Files that were not used, with the reasons.
+        reasons: String,
+    },
+    /// Two numbered keystores have one key, which would get two addresses.
+    #[error("{} and {} contain the same key. Remove one and its address, and number the rest again", first.display(), second.display())]
+    SameKey {
+        /// The keystore with the lower number.
+        first: PathBuf,
+        /// The other one.
+        second: PathBuf,
+    },
     /// There are too many files.
     #[error("{} contains more than {MAX_FILES} files. Choose the folder with the keystores", .0.display())]
     TooMany(PathBuf),
@@ -73,7 +87,7 @@ pub enum KeysError {
         folder: PathBuf,
         /// The keystore.
         path: PathBuf,
-        /// Text files that contain no valid password.
+        /// Password files that are missing or invalid, with the reasons.
         unread: String,
     },
 }
@@ -100,15 +114,15 @@ pub struct ExistingKeys {
 impl ExistingKeys {
     /// Public keys of the validators, in the same order.
     pub fn validators(&self) -> Vec<ValidatorPubkey> {
-        self.keys.iter().map(|key| ValidatorPubkey::new(key.public_key().to_bytes())).collect()
+        self.keys.iter().map(validator_of).collect()
     }
 }
 
 /// Opens keystores. Tries the password that a validator client would take first, then all others in the
 /// folder. Uses all cores.
 ///
-/// Accepts names in any letter case, links, and an added extension (`.json.txt`). Copies by other programs are
-/// skipped if their key is already known.
+/// Accepts names in any letter case, links, and an added extension (`.json.txt`). A key in several files
+/// counts once.
 ///
 /// `progress` receives the opened keystores and their total, and returns `false` to stop.
 /// Source: obol-cluster.md 7, "Split existing keys".
@@ -128,54 +142,47 @@ pub fn read_keys_with(
     progress: &mut (dyn FnMut(u64, u64) -> bool + Send),
 ) -> Result<ExistingKeys, KeysError> {
     let mut found = Found::in_folder(folder, order)?;
-    let passwords = Passwords::read(&found.files, typed, &mut found.left_out);
+    let passwords = Passwords::read(&found, typed);
     let keystores = match order {
         KeyOrder::Any => found.any()?,
         KeyOrder::Numbered => found.numbered(folder)?,
     };
-    if keystores.is_empty() {
-        return Err(KeysError::None(folder.to_owned()));
-    }
+
+    let repeated = stated_twice(&keystores);
     let total = keystores.len() as u64;
     let heard = Mutex::new((0, progress));
-    let open_one = |(file, keystore): &(File, Encrypted)| {
-        let key = match passwords.open(folder, &file.path, keystore) {
-            Err(_) if file.is_copy => None,
-            opened => Some(opened?),
+    let open_one = |KeyFile { file, content, stated }: &KeyFile| {
+        let may_stay_closed = file.is_copy || stated.is_some_and(|validator| repeated.contains(&validator));
+        let opened = match passwords.open(folder, &file.path, content) {
+            Err(error) if !may_stay_closed => return Err(error),
+            opened => opened,
         };
+
         let mut heard = heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.0 += 1;
         let done = heard.0;
-        if (heard.1)(done, total) { Ok(key) } else { Err(KeysError::Interrupted) }
+        if (heard.1)(done, total) { Ok(opened) } else { Err(KeysError::Interrupted) }
     };
-    let opened: Vec<Option<Vec<SecretKey>>> = keystores.par_iter().map(open_one).collect::<Result<_, _>>()?;
-    // A wallet is made from keystores, which may lie next to it.
-    let repeats =
-        |(file, keystore): &(File, Encrypted)| file.is_copy || matches!(keystore, Encrypted::Wallet(_));
-    let own = keystores.iter().zip(&opened).filter(|(one, _)| !repeats(one)).flat_map(|(_, keys)| keys);
-    let mut known: BTreeSet<PublicKey> = own.flatten().map(SecretKey::public_key).collect();
-    let mut keys = Vec::with_capacity(opened.len());
-    for (one @ (file, _), opened) in keystores.iter().zip(opened) {
-        match opened {
-            Some(mut new) => {
-                new.retain(|key| !repeats(one) || known.insert(key.public_key()));
-                if file.is_copy && new.is_empty() {
-                    found
-                        .left_out
-                        .push(format!("{} is a copy of a key that is there already", file.path.display()));
-                }
-                keys.extend(new);
-            }
-            None => found.left_out.push(format!(
-                "{} looks like a copy of another keystore, and no password in the folder opens it",
-                file.path.display()
-            )),
-        }
-    }
+    let opened: Vec<Opened> = keystores.par_iter().map(open_one).collect::<Result<_, _>>()?;
+
+    let keys = distinct_keys(&keystores, opened, order, &mut found.left_out)?;
     if keys.is_empty() {
-        return Err(KeysError::None(folder.to_owned()));
+        return Err(KeysError::None { folder: folder.to_owned(), reasons: appended(&found.left_out) });
     }
     Ok(ExistingKeys { keys, left_out: found.left_out })
+}
+
+fn validator_of(key: &SecretKey) -> ValidatorPubkey {
+    ValidatorPubkey::new(key.public_key().to_bytes())
+}
+
+/// Reasons for the end of an error. Those that would not fit on a screen are counted.
+fn appended(reasons: &[String]) -> String {
+    const SHOWN: usize = 20;
+
+    let shown = reasons.iter().take(SHOWN).map(|reason| format!("; {reason}"));
+    let rest = (reasons.len() > SHOWN).then(|| format!("; and {} more", reasons.len() - SHOWN));
+    shown.chain(rest).collect()
 }
 
 #[cfg(test)]

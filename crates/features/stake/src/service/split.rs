@@ -49,8 +49,8 @@ impl<H: Host> StakeService<H> {
         let (reply, finality) = futures::join!(self.splittable(keys.to_vec(), None), self.check_finality(keys));
         finality?;
         let OpenKeystoresReply { withdrawal_address, left_out, .. } = reply;
-        if let Some(reason) = left_out.first() {
-            return Err(UiError::value_refused(text!("split.unchecked", reason)));
+        if !left_out.is_empty() {
+            return Err(UiError::value_refused(text!("split.unchecked", reason = left_out.join(" "))));
         }
         let is_followed = self.chain_id(None).is_none_or(|own| Some(own) == self.id_of(network));
         let address = self.id_of(network).and_then(|id| without_prefix(address, id).ok()).unwrap_or(address);

@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::{Sorted, names, read_json};
 use hearth_signer::keystore::KeystoreError;
+use hearth_types::ValidatorPubkey;
 use serde::de::IgnoredAny;
 
+use super::client_settings::ClientSettings;
 use super::encrypted::Encrypted;
 use super::{KeyOrder, KeysError, LARGEST_FILE, MAX_FILES};
 
@@ -18,6 +20,7 @@ const DEPTH: usize = 8;
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) files: Vec<File>,
+    pub(super) settings: ClientSettings,
     pub(super) left_out: Vec<String>,
 }
 
@@ -26,6 +29,19 @@ pub(super) struct File {
     pub(super) path: PathBuf,
     /// Whether the name marks it as a copy of another file in the folder.
     pub(super) is_copy: bool,
+}
+
+/// Keystore or wallet, not yet opened.
+pub(super) struct KeyFile {
+    pub(super) file: File,
+    pub(super) content: Encrypted,
+    /// Public key that the file states outside its encryption.
+    pub(super) stated: Option<ValidatorPubkey>,
+}
+
+fn stated_validator(json: &[u8]) -> Option<ValidatorPubkey> {
+    let keystore: serde_json::Value = serde_json::from_slice(json).ok()?;
+    format!("0x{}", keystore.get("pubkey")?.as_str()?.trim_start_matches("0x")).parse().ok()
 }
 
 /// Last part of a path, normalized.
@@ -38,6 +54,14 @@ impl File {
         name_of(&self.path).ends_with(".json")
     }
 
+    pub(super) fn is_yaml(&self) -> bool {
+        self.has_ending(&["yml", "yaml"])
+    }
+
+    fn has_ending(&self, endings: &[&str]) -> bool {
+        self.path.extension().is_some_and(|own| endings.iter().any(|ending| own.eq_ignore_ascii_case(ending)))
+    }
+
     fn is_named_keystore(&self) -> bool {
         name_of(&self.path).contains("keystore")
     }
@@ -46,11 +70,11 @@ impl File {
         self.path.parent().map(name_of).unwrap_or_default()
     }
 
-    /// Whether it is a text file, or has no ending and is named like a password or lies in a folder that is.
-    pub(super) fn is_password(&self) -> bool {
+    /// Whether it has the ending of a password file, or has none and is named like one or lies in a folder that is.
+    fn is_named_password(&self) -> bool {
         let is_named = |name: &String| name.contains("password") || name.contains("secret");
         let name = name_of(&self.path);
-        self.path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("txt"))
+        self.has_ending(&["txt", "password", "pass", "pwd"])
             || (!name.contains('.') && (is_named(&name) || is_named(&self.folder())))
     }
 
@@ -66,11 +90,12 @@ impl File {
         (name == "withdrawal-keystore.json").then_some("is a withdrawal key, not the key of a validator")
     }
 
-    fn parse(&self) -> Result<Encrypted, KeysError> {
+    fn parse(&self) -> Result<KeyFile, KeysError> {
         let unreadable = |source| KeysError::Unreadable { path: self.path.clone(), source };
         let json = read_json(&self.path, LARGEST_FILE).map_err(|error| unreadable(error.into()))?;
         let damaged = |source: KeystoreError| KeysError::Keystore { path: self.path.clone(), source };
-        Encrypted::parse(&name_of(&self.path), &json).map_err(damaged)
+        let content = Encrypted::parse(&name_of(&self.path), &json).map_err(damaged)?;
+        Ok(KeyFile { file: self.clone(), content, stated: stated_validator(&json) })
     }
 
     /// Whether it is JSON without encrypted content, such as deposit data or a lock, or too large for a keystore.
@@ -93,7 +118,12 @@ impl Found {
             return Err(KeysError::TooMany(folder.to_owned()));
         }
         found.files.sort();
+        found.settings = ClientSettings::read(&found.files, &mut found.left_out);
         Ok(found)
+    }
+
+    pub(super) fn is_password(&self, file: &File) -> bool {
+        file.is_named_password() || self.settings.password_files.contains_key(&file.path)
     }
 
     /// Collects files. `in_copy`: the folder itself is a copy.
@@ -146,19 +176,21 @@ impl Found {
         Ok(())
     }
 
-    pub(super) fn any(&mut self) -> Result<Vec<(File, Encrypted)>, KeysError> {
+    pub(super) fn any(&mut self) -> Result<Vec<KeyFile>, KeysError> {
         let mut keystores = Vec::new();
         for file in &self.files {
             if let Some(purpose) = file.other_purpose() {
                 self.left_out.push(format!("{} {purpose}", file.path.display()));
                 continue;
             }
-            if !file.is_json() && !file.is_named_keystore() {
+            let is_listed = self.settings.keystores.contains(&file.path);
+            if !is_listed && !file.is_json() && !file.is_named_keystore() {
                 continue;
             }
             match file.parse() {
-                Ok(keystore) => keystores.push((file.clone(), keystore)),
-                Err(_) if !file.is_json() && file.is_password() => {}
+                Ok(keystore) => keystores.push(keystore),
+                Err(error) if is_listed && !file.is_copy => return Err(error),
+                Err(_) if !file.is_json() && (self.is_password(file) || file.is_yaml()) => {}
                 // A file named like a keystore must be valid. A skipped validator would stop attesting.
                 Err(error) if file.is_named_keystore() && file.is_json() && !file.is_copy => return Err(error),
                 Err(_) if !file.is_named_keystore() && file.is_other_json() => {}
@@ -168,11 +200,12 @@ impl Found {
         Ok(keystores)
     }
 
-    pub(super) fn numbered(&mut self, folder: &Path) -> Result<Vec<(File, Encrypted)>, KeysError> {
+    pub(super) fn numbered(&mut self, folder: &Path) -> Result<Vec<KeyFile>, KeysError> {
         let mut by_name = BTreeMap::new();
-        for (file, keystore) in self.any()? {
+        for keystore in self.any()? {
+            let file = &keystore.file;
             if !file.is_copy && file.is_json() && name_of(&file.path).starts_with("keystore") {
-                by_name.insert(name_of(&file.path), (file, keystore));
+                by_name.insert(name_of(&file.path), keystore);
             } else {
                 self.left_out.push(format!("{} has no number", file.path.display()));
             }

@@ -6,16 +6,10 @@ use std::path::Path;
 use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
 use hearth_signer::keystore::{KeystoreError, Password};
-use zeroize::Zeroizing;
 
 use super::encrypted::Encrypted;
-use super::found::{File, name_of};
-use super::{KeysError, LARGEST_FILE};
-
-/// File in which Lighthouse lists its validators, with the passwords of imported keystores.
-const DEFINITIONS: &str = "validator_definitions.yml";
-/// Size limit of that file. A validator takes about 500 bytes.
-const LARGEST_DEFINITIONS: u64 = 16 << 20;
+use super::found::{File, Found, name_of};
+use super::{KeysError, LARGEST_FILE, appended};
 
 #[derive(Default)]
 pub(super) struct Passwords {
@@ -25,7 +19,7 @@ pub(super) struct Passwords {
     labelled: BTreeMap<String, Vec<usize>>,
     /// Positions of passwords whose label belongs to no other file.
     shared: Vec<usize>,
-    /// Text files without a valid password, with the reason.
+    /// Password files that are missing or invalid, with the reason.
     unread: Vec<String>,
 }
 
@@ -38,41 +32,36 @@ fn labels(path: &Path) -> [String; 3] {
     [format!("{folder}/{stem}"), stem.to_owned(), folder]
 }
 
-/// Text of a YAML value in one line.
-fn scalar(value: &str) -> Zeroizing<String> {
-    let single = value.strip_prefix('\'').and_then(|value| value.strip_suffix('\''));
-    let double = || serde_json::from_str::<String>(value).ok();
-    Zeroizing::new(
-        single.map(|text| text.replace("''", "'")).or_else(double).unwrap_or_else(|| value.to_owned()),
-    )
+/// Label that the old program's settings give to the password of this keystore.
+fn listed_label(keystore: &Path) -> String {
+    format!("listed:{}", keystore.display())
 }
 
 impl Passwords {
-    pub(super) fn read(files: &[File], typed: Option<&Secret>, left_out: &mut Vec<String>) -> Self {
-        let mut passwords = Self::default();
+    pub(super) fn read(found: &Found, typed: Option<&Secret>) -> Self {
+        let Found { files, settings, .. } = found;
+        let mut passwords = Self { unread: settings.absent_passwords.clone(), ..Self::default() };
         if let Some(typed) = typed {
             passwords.add(Password::new(typed.reveal()), [], true);
         }
-        let others = files.iter().filter(|file| !file.is_password());
+        for (password, keystore) in &settings.passwords {
+            passwords.add(Password::new(password), keystore.as_deref().map(listed_label), false);
+        }
+
+        let others = files.iter().filter(|file| !found.is_password(file));
         let of_others: BTreeSet<String> = others.flat_map(|file| labels(&file.path)).collect();
-        for file in files {
-            let read = if file.is_password() {
-                let [exact, stem, _] = labels(&file.path);
-                let is_shared = !of_others.contains(&stem);
-                let password = hearth_files::read(&file.path, LARGEST_FILE)
-                    .and_then(|content| Ok(Password::saved(&content)?));
-                password.map(|password| passwords.add(password, [exact, stem], is_shared))
-            } else if name_of(&file.path) == DEFINITIONS {
-                hearth_files::read_text(&file.path, LARGEST_DEFINITIONS).map(|text| {
-                    let notes = passwords.add_definitions(&Zeroizing::new(text.to_string()), &of_others);
-                    left_out.extend(notes.iter().map(|note| format!("{} names {note}", file.path.display())));
-                })
-            } else {
-                Ok(())
-            };
-            passwords.unread.extend(
-                read.err().map(|error| format!("; {} contains no password: {error}", file.path.display())),
-            );
+        for File { path, .. } in files.iter().filter(|file| found.is_password(file)) {
+            let [exact, stem, _] = labels(path);
+            let is_shared = !of_others.contains(&stem);
+            let listed = settings.password_files.get(path).into_iter().flatten();
+            let labels = listed.map(|keystore| listed_label(keystore)).chain([exact, stem]);
+
+            match hearth_files::read(path, LARGEST_FILE).and_then(|content| Ok(Password::saved(&content)?)) {
+                Ok(password) => passwords.add(password, labels, is_shared),
+                Err(error) => {
+                    passwords.unread.push(format!("{} contains no password: {error}", path.display()))
+                }
+            }
         }
         passwords
     }
@@ -85,35 +74,10 @@ impl Passwords {
         self.known.push(password);
     }
 
-    /// Adds the passwords in Lighthouse's list. Returns its keys that no file with one of these labels has.
-    fn add_definitions(&mut self, text: &str, present: &BTreeSet<String>) -> Vec<String> {
-        let mut remote = 0;
-        let mut absent = Vec::new();
-        for entry in text.split("\n- ") {
-            let value = |name: &str| {
-                let of_line = |line: &str| {
-                    let value = line.trim_start_matches([' ', '-']).strip_prefix(name)?.strip_prefix(": ")?;
-                    Some(scalar(value.trim()))
-                };
-                entry.lines().find_map(of_line)
-            };
-            remote += usize::from(value("type").is_some_and(|kind| *kind == "web3signer"));
-            let Some(path) = value("voting_keystore_path") else { continue };
-            let [exact, ..] = labels(Path::new(&path.replace('\\', "/")));
-            absent.extend(
-                (!present.contains(&exact)).then(|| format!("a keystore in another folder: {}", *path)),
-            );
-            if let Some(password) = value("voting_keystore_password") {
-                self.add(Password::new(&password), [exact], false);
-            }
-        }
-        absent.extend((remote > 0).then(|| format!("keys that a remote signer holds: {remote}")));
-        absent
-    }
-
     /// All different passwords, in the order in which they are tried.
     pub(super) fn for_keystore(&self, path: &Path) -> impl Iterator<Item = &Password> + use<'_> {
-        let own = labels(path).into_iter().filter_map(|label| self.labelled.get(&label)).flatten();
+        let labels = std::iter::once(listed_label(path)).chain(labels(path));
+        let own = labels.filter_map(|label| self.labelled.get(&label)).flatten();
         let positions = own.chain(&self.shared).copied().chain(0..self.known.len());
         let mut tried = BTreeSet::new();
         positions
@@ -137,7 +101,7 @@ impl Passwords {
         Err(KeysError::NoPassword {
             folder: folder.to_owned(),
             path: path.to_owned(),
-            unread: self.unread.concat(),
+            unread: appended(&self.unread),
         })
     }
 }

@@ -47,7 +47,7 @@ fn typed_password_needs_no_file() {
 fn missing_keystores_and_passwords_are_reported() {
     let home = tempfile::tempdir().unwrap();
     let any = |folder: &Path| read_keys(folder, KeyOrder::Any, &mut |_, _| true);
-    assert!(matches!(any(home.path()), Err(KeysError::None(_))));
+    assert!(matches!(any(home.path()), Err(KeysError::None { .. })));
     assert!(matches!(any(&home.path().join("absent")), Err(KeysError::Unreadable { .. })));
     put(home.path(), "keystore-0.json", &SecretKey::generate(&mut rand::rng()), &Password::new("one"));
     fs::write(home.path().join("keystore-0.txt"), "other").unwrap();
@@ -164,7 +164,7 @@ fn opening_can_be_stopped() {
     assert!(matches!(stopped, Err(KeysError::Interrupted)));
 }
 
-/// Writes two keys in the layout of a client. `{}` in a path stands for the number of the key.
+/// Writes two keys in the layout of a client. `{}` in a path or a YAML file stands for the number of the key.
 fn lay_out(home: &Path, keys: &[SecretKey], (keystore, password): (&str, &str), others: &[(&str, &str)]) {
     for (number, key) in keys.iter().enumerate() {
         let words = format!("it's word {number}");
@@ -173,6 +173,8 @@ fn lay_out(home: &Path, keys: &[SecretKey], (keystore, password): (&str, &str), 
             if !path.is_empty() {
                 let path = home.join(path.replace("{}", &number.to_string()));
                 fs::create_dir_all(path.parent().unwrap()).unwrap();
+                let is_yaml = path.extension().is_some_and(|ending| ending == "yml" || ending == "yaml");
+                let text = if is_yaml { text.replace("{}", &number.to_string()) } else { (*text).to_owned() };
                 fs::write(path, text).unwrap();
             }
         }
@@ -188,7 +190,22 @@ fn folders_of_validator_clients_open_as_they_are() {
     let lighthouse = ("validators/0x{}/voting-keystore.json", "secrets/0x{}");
     let teku = ("keys/validator_{}.json", "passwords/validator_{}.txt");
     type Case<'a> = (&'a str, (&'a str, &'a str), &'a [(&'a str, &'a str)], &'a str);
-    let cases: [Case<'_>; 9] = [
+    let dappnode = "type: \"file-keystore\"\nkeyType: \"BLS\"\nkeystoreFile: \"0x{}.json\"\nkeystorePasswordFile: \"0x{}.password\"\n";
+    let container = "type: file-keystore\r\nkeystoreFile: /data/keys/{}.key # first\r\nkeystorePasswordFile: '/data/keys/p{}.x'\r\n";
+    let documents = "---\nkeystoreFile: ../k/0.json\nkeystorePasswordFile: ../p/a0\n---\nkeystoreFile: ../k/1.json\n\
+        keystorePasswordFile: ../p/a1\n---\ntype: hashicorp\n---\nkeyType: SECP256K1\nkeystoreFile: wallet.json\n";
+    let by_path = "- voting_keystore_path: /old/0x0/k.json\n  voting_keystore_password_path: /old/p/a0.x\n\
+        - voting_keystore_path: /old/0x1/k.json\n  voting_keystore_password: ~\n  voting_keystore_password_path: /old/p/a1.x\n";
+    let cases: [Case<'_>; 13] = [
+        ("backup of Dappnode", ("0x{}.json", "0x{}.password"), &[("0x{}.yaml", dappnode)], ""),
+        ("Web3Signer in a container", ("{}.key", "p{}.x"), &[("keystore-{}.yml", container)], ""),
+        ("Web3Signer, one file", ("k/{}.json", "p/a{}"), &[("config/all.yaml", documents)], "signer holds: 1"),
+        (
+            "Lighthouse, named passwords",
+            ("0x{}/k.json", "p/a{}.x"),
+            &[("validator_definitions.yml", by_path)],
+            "",
+        ),
         (
             "Lighthouse, one keystore elsewhere",
             lighthouse,
@@ -239,7 +256,7 @@ fn folders_of_validator_clients_open_as_they_are() {
         assert!(read.left_out.concat().contains(left_out), "{client}: {:?}", read.left_out);
 
         let found = Found::in_folder(home.path(), KeyOrder::Any).unwrap();
-        let passwords = Passwords::read(&found.files, Some(&Secret::from("typed")), &mut Vec::new());
+        let passwords = Passwords::read(&found, Some(&Secret::from("typed")));
         let second = home.path().join(layout.0.replace("{}", "1"));
         assert_eq!(
             passwords.for_keystore(&second).next().unwrap().reveal(),
@@ -284,4 +301,59 @@ fn wallet_of_prysm_gives_all_its_keys() {
     let read =
         read_keys_with(Some(&Secret::from("wallet")), home.path(), KeyOrder::Any, &mut |_, _| true).unwrap();
     assert!(read.keys.iter().map(SecretKey::public_key).eq([1, 2].map(|last| key(last).public_key())));
+}
+
+#[test]
+fn key_in_several_files_counts_once() {
+    let keys: Vec<_> = (0..2).map(|_| SecretKey::generate(&mut rand::rng())).collect();
+    for (case, again, password) in [
+        ("the deposit tool ran twice", "keystore-m_0-171.json", "all"),
+        ("a client has imported it", "client/voting-keystore.json", "all"),
+        ("its first password is forgotten", "keystore-m_0-169.json", "forgotten"),
+    ] {
+        let home = tempfile::tempdir().unwrap();
+        fs::create_dir(home.path().join("client")).unwrap();
+        fs::write(home.path().join("password.txt"), "all").unwrap();
+        put(home.path(), "keystore-m_0-170.json", &keys[0], &Password::new("all"));
+        put(home.path(), "keystore-m_1-171.json", &keys[1], &Password::new("all"));
+        put(home.path(), again, &keys[0], &Password::new(password));
+
+        let read = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).expect(case);
+        assert_eq!(read.validators(), Vec::from_iter(keys.iter().map(validator_of)), "{case}");
+        for file in ["keystore-m_0-170.json", again.trim_start_matches("client/")] {
+            assert!(read.left_out.concat().contains(file), "{case}: {:?}", read.left_out);
+        }
+    }
+}
+
+#[test]
+fn repeated_key_is_refused_without_any_password_or_with_two_addresses() {
+    let home = tempfile::tempdir().unwrap();
+    let key = SecretKey::generate(&mut rand::rng());
+    for name in ["keystore-0.json", "keystore-1.json"] {
+        put(home.path(), name, &key, &Password::new("all"));
+    }
+
+    let read = |typed: &str, order| read_keys_with(Some(&typed.into()), home.path(), order, &mut |_, _| true);
+    assert!(matches!(read("other", KeyOrder::Any), Err(KeysError::NoPassword { .. })));
+    assert!(matches!(read("all", KeyOrder::Numbered), Err(KeysError::SameKey { .. })));
+}
+
+#[test]
+fn refusal_of_a_folder_keeps_its_reasons() {
+    for (keystore, other, reason) in [
+        ("", ("remote_keystore.json", "{}"), "remote signer"),
+        ("", ("validator_0.json", "{\"cry"), "validator_0.json"),
+        ("", ("a.yaml", "keystoreFile: /stick/a.json"), "/stick/a.json"),
+        ("", ("a.yaml", "type: file-raw\nprivateKey: SECRET"), "without a keystore"),
+        ("a.json", ("a.yaml", "keystoreFile: a.json\nkeystorePasswordFile: ../outside"), "folder: ../outside"),
+    ] {
+        let home = tempfile::tempdir().unwrap();
+        let folder = home.path().join("keys");
+        fs::write(home.path().join("outside"), "it's word 0").unwrap();
+        lay_out(&folder, &[SecretKey::generate(&mut rand::rng())], (keystore, ""), &[other]);
+
+        let refused = read_keys(&folder, KeyOrder::Any, &mut |_, _| true).unwrap_err().to_string();
+        assert!(refused.contains(reason) && !refused.contains("SECRET"), "{refused}");
+    }
 }

@@ -1,0 +1,128 @@
+//! Keystores and passwords that the settings of the old program name: Lighthouse's `validator_definitions.yml`, and
+//! the key configuration files of `Web3Signer`.
+//!
+//! Invariant: a path in these files only selects among the files of the chosen folder. No other file is read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use zeroize::Zeroizing;
+
+use super::found::{File, name_of};
+
+/// Size limit of a file with settings. A validator takes about 500 bytes.
+const LARGEST_SETTINGS: u64 = 16 << 20;
+/// Beginnings of the types of keys that another service holds.
+const REMOTE_TYPES: [&str; 6] = ["web3signer", "hashicorp", "azure-", "aws-", "yubihsm", "interlock"];
+
+/// Content of all settings in a folder.
+#[derive(Default)]
+pub(super) struct ClientSettings {
+    pub(super) keystores: BTreeSet<PathBuf>,
+    /// Password files, each with the keystores that it opens.
+    pub(super) password_files: BTreeMap<PathBuf, Vec<PathBuf>>,
+    /// Passwords in the settings themselves, each with its keystore if that is in the folder.
+    pub(super) passwords: Vec<(Zeroizing<String>, Option<PathBuf>)>,
+    /// Sentences about password files that are not in the folder.
+    pub(super) absent_passwords: Vec<String>,
+}
+
+impl ClientSettings {
+    /// Reads the YAML files. `left_out` gets a sentence for the keys that they name and the folder lacks.
+    pub(super) fn read(files: &[File], left_out: &mut Vec<String>) -> Self {
+        let mut settings = Self::default();
+        let index = FileIndex::of(files);
+        for File { path, .. } in files.iter().filter(|file| file.is_yaml()) {
+            match hearth_files::read_text(path, LARGEST_SETTINGS) {
+                Ok(text) => settings.add(path, &text, &index, left_out),
+                Err(error) => left_out.push(format!("cannot read {}: {error}", path.display())),
+            }
+        }
+        settings
+    }
+
+    fn add(&mut self, file: &Path, text: &str, index: &FileIndex<'_>, left_out: &mut Vec<String>) {
+        let names = |what: &str| format!("{} names {what}", file.display());
+        let mut remote = 0;
+        for entry in text.split("\n---").flat_map(|document| document.split("\n- ")) {
+            if value(entry, &["keyType"]).is_some_and(|curve| !curve.eq_ignore_ascii_case("BLS")) {
+                continue;
+            }
+
+            let kind = value(entry, &["type"]).unwrap_or_default();
+            remote += usize::from(REMOTE_TYPES.iter().any(|start| kind.starts_with(start)));
+            if *kind == "file-raw" {
+                left_out.push(names("a key without a keystore"));
+            }
+
+            let Some(named) = value(entry, &["voting_keystore_path", "keystoreFile"]) else { continue };
+            let keystore = index.find(file, &named);
+            if keystore.is_none() {
+                left_out.push(names(&format!("a keystore in another folder: {}", *named)));
+            }
+            self.keystores.extend(keystore.clone());
+
+            if let Some(password) = value(entry, &["voting_keystore_password"]) {
+                self.passwords.push((password, keystore.clone()));
+            }
+            if let Some(named) = value(entry, &["voting_keystore_password_path", "keystorePasswordFile"]) {
+                match index.find(file, &named) {
+                    Some(path) => self.password_files.entry(path).or_default().extend(keystore),
+                    None => {
+                        self.absent_passwords.push(names(&format!("a password in another folder: {}", *named)))
+                    }
+                }
+            }
+        }
+
+        if remote > 0 {
+            left_out.push(names(&format!("keys that a remote signer holds: {remote}")));
+        }
+    }
+}
+
+/// Files of the folder. Settings from a backup or a container have paths of which only the end still holds.
+struct FileIndex<'a> {
+    paths: BTreeSet<&'a Path>,
+    by_end: BTreeMap<[String; 2], &'a Path>,
+}
+
+impl<'a> FileIndex<'a> {
+    fn of(files: &'a [File]) -> Self {
+        let paths = || files.iter().map(|file| file.path.as_path());
+        Self { paths: paths().collect(), by_end: paths().map(|path| (end_of(path), path)).collect() }
+    }
+
+    /// File that a path in `settings` means: exactly that one, or one with its name in a folder of the same name, or
+    /// next to the settings.
+    fn find(&self, settings: &Path, named: &str) -> Option<PathBuf> {
+        let folder = settings.parent()?;
+        let exact = folder.join(named.replace('\\', "/"));
+        let adjacent = folder.join(exact.file_name()?);
+
+        let found = self.paths.get(exact.as_path());
+        let found = found.or_else(|| self.by_end.get(&end_of(&exact)));
+        found.or_else(|| self.paths.get(adjacent.as_path())).map(PathBuf::from)
+    }
+}
+
+fn end_of(path: &Path) -> [String; 2] {
+    [path.parent().map(name_of).unwrap_or_default(), name_of(path)]
+}
+
+/// Value of the first line that has one of these keys.
+fn value(entry: &str, keys: &[&str]) -> Option<Zeroizing<String>> {
+    entry.lines().find_map(|line| {
+        let (key, value) = line.trim_start_matches([' ', '-']).split_once(": ")?;
+        let value = value.trim();
+        (keys.contains(&key) && !matches!(value, "" | "~" | "null")).then(|| scalar(value))
+    })
+}
+
+/// Text of a YAML value in one line, without a comment after it.
+fn scalar(value: &str) -> Zeroizing<String> {
+    let single = value.strip_prefix('\'').and_then(|value| value.rsplit_once('\''));
+    let double = || serde_json::Deserializer::from_str(value).into_iter::<String>().next()?.ok();
+    let plain = || value.split_once(" #").map_or(value, |(text, _)| text.trim_end()).to_owned();
+    Zeroizing::new(single.map(|(text, _)| text.replace("''", "'")).or_else(double).unwrap_or_else(plain))
+}
