@@ -40,9 +40,10 @@ const FROM_NOTHING: [&str; 7] =
 /// Pages whose reader has a running node with a cluster.
 const WITH_CLUSTER: [&str; 7] =
     ["alerts", "backup", "change-cluster", "improve", "operations", "privacy", "stake"];
+/// Pages whose reader has friends. `forming.rs` runs their command.
+const WITH_FRIENDS: [&str; 1] = ["existing-validator"];
 /// Generated lists, and pages that name a command only in passing.
-const WITHOUT_STEPS: [&str; 6] =
-    ["alert-list", "commands", "create-cluster", "existing-validator", "glossary", "what-is-tested"];
+const WITHOUT_STEPS: [&str; 5] = ["alert-list", "commands", "create-cluster", "glossary", "what-is-tested"];
 
 /// Addresses in the pages. Real clients may listen there.
 const BEACON_NODE: &str = "http://127.0.0.1:5052";
@@ -64,7 +65,7 @@ fn every_page_with_commands_is_covered() {
     let has_commands = |name: &String| !steps(name).is_empty() || !mentions(name).is_empty();
     let found: BTreeSet<String> = names.filter(has_commands).collect();
 
-    let covered = FROM_NOTHING.into_iter().chain(WITH_CLUSTER).chain(WITHOUT_STEPS);
+    let covered = FROM_NOTHING.into_iter().chain(WITH_CLUSTER).chain(WITH_FRIENDS).chain(WITHOUT_STEPS);
     assert_eq!(found, covered.map(str::to_owned).collect::<BTreeSet<_>>());
     for name in WITHOUT_STEPS {
         assert!(steps(name).is_empty(), "{name}.md has steps, and no test runs them");

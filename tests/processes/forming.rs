@@ -3,7 +3,7 @@
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of a test fail as tests do")]
 
 use std::io::{BufRead as _, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,7 +25,7 @@ use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, free_ports, hearth, new_chain,
-    open_window, output_text, run, wait_for_view, write_keystores, write_teku_history,
+    open_window, output_text, run, wait_for_view, workspace, write_keystores, write_teku_history,
 };
 use hearth_types::ValidatorPubkey;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -129,6 +129,12 @@ impl Friends {
 
     /// All operators are ready, and Sam starts the ceremony.
     pub(crate) async fn start_ceremony(&mut self) {
+        self.get_ready().await;
+        let request = BeginCeremonyRequest { keys_removed: Some(true), ..BeginCeremonyRequest::default() };
+        self.all[0].window.begin_ceremony(request).await.expect("all are ready");
+    }
+
+    async fn get_ready(&mut self) {
         for owner in &mut self.all {
             owner
                 .sees("that all agree", |forming| forming.stage == FormingStage::Lobby && forming.connected)
@@ -140,8 +146,6 @@ impl Friends {
             seats.all(|seat| seat.ready && seat.here && seat.rtt_ms.is_some() == (seat.number > 1))
         };
         self.all[0].sees("that all are ready", ready).await;
-        let request = BeginCeremonyRequest { keys_removed: Some(true), ..BeginCeremonyRequest::default() };
-        self.all[0].window.begin_ceremony(request).await.expect("all are ready");
     }
 }
 
@@ -289,6 +293,22 @@ impl Owner {
         }
     }
 
+    /// Starts `hearth invite` without a terminal, in the folder above the data folder.
+    fn invite(&self, options: &str) -> Running {
+        let mut command = Command::new(hearth());
+        command.arg("invite").args(options.split_whitespace()).arg("--data-dir").arg(&self.folder);
+        command.current_dir(self.folder.join(".."));
+        Running::start(command, &self.folder.with_extension("invite.log"))
+    }
+
+    /// Continues `hearth invite` in a terminal, and types these lines. It needs `script` of util-linux.
+    fn answer_invite(&self, lines: &str) -> Running {
+        let line = r#"printf %s "$TYPED" | script -qec '"$PROGRAM" invite --data-dir "$FOLDER"' /dev/null"#;
+        let mut command = Command::new("sh");
+        command.args(["-c", line]).env("TYPED", lines).env("PROGRAM", hearth()).env("FOLDER", &self.folder);
+        Running::start(command, &self.folder.with_extension("invite.log"))
+    }
+
     pub(crate) async fn restart(&mut self) {
         self.node.kill();
         self.node = node(&self.folder);
@@ -296,15 +316,49 @@ impl Owner {
     }
 }
 
+/// Options of `hearth invite` in the manual, with the values of the test.
+fn split_of_the_manual() -> String {
+    let page =
+        std::fs::read_to_string(workspace().join("docs/existing-validator.md")).expect("the page exists");
+    let options = page.lines().find_map(|line| line.strip_prefix("    hearth invite ")).expect("a command");
+    let options = options.replace("~/.lighthouse/hoodi", "solo").replace("hoodi", "devnet");
+    format!("{} --password-file typed --address 127.0.0.1:1", options.replace("1234567,1234568", "0"))
+}
+
+/// Waits for the end of a command, and checks its result and its output.
+fn assert_ends(mut command: Running, succeeds: bool, parts: &[&str]) {
+    let has_succeeded = command.wait();
+    let output = command.log();
+    assert!(has_succeeded == succeeds && parts.iter().all(|part| output.contains(part)), "{parts:?}: {output}");
+}
+
+/// Key that sorts before a validator. Without a plan, it would decide the withdrawal address of a folder.
+fn key_below(validator: ValidatorPubkey) -> SecretKey {
+    let mut keys = (9..100).filter_map(|byte| SecretKey::from_bytes(&[byte; 32]).ok());
+    keys.find(|key| ValidatorPubkey::new(key.public_key().to_bytes()) < validator).expect("a lower key")
+}
+
+/// Writes the keystore of a validator that has another withdrawal address, and is disabled in Lighthouse.
+fn add_disabled_validator(chain: &SharedChain, folder: &Path, key: SecretKey) {
+    let credentials = format!("0x01{}{}", "00".repeat(11), "bb".repeat(20)).parse().expect("32 bytes");
+    chain.deposits().set_credentials(ValidatorPubkey::new(key.public_key().to_bytes()), credentials);
+
+    write_keystores(folder, &[key], "the password");
+    let settings = "- enabled: false\n  voting_keystore_path: keystore-0.json\n";
+    std::fs::write(folder.join("validator_definitions.yml"), settings).expect("the folder is ours");
+}
+
 // Shows: split-history
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn organizer_splits_an_existing_key_also_after_a_restart() {
+async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     let mut friends = Friends::new().await;
     let keys = [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key"));
     let folder = friends.place.path().join("solo");
     write_keystores(&folder, &keys, "the password");
     let [known, unknown] = keys.each_ref().map(|key| ValidatorPubkey::new(key.public_key().to_bytes()));
-    let chain = SharedChain::new(Chain::new(new_chain(1_000, 1), vec![keys[0].public_key()]));
+    let lower = key_below(known);
+    let chain =
+        SharedChain::new(Chain::new(new_chain(1_000, 1), vec![keys[0].public_key(), lower.public_key()]));
     let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let (proxy, is_stalled) = finality_proxy(&beacon).await;
@@ -330,6 +384,17 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
     };
     assert_eq!(Vec::from_iter(opened.validators.iter().map(|it| it.pubkey)), [known]);
     assert!(opened.left_out.concat().contains(&unknown.abbreviated()), "{opened:?}");
+
+    std::fs::write(friends.place.path().join("typed"), "the password").expect("the folder is ours");
+    let keystores = "--split-keys-dir solo --password-file typed";
+    let options = format!("friends --network devnet --name Sam --address 127.0.0.1:1 {keystores}");
+    assert_ends(sam.invite(&options), false, &["--split-validators", &known.to_string(), "is left out"]);
+    sam.invite(&split_of_the_manual()).wait_for("hearth://join/");
+    let planned = sam.sees("the plan", |_| true).await.plan;
+    assert_eq!((planned.split, planned.withdrawal_address), (vec![known], BURN_ADDRESS.to_owned()));
+    // The command cannot choose a port that stays free during the restart.
+    assert_ends(sam.invite("--cancel"), true, &[]);
+    sam.window.open_keystores(open("the password")).await.expect("they open");
 
     let plan = PlanClusterRequest { split: Some(vec![known]), ..sam.plan(1) };
     let other_address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".to_owned();
@@ -358,7 +423,16 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
     sam.sees("that the key is forgotten", |forming| forming.needs_keystores).await;
     let early = sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("there is no key");
     assert!(early.remedy.contains("Open them again"), "{early:?}");
-    sam.window.open_keystores(open("the password")).await.expect("they open");
+    assert_ends(sam.invite(""), false, &["hearth invite --split-keys-dir"]);
+    let deadline = Instant::now() + TIMEOUT;
+    while sam.window.stake(StakeRequest { validator: "0".into() }).await.is_err() {
+        sam.node.assert_in_time(deadline, "the node reads the chain again");
+        tokio::time::sleep(PAUSE).await;
+    }
+    friends.get_ready().await;
+    let sam = &mut friends.all[0];
+    add_disabled_validator(&chain, &folder.join("more"), lower);
+    assert_ends(sam.invite(keystores), false, &["1 is left out", "is disabled", "in a terminal"]);
     let early =
         sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("the old client runs");
     assert!(early.remedy.contains("old validator client"), "{early:?}");
@@ -367,7 +441,20 @@ async fn organizer_splits_an_existing_key_also_after_a_restart() {
     is_stalled.store(false, Ordering::SeqCst);
     // The old client has voted since its keystores were opened.
     write_teku_history(&folder, root, known, 3);
-    friends.start_ceremony().await;
+    if cfg!(target_os = "linux") {
+        assert_ends(
+            sam.answer_invite("yes\n"),
+            false,
+            &["validator 0 ", "solo", "slashing", "has not started"],
+        );
+        assert_ends(
+            sam.answer_invite("keys removed\nabsent.json\nkeys removed\n\n"),
+            true,
+            &["cannot be used", "Every operator has", "Make no deposit"],
+        );
+    } else {
+        friends.start_ceremony().await;
+    }
     assert_eq!(friends.formed().await.validators, [known.to_string()]);
     wait_for_view(&mut friends.all[3].window, "an attestation on the chain", |view| {
         let mut strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);

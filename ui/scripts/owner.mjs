@@ -41,7 +41,6 @@ const steps = {
   unfold: (title) => page.locator("summary", { hasText: title }).press("Enter"),
   fill: (label, text) => page.getByLabel(label).first().fill(text),
   tick: (label) => page.getByLabel(label).check(),
-  untick: (label) => page.getByLabel(label).uncheck(),
   select: (label) => page.getByLabel(label).selectOption({ index: 1 }),
   see: (text) => page.getByText(text).first().innerText(),
   read: (selector) => page.locator(selector).allTextContents(),

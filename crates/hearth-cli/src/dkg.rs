@@ -115,17 +115,20 @@ fn approve(
     let warnings: Vec<String> = verify.payee_warning(&definition).into_iter().chain(unchecked).collect();
     let network = definition.network_in(&verify.networks()).cloned();
     let planned = Planned::cluster(definition, network.as_ref()).context("the definition cannot be hashed")?;
-    Approved::asked(planned, |PlanView { cluster, effect, hash, words }| {
+    Approved::asked(planned, |PlanView { mut cluster, effect, hash, words }| {
+        // The warnings above name each address.
+        cluster.address_warning = None;
+        let plan = plan_text(&cluster, &effect);
         output::line(format!(
             "Key ceremony of {} operators for {}.\n\n{}\n\n  definition hash  {hash}\n  words\n{}\n\n\
              Operators with the same twelve words have the same definition. All twelve count, because the author of a definition can find\n\
              another with the same first six. If another operator's app shows six, compare those.",
             cluster.operators,
             output::counted(usize::try_from(cluster.validators)?, "validator"),
-            plan_text(&cluster, &effect),
+            plan.facts,
             output::words(&words),
         ));
-        output::warnings(&cluster.threshold_warning.into_iter().chain(warnings).collect::<Vec<_>>());
+        output::warnings(&[plan.warnings, warnings].concat());
         if asks {
             confirm(
                 "\nCompare the words with every operator, and each withdrawal address with its owner. An address is permanent after the \

@@ -30,7 +30,7 @@ use crate::given::path;
 use crate::installation::{installation, warn_after_sudo};
 use crate::logging::{self, LogArguments};
 use crate::output;
-use crate::plan_text::plan_text;
+use crate::plan_text::{PlanText, plan_text};
 
 /// Changes of a cluster.
 #[derive(Subcommand)]
@@ -189,9 +189,11 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let network = plan.definition().network_in(&options.verify.networks()).cloned();
     let plan = Arc::new(plan);
     let approved = Approved::asked(Planned::change(Arc::clone(&plan), network.as_ref()), |view| {
-        let facts = plan_text(&view.cluster, &view.effect);
+        let PlanText { facts, warnings: mut of_plan } = plan_text(&view.cluster, &view.effect);
+        of_plan.retain(|warning| !warnings.contains(warning));
         let words = output::words(&view.words);
         output::line(format!("{facts}\n\n{words}\n\nOperators with the same six words start the same change."));
+        output::warnings(&of_plan);
         output::warnings(&warnings);
         if asks {
             confirm("\nCompare the words with every operator who takes part.")?;

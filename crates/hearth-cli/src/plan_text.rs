@@ -1,33 +1,114 @@
 //! Facts that an operator reads in a terminal before it approves a cluster or a change.
 
+use std::fmt;
+
+use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_api::forming::{AddressShare, ClusterPlan};
+use hearth_api::lido::Lido;
+use hearth_types::Quorum;
+use hearth_types::typed::{PayeeAddress, Prefixed};
 
 use crate::output::{counted, plain};
 
+const LIDO_WARNING: &str = "Lido makes the deposits, so never pay one yourself. It can ask a validator to exit \
+    within four days. Hearth raises an alert then, if the settings name an execution client.";
+
+/// Plan for a terminal. It is displayed with its warnings.
+pub(crate) struct PlanText {
+    pub(crate) facts: String,
+    pub(crate) warnings: Vec<String>,
+}
+
+impl fmt::Display for PlanText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.facts)?;
+        self.warnings.iter().try_for_each(|warning| write!(f, "\n\nWarning: {warning}"))
+    }
+}
+
 /// The cluster that a key ceremony makes. `effect`: sentences about a change, or none for a new cluster.
-pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> String {
-    let ClusterPlan { name, network, operators, threshold, .. } = plan;
-    let money = if plan.real_money { "with real money" } else { "a test network" };
+pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
+    // Every field is named, so that the terminal cannot miss a new one.
+    let ClusterPlan {
+        name,
+        network,
+        network_known: _,
+        real_money,
+        operators,
+        threshold,
+        validators: _,
+        withdrawal_address,
+        withdrawals,
+        fee_recipient,
+        compounding,
+        threshold_warning,
+        address_warning,
+        split,
+    } = plan;
+
+    let money = if *real_money { "with real money" } else { "a test network" };
     let mut lines =
         vec![format!("  cluster  {}", plain(name)), format!("  network  {}, {money}", plain(network))];
-    for AddressShare { address, validators } in &plan.withdrawals {
+    for AddressShare { address, validators } in withdrawals {
         let validators = counted(usize::try_from(*validators).unwrap_or(usize::MAX), "validator");
         lines.push(format!("  stake and rewards of {validators} go to {}", plain(address)));
     }
-    if plan.withdrawals.len() > 1 {
-        lines.push(format!("  these are {} different withdrawal addresses", plan.withdrawals.len()));
+    if withdrawals.len() > 1 {
+        lines.push(format!("  these are {} different withdrawal addresses", withdrawals.len()));
     }
-    for validator in &plan.split {
+    if *compounding {
+        lines.push("  rewards compound: they are added to the stake".to_owned());
+    }
+    for validator in split {
         lines.push(format!("  the organizer has the full key of {validator}, and splits it. Make no deposit"));
     }
     if effect.is_empty() {
         // A change keeps the fee recipient in force, which may not be that of its lock.
-        lines.push(format!("  fees of blocks go to {}", plain(&plan.fee_recipient)));
+        lines.push(format!("  fees of blocks go to {}", plain(fee_recipient)));
         lines.push(format!(
             "\nAny {threshold} of the {operators} operators can sign, and can take the full key."
         ));
     } else {
         lines.push(format!("\n{}", effect.iter().map(|line| plain(line)).collect::<Vec<_>>().join("\n")));
     }
-    lines.join("\n")
+    let quorum = Quorum::of(*operators).count();
+    if quorum > usize::from(*threshold) {
+        lines.push(format!("For its duties, {quorum} operators must be online."));
+    }
+
+    let money_warning = REAL_MONEY_WARNING.filter(|_| *real_money);
+    let lido_warning = lido_of(withdrawal_address).map(|_| LIDO_WARNING);
+    let warnings = [money_warning, lido_warning, threshold_warning.as_deref(), address_warning.as_deref()];
+    PlanText { facts: lines.join("\n"), warnings: warnings.into_iter().flatten().map(plain).collect() }
+}
+
+/// Lido, if this withdrawal address is its vault.
+pub(crate) fn lido_of(address: &str) -> Option<Lido> {
+    Lido::of_vault(address.parse::<Prefixed<PayeeAddress>>().ok()?.for_lookup().account())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn terminal_shows_every_warning_of_a_plan() {
+        let usual = || ClusterPlan { operators: 4, threshold: 3, ..ClusterPlan::default() };
+        for (plan, part) in [
+            (ClusterPlan { threshold_warning: Some("Too few.".into()), ..usual() }, "Warning: Too few."),
+            (ClusterPlan { address_warning: Some("No checksum.".into()), ..usual() }, "Warning: No checksum."),
+            (ClusterPlan { real_money: true, ..usual() }, REAL_MONEY_WARNING.unwrap_or("real money")),
+            (
+                ClusterPlan { withdrawal_address: hearth_api::lido::LIDO[0].vault.into(), ..usual() },
+                "four days",
+            ),
+            (ClusterPlan { compounding: true, ..usual() }, "compound"),
+            (ClusterPlan { threshold: 2, ..usual() }, "3 operators must be online"),
+        ] {
+            for effect in [Vec::new(), vec!["Sam leaves.".to_owned()]] {
+                assert!(plan_text(&plan, &effect).to_string().contains(part), "{part}");
+                assert!(!plan_text(&usual(), &effect).to_string().contains(part), "{part}");
+            }
+        }
+    }
 }

@@ -125,7 +125,7 @@ async fn split(life: &mut Life, owner: &mut Owner) {
         &["fill", "Password of the keystores", PASSWORD],
     ]);
     owner.picture("keystores");
-    owner.does(&[&["press", "Open the keystores"], &["untick", &format!("Validator {MOVED}")]]);
+    owner.does(&[&["press", "Open the keystores"], &["see", &format!("Validator {MOVED}")]]);
     owner.picture("validators");
     owner.does(&[
         &["press", "Next"],
@@ -160,7 +160,14 @@ async fn split(life: &mut Life, owner: &mut Owner) {
         life.window(operator).await.set_ready(SetReadyRequest { ready: true }).await.expect("it is stored");
     }
     // The owner is wrong about that, and the old client continues.
-    owner.does(&[&["press", "I am ready"], &["tick", "I have removed these keys"]]);
+    owner.does(&[&["press", "I am ready"], &["press", "Remove the keys"]]);
+    owner.does(&[&["fill", "keys removed", "keys removed"]]);
+    let step = owner.does(&[&["read", "dialog"]]).to_string();
+    let is_complete =
+        [&format!("Validator {SPLIT}"), "prysm-wallet-v2", "slashing"].iter().all(|part| step.contains(part));
+    life.row("the removal names the validator, its folder and slashing", is_complete, &step);
+    owner.picture("removal");
+    owner.does(&[&["press", "I have removed these keys"]]);
     owner.picture("ready");
     owner.does(&[&["see", "slashing-protection-history export"], &["tick", "Continue without it"]]);
     owner.does(&[&["press", "Start the key ceremony"]]);

@@ -16,7 +16,7 @@ async function pass(window: Window, seconds: number): Promise<void> {
 }
 
 describe("the owner of a validator", () => {
-  test("splits its key without a deposit, and reads which validators stay out", () =>
+  test("splits only the named key, and removes it from the old client in a step of its own", () =>
     within({ at: "/", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.getByRole("button", { name: "See the ways" }).click();
@@ -30,7 +30,8 @@ describe("the owner of a validator", () => {
       await page.getByLabel("Password of the keystores").fill("secret");
       await page.getByRole("button", { name: "Open the keystores" }).click();
       await page.getByText("Validator 1234569 is left out.").waitFor();
-      await page.getByLabel("Validator 1234568").uncheck();
+      expect(await page.getByLabel("Validator 1234567").isChecked()).toBe(true);
+      expect(await page.getByLabel("Validator 1234568").isChecked()).toBe(false);
       await page.getByRole("button", { name: "Next" }).click();
       await page.getByText("The cluster gets your validator.").waitFor();
       await createInvitations(window);
@@ -46,7 +47,26 @@ describe("the owner of a validator", () => {
       const history = page.getByLabel("Signing history of the old client", { exact: true });
       const begin = page.getByRole("button", { name: "Start the key ceremony" });
       expect(await history.count(), "the old client still signs").toBe(0);
-      await page.getByLabel("I have removed these keys").check();
+      expect(await begin.count()).toBe(0);
+      expect(await page.innerText("main")).not.toContain("nothing is lost");
+
+      await page.getByRole("button", { name: "Remove the keys…" }).click();
+      const step = await page.getByRole("dialog").innerText();
+      for (const part of ["1234567", "/home/sam/.lighthouse/hoodi", "slashing"]) expect(step).toContain(part);
+      const removed = page.getByRole("button", { name: "I have removed these keys" });
+      await pass(window, 11);
+      expect(await removed.getAttribute("aria-disabled"), "the phrase is not typed").toBe("true");
+      await page.getByLabel("keys removed").fill("keys removed");
+      await removed.click();
+
+      await page.getByRole("button", { name: "I am not ready" }).click();
+      await page.getByRole("button", { name: "I am ready" }).click();
+      expect(await begin.count(), "the confirmation has lapsed").toBe(0);
+      await page.getByRole("button", { name: "Remove the keys…" }).click();
+      await pass(window, 11);
+      await page.getByLabel("keys removed").fill("keys removed");
+      await removed.click();
+
       expect(await history.inputValue()).toMatch(/slashing_protection\.sqlite$/);
       await history.fill("");
       expect(await begin.getAttribute("aria-disabled"), "no history is chosen").toBe("true");
@@ -55,6 +75,7 @@ describe("the owner of a validator", () => {
       await page.getByRole("heading", { name: "Creating the keys" }).waitFor();
       await pass(window, 9);
       await page.getByText("Every operator has the old signing history.").waitFor();
+      await page.getByText("start it again for them").waitFor();
     }));
 
   test("plans a compounding validator with the same address for a consolidation", () =>

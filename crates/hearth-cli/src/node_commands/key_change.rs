@@ -15,9 +15,9 @@ use hearth_api::forming::{
 use hearth_cluster::disclosure::announcement;
 use hearth_types::ClusterId;
 
-use super::{agreed, print_json, reach};
+use super::{agreed, old_client, print_json, reach};
 use crate::output;
-use crate::plan_text::plan_text;
+use crate::plan_text::{lido_of, plan_text};
 
 /// Time between two requests for the state.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -74,6 +74,7 @@ pub(super) async fn run(
     let mut current = reply.forming;
     let mut shown = String::new();
     let mut in_ceremony = false;
+    let mut is_starting = false;
     loop {
         let Some(forming) = current else {
             return Err(no_change().into());
@@ -85,9 +86,16 @@ pub(super) async fn run(
         }
         let again = continuation(&forming);
         let was_in_ceremony = std::mem::replace(&mut in_ceremony, forming.stage == FormingStage::Ceremony);
+        is_starting &= keeps_start(&forming);
+
         match forming.stage {
             FormingStage::Formed => return Ok(ExitCode::SUCCESS),
             FormingStage::Refused => return Ok(ExitCode::FAILURE),
+            _ if forming.needs_keystores => {
+                anyhow::bail!(
+                    "the node has restarted. Open the keystores again: {again} --split-keys-dir FOLDER"
+                )
+            }
             FormingStage::Lobby | FormingStage::Agreeing if was_in_ceremony => {
                 output::stderr_line(format!("{} To try again: {again}", unchanged(&forming)));
                 return Ok(ExitCode::FAILURE);
@@ -111,14 +119,35 @@ pub(super) async fn run(
             FormingStage::Lobby if !own(&forming).is_some_and(|seat| seat.ready) => {
                 node.set_ready(SetReadyRequest { ready: true }).await?;
             }
-            FormingStage::Lobby if may_begin(&forming) => {
-                node.begin_ceremony(BeginCeremonyRequest::default()).await?;
+            FormingStage::Lobby if may_begin(&forming) && !is_starting => {
+                is_starting = begin(node, &forming).await?
             }
             _ => {}
         }
         tokio::time::sleep(POLL_INTERVAL).await;
         current = node.forming(FormingRequest::default()).await?.forming;
     }
+}
+
+/// Starts the key ceremony. Each attempt of a split needs its own confirmation. `false`: the owner can try again.
+async fn begin(node: &mut Client, forming: &Forming) -> anyhow::Result<bool> {
+    let splits = !forming.plan.split.is_empty();
+    let request = if splits { old_client::confirm_removal(forming)? } else { BeginCeremonyRequest::default() };
+
+    match node.begin_ceremony(request).await {
+        Ok(_) => Ok(true),
+        Err(error) if splits && error.code == ErrorCode::ValueRefused => {
+            output::stderr_line(format!("\nProblem: {}", output::plain(&error.remedy)));
+            Ok(false)
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Whether a start can still be pending. The lobby lasts until the others have joined, and after a missed start the
+/// organizer is no longer ready.
+fn keeps_start(forming: &Forming) -> bool {
+    forming.stage == FormingStage::Lobby && own(forming).is_some_and(|seat| seat.ready)
 }
 
 /// Cancels a change before its key ceremony ends. `confirmed`: the owner needs no question.
@@ -164,6 +193,8 @@ const fn continuation(forming: &Forming) -> &'static str {
 const fn unchanged(forming: &Forming) -> &'static str {
     if forming.change.is_some() {
         "The cluster continues with the old key shares."
+    } else if forming.old_history.is_some() {
+        old_client::NEVER_AGAIN
     } else {
         "No keys were created."
     }
@@ -221,7 +252,9 @@ fn inviting(forming: &Forming) -> Vec<String> {
         }
         return lines;
     }
-    let mut lines = vec!["Send each operator their own invitation:".to_owned()];
+    let warnings = plan_text(&forming.plan, &[]).warnings;
+    let mut lines = Vec::from_iter(warnings.iter().map(|warning| format!("Warning: {warning}\n")));
+    lines.push("Send each operator their own invitation:".to_owned());
     if forming.change.is_some() {
         lines.push("Operators who stay also get theirs in Hearth: on Home, or with hearth join.".to_owned());
     }
@@ -244,18 +277,34 @@ fn json_line(forming: &Forming) -> serde_json::Result<String> {
     serde_json::to_string(forming)
 }
 
+/// Next steps of a cluster with new keys.
+fn steps_to_stake(forming: &Forming) -> &'static str {
+    if lido_of(&forming.plan.withdrawal_address).is_some() {
+        "Next: hearth backup create FILE, hearth backup test FILE\n\
+         Make no deposit. One of you hands the deposit data to Lido. To see the file and Lido's page: hearth deposit"
+    } else {
+        "Next: hearth backup create FILE, hearth backup test FILE, hearth deposit"
+    }
+}
+
 fn text(forming: &Forming) -> String {
+    let is_new = forming.change.as_ref().is_none_or(|change| change.is_newcomer);
     let mut lines = match forming.stage {
         FormingStage::Inviting => inviting(forming),
         FormingStage::Agreeing => {
             let words: Vec<&str> = forming.words.iter().map(String::as_str).collect();
             let compare = format!("\n{}\n\nCompare these words with all operators.", output::words(&words));
-            let is_new = forming.change.as_ref().is_none_or(|change| change.is_newcomer);
             let announced = if is_new { format!("{}\n{TURN_OFF}", announcement()) } else { String::new() };
             let effect = forming.change.as_ref().map_or(&[][..], |change| &change.effect);
             let kind = if forming.change.is_some() { "Change of a cluster" } else { "New cluster" };
             let effect = format!("\n{kind}\n\n{}", plan_text(&forming.plan, effect));
-            vec![announced, effect, compare, waiting(forming, |seat| seat.agreed)]
+            let destroy = match forming.change.as_ref().map_or(0, |change| change.shares_to_destroy) {
+                0 => String::new(),
+                count => {
+                    format!("Afterwards, at least {count} of the operators must destroy their old key shares.")
+                }
+            };
+            vec![announced, effect, destroy, compare, waiting(forming, |seat| seat.agreed)]
         }
         FormingStage::Lobby => {
             let failed = |seat: &FormingSeat| {
@@ -269,18 +318,25 @@ fn text(forming: &Forming) -> String {
         FormingStage::Ceremony if forming.change.is_none() => {
             vec!["Creating the keys. Keep this node running.".to_owned()]
         }
+        FormingStage::Formed if !forming.plan.split.is_empty() => {
+            old_client::next_steps(forming.old_history.as_ref())
+        }
         FormingStage::Formed if forming.change.is_none() => vec![
             "\nThe cluster has its keys. Keep the node running.".to_owned(),
-            "Next: hearth backup create FILE, hearth backup test FILE, hearth deposit".to_owned(),
+            steps_to_stake(forming).to_owned(),
         ],
         FormingStage::Ceremony => vec!["Creating the new key shares. The cluster continues.".to_owned()],
         FormingStage::Formed => vec![
             "\nAll operators have their new key shares. Keep the node running.".to_owned(),
             "The cluster changes to them within 15 minutes, and misses two or three attestations.".to_owned(),
+            "Then make a new backup. The old ones do not contain the new key shares.".to_owned(),
             "For the progress: hearth keys".to_owned(),
         ],
         FormingStage::Defining | FormingStage::Refused => Vec::new(),
     };
+    if is_new && forming.formed.as_ref().is_some_and(|formed| formed.restart_needed) {
+        lines.push("Warning: your node starts this cluster only after a restart.".to_owned());
+    }
     lines.extend(forming.trouble.as_ref().map(|trouble| format!("Problem: {}", output::plain(trouble))));
     lines.retain(|line| !line.is_empty());
     lines.join("\n")
@@ -321,6 +377,7 @@ mod tests {
             saving: None,
             formed: None,
             needs_keystores: false,
+            keys_to_remove: None,
             old_history: None,
             folder: String::new(),
         }
@@ -383,6 +440,51 @@ mod tests {
             stake and rewards of 2 validators go to 0xAb\n  fees of blocks go to 0xCd\n\n\
             Any 3 of the 4 operators can sign, and can take the full key.\n";
         assert!(shown.starts_with(&announcement()) && shown.contains(expected), "{shown}");
+    }
+
+    #[test]
+    fn terminal_warns_of_three_operators_before_the_invitations_and_before_the_words() {
+        for (me, stage) in
+            [(1, FormingStage::Inviting), (1, FormingStage::Agreeing), (2, FormingStage::Agreeing)]
+        {
+            let plan =
+                ClusterPlan { threshold_warning: Some("One is enough.".into()), ..ClusterPlan::default() };
+            let shown = text(&Forming { stage, plan, ..inviting(me, ReachWay::Entered) });
+            assert!(shown.contains("Warning: One is enough."), "{shown}");
+        }
+    }
+
+    #[test]
+    fn split_does_not_end_with_the_advice_to_deposit() {
+        let mut forming = Forming { stage: FormingStage::Formed, ..inviting(2, ReachWay::Entered) };
+        assert!(text(&forming).contains("hearth deposit"));
+
+        forming.plan.split = vec![hearth_types::ValidatorPubkey::new([1; 48])];
+        let shown = text(&forming);
+        assert!(shown.contains("Make no deposit") && !shown.contains("hearth deposit"), "{shown}");
+    }
+
+    #[test]
+    fn plan_for_lido_ends_with_the_deposit_data_instead_of_a_payment() {
+        let mut forming = Forming { stage: FormingStage::Formed, ..inviting(2, ReachWay::Entered) };
+        assert!(!text(&forming).contains("Lido"));
+
+        forming.plan.withdrawal_address = hearth_api::lido::LIDO[0].vault.into();
+        let shown = text(&forming);
+        assert!(shown.contains("Make no deposit") && shown.contains("deposit data to Lido"), "{shown}");
+    }
+
+    #[test]
+    fn missed_start_needs_another_confirmation() {
+        for (stage, ready, is_kept) in [
+            (FormingStage::Lobby, true, true),
+            (FormingStage::Lobby, false, false),
+            (FormingStage::Agreeing, true, false),
+        ] {
+            let mut forming = Forming { stage, ..inviting(1, ReachWay::Entered) };
+            forming.seats[0].ready = ready;
+            assert_eq!(keeps_start(&forming), is_kept, "{stage:?}, {ready}");
+        }
     }
 
     #[test]

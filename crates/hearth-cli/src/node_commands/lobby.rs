@@ -2,8 +2,10 @@
 
 use std::process::ExitCode;
 
-use anyhow::bail;
-use clap::Args;
+use anyhow::{Context as _, bail};
+use clap::{ArgGroup, Args};
+use hearth_api::beacons::BeaconState;
+use hearth_api::checks::{Grade, Measured};
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
@@ -14,24 +16,27 @@ use hearth_api::forming::{
 use hearth_api::view::NodeView;
 
 use super::key_change::{self, Change, Options};
+use super::old_client::NEVER_AGAIN;
+use super::split::SplitArguments;
 use super::stake::address::mention;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
-use crate::plan_text::plan_text;
+use crate::plan_text::{lido_of, plan_text};
 
 /// Options of `hearth invite`.
 #[derive(Args)]
+#[command(group = ArgGroup::new("withdrawal").multiple(true))]
 pub(crate) struct InviteArguments {
     /// Name of the new cluster. Without it, the command continues with the one that you have planned.
-    #[arg(requires_all = ["network", "withdrawal_address"])]
+    #[arg(requires_all = ["network", "withdrawal"])]
     cluster: Option<String>,
     /// Network, such as hoodi or mainnet.
     #[arg(long, requires = "cluster")]
     network: Option<String>,
-    /// Address that gets the stake and all rewards. It can never change.
-    #[arg(long, value_name = "ADDRESS", requires = "cluster")]
+    /// Address that gets the stake and all rewards. It can never change. Default for a split: that of the validators
+    #[arg(long, value_name = "ADDRESS", requires = "cluster", group = "withdrawal")]
     withdrawal_address: Option<String>,
-    /// Address that gets the fees of blocks. Default: the withdrawal address
+    /// Address that gets the fees of blocks. Default: the withdrawal address, or the one that Lido requires
     #[arg(long, value_name = "ADDRESS", requires = "cluster")]
     fee_recipient: Option<String>,
     /// Number of operators, including you.
@@ -46,6 +51,8 @@ pub(crate) struct InviteArguments {
     /// Cancel the planned cluster. Its invitations become invalid.
     #[arg(long, conflicts_with = "cluster")]
     cancel: bool,
+    #[command(flatten)]
+    split: SplitArguments,
     #[command(flatten)]
     options: Options,
     #[command(flatten)]
@@ -83,30 +90,46 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
             }
             return leave(&mut node, arguments.node.json, false).await;
         }
-        let (Some(name), Some(network), Some(withdrawal)) = (cluster, network, withdrawal_address) else {
+        let (Some(name), Some(network)) = (cluster, network) else {
             if !is_forming(&mut node).await? {
                 bail!(
                     "no cluster is planned. To plan one: hearth invite NAME --network hoodi --withdrawal-address 0x…"
                 );
             }
+            arguments.split.open(&mut node).await?;
             return key_change::run(&mut node, Change::Continue, options, arguments.node.json).await;
         };
-        other_network(&node.status(StatusRequest {}).await?, network).into_iter().for_each(output::stderr_line);
+        unmet_requirements(&node.status(StatusRequest {}).await?, network)
+            .into_iter()
+            .for_each(output::stderr_line);
+
+        let opened = arguments.split.open(&mut node).await?;
+        let split = opened.as_ref().map(|opened| arguments.split.choose(opened)).transpose()?;
+        let on_chain = opened.as_ref().and_then(|opened| opened.withdrawal_address.as_ref());
+        let withdrawal = withdrawal_address.as_ref().or(on_chain).context("add --withdrawal-address")?;
+
         mention(&arguments.node, &[withdrawal], Some(network)).await;
         let plan = PlanClusterRequest {
             name: name.clone(),
             network: network.clone(),
             operators: arguments.operators,
             threshold: None,
-            validators: arguments.validators,
+            validators: split.as_ref().map_or(Ok(arguments.validators), |keys| keys.len().try_into())?,
             withdrawal_address: withdrawal.clone(),
-            fee_recipient: fee_recipient.as_ref().unwrap_or(withdrawal).clone(),
-            compounding: arguments.compounding,
-            split: None,
+            fee_recipient: fee_recipient
+                .as_deref()
+                .unwrap_or_else(|| default_fee_recipient(withdrawal))
+                .to_owned(),
+            compounding: opened.as_ref().map_or(arguments.compounding, |opened| opened.compounding),
+            split,
             seat: OwnSeat::default(),
         };
         key_change::run(&mut node, Change::NewCluster(Box::new(plan)), options, arguments.node.json).await
     })
+}
+
+fn default_fee_recipient(withdrawal_address: &str) -> &str {
+    lido_of(withdrawal_address).map_or(withdrawal_address, |lido| lido.fee_recipient)
 }
 
 pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
@@ -166,6 +189,10 @@ async fn is_forming(node: &mut Client) -> Result<bool, UiError> {
 
 async fn leave(node: &mut Client, json: bool, yes: bool) -> anyhow::Result<ExitCode> {
     let forming = node.forming(FormingRequest::default()).await?.forming;
+    if forming.as_ref().is_some_and(|it| it.old_history.is_some() && it.stage != FormingStage::Inviting) {
+        output::stderr_line(NEVER_AGAIN);
+    }
+
     let stops_others = forming.is_some_and(|forming| forming.stage == FormingStage::Ceremony);
     if stops_others
         && !yes
@@ -208,6 +235,21 @@ fn request(view: &NodeView, from: Option<u8>) -> anyhow::Result<(ReadChangeReque
     Ok(request)
 }
 
+/// Warnings about this computer, before its owner takes a seat in a cluster of this network.
+fn unmet_requirements(view: &NodeView, network: &str) -> Vec<String> {
+    let has_beacon = view.beacons.iter().any(|beacon| beacon.state == BeaconState::Ready);
+    let no_beacon =
+        (!has_beacon).then(|| "No beacon node is ready. A deposit or a split needs one.".to_owned());
+
+    let failed = view.checks.iter().filter(|check| matches!(check.grade, Grade::Amber | Grade::Red));
+    let sleep = failed.filter(|check| matches!(check.measured, Measured::Sleep { .. }));
+    other_network(view, network)
+        .or(no_beacon)
+        .into_iter()
+        .chain(sleep.map(|check| check.found.clone()))
+        .collect()
+}
+
 /// Warning if the beacon node cannot serve a cluster of this network.
 fn other_network(view: &NodeView, needed: &str) -> Option<String> {
     let followed = &view.network.as_ref()?.name;
@@ -229,7 +271,7 @@ fn preview(invite: &InviteReply, view: &NodeView) -> String {
         output::plain(&invite.organizer),
         plan_text(&invite.plan, &leaving)
     );
-    let notes = invite.relay_learns.clone().into_iter().chain(other_network(view, &invite.plan.network));
+    let notes = invite.relay_learns.clone().into_iter().chain(unmet_requirements(view, &invite.plan.network));
     std::iter::once(plan).chain(notes).collect::<Vec<_>>().join("\n")
 }
 
@@ -242,6 +284,18 @@ mod tests {
     use hearth_types::ForkName;
 
     use super::*;
+
+    #[test]
+    fn default_fee_recipient_is_the_withdrawal_address_or_the_one_that_lido_requires() {
+        let own = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+        assert_eq!(default_fee_recipient(own), own);
+
+        for lido in hearth_api::lido::LIDO {
+            for vault in [lido.vault.to_lowercase(), format!("{}:{}", lido.network, lido.vault)] {
+                assert!(lido.takes(lido.network, default_fee_recipient(&vault), false), "{vault}");
+            }
+        }
+    }
 
     #[test]
     fn invitation_names_who_leaves_and_a_beacon_node_of_another_network() {
@@ -264,6 +318,7 @@ mod tests {
                 InviteReply { plan, change: Some(cluster.id), leaving: vec![1], ..InviteReply::default() };
             let shown = preview(&invite, &view);
             assert!(shown.contains("Sam leaves."), "{shown}");
+            assert_eq!(shown.contains("No beacon node is ready"), !is_warned);
             assert_eq!(
                 shown.contains("Your beacon node follows mainnet. This cluster needs hoodi."),
                 is_warned

@@ -22,12 +22,14 @@ mod live_drill;
 mod lobby;
 mod log_file;
 mod logs;
+mod old_client;
 mod performance;
 mod reach;
 mod report;
 mod restart;
 mod resume;
 mod slashing;
+mod split;
 pub(crate) mod ssv_operator;
 mod stake;
 mod status;
@@ -150,9 +152,14 @@ pub(crate) fn agreed(question: &str, phrase: &str) -> bool {
         output::stderr_line("This command needs a confirmation. Without a terminal, add --yes.");
         return false;
     }
+    answer(question).is_some_and(|answer| answer.trim().eq_ignore_ascii_case(phrase))
+}
+
+/// Asks for a line. `None`: the input has ended.
+fn answer(question: &str) -> Option<String> {
     let _shown = write!(std::io::stderr(), "{question} ").and_then(|()| std::io::stderr().flush());
     let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer).is_ok() && answer.trim().eq_ignore_ascii_case(phrase)
+    std::io::stdin().read_line(&mut answer).is_ok_and(|bytes| bytes > 0).then_some(answer)
 }
 
 /// Prints an answer as JSON.

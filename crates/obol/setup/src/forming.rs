@@ -34,7 +34,7 @@ use hearth_api::forming::{
 };
 use hearth_api::lido::Lido;
 use hearth_api::reach::SetReachRequest;
-use hearth_api::split::OpenKeystoresRequest;
+use hearth_api::split::{KeysToRemove, OpenKeystoresReply, OpenKeystoresRequest};
 use hearth_cluster::OldHistory;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
@@ -141,18 +141,22 @@ impl FormingHandle {
         self.orders.request(|reply| (order, reply)).await?
     }
 
-    /// Opens keystores for the next plan, or for the present one. Returns their validators, and sentences about the
-    /// files that were not used.
-    pub async fn open_keystores(
+    /// Opens keystores for the next plan, or for the present one. `check` compares their validators with the chain.
+    pub async fn open_keystores<F: Future<Output = OpenKeystoresReply>>(
         &self,
         request: &OpenKeystoresRequest,
-    ) -> Result<(Vec<ValidatorPubkey>, Vec<String>), UiError> {
+        check: impl FnOnce(Vec<ValidatorPubkey>) -> F,
+    ) -> Result<OpenKeystoresReply, UiError> {
         let opened = keystores::open(request).await?;
-        let validators = opened.validators();
-        let keystores = Keystores { keys: opened.keys.into(), folder: absolute(&request.folder)? };
+        let mut reply = check(opened.validators()).await;
+        reply.left_out.extend(opened.left_out.iter().map(|file| sentence(file)));
+
+        let folder = absolute(&request.folder)?.display().to_string();
+        let origin = KeysToRemove { folder, validators: reply.validators.clone() };
+        let keystores = Keystores { keys: opened.keys.into(), origin };
         let forming = self.order(Order::Keys(keystores.clone())).await?.forming;
         self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(keystores));
-        Ok((validators, opened.left_out))
+        Ok(reply)
     }
 
     /// Plans a cluster. Opened keys that it does not split are wiped.

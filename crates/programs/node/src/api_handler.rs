@@ -497,11 +497,16 @@ impl Handler for ApiHandler {
     }
 
     async fn open_keystores(&self, request: OpenKeystoresRequest) -> Result<OpenKeystoresReply, UiError> {
-        let (keys, unused) = self.forming.open_keystores(&request).await?;
-        let mut reply = Box::pin(self.stake.splittable(keys, request.validator)).await;
-        Box::pin(self.leave_out_copied(&mut reply)).await;
-        reply.left_out.extend(unused.iter().map(|file| hearth_runtime::sentence(file)));
-        Ok(reply)
+        // After a restart, the plan decides which withdrawal address counts.
+        let planned = self.forming.order(Order::Show(None)).await?.forming.filter(|it| it.needs_keystores);
+        let first = request.validator.or_else(|| planned?.plan.split.first().copied());
+
+        let check = |keys| async move {
+            let mut reply = Box::pin(self.stake.splittable(keys, first)).await;
+            Box::pin(self.leave_out_copied(&mut reply)).await;
+            reply
+        };
+        self.forming.open_keystores(&request, check).await
     }
 
     async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {

@@ -1655,6 +1655,8 @@ export type Forming = {
   silent: Array<number>,
   /** Whether the organizer must open the keystores again. A node that restarts forgets the keys to split. */
   needs_keystores: boolean,
+  /** For the organizer of a split, once the keystores are open. */
+  keys_to_remove?: KeysToRemove,
   /** For the organizer of a split: the signing history of the old validator client. */
   old_history?: OldHistoryView,
   /** Current step of the ceremony, from 0 (connecting) to 7 (done). */
@@ -1907,6 +1909,12 @@ export type KeysReply = {
 export type KeysRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null, };
+
+export type KeysToRemove = {
+  /** Folder in which the node has opened their keystores. */
+  folder: string,
+  /** Those whose index a beacon node has shown then. The plan has the public keys of all. */
+  validators: Array<SplitValidator>, };
 
 export type KeystorePlace = {
   /** Program that uses it. */

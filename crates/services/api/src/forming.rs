@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::reach::Reachability;
 use crate::settings::PeerAddresses;
-use crate::split::OldHistoryView;
+use crate::split::{KeysToRemove, OldHistoryView};
 
 /// Requests the cluster that is being formed.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -65,6 +65,10 @@ pub struct Forming {
     /// Whether the organizer must open the keystores again. A node that restarts forgets the keys to split.
     #[serde(default)]
     pub needs_keystores: bool,
+    /// For the organizer of a split, once the keystores are open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub keys_to_remove: Option<KeysToRemove>,
     /// For the organizer of a split: the signing history of the old validator client.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]

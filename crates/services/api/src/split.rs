@@ -33,6 +33,16 @@ pub struct KeystorePlace {
     pub export: Option<String>,
 }
 
+/// Origin of the keys that the organizer of a split must remove from the old validator client.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct KeysToRemove {
+    /// Folder in which the node has opened their keystores.
+    pub folder: String,
+    /// Those whose index a beacon node has shown then. The plan has the public keys of all.
+    pub validators: Vec<SplitValidator>,
+}
+
 /// Signing history of the old validator client, as the organizer of a split sees it.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]

@@ -471,6 +471,10 @@ export class FakeForming {
       trouble: this.#problem,
       needs_keystores: false,
       ...((this.#plan?.split.length ?? 0) > 0 && {
+        keys_to_remove: {
+          folder: "/home/sam/.lighthouse/hoodi",
+          validators: (this.#plan?.split ?? []).map((pubkey, at) => ({ pubkey, index: String(1_234_567 + at) })),
+        },
         old_history: { found: FOUND_HISTORY, sent: this.#history, outdated: [] },
       }),
       silent: this.#silent,

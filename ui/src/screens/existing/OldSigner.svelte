@@ -22,6 +22,7 @@
 
 <ol class="stack gap-2">
   <li><strong>{t("split.step.stop")}</strong></li>
+  <li>{t("split.step.others")}</li>
   <li>{t("split.step.wait")}</li>
   <li>{t("split.step.backup")}</li>
 </ol>

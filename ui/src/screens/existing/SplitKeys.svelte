@@ -15,8 +15,14 @@
   let { pubkey }: { pubkey: string } = $props();
   let reply = $state.raw<OpenKeystoresReply | null>(null);
   let plans = $state(false);
-  const dropped = new SvelteSet<string>();
-  const split = $derived((reply?.validators ?? []).map((one) => one.pubkey).filter((key) => !dropped.has(key)));
+  const ticked = new SvelteSet<string>();
+  const split = $derived((reply?.validators ?? []).map((one) => one.pubkey).filter((key) => ticked.has(key)));
+
+  function show(opened: OpenKeystoresReply): void {
+    reply = opened;
+    ticked.clear();
+    ticked.add(pubkey);
+  }
 </script>
 
 {#if plans && typeof reply?.withdrawal_address === "string"}
@@ -24,7 +30,7 @@
 {:else}
   <Head title={t("existing.way.title.split")} sentence={t("split.sentence")} />
   {#if reply === null}
-    <Keystores validator={pubkey} onopened={(opened) => (reply = opened)} />
+    <Keystores validator={pubkey} onopened={show} />
   {:else}
     <Card title={t("split.choose")}>
       <div class="stack">
@@ -34,11 +40,13 @@
         {#each reply.validators as { pubkey: key, index } (key)}
           <Confirmation
             text={t("split.validator", { index })}
-            bind:checked={() => !dropped.has(key), (checked) => (checked ? dropped.delete(key) : dropped.add(key))}
+            bind:checked={() => ticked.has(key), (checked) => (checked ? ticked.add(key) : ticked.delete(key))}
           />
         {/each}
         {#each reply.left_out as sentence, position (position)}<p class="left">{sentence}</p>{/each}
-        {#if dropped.size + reply.left_out.length > 0}<p><strong>{t("split.others")}</strong></p>{/if}
+        {#if split.length < reply.validators.length || reply.left_out.length > 0}<p>
+            <strong>{t("split.others")}</strong>
+          </p>{/if}
         {#if reply.warning !== undefined}<p class="left muted">{reply.warning}</p>{/if}
         <div class="buttons">
           <Button

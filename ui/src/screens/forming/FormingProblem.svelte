@@ -47,7 +47,7 @@
   <div class="stack gap-2">
     <p class="lead">{lead}</p>
     {#if failed}
-      <p>{t("forming.failedMeans")}</p>
+      <p>{forming.old_history === undefined ? t("forming.failedMeans") : t("split.neverAgain")}</p>
       <p>{t("forming.failedDo")}</p>
       <div>
         <Button small onclick={() => void app.copy(`${forming.plan.name}: ${note}`, t("forming.noteCopied"))}>

@@ -14,6 +14,7 @@
     onclose,
     onleave,
   }: { forming: Forming; busy: boolean; onclose: () => void; onleave: () => void } = $props();
+  const mayHaveSplit = $derived(forming.old_history !== undefined && forming.stage !== "inviting");
   const words = $derived(
     forming.stage === "ceremony"
       ? { title: t("leave.ceremony"), text: t("leave.ceremonyText"), act: t("leave.stop") }
@@ -27,7 +28,7 @@
 
 <Dialog title={words.title} {onclose}>
   <div class="stack gap-4">
-    <p>{words.text}</p>
+    <p>{mayHaveSplit ? t("split.leave") : words.text}</p>
     <div class="buttons">
       <Button kind="danger" disabled={busy} onclick={onleave}>{words.act}</Button>
       <Button onclick={onclose}>{t("leave.stay")}</Button>

@@ -3,10 +3,10 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
-  import Confirmation from "../../components/Confirmation.svelte";
   import { t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
   import OldHistory from "../existing/OldHistory.svelte";
+  import RemoveKeys from "../existing/RemoveKeys.svelte";
   import FixOwnCheck from "./FixOwnCheck.svelte";
   import { splitOf } from "./plan";
   import { failedHere, seatName } from "./words";
@@ -25,7 +25,8 @@
   );
   const names = $derived(missing.map((seat) => seatName(seat, forming.me)).join(", "));
   const splits = $derived(forming.me === 1 && splitOf(forming.plan).length > 0);
-  let removed = $state(false);
+  let removal = $state<"due" | "shown" | "done">("due");
+  const removed = $derived(removal === "done");
   // An earlier export would lack the last votes. A node of an earlier version sends no history.
   const asksForHistory = $derived(removed && forming.old_history !== undefined);
   const found = $derived(forming.old_history?.found ?? null);
@@ -44,7 +45,12 @@
             ? t("readyCheck.allReady")
             : t("readyCheck.organizerBegins"),
   );
-  const mayBegin = $derived(missing.length === 0 && broken.length === 0 && (removed || !splits) && !lacksHistory);
+  const mayBegin = $derived(missing.length === 0 && broken.length === 0 && !forming.needs_keystores && !lacksHistory);
+
+  // After a missed start, the owner may have given the keys back to the old client.
+  $effect(() => {
+    if (!ready) removal = "due";
+  });
 
   function begin(): void {
     const choice = !asksForHistory ? {} : without ? { without_history: true } : { history: history.trim() };
@@ -54,16 +60,12 @@
 
 <Card title={again ? t("readyCheck.again") : t("readyCheck.title")}>
   <div class="stack">
-    <p>{t("readyCheck.text")}</p>
+    <p>{!splits ? t("readyCheck.text") : removed ? t("split.neverAgain") : t("split.keepRunning")}</p>
     <p {id} role="status"><strong>{why}</strong></p>
     {#each failedHere(forming) as kind (kind)}
       {#if kind !== "reach"}<FixOwnCheck {kind} folder={forming.folder} />{/if}
     {/each}
-    {#if splits}
-      <p>{t("split.remove")}</p>
-      <Confirmation text={t("split.removed")} bind:checked={removed} />
-      {#if asksForHistory}<OldHistory {found} bind:path={() => history, (path) => (typed = path)} bind:without />{/if}
-    {/if}
+    {#if asksForHistory}<OldHistory {found} bind:path={() => history, (path) => (typed = path)} bind:without />{/if}
     <div class="buttons">
       <Button
         kind={ready ? "plain" : "first"}
@@ -74,7 +76,18 @@
       >
         {ready ? t("readyCheck.notReady") : again ? t("readyCheck.tryAgain") : t("readyCheck.ready")}
       </Button>
-      {#if forming.me === 1}
+      {#if splits && !removed}
+        <Button
+          kind={mayBegin ? "first" : "plain"}
+          disabled={!mayBegin}
+          describedby={id}
+          onclick={() => {
+            removal = "shown";
+          }}
+        >
+          {t("split.remove.open")}
+        </Button>
+      {:else if forming.me === 1}
         <Button kind={mayBegin ? "first" : "plain"} disabled={model.busy || !mayBegin} describedby={id} onclick={begin}>
           {t("readyCheck.begin")}
         </Button>
@@ -82,6 +95,9 @@
     </div>
   </div>
 </Card>
+{#if removal === "shown"}
+  <RemoveKeys {forming} onremoved={() => (removal = "done")} onclose={() => (removal = "due")} />
+{/if}
 
 <style>
   p {

@@ -2,12 +2,11 @@
 //!
 //! Invariant: they are never written. A lobby has its own copy until its cluster is formed or cancelled.
 
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use hearth_api::error::UiError;
-use hearth_api::split::OpenKeystoresRequest;
+use hearth_api::split::{KeysToRemove, OpenKeystoresRequest};
 use hearth_cluster::{ExistingKeys, KeyOrder, KeysError, read_keys_with};
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_lobby::MAX_SPLIT;
@@ -22,15 +21,15 @@ pub(super) type Keys = Arc<[SecretKey]>;
 #[derive(Clone, Debug, Default)]
 pub struct Keystores {
     pub(super) keys: Keys,
-    /// Their folder. The signing history of their client is usually next to it.
-    pub(super) folder: PathBuf,
+    /// Their folder and indexes. The signing history of their client is usually next to that folder.
+    pub(super) origin: KeysToRemove,
 }
 
 /// Time after which keys without a plan are wiped.
 const KEPT: Duration = Duration::from_secs(1_800);
 
-/// Keys, with their folder and the task that owns them.
-type Kept = (Weak<[SecretKey]>, PathBuf, AbortOnDropHandle<()>);
+/// Keys, with their origin and the task that owns them.
+type Kept = (Weak<[SecretKey]>, KeysToRemove, AbortOnDropHandle<()>);
 
 /// The keys that were opened last.
 #[derive(Clone, Default)]
@@ -38,13 +37,13 @@ pub(super) struct OpenedKeys(Arc<Mutex<Option<Kept>>>);
 
 impl OpenedKeys {
     pub(super) fn set(&self, keystores: Option<Keystores>) {
-        let keep = |Keystores { keys, folder }| {
+        let keep = |Keystores { keys, origin }| {
             let known = Arc::downgrade(&keys);
             let owner = tokio::spawn(async move {
                 tokio::time::sleep(KEPT).await;
                 drop(keys);
             });
-            (known, folder, AbortOnDropHandle::new(owner))
+            (known, origin, AbortOnDropHandle::new(owner))
         };
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = keystores.map(keep);
     }
@@ -52,7 +51,7 @@ impl OpenedKeys {
     pub(super) fn get(&self) -> Keystores {
         let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let opened =
-            |(keys, folder, _): &Kept| Some(Keystores { keys: keys.upgrade()?, folder: folder.clone() });
+            |(keys, origin, _): &Kept| Some(Keystores { keys: keys.upgrade()?, origin: origin.clone() });
         kept.as_ref().and_then(opened).unwrap_or_default()
     }
 }
@@ -67,7 +66,9 @@ pub(super) async fn open(request: &OpenKeystoresRequest) -> Result<ExistingKeys,
         read_keys_with(password.as_ref(), &folder, KeyOrder::Any, &mut are_few).map_err(|error| {
             UiError::value_refused(match error {
                 KeysError::Interrupted => text!("split.tooMany", most = MAX_SPLIT),
-                KeysError::NoPassword { path, .. } => text!("split.noPassword", path = path.display()),
+                KeysError::NoPassword { path, unread, .. } => {
+                    text!("split.noPassword", path = path.display(), unread)
+                }
                 other => sentence(&other.to_string()),
             })
         })

@@ -16,7 +16,7 @@ use std::time::Duration;
 use change::ChangeTask;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{FormedCluster, OwnSeat};
-use hearth_api::split::FoundHistory;
+use hearth_api::split::{FoundHistory, KeysToRemove};
 use hearth_cluster::{DEFINITION, check_room, joined_earlier};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::write::replace_private;
@@ -67,6 +67,8 @@ pub(super) struct Lobby {
     change: Option<ChangeTask>,
     /// Keys that the organizer splits.
     keys: Keys,
+    /// Their folder and indexes.
+    pub(super) keys_to_remove: Option<KeysToRemove>,
     /// Signing history next to their keystores.
     found_history: Option<FoundHistory>,
     /// Warning about the history that the latest key ceremony has sent.
@@ -202,6 +204,7 @@ impl Lobby {
             local,
             change,
             keys: Keys::default(),
+            keys_to_remove: None,
             found_history: None,
             history_warning: None,
             route_search: RouteSearch::new(),

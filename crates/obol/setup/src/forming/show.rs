@@ -69,6 +69,7 @@ pub(super) fn forming(lobby: &Lobby, code_of: Option<u8>) -> Forming {
         trouble: lobby.problem.as_deref().map(|text| hearth_api::text::plain(text, TEXT_BYTES)),
         silent: lobby.silent().to_vec(),
         needs_keystores: lobby.needs_keys(),
+        keys_to_remove: lobby.keys_to_remove.clone(),
         old_history: lobby.old_history(),
         step: if lobby.has_unwritten_share() {
             Some(SAVING)

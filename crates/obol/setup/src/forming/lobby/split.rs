@@ -1,5 +1,6 @@
 //! Lobby of a cluster whose validators exist already. The organizer has their keys.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use hearth_api::error::UiError;
@@ -49,7 +50,12 @@ impl Lobby {
         if let Some(split) = self.split().filter(|_| self.needs_keys()) {
             let picked = pick(&keystores.keys, &split.validators);
             self.keys = picked.ok_or_else(|| UiError::value_refused(text!("split.otherKeys")))?;
-            self.found_history = history_near(&keystores.folder, &self.announced().network);
+
+            let plan = self.announced();
+            let mut origin = keystores.origin.clone();
+            origin.validators.retain(|validator| plan.split.contains(&validator.pubkey));
+            self.found_history = history_near(Path::new(&origin.folder), &plan.network);
+            self.keys_to_remove = Some(origin);
         }
         Ok(())
     }
