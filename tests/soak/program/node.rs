@@ -12,7 +12,7 @@ use hearth_api::channels::{ChannelTarget, ChannelsRequest, MuteKindRequest, SetC
 use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_home::Installation;
-use hearth_obol_node::NodeEvent;
+use hearth_monitor::NodeEvent;
 use hearth_settings::Settings;
 use hearth_types::{LockHash, UnixMillis};
 use serde::{Deserialize, Serialize};

@@ -25,6 +25,7 @@ use hearth_duties::{
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterEvent, ClusterStatusSender, SigningObstacle, StatusEvent, ViewPart};
+use hearth_monitor::{NodeEvent, Observer};
 use hearth_obol::wire::notes::NoteContradiction;
 use hearth_obol::wire::priority::PRIORITY_PROTOCOL;
 use hearth_obol::wire::signing_history::LEDGER_PROTOCOL;
@@ -46,7 +47,6 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::alarms::Alarms;
-use crate::event::{NodeEvent, Observer};
 use crate::evidence::EquivocationProof;
 use crate::facts;
 use crate::infosync::InfosyncHandle;

@@ -32,6 +32,7 @@ use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_duties::{Cluster, Input};
 use hearth_home::{Installation, clock};
+use hearth_monitor::Observer;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterStatusSender, KeyShareCheck};
 use hearth_obol::wire::duplicate_instance::InstanceId;
@@ -52,7 +53,6 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
-use crate::event::Observer;
 use crate::evidence::EquivocationProof;
 use crate::signing::FreeRequest;
 

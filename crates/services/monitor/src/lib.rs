@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! services      what the host lends to each runner
+//! observer      events of runners for programs that follow the node
 //! status        the task that owns the status view, and the facts that runners report to it
 //! inclusion     search for results and balances on the chain, also for watch_list
 //! checks        measurements of the computer
@@ -27,9 +28,11 @@ pub mod lifetime;
 mod local_time;
 pub mod metrics;
 pub mod monitoring;
+mod observer;
 pub mod recent_log;
 mod services;
 pub mod status;
 pub mod watch_list;
 
+pub use observer::{NodeEvent, Observer};
 pub use services::{ClusterHost, Services};

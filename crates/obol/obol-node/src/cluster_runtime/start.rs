@@ -11,6 +11,7 @@ use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::Services;
 use hearth_monitor::inclusion::{ChainListener, ChainNews};
 use hearth_monitor::status::{ClusterEvent, OwnChain, PlannedStart, ViewPart};
+use hearth_monitor::{NodeEvent, Observer};
 use hearth_obol::wire::priority::{PRIORITY_FRAME_BYTES, PRIORITY_PROTOCOL};
 use hearth_obol::wire::signing_history::{LEDGER_PROTOCOL, signing_history_frame_bytes};
 use hearth_obol::wire::{
@@ -31,7 +32,6 @@ use super::OpenCluster;
 use super::features::{Features, RunningHandles, ssv_source};
 use crate::contacts::Contacts;
 use crate::driver::{Consensus, Driver, GateDriver, LocalOperator, MessageStore, Network, TaskChannel};
-use crate::event::{NodeEvent, Observer};
 use crate::evidence::EvidenceFolder;
 use crate::exits::ReceivedExits;
 use crate::infosync::InfosyncHandle;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use hearth_home::clock;
+use hearth_monitor::NodeEvent;
 use hearth_obol::infosync::{Agreed, reads_several_contributions, takes_builders};
 use hearth_obol::wire::ObolProtocol;
 use hearth_obol::wire::priority::{PRIORITY_PROTOCOL, TopicResult};
@@ -10,7 +11,6 @@ use hearth_types::OperatorIndex;
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
-use crate::event::NodeEvent;
 use crate::infosync::{Order, PreferenceError};
 
 impl Driver {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_home::clock;
+use hearth_monitor::NodeEvent;
 use hearth_monitor::status::{ClusterEvent, OwnChain};
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId, PeerInstances, Presence};
 use hearth_obol::wire::{
@@ -17,7 +18,6 @@ use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 use super::peer_programs::PeerPrograms;
 use super::{Effect, NodeContext, PeerProtocol};
-use crate::event::NodeEvent;
 use crate::evidence::EquivocationProof;
 use crate::facts;
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use hearth_monitor::NodeEvent;
 use hearth_monitor::metrics::Registered;
 use hearth_monitor::status::StatusSender;
 use hearth_p2p::{Event, Events, HostConfig, Limits, PeerConfig, Timing};
@@ -10,7 +11,6 @@ use hearth_types::{ForkName, Threshold, UnixMillis};
 use tokio_util::sync::CancellationToken;
 
 use super::*;
-use crate::event::NodeEvent;
 
 /// Node in a cluster of four.
 pub(super) struct TestNode {

@@ -8,8 +8,8 @@ use hearth_api::channels::{ChannelTarget, SetChannelRequest};
 use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_cluster::{Creation, Keys, create_cluster};
-use hearth_monitor::Services;
 use hearth_monitor::status::StatusSender;
+use hearth_monitor::{NodeEvent, Services};
 use hearth_testkit::chain_spec;
 use hearth_types::{ClusterId, ForkName, ForkVersion};
 use serde_json::{Value, json};
@@ -49,7 +49,7 @@ impl Broken {
         let watched = task_monitor.clone();
         let at = home.clone();
         let node = tokio::spawn(async move {
-            let observer = Arc::new(|_, _, _: &hearth_obol_node::NodeEvent| {});
+            let observer = Arc::new(|_, _, _: &NodeEvent| {});
             run_with(&at, settings, installation, observer, stopped.into(), &pause, watched).await
         });
         let (url, messages) = server().await;
@@ -150,8 +150,8 @@ async fn failed_cluster_starts_while_another_runs() {
     let (started, mut starts) = mpsc::unbounded_channel();
     let task_monitor = TaskMonitor::default();
     let loops = task_monitor.clone();
-    let observer = Arc::new(move |_, cluster: ClusterId, event: &hearth_obol_node::NodeEvent| {
-        if matches!(event, hearth_obol_node::NodeEvent::Started { .. }) {
+    let observer = Arc::new(move |_, cluster: ClusterId, event: &NodeEvent| {
+        if matches!(event, NodeEvent::Started { .. }) {
             // The duties begin when all clusters are open.
             std::thread::sleep(Duration::from_millis(5));
             let _unheard = started.send((cluster, loops.all_progressed_within(Duration::from_millis(1))));
@@ -225,8 +225,8 @@ async fn failed_operator_restarts_alone_after_growing_pauses_while_a_cluster_run
         ..Settings::load(&home).unwrap()
     };
     let (cluster_started, mut cluster_starts) = mpsc::unbounded_channel();
-    let observer = Arc::new(move |_, _, event: &hearth_obol_node::NodeEvent| {
-        if matches!(event, hearth_obol_node::NodeEvent::Started { .. }) {
+    let observer = Arc::new(move |_, _, event: &NodeEvent| {
+        if matches!(event, NodeEvent::Started { .. }) {
             let _unheard = cluster_started.send(());
         }
     });

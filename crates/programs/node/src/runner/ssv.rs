@@ -6,8 +6,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hearth_home::clock;
-use hearth_monitor::Services;
-use hearth_obol_node::{NodeEvent, Observer};
+use hearth_monitor::{NodeEvent, Observer, Services};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv_node::folder::operator_folder;
 use hearth_ssv_node::{OpenOperator, Progress, RunningOperator};

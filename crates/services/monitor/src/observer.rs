@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_duties::DutyEvent;
-use hearth_types::{LockHash, OperatorIndex, Slot, UnixMillis};
+use hearth_types::{ClusterId, OperatorIndex, Slot, UnixMillis};
 use serde::Serialize;
 
 /// Event in the node.
@@ -55,11 +55,11 @@ pub enum NodeEvent {
 /// Receiver of events. The node's own tasks call it, so it must return at once.
 pub trait Observer: Send + Sync {
     /// Receives an event that happened at `at` in a cluster.
-    fn observe(&self, at: UnixMillis, cluster: LockHash, event: &NodeEvent);
+    fn observe(&self, at: UnixMillis, cluster: ClusterId, event: &NodeEvent);
 }
 
-impl<F: Fn(UnixMillis, LockHash, &NodeEvent) + Send + Sync> Observer for F {
-    fn observe(&self, at: UnixMillis, cluster: LockHash, event: &NodeEvent) {
+impl<F: Fn(UnixMillis, ClusterId, &NodeEvent) + Send + Sync> Observer for F {
+    fn observe(&self, at: UnixMillis, cluster: ClusterId, event: &NodeEvent) {
         self(at, cluster, event);
     }
 }
