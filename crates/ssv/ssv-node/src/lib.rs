@@ -41,4 +41,3 @@ pub use registry::select_roster;
 pub use requests::{Answer, answer};
 pub use signing_history::{OperatorHistory, stopped_operator};
 pub use start::{OpenOperator, RunningOperator};
-pub use status_reporter::{Observer, Progress};

@@ -8,8 +8,8 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use hearth_beacon::{ChainEvent, ExecutionClient, NodeUrl, block_on};
 use hearth_home::{RollbackMarkerFile, clock};
-use hearth_monitor::Services;
 use hearth_monitor::inclusion::{ChainListener, ChainNews};
+use hearth_monitor::{Observer, Services};
 use hearth_p2p::PortMapping;
 use hearth_runtime::DriverError;
 use hearth_settings::Settings;
@@ -30,7 +30,7 @@ use crate::event_loop::EventLoop;
 use crate::operator::Operator;
 use crate::registry::Registry;
 use crate::signing_history::OperatorHistory;
-use crate::status_reporter::{Observer, StatusReporter};
+use crate::status_reporter::StatusReporter;
 use crate::{block_votes, chain_facts, folder};
 
 /// Operator whose signer has its key. It signs nothing yet.
@@ -108,7 +108,7 @@ impl OpenOperator {
     pub async fn start(
         self,
         services: Services,
-        observer: Observer,
+        observer: Arc<dyn Observer>,
         stop: CancellationToken,
     ) -> Result<RunningOperator, OperatorError> {
         let Self { folder, settings, place, key, parts } = self;

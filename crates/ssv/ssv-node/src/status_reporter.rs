@@ -7,35 +7,22 @@ use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, Validat
 use hearth_api::ssv_operator::{OperatorTerms, SsvOperatorView};
 use hearth_duties::DutyEvent;
 use hearth_home::clock;
-use hearth_monitor::ClusterHost;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{
     ClusterEvent, ClusterStatusSender, Membership, SigningObstacle, StatusEvent, StatusSender,
 };
+use hearth_monitor::{ClusterHost, NodeEvent, Observer};
 use hearth_ssv_duties::{Committee, CommitteeId};
 use hearth_ssv_gossip::{Status, Subnets};
 use hearth_text::{listed, text};
+use hearth_types::OperatorIndex;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ClusterId, OperatorIndex};
 
 use crate::operator::{Operator, Reading, Standing};
 
-/// Event of a committee, for programs that follow the node.
-pub enum Progress<'a> {
-    /// This operator, at this position, is ready for the duties of so many validators.
-    Started(OperatorIndex, usize),
-    /// Another operator is present, or no longer.
-    Present(OperatorIndex, bool),
-    /// Progress of a duty.
-    Duty(&'a DutyEvent),
-}
-
-/// Receives these events. It must return at once.
-pub type Observer = Arc<dyn Fn(ClusterId, Progress<'_>) + Send + Sync>;
-
 /// Committee in the view.
 struct Open {
-    /// Own position and the number of validators, until [`Progress::Started`].
+    /// Own position and the number of validators, until [`NodeEvent::Started`].
     starting: Option<(OperatorIndex, usize)>,
     present: BTreeSet<OperatorIndex>,
     events: ClusterStatusSender,
@@ -49,7 +36,7 @@ struct Open {
 pub(crate) struct StatusReporter {
     host: Arc<dyn ClusterHost>,
     node: StatusSender,
-    observer: Observer,
+    observer: Arc<dyn Observer>,
     signer_in_node: Option<String>,
     committees: BTreeMap<CommitteeId, Open>,
     operator: Option<SsvOperatorView>,
@@ -63,7 +50,7 @@ impl StatusReporter {
     pub(crate) fn new(
         host: Arc<dyn ClusterHost>,
         node: StatusSender,
-        observer: Observer,
+        observer: Arc<dyn Observer>,
         (public_key, signer_in_node): (String, Option<String>),
     ) -> Self {
         Self {
@@ -148,7 +135,7 @@ impl StatusReporter {
         let Some(open) = self.committees.get(&committee) else { return };
         if let ClusterEvent::Duty(report) = &event {
             log(report);
-            (self.observer)(committee.cluster(), Progress::Duty(report));
+            self.observer.observe(clock::now(), committee.cluster(), &NodeEvent::Duty(report.clone()));
             open.metrics.duty(report);
         }
         open.events.send(event);
@@ -171,7 +158,12 @@ impl StatusReporter {
                 let is_here = is_reached && !absent.contains(&operator);
                 let has_changed = if is_here { present.insert(operator) } else { present.remove(&operator) };
                 if has_changed {
-                    (self.observer)(id.cluster(), Progress::Present(operator, is_here));
+                    let event = if is_here {
+                        NodeEvent::PeerConnected { operator }
+                    } else {
+                        NodeEvent::PeerDisconnected { operator }
+                    };
+                    self.observer.observe(clock::now(), id.cluster(), &event);
                 }
                 events.send(if is_here {
                     ClusterEvent::Connected(operator, String::new())
@@ -183,7 +175,8 @@ impl StatusReporter {
             let is_free = unread.is_none() && standing.unwritten.is_none();
             let is_ready = is_reached && is_free && readiness.has_waited();
             if let Some((me, validators)) = starting.take_if(|_| is_ready) {
-                (self.observer)(id.cluster(), Progress::Started(me, validators));
+                let event = NodeEvent::Started { operator: me, validators, listening: Vec::new() };
+                self.observer.observe(clock::now(), id.cluster(), &event);
             }
             metrics.readiness(&readiness);
             events.send(ClusterEvent::SigningReadiness(readiness));

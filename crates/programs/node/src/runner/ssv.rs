@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hearth_home::clock;
-use hearth_monitor::{NodeEvent, Observer, Services};
+use hearth_monitor::{Observer, Services};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv_node::folder::operator_folder;
-use hearth_ssv_node::{OpenOperator, Progress, RunningOperator};
+use hearth_ssv_node::{OpenOperator, RunningOperator};
 use tokio_util::sync::CancellationToken;
 
 use super::{Clusters, Duties, Opening, Runner, RunnerKind};
@@ -49,26 +48,11 @@ impl Runner for SsvRunner {
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let Self(operator, SsvKind { observer, commands, .. }) = *self;
-        let observe = move |committee, progress: Progress<'_>| {
-            observer.observe(clock::now(), committee, &event(&progress))
-        };
         Box::pin(async move {
             let RunningOperator { listener, history, work } =
-                Box::pin(operator.start(services, Arc::new(observe), stop)).await?;
+                Box::pin(operator.start(services, observer, stop)).await?;
             commands.set_operator(history);
             Ok(Duties { listener, work })
         })
-    }
-}
-
-/// Programs that follow the node get the same events from both protocols.
-fn event(progress: &Progress<'_>) -> NodeEvent {
-    match *progress {
-        Progress::Started(operator, validators) => {
-            NodeEvent::Started { operator, validators, listening: Vec::new() }
-        }
-        Progress::Present(operator, true) => NodeEvent::PeerConnected { operator },
-        Progress::Present(operator, false) => NodeEvent::PeerDisconnected { operator },
-        Progress::Duty(report) => NodeEvent::Duty(report.clone()),
     }
 }
