@@ -6,7 +6,6 @@
 //! If the owner has turned the agreements off, no note leaves. Restarts then follow the rules for clusters with
 //! other programs.
 
-mod clusters;
 mod drill;
 mod drill_obstacles;
 mod drill_results;
@@ -17,7 +16,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::absence::AbsencesView;
+use futures::future::BoxFuture;
+use hearth_api::absence::{AbsenceReason as NodeReason, AbsencesView};
 use hearth_api::drill::{DrillChoice, DrillReply};
 use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
@@ -25,6 +25,7 @@ use hearth_api::view::{ClusterStage, ClusterView, NodeView};
 use hearth_beacon::BeaconNodes;
 use hearth_history::DutyHistory;
 use hearth_home::clock;
+use hearth_monitor::absences::ClusterAbsences;
 use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
 use hearth_obol::absence::{AbsencePlanner, AbsenceReason, AbsenceRequest, AbsenceStage, Output, Turn};
@@ -38,7 +39,6 @@ use tokio::time::{Instant, sleep};
 
 use crate::peer_protocols::{OperatorNotes, PeerProtocolsHandle};
 use crate::task_result::TaskResult;
-pub use clusters::NodeAbsences;
 use drill::OwnDrill;
 use situation::ClusterSituation;
 
@@ -81,37 +81,6 @@ pub struct AbsenceHandle {
 }
 
 impl AbsenceHandle {
-    /// Requests an absence for a restart, unless there is one. Returns whether the node may restart now.
-    async fn may_restart(&self, reason: AbsenceReason, now: UnixMillis) -> bool {
-        let progress = *self.progress.borrow();
-        if progress.reason.is_none() {
-            // Without a receiver the node is stopping.
-            let _stopping = self.orders.send(Order::Request(reason)).await;
-        }
-        let has_time = progress.until.is_some_and(|until| now.saturating_add(RESTART_MS) <= until);
-        has_time && progress.reason != Some(AbsenceReason::Drill)
-    }
-
-    async fn cancel(&self, reason: AbsenceReason) {
-        let progress = *self.progress.borrow();
-        if progress.reason == Some(reason) {
-            let _stopping = self.orders.send(Order::Cancel(reason)).await;
-        }
-    }
-
-    /// Whether this operator takes no part in agreements of the cluster.
-    fn abstains(&self) -> bool {
-        self.progress.borrow().abstains
-    }
-
-    async fn announce(&self, until: Option<UnixMillis>) -> Result<(), UiError> {
-        let progress = *self.progress.borrow();
-        if progress.reason == Some(AbsenceReason::Drill) {
-            return Err(UiError::value_refused(text!("away.drill")));
-        }
-        self.orders.send(Order::Announce(until)).await
-    }
-
     /// Shows or changes live drills.
     pub async fn drill(&self, choice: DrillChoice) -> Result<DrillReply, UiError> {
         self.orders.request(|reply| Order::Drill(choice, reply)).await?
@@ -123,9 +92,51 @@ impl AbsenceHandle {
     }
 }
 
-/// Error of a command that needs the agreements, while the owner has turned them off.
-fn turned_off() -> UiError {
-    UiError { message: text!("absence.off"), ..UiError::value_refused(text!("absence.turnOn")) }
+impl ClusterAbsences for AbsenceHandle {
+    fn may_restart(&self, reason: NodeReason, now: UnixMillis) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let progress = *self.progress.borrow();
+            if progress.reason.is_none() {
+                // Without a receiver the node is stopping.
+                let _stopping = self.orders.send(Order::Request(reason_in_note(reason))).await;
+            }
+            let has_time = progress.until.is_some_and(|until| now.saturating_add(RESTART_MS) <= until);
+            has_time && progress.reason != Some(AbsenceReason::Drill)
+        })
+    }
+
+    fn cancel(&self, reason: NodeReason) -> BoxFuture<'_, ()> {
+        let reason = reason_in_note(reason);
+        Box::pin(async move {
+            let progress = *self.progress.borrow();
+            if progress.reason == Some(reason) {
+                let _stopping = self.orders.send(Order::Cancel(reason)).await;
+            }
+        })
+    }
+
+    fn abstains(&self) -> bool {
+        self.progress.borrow().abstains
+    }
+
+    fn announce(&self, until: Option<UnixMillis>) -> BoxFuture<'_, Result<(), UiError>> {
+        Box::pin(async move {
+            let progress = *self.progress.borrow();
+            if progress.reason == Some(AbsenceReason::Drill) {
+                return Err(UiError::value_refused(text!("away.drill")));
+            }
+            self.orders.send(Order::Announce(until)).await
+        })
+    }
+}
+
+const fn reason_in_note(reason: NodeReason) -> AbsenceReason {
+    match reason {
+        NodeReason::Restart => AbsenceReason::Restart,
+        NodeReason::Update => AbsenceReason::Update,
+        NodeReason::Announced => AbsenceReason::Announced,
+        NodeReason::Drill => AbsenceReason::Drill,
+    }
 }
 
 /// Cluster whose absences are coordinated.
@@ -311,6 +322,8 @@ impl AbsenceTask {
 
 #[cfg(test)]
 mod tests {
+    use hearth_monitor::absences::{NodeAbsences, turned_off};
+
     use super::*;
 
     #[tokio::test]
@@ -320,7 +333,7 @@ mod tests {
         let progress = watch::Sender::new(Progress::default());
         let handle = AbsenceHandle { orders, progress: progress.subscribe() };
         let now = UnixMillis::new(1_000);
-        assert!(!handle.may_restart(Restart, now).await);
+        assert!(!handle.may_restart(NodeReason::Restart, now).await);
         assert!(matches!(received.try_recv(), Ok(Order::Request(Restart))));
         for (reason, left_ms, expected) in [
             (Restart, None, false),
@@ -332,7 +345,7 @@ mod tests {
         ] {
             let until = left_ms.map(|left_ms| now.saturating_add(left_ms));
             progress.send_replace(Progress { reason: Some(reason), until, abstains: false });
-            assert_eq!(handle.may_restart(Restart, now).await, expected, "{reason:?} {left_ms:?}");
+            assert_eq!(handle.may_restart(NodeReason::Restart, now).await, expected, "{reason:?} {left_ms:?}");
             assert!(received.try_recv().is_err(), "it has asked before");
         }
     }
@@ -342,7 +355,8 @@ mod tests {
         let (orders, mut received) = Mailbox::new(1);
         let progress = watch::Sender::new(Progress { abstains: true, ..Progress::default() });
         let absences = NodeAbsences::default();
-        absences.add(LockHash::new([1; 32]), AbsenceHandle { orders, progress: progress.subscribe() });
+        absences
+            .add(LockHash::new([1; 32]), Arc::new(AbsenceHandle { orders, progress: progress.subscribe() }));
         let until = Some(clock::now().saturating_add(3_600_000).get());
         assert_eq!(absences.announce(until).await, Err(turned_off()));
         assert!(received.try_recv().is_err());

@@ -44,7 +44,6 @@ mod stake_notes;
 mod task_result;
 mod validator_api;
 
-pub use absences::NodeAbsences;
 pub use cluster_runtime::{ObolServices, OpenCluster, RunningHandles};
 pub use contacts::Contacts;
 pub use descriptions::describe_clients;

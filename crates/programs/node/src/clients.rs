@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use hearth_api::absence::RestartChoice;
+use hearth_api::absence::{AbsenceReason, RestartChoice};
 use hearth_api::clients::{ClientLayer, ClientsView};
 use hearth_api::cluster::ClusterRequest;
 use hearth_api::settings::ChangeSettingsRequest;
@@ -12,7 +12,6 @@ use hearth_api::view::NodeView;
 use hearth_beacon::{NodeUrl, connect_within};
 use hearth_clients::{ClusterPlace, Host};
 use hearth_monitor::status::{Question, StatusEvent};
-use hearth_obol::absence::AbsenceReason;
 use hearth_p2p::PortMapping;
 use hearth_setup::forming::Order;
 use hearth_status::Publisher;

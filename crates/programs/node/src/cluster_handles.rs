@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_obol_node::{NodeAbsences, RunningHandles};
+use hearth_monitor::absences::NodeAbsences;
+use hearth_obol_node::RunningHandles;
 use hearth_settings::SettingsHandle;
 use hearth_setup::KeysHandle;
 use hearth_ssv_node::OperatorHistory;
@@ -105,7 +106,7 @@ impl ClusterHandles {
 
     /// Accepts requests that need a running cluster, such as exits.
     pub(crate) fn set_running(&self, id: ClusterId, handles: RunningHandles) {
-        self.absences.add(id, handles.absence.clone());
+        self.absences.add(id, Arc::new(handles.absence.clone()));
         if let Some(handle) = self.each().iter_mut().find(|handle| handle.id == id) {
             handle.running = Some(Arc::new(handles));
         }

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use hearth_api::absence::{RestartChoice, RestartReply};
+use hearth_api::absence::{AbsenceReason, RestartChoice, RestartReply};
 use hearth_api::beacons::BeaconView;
 use hearth_api::error::UiError;
 use hearth_api::forming::FormingStage;
 use hearth_api::publish::Watcher;
 use hearth_api::view::{NodeState, NodeView};
-use hearth_obol::absence::AbsenceReason;
-use hearth_obol_node::NodeAbsences;
+use hearth_monitor::absences::NodeAbsences;
 use hearth_runtime::Mailbox;
 use hearth_setup::forming::{FormingHandle, Order as FormingOrder};
 use hearth_status::without_this_node;

@@ -11,14 +11,14 @@ mod turn;
 
 use std::collections::VecDeque;
 
+use hearth_api::absence::AbsenceReason;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::publish::Watcher;
 use hearth_api::updates::{UpdateChoice, UpdateState, UpdatesView};
 use hearth_api::view::NodeView;
 use hearth_home::clock;
+use hearth_monitor::absences::NodeAbsences;
 use hearth_monitor::status::{Question, StatusEvent, StatusSender};
-use hearth_obol::absence::AbsenceReason;
-use hearth_obol_node::NodeAbsences;
 use hearth_runtime::Mailbox;
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::forming::FormingHandle;

@@ -3,6 +3,7 @@
 //! ```text
 //! services      what the host lends to each runner
 //! observer      events of runners for programs that follow the node
+//! absences      absences of the node, in all clusters whose operators agree on them
 //! status        the task that owns the status view, and the facts that runners report to it
 //! inclusion     search for results and balances on the chain, also for watch_list
 //! checks        measurements of the computer
@@ -17,6 +18,7 @@
 //!
 //! Invariant: no duty waits for it.
 
+pub mod absences;
 mod alert_store;
 pub mod channels;
 pub mod checks;

@@ -10,6 +10,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
 use hearth_duties::DrillEnd;
 use hearth_home::clock;
+use hearth_monitor::absences::turned_off;
 use hearth_obol::absence::{AbsenceId, AbsenceReason, AbsenceRequest, AbsenceStage, KnownAbsence, Turn};
 use hearth_obol::wire::drill_note::{DrillNote, DutyFigures};
 use hearth_text::text;
@@ -20,7 +21,7 @@ use tokio::time::Instant;
 use super::drill_obstacles::{DrillFacts, lost_without, obstacles};
 use super::drill_results::{attestations, figures, results};
 use super::situation::{ClusterSituation, operator};
-use super::{AbsenceTask, show, turned_off};
+use super::{AbsenceTask, show};
 use crate::peer_protocols::{OperatorNotes, ReportedDrill};
 use crate::task_result::{DrillOrder, DrillProgress, TaskResult};
 

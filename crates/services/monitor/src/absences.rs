@@ -3,34 +3,47 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hearth_api::absence::AwayReply;
+use futures::future::BoxFuture;
+use hearth_api::absence::{AbsenceReason, AwayReply};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_home::clock;
-use hearth_obol::absence::AbsenceReason;
 use hearth_text::text;
-use hearth_types::{LockHash, UnixMillis};
-
-use super::{AbsenceHandle, turned_off};
+use hearth_types::{ClusterId, UnixMillis};
 
 /// Longest announced absence.
 const MAX_MS: u64 = 72 * 3_600_000;
 
+/// Agreements about absences with the other operators of one cluster.
+pub trait ClusterAbsences: Send + Sync {
+    /// Requests an absence for a restart, unless there is one. Returns whether the node may restart now.
+    fn may_restart(&self, reason: AbsenceReason, now: UnixMillis) -> BoxFuture<'_, bool>;
+
+    /// Withdraws the request, if it has this reason.
+    fn cancel(&self, reason: AbsenceReason) -> BoxFuture<'_, ()>;
+
+    /// Whether this operator takes no part in the agreements.
+    fn abstains(&self) -> bool;
+
+    /// Announces an absence until this time. `None`: the operator is back.
+    fn announce(&self, until: Option<UnixMillis>) -> BoxFuture<'_, Result<(), UiError>>;
+}
+
 /// Requests absences in all running clusters. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct NodeAbsences(Arc<Mutex<BTreeMap<LockHash, AbsenceHandle>>>);
+pub struct NodeAbsences(Arc<Mutex<BTreeMap<ClusterId, Arc<dyn ClusterAbsences>>>>);
 
 impl NodeAbsences {
     /// Adds a cluster that runs.
-    pub fn add(&self, cluster: LockHash, handle: AbsenceHandle) {
+    pub fn add(&self, cluster: ClusterId, handle: Arc<dyn ClusterAbsences>) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(cluster, handle);
     }
 
     /// Removes a cluster that has stopped.
-    pub fn remove(&self, cluster: LockHash) {
+    pub fn remove(&self, cluster: ClusterId) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&cluster);
     }
 
-    fn handles(&self) -> Vec<AbsenceHandle> {
+    fn handles(&self) -> Vec<Arc<dyn ClusterAbsences>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
     }
 
@@ -65,7 +78,7 @@ impl NodeAbsences {
         if until.is_some_and(|until| until <= now || until > now.saturating_add(MAX_MS)) {
             return Err(UiError::value_refused(text!("away.tooLong")));
         }
-        if until.is_some() && handles.iter().all(AbsenceHandle::abstains) {
+        if until.is_some() && handles.iter().all(|handle| handle.abstains()) {
             return Err(turned_off());
         }
         for handle in handles.iter().filter(|handle| until.is_none() || !handle.abstains()) {
@@ -77,4 +90,9 @@ impl NodeAbsences {
         };
         Ok(AwayReply { sentence })
     }
+}
+
+/// Error of a command that needs the agreements, while the owner has turned them off.
+pub fn turned_off() -> UiError {
+    UiError { message: text!("absence.off"), ..UiError::value_refused(text!("absence.turnOn")) }
 }
