@@ -7,72 +7,11 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use hearth_api::absence::{AwayReply, AwayRequest, RestartReply, RestartRequest};
-use hearth_api::alerts::{SetCauseRequest, SnoozeRequest};
-use hearth_api::beacons::{FindBeaconsReply, FindBeaconsRequest, SearchHomeReply, SearchHomeRequest};
-use hearth_api::channels::{
-    ChannelsReply, ChannelsRequest, MuteKindRequest, RemoveChannelRequest, SetChannelRequest, SetDigestRequest,
-    SetHeartbeatRequest, SetQuietHoursRequest, TestChannelRequest,
-};
-use hearth_api::charter::{ChangeCharterRequest, CharterReply, CharterRequest, ReportReply, ReportRequest};
-use hearth_api::checks::{ChecksReply, ChecksRequest};
-use hearth_api::clients::{
-    ChangeClientsReply, ChangeClientsRequest, ClientLogReply, ClientLogRequest, ClientsOffer, ClientsOptions,
-};
-use hearth_api::cluster::{ClusterReply, ClusterRequest};
-use hearth_api::commands::{
-    AlertsReply, AlertsRequest, DutiesReply, DutiesRequest, DutyUnderWay, Handler, ResumeReply, ResumeRequest,
-    StatusRequest, StopReply, StopRequest,
-};
-use hearth_api::contact::{AllowContactReply, AllowContactRequest};
-use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
-use hearth_api::deposit::{
-    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest,
-    DepositProgress, DepositReply, DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply,
-    PlanDepositsRequest, SignDepositsReply, SignDepositsRequest,
-};
-use hearth_api::disclosure::{DiscloseRequest, DisclosureReply, DisclosureRequest};
-use hearth_api::display::{ChangeDisplayRequest, DisplayRequest, DisplaySettings};
-use hearth_api::diversity::{
-    DescribeOperatorReply, DescribeOperatorRequest, DiversityReply, DiversityRequest, WhatIfReply,
-    WhatIfRequest,
-};
-use hearth_api::drill::{DrillReply, DrillRequest};
+use hearth_api::commands::*;
+use hearth_api::deposit::DepositProgress;
 use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::exit::{ExitReply, ExitRequest};
-use hearth_api::explain::{ExplainDutyReply, ExplainDutyRequest};
-use hearth_api::fee_recipient::{SetFeeRecipientReply, SetFeeRecipientRequest};
-use hearth_api::forming::{
-    AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, CreateEnrRequest, FormingReply,
-    FormingRequest, InviteReply, LeaveFormingRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
-    ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReadyRequest,
-    TakeSeatRequest,
-};
-use hearth_api::history::{HistoryReply, HistoryRequest};
-use hearth_api::keys::{
-    BackUpRequest, BackupReply, ConfirmClientRequest, ConfirmLostShareRequest, DestroyOldSharesReply,
-    DestroyOldSharesRequest, ImportCharonRequest, KeysReply, KeysRequest, NewClusterReply,
-    RestoreBackupRequest, TestBackupRequest,
-};
 use hearth_api::lido::Lido;
-use hearth_api::logs::{LogsReply, LogsRequest};
-use hearth_api::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
-use hearth_api::reach::SetReachRequest;
-use hearth_api::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
-use hearth_api::slashing::{
-    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
-    SlashingRequest,
-};
-use hearth_api::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
-use hearth_api::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
-use hearth_api::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
-use hearth_api::stake::{
-    PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
-};
-use hearth_api::trends::{TrendsReply, TrendsRequest};
-use hearth_api::updates::{UpdateRequest, UpdatesView};
-use hearth_api::view::NodeView;
 use hearth_clients::{ClientsHandle, client_log};
 use hearth_history::DutyHistory;
 use hearth_home::clock;

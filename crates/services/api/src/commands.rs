@@ -9,70 +9,73 @@ use hearth_types::{ClusterId, DutyKind, ExecutionAddress, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::absence::{AwayReply, AwayRequest, RestartReply, RestartRequest};
-use crate::alerts::{Alert, SetCauseRequest, SnoozeRequest};
-use crate::beacons::{FindBeaconsReply, FindBeaconsRequest, SearchHomeReply, SearchHomeRequest};
-use crate::channels::{
+use crate::alerts::Alert;
+use crate::client::Client;
+use crate::duty::{DutyRecord, Mark};
+use crate::error::{ErrorCode, UiError};
+use crate::message::Role;
+use crate::text::plain;
+
+// Requests and replies of all commands, so that a handler needs one import.
+pub use crate::absence::{AwayReply, AwayRequest, RestartReply, RestartRequest};
+pub use crate::alerts::{SetCauseRequest, SnoozeRequest};
+pub use crate::beacons::{FindBeaconsReply, FindBeaconsRequest, SearchHomeReply, SearchHomeRequest};
+pub use crate::channels::{
     ChannelsReply, ChannelsRequest, MuteKindRequest, RemoveChannelRequest, SetChannelRequest, SetDigestRequest,
     SetHeartbeatRequest, SetQuietHoursRequest, TestChannelRequest,
 };
-use crate::charter::{ChangeCharterRequest, CharterReply, CharterRequest, ReportReply, ReportRequest};
-use crate::checks::{ChecksReply, ChecksRequest};
-use crate::client::Client;
-use crate::clients::{
+pub use crate::charter::{ChangeCharterRequest, CharterReply, CharterRequest, ReportReply, ReportRequest};
+pub use crate::checks::{ChecksReply, ChecksRequest};
+pub use crate::clients::{
     ChangeClientsReply, ChangeClientsRequest, ClientLogReply, ClientLogRequest, ClientsOffer, ClientsOptions,
 };
-use crate::cluster::{ClusterReply, ClusterRequest};
-use crate::contact::{AllowContactReply, AllowContactRequest};
-use crate::controller::{StakeAddressReply, StakeAddressRequest};
-use crate::deposit::{
+pub use crate::cluster::{ClusterReply, ClusterRequest};
+pub use crate::contact::{AllowContactReply, AllowContactRequest};
+pub use crate::controller::{StakeAddressReply, StakeAddressRequest};
+pub use crate::deposit::{
     AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositReply,
     DepositRequest, FetchDepositsReply, FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest,
     SignDepositsReply, SignDepositsRequest,
 };
-use crate::disclosure::{DiscloseRequest, DisclosureReply, DisclosureRequest};
-use crate::display::{ChangeDisplayRequest, DisplayRequest, DisplaySettings};
-use crate::diversity::{
+pub use crate::disclosure::{DiscloseRequest, DisclosureReply, DisclosureRequest};
+pub use crate::display::{ChangeDisplayRequest, DisplayRequest, DisplaySettings};
+pub use crate::diversity::{
     DescribeOperatorReply, DescribeOperatorRequest, DiversityReply, DiversityRequest, WhatIfReply,
     WhatIfRequest,
 };
-use crate::drill::{DrillReply, DrillRequest};
-use crate::duty::{DutyRecord, Mark};
-use crate::error::{ErrorCode, UiError};
-use crate::exit::{ExitReply, ExitRequest};
-use crate::explain::{ExplainDutyReply, ExplainDutyRequest};
-use crate::fee_recipient::{SetFeeRecipientReply, SetFeeRecipientRequest};
-use crate::forming::{
+pub use crate::drill::{DrillReply, DrillRequest};
+pub use crate::exit::{ExitReply, ExitRequest};
+pub use crate::explain::{ExplainDutyReply, ExplainDutyRequest};
+pub use crate::fee_recipient::{SetFeeRecipientReply, SetFeeRecipientRequest};
+pub use crate::forming::{
     AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, CreateEnrRequest, FormingReply,
     FormingRequest, InviteReply, LeaveFormingRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
     ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReadyRequest,
     TakeSeatRequest,
 };
-use crate::history::{HistoryReply, HistoryRequest};
-use crate::keys::{
+pub use crate::history::{HistoryReply, HistoryRequest};
+pub use crate::keys::{
     BackUpRequest, BackupReply, ConfirmClientRequest, ConfirmLostShareRequest, DestroyOldSharesReply,
     DestroyOldSharesRequest, ImportCharonRequest, KeysReply, KeysRequest, NewClusterReply,
     RestoreBackupRequest, TestBackupRequest,
 };
-use crate::logs::{LogsReply, LogsRequest};
-use crate::message::Role;
-use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
-use crate::reach::SetReachRequest;
-use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
-use crate::slashing::{
+pub use crate::logs::{LogsReply, LogsRequest};
+pub use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
+pub use crate::reach::SetReachRequest;
+pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
+pub use crate::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
     SlashingRequest,
 };
-use crate::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
-use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
-use crate::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
-use crate::stake::{
+pub use crate::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
+pub use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+pub use crate::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
+pub use crate::stake::{
     PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
 };
-use crate::text::plain;
-use crate::trends::{TrendsReply, TrendsRequest};
-use crate::updates::{UpdateRequest, UpdatesView};
-use crate::view::NodeView;
+pub use crate::trends::{TrendsReply, TrendsRequest};
+pub use crate::updates::{UpdateRequest, UpdatesView};
+pub use crate::view::NodeView;
 
 /// Command that every program may call.
 const READS: bool = false;
