@@ -1,66 +1,71 @@
-//! Signing history of a running node, accessed between duties.
+//! Access to the signing history of a running cluster, for the owner's commands.
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hearth_api::commands::ResumeReply;
+use hearth_api::commands::ResumeRequest;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::slashing::{
-    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
-};
-use hearth_home::clock;
-use hearth_runtime::quiet_time::until_quiet;
-use hearth_runtime::{Mailbox, WeakMailbox, absolute, run_blocking};
+use hearth_runtime::{Mailbox, WeakMailbox};
 use hearth_signer_process::{Export, Import, Request, StillStopped, Summarize};
-use hearth_slashing_data::{
-    ClusterKeys, SlashingDataError, first_in_the_future, read_for_chain, rename, summarize, write,
-};
+use hearth_slashing::{ImportSummary, Interchange, Overview};
+use hearth_slashing_data::{ClusterKeys, HistoryAccess, RunnerReply, SlashingDataError};
 use hearth_text::text;
-use hearth_types::ChainSpec;
-use tokio::sync::{Mutex, mpsc, oneshot};
+use hearth_types::ValidatorPubkey;
+use tokio::sync::{mpsc, oneshot};
 
 use crate::signing::Work;
 use crate::task_result::{GateEvent, TaskResult};
 
 /// Sends requests of the owner to the signer.
-pub struct SigningHistoryHandle {
+pub(crate) struct SigningHistoryHandle {
     /// Weak, so that requests do not keep the signer alive.
     thread: WeakMailbox<Work>,
     /// Event loop, which receives decisions of the owner.
     driver: Mailbox<TaskResult>,
-    /// Database of the signing history.
-    path: PathBuf,
     keys: Arc<ClusterKeys>,
-    spec: Arc<ChainSpec>,
-    /// Allows one request at a time, so that together they take no longer than one.
-    turn: Mutex<()>,
+}
+
+impl HistoryAccess for SigningHistoryHandle {
+    fn keys(&self) -> RunnerReply<'_, Arc<ClusterKeys>> {
+        Box::pin(async { Ok(Arc::clone(&self.keys)) })
+    }
+
+    fn summarize(&self) -> RunnerReply<'_, BTreeMap<ValidatorPubkey, Overview>> {
+        Box::pin(self.ask_signer(Summarize {}))
+    }
+
+    fn export(&self, complete: bool) -> RunnerReply<'_, Interchange> {
+        Box::pin(self.ask_signer(Export { complete }))
+    }
+
+    fn import(&self, file: Interchange, confirmed: bool) -> RunnerReply<'_, ImportSummary> {
+        Box::pin(self.ask_signer(Import { file, confirmed }))
+    }
+
+    fn resume(&self, request: ResumeRequest) -> RunnerReply<'_, ()> {
+        Box::pin(self.resume_validators(request))
+    }
 }
 
 impl SigningHistoryHandle {
     pub(crate) fn new(
         thread: mpsc::WeakSender<Work>,
         driver: mpsc::Sender<TaskResult>,
-        path: PathBuf,
         keys: Arc<ClusterKeys>,
-        spec: Arc<ChainSpec>,
     ) -> Self {
-        Self { thread: thread.into(), driver: driver.into(), path, keys, spec, turn: Mutex::const_new(()) }
+        Self { thread: thread.into(), driver: driver.into(), keys }
     }
 
-    pub async fn slashing(&self) -> Result<SlashingReply, UiError> {
-        let validators = self.ask(Summarize {}).await?;
-        let path = self.path.clone();
-        run_blocking(move || Ok::<_, UiError>(summarize(validators, &path))).await
-    }
-
-    /// Resumes signing after a slashing or after foreign signatures, by decision of the owner.
-    ///
     /// Errors: some validators stay stopped, because SSV Network runs them or may run them.
-    pub async fn resume(&self) -> Result<ResumeReply, UiError> {
+    async fn resume_validators(&self, request: ResumeRequest) -> Result<(), UiError> {
+        if request.owner.is_some() {
+            return Err(UiError::value_refused(text!("resume.ownerOfCluster")));
+        }
+
         let resumed = |reply| TaskResult::Gate(GateEvent::Resumed(reply));
         let StillStopped { validators, are_registered } = self.driver.request(resumed).await?;
         if validators.is_empty() {
-            return Ok(ResumeReply {});
+            return Ok(());
         }
         let n = validators.len();
         let (message, remedy) = if are_registered {
@@ -72,31 +77,10 @@ impl SigningHistoryHandle {
         Err(UiError { message, stake, remedy, ..UiError::new(ErrorCode::NotReady, None) })
     }
 
-    pub async fn export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
-        let SlashingExportRequest { cluster: _, path, keys, complete } = request;
-        let path = absolute(&path)?;
-        let cluster = Arc::clone(&self.keys);
-        let interchange = self.ask(Export { complete }).await?;
-        run_blocking(move || write(&path, &rename(interchange, &cluster, keys))).await
-    }
-
-    pub async fn import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
-        let SlashingImportRequest { cluster: _, path, confirmed } = request;
-        let path = absolute(&path)?;
-        let cluster = Arc::clone(&self.keys);
-        let chain = self.spec.genesis_validators_root;
-        let foreign = run_blocking(move || read_for_chain(&path, &cluster, chain)).await?;
-        let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
-        Ok(foreign.effect(self.ask(Import { file, confirmed }).await?, confirmed))
-    }
-
-    /// Sends a request to the signer when no duty is due. Dropping the future before that cancels it.
-    async fn ask<A: Send + 'static, E: Into<SlashingDataError> + Send + 'static>(
+    async fn ask_signer<A: Send + 'static, E: Into<SlashingDataError> + Send + 'static>(
         &self,
         request: impl Request<Reply = Result<A, E>> + Send + 'static,
     ) -> Result<A, UiError> {
-        let _turn = self.turn.lock().await;
-        until_quiet(&self.spec).await;
         let command = |reply: oneshot::Sender<_>| {
             Work::new(request, move |answer| {
                 let _unheard = reply.send(answer);
@@ -113,10 +97,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn requests_reach_the_signing_thread_without_keeping_it_alive() {
-        use hearth_api::slashing::RecordKeys;
-        use hearth_slashing::{Interchange, SignedAttestation, SigningHistory, SlashingDb};
+        use hearth_api::slashing::{RecordKeys, SlashingExportRequest, SlashingImportRequest, SlashingReply};
+        use hearth_slashing::{SignedAttestation, SigningHistory, SlashingDb};
+        use hearth_slashing_data::{RunningHistory, write};
         use hearth_testkit::chain_spec;
-        use hearth_types::{Epoch, ForkName, ValidatorPubkey};
+        use hearth_types::{ChainSpec, Epoch, ForkName};
 
         let folder = tempfile::tempdir().unwrap();
         let validator = ValidatorPubkey::new([1; 48]);
@@ -139,13 +124,8 @@ mod tests {
             ChainSpec::clone(&cluster.spec),
         );
         let thread = crate::signing::SigningThread::of(signer, cluster).unwrap();
-        let handle = SigningHistoryHandle::new(
-            thread.others(),
-            driver,
-            folder.path().join("slashing.sqlite"),
-            Arc::new(keys),
-            spec,
-        );
+        let access = SigningHistoryHandle::new(thread.others(), driver, Arc::new(keys));
+        let handle = RunningHistory::new(access, Arc::clone(&spec), folder.path().join("slashing.sqlite"));
 
         assert_eq!(handle.slashing().await.unwrap(), SlashingReply::default());
         let file = folder.path().join("in.json");
@@ -158,7 +138,7 @@ mod tests {
                 signing_root: None,
             }],
         };
-        let signed = Interchange::new(handle.spec.genesis_validators_root, vec![history]);
+        let signed = Interchange::new(spec.genesis_validators_root, vec![history]);
         write(&file, &signed).unwrap();
         let request =
             |confirmed| SlashingImportRequest { cluster: None, path: file.display().to_string(), confirmed };

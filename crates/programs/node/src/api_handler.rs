@@ -33,7 +33,7 @@ use hearth_types::{ClusterId, Gwei};
 use tokio_util::sync::CancellationToken;
 
 use crate::beacon_search::find_beacons;
-use crate::cluster_handles::{ClusterHandles, HistoryHandle};
+use crate::cluster_handles::ClusterHandles;
 use crate::home_search::search_home;
 use crate::restart::RestartHandle;
 use crate::stake::StakeHost;
@@ -564,41 +564,26 @@ impl Handler for ApiHandler {
     }
 
     async fn slashing(&self, request: SlashingRequest) -> Result<SlashingReply, UiError> {
-        match self.clusters.history(request.cluster)? {
-            HistoryHandle::Cluster(cluster) => cluster.signing_history.slashing().await,
-            HistoryHandle::Operator(operator) => operator.slashing().await,
-        }
+        self.clusters.history(request.cluster)?.slashing().await
     }
 
     async fn slashing_export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
-        match self.clusters.history(request.cluster)? {
-            HistoryHandle::Cluster(cluster) => cluster.signing_history.export(request).await,
-            HistoryHandle::Operator(operator) => operator.export(request).await,
-        }
+        self.clusters.history(request.cluster)?.export(request).await
     }
 
     async fn slashing_import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
-        match self.clusters.history(request.cluster)? {
-            HistoryHandle::Cluster(cluster) => cluster.signing_history.import(request).await,
-            HistoryHandle::Operator(operator) => operator.import(request).await,
-        }
+        self.clusters.history(request.cluster)?.import(request).await
     }
 
     async fn resume(&self, request: ResumeRequest) -> Result<ResumeReply, UiError> {
         // Only committees have owners.
         let of_owner =
             self.clusters.operator().filter(|_| request.owner.is_some() && request.cluster.is_none());
-        let handle = match of_owner {
-            Some(operator) => HistoryHandle::Operator(operator),
+        let history = match of_owner {
+            Some(operator) => operator,
             None => self.clusters.history(request.cluster)?,
         };
-        match handle {
-            HistoryHandle::Cluster(_) if request.owner.is_some() => {
-                Err(UiError::value_refused(text!("resume.ownerOfCluster")))
-            }
-            HistoryHandle::Cluster(cluster) => cluster.signing_history.resume().await,
-            HistoryHandle::Operator(operator) => operator.resume(request).await,
-        }
+        history.resume(request).await
     }
 
     async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {

@@ -8,7 +8,7 @@ use hearth_monitor::absences::NodeAbsences;
 use hearth_obol_node::RunningHandles;
 use hearth_settings::SettingsHandle;
 use hearth_setup::KeysHandle;
-use hearth_ssv_node::OperatorHistory;
+use hearth_slashing_data::RunningHistory;
 use hearth_text::{listed, text};
 use hearth_types::ClusterId;
 
@@ -23,13 +23,7 @@ pub(crate) struct ClusterHandles {
     /// Key shares of clusters that cannot start on this network.
     left_out: Arc<Mutex<BTreeMap<ClusterId, KeysHandle>>>,
     /// Signing history of the operator of SSV Network, since its latest start.
-    operator: Arc<Mutex<Option<OperatorHistory>>>,
-}
-
-/// Runner that has a signing history.
-pub(crate) enum HistoryHandle {
-    Cluster(Arc<RunningHandles>),
-    Operator(OperatorHistory),
+    operator: Arc<Mutex<Option<RunningHistory>>>,
 }
 
 struct ClusterHandle {
@@ -144,24 +138,24 @@ impl ClusterHandles {
     }
 
     /// Accepts requests about the signing history of the operator of SSV Network.
-    pub(crate) fn set_operator(&self, history: OperatorHistory) {
+    pub(crate) fn set_operator(&self, history: RunningHistory) {
         *self.operator.lock().unwrap_or_else(PoisonError::into_inner) = Some(history);
     }
 
     /// Handle of the operator of SSV Network.
-    pub(crate) fn operator(&self) -> Option<OperatorHistory> {
+    pub(crate) fn operator(&self) -> Option<RunningHistory> {
         self.operator.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Handle for the signing history of a cluster. All committees have the same one.
-    pub(crate) fn history(&self, wanted: Option<ClusterId>) -> Result<HistoryHandle, UiError> {
+    pub(crate) fn history(&self, wanted: Option<ClusterId>) -> Result<RunningHistory, UiError> {
         let is_of_operator = match wanted {
             Some(_) => which(&self.each(), wanted)?.is_some_and(|handle| handle.is_committee),
             None => self.each().iter().all(|handle| handle.is_committee),
         };
         match self.operator().filter(|_| is_of_operator) {
-            Some(operator) => Ok(HistoryHandle::Operator(operator)),
-            None => self.running(wanted).map(HistoryHandle::Cluster),
+            Some(operator) => Ok(operator),
+            None => self.running(wanted).map(|handles| handles.signing_history.clone()),
         }
     }
 

@@ -3,6 +3,7 @@
 //! ```text
 //! interchange    summary, export and import (EIP-3076)
 //! cluster_keys   keys by which a file may name a validator
+//! running        these commands in a running node, between its duties
 //! stopped        the same commands while no node runs
 //! ```
 //!
@@ -12,6 +13,7 @@
 
 mod cluster_keys;
 mod interchange;
+mod running;
 mod stopped;
 
 pub use cluster_keys::ClusterKeys;
@@ -19,4 +21,5 @@ pub use interchange::{
     Foreign, Horizon, SlashingDataError, check_chain, check_reach, first_in_the_future, first_in_the_future_of,
     read, read_file, read_for_chain, rename, summarize, write,
 };
+pub use running::{HistoryAccess, RunnerReply, RunningHistory};
 pub use stopped::{StoppedNode, StoppedNodeError};

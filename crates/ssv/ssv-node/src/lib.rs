@@ -39,5 +39,5 @@ mod transactions;
 pub use error::OperatorError;
 pub use registry::select_roster;
 pub use requests::{Answer, answer};
-pub use signing_history::{OperatorHistory, stopped_operator};
+pub use signing_history::stopped_operator;
 pub use start::{OpenOperator, RunningOperator};

@@ -1,21 +1,17 @@
 //! Commands of the owner about the signing history. An operator has one for all of its committees.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
-use hearth_api::commands::{ResumeReply, ResumeRequest};
+use hearth_api::commands::ResumeRequest;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::slashing::{
-    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
-};
 use hearth_home::clock;
 use hearth_home::folder::{SIGNING_HISTORY, cluster_folders};
-use hearth_runtime::quiet_time::until_quiet;
-use hearth_runtime::{absolute, run_blocking};
 use hearth_signer_process::{Export, Import, OPERATOR_KEY, Request, Summarize};
+use hearth_slashing::{ImportSummary, Interchange, Overview};
 use hearth_slashing_data::{
-    ClusterKeys, SlashingDataError, StoppedNode, first_in_the_future, read_for_chain, rename, summarize, write,
+    ClusterKeys, HistoryAccess, RunnerReply, RunningHistory, SlashingDataError, StoppedNode,
 };
 use hearth_text::text;
 use hearth_types::{ChainSpec, ValidatorPubkey};
@@ -26,50 +22,41 @@ use crate::folder::{REGISTRY, operator_folder};
 use crate::operator::{Operator, ResumeError};
 use crate::registry::running_shares;
 
-/// Sends commands to a running operator. Cheap to clone.
-#[derive(Clone)]
-pub struct OperatorHistory {
+/// Signing history of the running operator in this folder.
+pub(crate) fn running_operator(events: Events, spec: Arc<ChainSpec>, folder: &Path) -> RunningHistory {
+    RunningHistory::new(OperatorHistory { events }, spec, folder.join(SIGNING_HISTORY))
+}
+
+/// Sends commands to a running operator.
+struct OperatorHistory {
     events: Events,
-    spec: Arc<ChainSpec>,
-    database: PathBuf,
+}
+
+impl HistoryAccess for OperatorHistory {
+    fn keys(&self) -> RunnerReply<'_, Arc<ClusterKeys>> {
+        Box::pin(async { self.keys_in_roster().await.map(Arc::new) })
+    }
+
+    fn summarize(&self) -> RunnerReply<'_, BTreeMap<ValidatorPubkey, Overview>> {
+        Box::pin(self.ask_signer(Summarize {}))
+    }
+
+    fn export(&self, complete: bool) -> RunnerReply<'_, Interchange> {
+        Box::pin(self.ask_signer(Export { complete }))
+    }
+
+    fn import(&self, file: Interchange, confirmed: bool) -> RunnerReply<'_, ImportSummary> {
+        Box::pin(self.ask_signer(Import { file, confirmed }))
+    }
+
+    fn resume(&self, request: ResumeRequest) -> RunnerReply<'_, ()> {
+        Box::pin(self.resume_validators(request))
+    }
 }
 
 impl OperatorHistory {
-    pub(crate) fn new(events: Events, spec: Arc<ChainSpec>, folder: &Path) -> Self {
-        Self { events, spec, database: folder.join(SIGNING_HISTORY) }
-    }
-
-    /// Summarizes the history of each validator.
-    pub async fn slashing(&self) -> Result<SlashingReply, UiError> {
-        let validators = self.ask_signer(Summarize {}).await?;
-        let database = self.database.clone();
-        run_blocking(move || Ok::<_, UiError>(summarize(validators, &database))).await
-    }
-
-    /// Writes an interchange file.
-    pub async fn export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
-        let path = absolute(&request.path)?;
-        let keys = self.keys().await?;
-        let interchange = self.ask_signer(Export { complete: request.complete }).await?;
-        run_blocking(move || write(&path, &rename(interchange, &keys, request.keys))).await
-    }
-
-    /// Imports an interchange file, or returns its effect.
-    pub async fn import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
-        let path = absolute(&request.path)?;
-        let keys = self.keys().await?;
-        let chain = self.spec.genesis_validators_root;
-        let foreign = run_blocking(move || read_for_chain(&path, &keys, chain)).await?;
-        let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
-        let summary = self.ask_signer(Import { file, confirmed: request.confirmed }).await?;
-        Ok(foreign.effect(summary, request.confirmed))
-    }
-
     /// Resumes the validators of one owner.
-    pub async fn resume(
-        &self,
-        ResumeRequest { cluster, owner }: ResumeRequest,
-    ) -> Result<ResumeReply, UiError> {
+    async fn resume_validators(&self, ResumeRequest { cluster, owner }: ResumeRequest) -> Result<(), UiError> {
         let resume = move |operator: &mut Operator| {
             let mut committees =
                 operator.standing().roster.committees.iter().map(|committee| committee.seats.id());
@@ -78,7 +65,7 @@ impl OperatorHistory {
             operator.resume(named.transpose()?, owner, operator.epoch_at(clock::now()))
         };
         match self.ask(resume).await? {
-            Ok(()) => Ok(ResumeReply {}),
+            Ok(()) => Ok(()),
             Err(error @ (ResumeError::Nothing | ResumeError::SeveralOwners(_))) => {
                 Err(UiError { message: text!("resume.refused"), ..UiError::value_refused(error.to_string()) })
             }
@@ -87,7 +74,7 @@ impl OperatorHistory {
     }
 
     /// Errors: the registry is not read, so a file would lack validators.
-    async fn keys(&self) -> Result<ClusterKeys, UiError> {
+    async fn keys_in_roster(&self) -> Result<ClusterKeys, UiError> {
         let read = |operator: &mut Operator| {
             let roster = &operator.standing().roster;
             let shares = roster.shares.iter().map(|(validator, share)| (*validator, share.public));
@@ -98,12 +85,10 @@ impl OperatorHistory {
             .ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("ssvOperator.noRoster")))
     }
 
-    /// Sends a request to the signer when no duty is due.
     async fn ask_signer<A: Send + 'static, E: Into<SlashingDataError> + Send + 'static>(
         &self,
         request: impl Request<Reply = Result<A, E>> + Send + 'static,
     ) -> Result<A, UiError> {
-        until_quiet(&self.spec).await;
         let reply = self.ask(|operator| operator.call(request)).await?.map_err(|_| not_running())?;
         Ok(reply.map_err(Into::<SlashingDataError>::into)?)
     }

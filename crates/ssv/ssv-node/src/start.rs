@@ -14,6 +14,7 @@ use hearth_p2p::PortMapping;
 use hearth_runtime::DriverError;
 use hearth_settings::Settings;
 use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
+use hearth_slashing_data::RunningHistory;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
 use hearth_ssv_gossip::{self as gossip, Gossip};
@@ -29,7 +30,7 @@ use crate::event::{Event, Events, Queue, queue};
 use crate::event_loop::EventLoop;
 use crate::operator::Operator;
 use crate::registry::Registry;
-use crate::signing_history::OperatorHistory;
+use crate::signing_history::running_operator;
 use crate::status_reporter::StatusReporter;
 use crate::{block_votes, chain_facts, folder};
 
@@ -56,7 +57,7 @@ pub struct RunningOperator {
     /// Receives news of the chain.
     pub listener: ChainListener,
     /// Takes the owner's commands about the signing history.
-    pub history: OperatorHistory,
+    pub history: RunningHistory,
     /// Performs the duties until the stop.
     pub work: BoxFuture<'static, Result<(), DriverError>>,
 }
@@ -184,7 +185,7 @@ impl OpenOperator {
         };
         let (blocks, queries) = mpsc::channel(1);
         tasks.spawn(block_votes::serve(Arc::clone(&spec), Arc::clone(&beacon), queries, events.clone()));
-        let history = OperatorHistory::new(events.clone(), Arc::clone(&spec), &folder);
+        let history = running_operator(events.clone(), Arc::clone(&spec), &folder);
         let event_loop = EventLoop {
             spec,
             marker,

@@ -8,6 +8,7 @@ use hearth_duties::PartialSet;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::Services;
 use hearth_settings::Settings;
+use hearth_slashing_data::RunningHistory;
 use hearth_ssv_owner::commands::ssv_network;
 use hearth_types::{SsvNetwork, operators_needed};
 use tokio::sync::mpsc;
@@ -33,7 +34,7 @@ use crate::task_result::TaskResult;
 /// Handles of a running cluster.
 pub struct RunningHandles {
     /// Signing history.
-    pub signing_history: SigningHistoryHandle,
+    pub signing_history: RunningHistory,
     /// Voluntary exits.
     pub exits: ExitHandle,
     /// Facts that the other operators see.
@@ -115,12 +116,10 @@ impl Features<'_> {
             absence: self.absences(),
             obol_api: self.obol_api(signed_exits),
             descriptions: DescriptionsHandle::new(path, cluster.operators, events.clone()),
-            signing_history: SigningHistoryHandle::new(
-                self.signing,
-                self.driver,
-                folder.slashing(),
-                keys,
+            signing_history: RunningHistory::new(
+                SigningHistoryHandle::new(self.signing, self.driver, keys),
                 spec,
+                folder.slashing(),
             ),
             peer_protocols: self.peers,
             exits,

@@ -1,0 +1,99 @@
+//! Signing history of a running node, accessed between duties.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use futures::lock::Mutex;
+use hearth_api::commands::{ResumeReply, ResumeRequest};
+use hearth_api::error::UiError;
+use hearth_api::slashing::{
+    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
+};
+use hearth_home::clock;
+use hearth_runtime::quiet_time::until_quiet;
+use hearth_runtime::{absolute, run_blocking};
+use hearth_slashing::{ImportSummary, Interchange, Overview};
+use hearth_types::{ChainSpec, ValidatorPubkey};
+
+use crate::cluster_keys::ClusterKeys;
+use crate::interchange::{first_in_the_future, read_for_chain, rename, summarize, write};
+
+/// Reply of a runner. The request is sent when the future is first polled.
+pub type RunnerReply<'a, T> = BoxFuture<'a, Result<T, UiError>>;
+
+/// Access of one runner to its signer and its signing gate.
+pub trait HistoryAccess: Send + Sync {
+    /// Keys by which a file may name its validators.
+    fn keys(&self) -> RunnerReply<'_, Arc<ClusterKeys>>;
+
+    /// Summary of each validator.
+    fn summarize(&self) -> RunnerReply<'_, BTreeMap<ValidatorPubkey, Overview>>;
+
+    /// The history: all of it if `complete`, otherwise its watermarks.
+    fn export(&self, complete: bool) -> RunnerReply<'_, Interchange>;
+
+    /// Effect of a file. It is imported only if `confirmed`.
+    fn import(&self, file: Interchange, confirmed: bool) -> RunnerReply<'_, ImportSummary>;
+
+    /// Resumes stopped validators.
+    fn resume(&self, request: ResumeRequest) -> RunnerReply<'_, ()>;
+}
+
+/// The owner's commands about the signing history of a runner. Cheap to clone.
+#[derive(Clone)]
+pub struct RunningHistory {
+    runner: Arc<dyn HistoryAccess>,
+    spec: Arc<ChainSpec>,
+    database: PathBuf,
+    /// Allows one request to the signer at a time, so that together they take no longer than one.
+    turn: Arc<Mutex<()>>,
+}
+
+impl RunningHistory {
+    /// `database`: the file of the signing history.
+    pub fn new(runner: impl HistoryAccess + 'static, spec: Arc<ChainSpec>, database: PathBuf) -> Self {
+        Self { runner: Arc::new(runner), spec, database, turn: Arc::default() }
+    }
+
+    /// Summarizes the history of each validator.
+    pub async fn slashing(&self) -> Result<SlashingReply, UiError> {
+        let validators = self.between_duties(self.runner.summarize()).await?;
+        let database = self.database.clone();
+        run_blocking(move || Ok::<_, UiError>(summarize(validators, &database))).await
+    }
+
+    /// Writes an interchange file.
+    pub async fn export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
+        let path = absolute(&request.path)?;
+        let keys = self.runner.keys().await?;
+        let interchange = self.between_duties(self.runner.export(request.complete)).await?;
+        run_blocking(move || write(&path, &rename(interchange, &keys, request.keys))).await
+    }
+
+    /// Imports an interchange file, or returns its effect.
+    pub async fn import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
+        let path = absolute(&request.path)?;
+        let keys = self.runner.keys().await?;
+        let chain = self.spec.genesis_validators_root;
+        let foreign = run_blocking(move || read_for_chain(&path, &keys, chain)).await?;
+        let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
+
+        let summary = self.between_duties(self.runner.import(file, request.confirmed)).await?;
+        Ok(foreign.effect(summary, request.confirmed))
+    }
+
+    /// Resumes signing after a slashing or after foreign signatures, by decision of the owner.
+    pub async fn resume(&self, request: ResumeRequest) -> Result<ResumeReply, UiError> {
+        self.runner.resume(request).await?;
+        Ok(ResumeReply {})
+    }
+
+    /// Sends a request to the signer when no duty is due. Dropping the future before that cancels it.
+    async fn between_duties<T>(&self, request: RunnerReply<'_, T>) -> Result<T, UiError> {
+        let _turn = self.turn.lock().await;
+        until_quiet(&self.spec).await;
+        request.await
+    }
+}
